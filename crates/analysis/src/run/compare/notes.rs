@@ -98,7 +98,9 @@ pub(super) fn build_comparison_notes(
         .filter(|(run, _)| run.is_native())
         .map(|(_, header)| header.label.as_str())
         .collect();
-    if !native.is_empty() && native.len() < runs.len() {
+    if !native.is_empty()
+        && runs.iter().any(|run| run.is_browser_run() && run.file.source.is_none())
+    {
         notes.push(format!(
             "{} sent the load without a browser: the difference to the others includes what a \
              browser adds to each request.",
