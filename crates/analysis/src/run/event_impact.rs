@@ -119,6 +119,11 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
             let after_to = (until + MAX_CONTEXT_S).min(next.unwrap_or(end)).min(end);
             let has_duration = until_s - at_s >= 0.5;
             let before = time_range_stats(&seconds, before_from, edge);
+            // A later dip belongs to the next fault.
+            let faults = all[i + 1..].iter().filter(|e| e.2 == Some(TimelineEventKind::Fault));
+            let next_fault = faults.map(|e| floor_seconds(e.0)).find(|s| *s >= until && *s > from);
+            let own_seconds =
+                &seconds[..seconds.partition_point(|s| next_fault.is_none_or(|next| s.t_s < next))];
             EventImpact {
                 description: description.clone(),
                 kind: *kind,
@@ -138,7 +143,10 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
                         if matches!(kind, None | Some(TimelineEventKind::Fault))
                             && !changed(f64::from(before_from)) =>
                     {
-                        match measure_throughput_recovery(&seconds, before, *at_s, from, until) {
+                        match measure_throughput_recovery(own_seconds, before, *at_s, from, until) {
+                            ThroughputRecovery::Never if next_fault.is_some() => {
+                                ThroughputRecovery::Unknown
+                            }
                             // Reads alone may reach the earlier rate, and a mean over seconds
                             // reaches it early.
                             ThroughputRecovery::After(s) => ThroughputRecovery::After(
@@ -274,6 +282,24 @@ mod tests {
         assert_eq!(recovery_for_rates(&rates[..15], 10.0, 10), ThroughputRecovery::Never);
         assert_eq!(recovery_for_rates(&[1; 30], 10.0, 12), ThroughputRecovery::Unknown);
         assert_eq!(recovery_for_rates(&[100, 100, 0, 0, 0], 2.0, 3), ThroughputRecovery::Unknown);
+    }
+
+    #[test]
+    fn a_dip_after_the_next_fault_belongs_to_that_one() {
+        let mut file = RunFile::new(Default::default());
+        file.window.measured_s = 40.0;
+        file.series.seconds =
+            (0..40).map(|t| second_with_successes(t, if t < 20 { 100 } else { 0 })).collect();
+        let fault = |at_s| TimelineEvent {
+            at_s,
+            until_s: at_s + 1.0,
+            kind: TimelineEventKind::Fault,
+            description: "kill".into(),
+        };
+        file.timeline = vec![fault(10.0), fault(20.0)];
+        let recoveries =
+            Vec::from_iter(compute_event_impacts(&file).iter().map(|impact| impact.recovery));
+        assert_eq!(recoveries, [ThroughputRecovery::Undisturbed, ThroughputRecovery::Never]);
     }
 
     #[test]
