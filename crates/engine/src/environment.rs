@@ -11,7 +11,7 @@ use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::{BaseUrl, NodeConfig};
 use fwit_plan::protocol::{EventSubscription, Protocol, ProtocolRequest, ProtocolResponse};
-use fwit_quantities::sample::{NetworkTiming, RequestOutcome};
+use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestOutcome};
 use fwit_quantities::units::Micros;
 
 /// The time, and timers.
@@ -200,12 +200,13 @@ pub trait Transport {
         call: &TransportRequest,
     ) -> impl Future<Output = Result<TransportResponse, TransportError>>;
 
-    /// Connects to a node without sending a request. A browser can't do that, and assumes success.
+    /// Connects to a node without sending a request, to learn its HTTP version. A browser can't do
+    /// that, and assumes success.
     fn check_connection(
         &self,
         _base: &str,
-    ) -> Pin<Box<dyn Future<Output = Result<(), TransportError>> + '_>> {
-        Box::pin(async { Ok(()) })
+    ) -> Pin<Box<dyn Future<Output = Result<HttpVersion, TransportError>> + '_>> {
+        Box::pin(async { Ok(HttpVersion::Unknown) })
     }
 
     /// Whether a request failed because this machine lacks open files, ports or memory. That says

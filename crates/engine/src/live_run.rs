@@ -20,6 +20,7 @@ use super::run_state::SharedRunState;
 use crate::cluster::faults::FaultController;
 use crate::cluster::leader_search::ROLE_POLL_INTERVAL;
 use crate::consistency::results::ReadBackResult;
+use crate::environment::ConcurrencyLimits;
 use crate::events::subscriber;
 use crate::load::arrivals::ArrivalSchedule;
 use crate::load::capacity::CapacitySearch;
@@ -39,6 +40,8 @@ type BoxedTask<'a> = Pin<Box<dyn Future<Output = ()> + 'a>>;
 
 pub const TICK_INTERVAL: Micros = Micros(250_000);
 const TICKS_PER_SNAPSHOT: u64 = 4;
+/// How long the start waits for connections to further nodes.
+const HTTP_VERSION_TIMEOUT: Micros = Micros(1_000_000);
 /// How long the start waits for subscribers to connect.
 const SUBSCRIBE_TIMEOUT: Micros = Micros(3_000_000);
 /// How long the end of a run waits for requests in flight, beyond the plan's timeout.
@@ -558,7 +561,17 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .iter()
             .map(|(address, base)| async {
                 if !self.protocol.sends_status_requests() {
-                    return self.transport.check_connection(base).await.is_ok();
+                    let version = self.transport.check_connection(base).await;
+                    let node = self
+                        .topology
+                        .borrow()
+                        .nodes
+                        .iter()
+                        .position(|node| node.addresses.contains(address));
+                    if let (Ok(version), Some(node)) = (&version, node) {
+                        self.recorder.borrow_mut().record_http_version(node, *version);
+                    }
+                    return version.is_ok();
                 }
                 let call = super::environment::TransportRequest {
                     address: *address,
@@ -578,6 +591,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             false
         };
-        with_timeout(&self.clock, self.plan.load.timeout, any).await != Some(true)
+        let has_response =
+            with_timeout(&self.clock, self.plan.load.timeout, any).await == Some(true);
+        // How many requests fit into a limited number of connections depends on each node's HTTP version.
+        let is_limited = self.transport.concurrency_limits().per_address
+            < ConcurrencyLimits::UNBOUNDED.per_address;
+        if has_response && is_limited && !self.protocol.sends_status_requests() {
+            with_timeout(&self.clock, HTTP_VERSION_TIMEOUT, probes.count()).await;
+        }
+        !has_response
     }
 }

@@ -294,11 +294,11 @@ impl ThreadHttpClient {
         }
     }
 
-    pub(crate) async fn check_connection(&self, base: &str) -> Result<(), TransportError> {
+    pub(crate) async fn check_connection(&self, base: &str) -> Result<HttpVersion, TransportError> {
         let origin = self.get_allowed_origin(base)?;
         self.open_connection(&origin)
             .await
-            .map(drop)
+            .map(|connection| connection.http_version())
             .map_err(|error| self.add_certificate_advice(&origin, error))
     }
 

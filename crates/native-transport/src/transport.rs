@@ -12,7 +12,7 @@ use fwit_engine::environment::{
 use fwit_plan::data::SecretHeaders;
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::EventSubscription;
-use fwit_quantities::sample::NetworkTiming;
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use rustls::ClientConfig;
 
 use crate::body::BodyMemoryBudget;
@@ -124,7 +124,7 @@ impl Transport for NativeTransport {
     fn check_connection(
         &self,
         base: &str,
-    ) -> Pin<Box<dyn Future<Output = Result<(), TransportError>> + '_>> {
+    ) -> Pin<Box<dyn Future<Output = Result<HttpVersion, TransportError>> + '_>> {
         let base = base.to_owned();
         Box::pin(async move { self.inner.check_connection(&base).await })
     }

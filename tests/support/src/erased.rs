@@ -11,7 +11,7 @@ use fwit_engine::environment::{
 };
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::EventSubscription;
-use fwit_quantities::sample::NetworkTiming;
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
 
 pub(crate) type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + 'a>>;
@@ -93,7 +93,7 @@ trait DynTransport {
     fn allows_only_plan_origins(&self) -> bool;
     fn may_resend_writes(&self) -> bool;
     fn own_requests(&self) -> TransportRequestCounts;
-    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>>;
+    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<HttpVersion, TransportError>>;
     fn sends_websocket_headers(&self) -> bool;
     fn fault_injector(&self) -> Option<&dyn FaultInjector>;
 }
@@ -134,7 +134,7 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
         self.0.own_requests()
     }
 
-    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>> {
+    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<HttpVersion, TransportError>> {
         self.0.check_connection(base)
     }
 
@@ -191,7 +191,7 @@ impl Transport for AnyTransport {
         self.0.own_requests()
     }
 
-    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<(), TransportError>> {
+    fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<HttpVersion, TransportError>> {
         self.0.check_connection(base)
     }
 

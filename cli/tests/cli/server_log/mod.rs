@@ -11,6 +11,7 @@ use std::time::Duration;
 use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::view::RunView;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_run_file::warning::WarningKind;
 use fwit_stats::random::RandomStream;
 use tempfile::TempDir;
 
@@ -160,6 +161,9 @@ impl Case {
             traffic.redirect_chains.iter().all(|chain| !chain.target.contains('?')),
             "{context}"
         );
+        let is_limited =
+            file.health.warnings.iter().any(|warning| warning.kind == WarningKind::ConnectionLimit);
+        assert!(!(self.is_http2 && is_limited), "all requests fit into one connection: {context}");
         self.check_retries(&load, &context);
 
         // Each hop takes at least the server's time.

@@ -246,6 +246,10 @@ impl Recorder {
         }
     }
 
+    pub fn record_http_version(&mut self, node: usize, version: HttpVersion) {
+        self.nodes.get_mut(node).into_iter().for_each(|node| node.http_version = version);
+    }
+
     /// Copies the nodes' protocols and `timing_header` from another recorder.
     pub fn copy_connection_info(&mut self, other: &Recorder) {
         for (node, known) in self.nodes.iter_mut().zip(&other.nodes) {
