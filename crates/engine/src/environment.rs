@@ -215,6 +215,11 @@ pub trait Transport {
         false
     }
 
+    /// How many requests the server accepts on one HTTP/2 connection, if that is known.
+    fn stream_limit(&self, _url: &BaseUrl) -> Option<u32> {
+        None
+    }
+
     /// The requests that it has sent by itself so far. A browser does not tell.
     fn own_requests(&self) -> TransportRequestCounts {
         TransportRequestCounts::default()

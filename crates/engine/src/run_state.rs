@@ -262,7 +262,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut recorder = Recorder::new(ops, nodes, clients, start, (from, to));
         recorder.copy_connection_info(&self.recorder.borrow());
         self.recorder.replace(recorder);
-        self.raise_limits_of_multiplexed_addresses();
+        self.update_limits_of_multiplexed_addresses();
     }
 
     /// Activates as many clients as the current target load requires.
@@ -347,14 +347,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         recorder.expire_pending_timings(now - Micros(2_000_000));
         recorder.advance_gauges(now);
         drop(recorder);
-        self.raise_limits_of_multiplexed_addresses();
+        self.update_limits_of_multiplexed_addresses();
     }
 
     /// A connection of HTTP/2 or HTTP/3 carries many requests. A browser opens only one.
-    fn raise_limits_of_multiplexed_addresses(&self) {
-        let streams = match self.transport.concurrency_limits() {
-            ConcurrencyLimits::BROWSER => MAX_MULTIPLEXED_STREAMS,
-            limits => limits.per_address.saturating_mul(MAX_MULTIPLEXED_STREAMS),
+    fn update_limits_of_multiplexed_addresses(&self) {
+        let connections = match self.transport.concurrency_limits() {
+            ConcurrencyLimits::BROWSER => 1,
+            limits => limits.per_address,
         };
         let (recorder, topology) = (self.recorder.borrow(), self.topology.borrow());
         let nodes = recorder.node_tallies().iter().zip(&topology.nodes);
@@ -362,9 +362,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             matches!(node.http_version, HttpVersion::Http2 | HttpVersion::Http3)
         });
         for address in multiplexed.flat_map(|(_, node)| &node.addresses) {
-            if self.permits.address_limit(*address) < streams {
-                self.permits.set_address_limit(*address, streams);
-            }
+            let streams =
+                self.transport.stream_limit(&topology.addresses[*address].url).unwrap_or(u32::MAX);
+            self.permits.set_address_limit(
+                *address,
+                connections.saturating_mul(streams.min(MAX_MULTIPLEXED_STREAMS)),
+            );
         }
     }
 

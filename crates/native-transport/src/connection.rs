@@ -7,14 +7,13 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::StreamExt as _;
-use futures_util::future::Either;
 use futures_util::stream::FuturesUnordered;
 use fwit_engine::environment::TransportError;
 use fwit_process::format_error_chain;
 use fwit_quantities::sample::HttpVersion;
-use http_body_util::Full;
+use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
-use hyper::client::conn::{TrySendError, http1, http2};
+use hyper::client::conn::http1;
 use hyper::header::HOST;
 use hyper::http::uri::InvalidUri;
 use hyper::{Request, Response, Uri};
@@ -27,6 +26,7 @@ use tokio::task::spawn_local;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
+use crate::http2::{self, Http2Connection};
 use crate::multiplexing::SharedConnections;
 use crate::resource_exhaustion::ExhaustedResource;
 use fwit_plan::plan::BaseUrl;
@@ -43,7 +43,7 @@ const MAX_HTTP1_BUFFER_BYTES: usize = 64 * 1024;
 /// A connection is not used in the last second before the node closes it.
 const KEEP_ALIVE_MARGIN: Micros = Micros(1_000_000);
 
-pub(crate) type HttpRequest = Request<Full<Bytes>>;
+pub(crate) type HttpRequest = Request<Bytes>;
 
 /// TCP, with or without TLS.
 pub(crate) trait SocketStream: AsyncRead + AsyncWrite + Unpin {}
@@ -53,16 +53,32 @@ impl<T: AsyncRead + AsyncWrite + Unpin> SocketStream for T {}
 #[derive(Debug)]
 pub(crate) enum HttpConnection {
     Http1(http1::SendRequest<Full<Bytes>>),
-    Http2(http2::SendRequest<Full<Bytes>>),
+    Http2(Http2Connection),
 }
 
-/// Runs the tasks that HTTP/2 spawns on the current thread.
-#[derive(Clone, Copy, Debug)]
-struct LocalExecutor;
+/// Why a request has no response.
+pub(crate) struct SendFailure {
+    pub error: TransportError,
+    /// False if none of it was written.
+    pub was_sent: bool,
+    /// Whether the server provably did not process it.
+    pub is_unprocessed: bool,
+}
 
-impl<F: Future<Output = ()> + 'static> hyper::rt::Executor<F> for LocalExecutor {
-    fn execute(&self, task: F) {
-        spawn_local(task);
+pub(crate) enum ResponseBody {
+    Http1(Incoming),
+    Http2(h2::RecvStream),
+}
+
+impl ResponseBody {
+    pub(crate) async fn next_chunk(&mut self) -> Option<Result<Bytes, TransportError>> {
+        match self {
+            ResponseBody::Http1(body) => Some(match body.frame().await? {
+                Ok(frame) => Ok(frame.into_data().unwrap_or_default()),
+                Err(error) => Err(to_transport_error(&error)),
+            }),
+            ResponseBody::Http2(body) => http2::next_chunk(body).await,
+        }
     }
 }
 
@@ -152,19 +168,16 @@ impl HttpConnection {
         tls: Option<&Arc<ClientConfig>>,
     ) -> Result<HttpConnection, TransportError> {
         let (socket, is_http2) = connect_socket(origin, tls).await?;
-        let socket = TokioIo::new(socket);
-        let failed = |error| to_transport_error(&error);
-        // The error of a connection is reported by its request.
         if is_http2 {
-            let (sender, task) = http2::handshake(LocalExecutor, socket).await.map_err(failed)?;
-            spawn_local(async { drop(task.await) });
-            return Ok(HttpConnection::Http2(sender));
+            return Ok(HttpConnection::Http2(Http2Connection::handshake(socket).await?));
         }
+        let (socket, failed) = (TokioIo::new(socket), |error| to_transport_error(&error));
         let mut settings = http1::Builder::new();
         settings.max_buf_size(MAX_HTTP1_BUFFER_BYTES);
         // One `send` of a copied buffer costs less than `writev` for requests of ordinary size.
         settings.writev(false);
         let (sender, task) = settings.handshake(socket).await.map_err(failed)?;
+        // The error of a connection is reported by its request.
         spawn_local(async { drop(task.await) });
         Ok(HttpConnection::Http1(sender))
     }
@@ -180,7 +193,7 @@ impl HttpConnection {
     pub(crate) async fn is_ready(&mut self) -> bool {
         match self {
             HttpConnection::Http1(sender) => sender.ready().await.is_ok(),
-            HttpConnection::Http2(sender) => sender.ready().await.is_ok(),
+            HttpConnection::Http2(connection) => !connection.is_closed(),
         }
     }
 
@@ -205,29 +218,33 @@ impl HttpConnection {
         Ok(())
     }
 
-    /// Sends a request. The error contains the request if none of it was written.
-    pub(crate) fn send(
+    pub(crate) async fn send(
         &mut self,
         request: HttpRequest,
-    ) -> impl Future<Output = Result<Response<Incoming>, TrySendError<HttpRequest>>> {
+    ) -> Result<Response<ResponseBody>, SendFailure> {
         match self {
-            HttpConnection::Http1(sender) => Either::Left(sender.try_send_request(request)),
-            HttpConnection::Http2(sender) => Either::Right(sender.try_send_request(request)),
+            HttpConnection::Http1(sender) => {
+                match sender.try_send_request(request.map(Full::new)).await {
+                    Ok(response) => Ok(response.map(ResponseBody::Http1)),
+                    Err(failure) => {
+                        let was_sent = failure.message().is_none();
+                        Err(SendFailure {
+                            error: to_transport_error(failure.error()),
+                            was_sent,
+                            is_unprocessed: !was_sent,
+                        })
+                    }
+                }
+            }
+            // Boxed, so that its state is not copied for requests over HTTP/1.1.
+            HttpConnection::Http2(connection) => {
+                Ok(Box::pin(connection.send(request)).await?.map(ResponseBody::Http2))
+            }
         }
     }
 }
 
-/// Whether the server has guaranteed that it did not process a request (RFC 9113, 8.7).
-pub(crate) fn is_unprocessed(error: &hyper::Error) -> bool {
-    let cause =
-        std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<h2::Error>());
-    cause.filter(|cause| cause.is_remote()).is_some_and(|cause| {
-        // h2 reports a GOAWAY only for the streams beyond its last stream ID.
-        cause.is_go_away() || cause.reason() == Some(h2::Reason::REFUSED_STREAM)
-    })
-}
-
-pub(crate) fn to_transport_error(error: &hyper::Error) -> TransportError {
+fn to_transport_error(error: &hyper::Error) -> TransportError {
     TransportError(format_error_chain(error))
 }
 
@@ -264,6 +281,8 @@ pub(crate) struct OriginEndpoint {
     /// Whether a connection was opened before.
     pub(crate) was_reached: Cell<bool>,
     pub(crate) has_responded: Cell<bool>,
+    /// The last one that this thread has published.
+    pub(crate) stream_limit: Cell<Option<u32>>,
 }
 
 impl OriginEndpoint {
@@ -287,6 +306,7 @@ impl OriginEndpoint {
             connect_time: Cell::default(),
             was_reached: Cell::default(),
             has_responded: Cell::default(),
+            stream_limit: Cell::default(),
             base,
         })
     }

@@ -10,7 +10,6 @@ use fwit_engine::environment::{Clock as _, EventStream, EventStreamItem, Transpo
 use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_process::format_error_chain;
-use http_body_util::{BodyExt as _, Full};
 use hyper::header::{self, HeaderName, HeaderValue};
 use hyper::{Method, Request, StatusCode};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
@@ -18,7 +17,7 @@ use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::body::BodyTextReader;
-use crate::connection::{self, HttpConnection, to_transport_error};
+use crate::connection::{self, HttpConnection};
 use crate::headers;
 use crate::http_client::ThreadHttpClient;
 
@@ -92,7 +91,7 @@ impl EventStreamReader {
     async fn read_http_stream(&self) -> Result<(), TransportError> {
         let (inner, stream) = (&*self.inner, &self.stream);
         let origin = inner.get_allowed_origin(&self.base)?;
-        let mut request = Request::new(Full::new(Bytes::from(stream.send.clone())));
+        let mut request = Request::new(Bytes::from(stream.send.clone()));
         let path = format!("{}{}", origin.path, stream.path);
         *request.headers_mut() = inner.cached_request_headers(&origin, &stream.headers, true)?;
         if !stream.send.is_empty() {
@@ -109,8 +108,7 @@ impl EventStreamReader {
         request.headers_mut().insert(header::ACCEPT_ENCODING, encodings);
         let mut channel = HttpConnection::open(&origin, inner.settings.tls.as_ref()).await?;
         channel.set_request_target(&mut request, &origin, &path)?;
-        let response =
-            channel.send(request).await.map_err(|failure| to_transport_error(failure.error()))?;
+        let response = channel.send(request).await.map_err(|failure| failure.error)?;
         let (status, poll) = (response.status(), stream.kind == EventStreamKind::Poll);
         // 304: there are no new events.
         let is_accepted = status.is_success() || poll && status == StatusCode::NOT_MODIFIED;
@@ -125,11 +123,9 @@ impl EventStreamReader {
         let mut text = BodyTextReader::new(response.headers(), &inner.settings.memory);
         let (mut body, mut splitter) = (response.into_body(), StreamSplitter::new(stream.kind));
         let mut rest = Vec::new();
-        while let Some(frame) = body.frame().await {
-            let frame = frame.map_err(|error| {
-                TransportError(format!("the event stream ended: {}", format_error_chain(&error)))
-            })?;
-            let Ok(data) = frame.into_data() else { continue };
+        while let Some(data) = body.next_chunk().await {
+            let data = data
+                .map_err(|error| TransportError(format!("the event stream ended: {}", error.0)))?;
             text.push_chunk(&data)?;
             if text.exceeded_limit().is_some() {
                 return Err(TransportError(

@@ -4,7 +4,7 @@ use crate::body::{BodyMemoryBudget, BodyTextReader, BudgetedBuffer, ExceededBody
 use crate::clock::NativeClock;
 use crate::connection::IdleConnection;
 use crate::connection::OriginEndpoint;
-use crate::connection::{HttpConnection, HttpRequest, is_unprocessed, to_transport_error};
+use crate::connection::{HttpConnection, HttpRequest, ResponseBody};
 use crate::headers::ResponseHeaders;
 use crate::multiplexing::ConnectionSlot;
 use crate::resource_exhaustion::ExhaustedResource;
@@ -20,8 +20,6 @@ use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{self, HttpMethod, RequestHeaders};
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use fwit_quantities::units::Micros;
-use http_body_util::{BodyExt as _, Full};
-use hyper::body::Incoming;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::{Request, Response};
 use rustls::ClientConfig;
@@ -29,8 +27,8 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use url::{Origin, Position, Url};
 
 /// Explains a connection that a node has closed before its first response.
@@ -67,6 +65,8 @@ pub(crate) struct HttpClientSettings {
     pub(crate) own_requests: Arc<OwnRequestCounters>,
     /// This thread's share of the limit of connections to an address, if there is one.
     pub(crate) connection_limit: Option<u32>,
+    /// How many requests an HTTP/2 connection may carry, by origin. Only with a limit of connections.
+    pub(crate) stream_limits: Arc<Mutex<BTreeMap<String, u32>>>,
     /// Names and values of the headers that carry the API key and other credentials.
     pub(crate) credentials: Vec<(String, String)>,
     /// Name of the header in which nodes name the leader.
@@ -117,7 +117,7 @@ struct OutgoingRequest<'a> {
 
 /// A response whose body has not been read yet, with its times.
 struct UnreadResponse {
-    response: Response<Incoming>,
+    response: Response<ResponseBody>,
     lease: LeasedConnection,
     /// When the first attempt was sent.
     sent_at: Micros,
@@ -208,7 +208,7 @@ impl ThreadHttpClient {
             .clone()
             .map_or_else(|| Bytes::copy_from_slice(body.as_bytes()), Bytes::from_owner);
         let has_body = !body.is_empty();
-        let mut request = Request::new(Full::new(body));
+        let mut request = Request::new(body);
         *request.method_mut() = match method {
             HttpMethod::Get => hyper::Method::GET,
             HttpMethod::Post => hyper::Method::POST,
@@ -296,10 +296,32 @@ impl ThreadHttpClient {
 
     pub(crate) async fn check_connection(&self, base: &str) -> Result<HttpVersion, TransportError> {
         let origin = self.get_allowed_origin(base)?;
-        self.open_connection(&origin)
+        let connection = self
+            .open_connection(&origin)
             .await
-            .map(|connection| connection.http_version())
-            .map_err(|error| self.add_certificate_advice(&origin, error))
+            .map_err(|error| self.add_certificate_advice(&origin, error))?;
+        if let (HttpConnection::Http2(connection), Some(_)) =
+            (&connection, self.settings.connection_limit)
+        {
+            connection.wait_for_settings().await;
+        }
+        self.publish_stream_limit(&origin, &connection);
+        Ok(connection.http_version())
+    }
+
+    /// Requests beyond the limit must wait in the engine, where that does not count as latency.
+    fn publish_stream_limit(&self, origin: &OriginEndpoint, connection: &HttpConnection) {
+        let (HttpConnection::Http2(connection), Some(_)) =
+            (connection, self.settings.connection_limit)
+        else {
+            return;
+        };
+        let limit = connection.stream_limit();
+        if origin.stream_limit.replace(Some(limit)) != Some(limit)
+            && let Ok(mut limits) = self.settings.stream_limits.lock()
+        {
+            limits.insert(origin.root.clone(), limit);
+        }
     }
 
     fn add_certificate_advice(
@@ -356,6 +378,7 @@ impl ThreadHttpClient {
             let failure = match lease.connection.send(request).await {
                 Ok(response) => {
                     origin.has_responded.set(true);
+                    self.publish_stream_limit(origin, &lease.connection);
                     let sent_at = first_sent_at.unwrap_or(sent_at);
                     return Ok(UnreadResponse {
                         response,
@@ -366,19 +389,20 @@ impl ThreadHttpClient {
                 }
                 Err(failure) => failure,
             };
-            let was_sent = failure.message().is_none();
+            let was_sent = failure.was_sent;
             if !was_sent && lease.idle_since.is_some() {
                 continue;
             }
             let has_crossed_close = outgoing.request.safe
                 && lease.idle_since.is_some_and(|since| sent_at.since(since) >= MIN_IDLE_TIME)
                 && clock.now().since(sent_at) <= origin.connect_time.get() + MAX_CLOSE_DELAY;
-            let is_unprocessed =
-                is_unprocessed(failure.error()) || !was_sent && lease.connect_time.is_none();
+            // A new connection that fails at once would fail again.
+            let is_own_and_new = lease.connect_time.is_some() && lease.slot.is_none();
+            let is_unprocessed = failure.is_unprocessed && (was_sent || !is_own_and_new);
             let max_resends =
                 if lease.slot.is_some() { MAX_RESENDS_IF_SHARED } else { MAX_RESENDS };
             if resends == max_resends || !is_unprocessed && !has_crossed_close {
-                let mut error = explain(to_transport_error(failure.error()));
+                let mut error = explain(failure.error);
                 if !origin.base.is_secure() && !origin.has_responded.get() {
                     error.0 += ". If the node has TLS, use https://";
                 }
@@ -548,17 +572,16 @@ impl ThreadHttpClient {
 
 /// Reads a body to its end, or until its text exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.
 async fn read_body(
-    body: &mut Incoming,
+    body: &mut ResponseBody,
     mut text: Option<&mut BodyTextReader>,
 ) -> Result<u64, TransportError> {
     let mut bytes = 0_u64;
-    while let Some(frame) = body.frame().await {
-        let frame = frame.map_err(|error| to_transport_error(&error))?;
-        let Some(data) = frame.data_ref() else { continue };
+    while let Some(data) = body.next_chunk().await {
+        let data = data?;
         bytes += data.len() as u64;
         match &mut text {
             Some(_) if bytes > MAX_BODY_BYTES => break,
-            Some(text) => text.push_chunk(data)?,
+            Some(text) => text.push_chunk(&data)?,
             None => {}
         }
     }

@@ -3,17 +3,15 @@
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
-use bytes::Bytes;
 use fwit_engine::environment::TransportError;
-use http_body_util::Full;
-use hyper::client::conn::http2::SendRequest;
 use tokio::sync::Mutex;
 
 use crate::connection::HttpConnection;
+use crate::http2::Http2Connection;
 
 /// The place of one connection. It is locked while its connection is opened, and each request in
 /// flight holds a reference.
-pub(crate) type ConnectionSlot = Rc<Mutex<Option<SendRequest<Full<Bytes>>>>>;
+pub(crate) type ConnectionSlot = Rc<Mutex<Option<Http2Connection>>>;
 
 #[derive(Debug, Default)]
 pub(crate) struct SharedConnections {

@@ -73,6 +73,7 @@ impl NativeTransport {
             websocket_tls,
             memory: BodyMemoryBudget::default(),
             own_requests: Arc::default(),
+            stream_limits: Arc::default(),
             connection_limit: config.max_connections_per_address,
             credentials: config
                 .secret_headers
@@ -131,6 +132,10 @@ impl Transport for NativeTransport {
 
     fn is_local_resource_error(&self, error: &TransportError) -> bool {
         ExhaustedResource::is_exhaustion_error(error)
+    }
+
+    fn stream_limit(&self, url: &BaseUrl) -> Option<u32> {
+        self.inner.settings.stream_limits.lock().ok()?.get(&url.origin()).copied()
     }
 
     fn own_requests(&self) -> TransportRequestCounts {

@@ -92,6 +92,7 @@ trait DynTransport {
     fn concurrency_limits(&self) -> ConcurrencyLimits;
     fn allows_only_plan_origins(&self) -> bool;
     fn may_resend_writes(&self) -> bool;
+    fn stream_limit(&self, url: &BaseUrl) -> Option<u32>;
     fn own_requests(&self) -> TransportRequestCounts;
     fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<HttpVersion, TransportError>>;
     fn sends_websocket_headers(&self) -> bool;
@@ -128,6 +129,10 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
 
     fn may_resend_writes(&self) -> bool {
         self.0.may_resend_writes()
+    }
+
+    fn stream_limit(&self, url: &BaseUrl) -> Option<u32> {
+        self.0.stream_limit(url)
     }
 
     fn own_requests(&self) -> TransportRequestCounts {
@@ -185,6 +190,10 @@ impl Transport for AnyTransport {
 
     fn may_resend_writes(&self) -> bool {
         self.0.may_resend_writes()
+    }
+
+    fn stream_limit(&self, url: &BaseUrl) -> Option<u32> {
+        self.0.stream_limit(url)
     }
 
     fn own_requests(&self) -> TransportRequestCounts {

@@ -253,30 +253,29 @@ fn redirects_lead_where_curl_goes() {
 
 #[test]
 fn a_rate_that_was_mostly_not_sent_is_no_success() {
-    let (server, _runtime) = LoggingServer::start(Behavior::Responds, false);
-    let run = |rate: &str| {
-        let url = format!("{}/load/a", server.origin);
+    for is_http2 in [false, true] {
+        let (server, _runtime) = LoggingServer::start(Behavior::LimitsStreams, is_http2);
         let folder = TempDir::new().unwrap();
-        let line = format!(
-            "run {url} --rate {rate} -z 1s --set warmup=0s --connections 1 --threshold service.p50<10s --strict --json -o run.json"
-        );
-        let output =
-            fwit_command(folder.path(), &Vec::from_iter(line.split(' '))).output().unwrap();
+        let run = |line: &str| {
+            fwit_command(folder.path(), &Vec::from_iter(line.split(' '))).output().unwrap()
+        };
+        // One request at a time gives fewer than 200 per second.
+        let load = "--rate 1000 -z 1s --set warmup=0s --connections 1 --insecure --threshold service.p50<10s";
+        let output = run(&format!("run {}/load/a {load} --json -o run.json", server.origin));
         let (file, _) =
             read_run_with_view(&std::fs::read(folder.path().join("run.json")).unwrap()).unwrap();
-        let log = std::mem::take(&mut *server.log.lock().unwrap());
-        let received = log.iter().filter(|entry| entry.target == "/load/a").count() as u64;
-        assert_eq!(file.traffic.scheduled - file.traffic.unsent, received);
-        (output.status.code(), String::from_utf8(output.stdout).unwrap())
-    };
-    // One connection serves fewer than 200 requests per second.
-    let (code, checks) = run("1000");
-    assert_eq!(code, Some(4), "{checks}");
-    assert!(
-        checks.contains(
-            "scheduled requests were sent: the others waited because of the connection limit"
-        ),
-        "{checks}"
-    );
-    assert!(checks.contains("but a part of the load was never sent"), "{checks}");
+        assert_eq!(
+            file.traffic.scheduled - file.traffic.unsent,
+            server.log.lock().unwrap().len() as u64
+        );
+        let checks = String::from_utf8(output.stdout).unwrap();
+        assert_eq!(output.status.code(), Some(4), "{checks}");
+        assert!(
+            checks.contains(
+                "scheduled requests were sent: the others waited because of the connection limit"
+            ),
+            "{checks}"
+        );
+        assert!(checks.contains("but a part of the load was never sent"), "{checks}");
+    }
 }

@@ -38,6 +38,8 @@ pub enum Behavior {
     /// The status, and the `Location` with `ORIGIN` and `HOST` for the server's.
     Redirects(u16, &'static str),
     SendsLargeBody,
+    /// It accepts one request at a time on a connection of HTTP/2.
+    LimitsStreams,
 }
 
 #[derive(Clone, Debug)]
@@ -114,7 +116,10 @@ impl LoggingServer {
         let (server, connection) = (self.clone(), state.clone());
         let service =
             service_fn(move |request| server.clone().respond(connection.clone(), request));
-        let builder = Builder::new(TokioExecutor::new());
+        let mut builder = Builder::new(TokioExecutor::new());
+        if self.behavior == Behavior::LimitsStreams {
+            builder.http2().max_concurrent_streams(1);
+        }
         let mut served = Box::pin(builder.serve_connection(TokioIo::new(stream), service));
         loop {
             let idle_at = *state.last_active.lock().unwrap() + IDLE_TIMEOUT;
@@ -180,7 +185,10 @@ impl LoggingServer {
                 response = response.status(status).header("location", location);
             }
             Behavior::SendsLargeBody => body = vec![b'x'; LARGE_BODY_BYTES].into(),
-            Behavior::Responds | Behavior::ClosesIdle | Behavior::ClosesAfterWork => {}
+            Behavior::Responds
+            | Behavior::LimitsStreams
+            | Behavior::ClosesIdle
+            | Behavior::ClosesAfterWork => {}
         }
         tokio::time::sleep(WORK_TIME).await;
         if behavior == Behavior::ClosesAfterWork {
