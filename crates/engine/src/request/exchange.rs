@@ -256,6 +256,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 }
                 Err(problem) => {
                     match self.describe_unfollowed_redirect(request, &exchange) {
+                        Some(_) if redirects >= MAX_REDIRECTS => exchange
+                            .reject_response(format!("redirected more than {MAX_REDIRECTS} times")),
                         Some(problem) => exchange.reject_response(problem),
                         None => exchange.problem = problem,
                     }

@@ -101,6 +101,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut headers = request.headers.list.clone();
         headers
             .retain(|(name, _)| keeps_body || !name.to_ascii_lowercase().starts_with("content-"));
+        // As in curl, a `Host` header of the plan applies only to its own host.
+        let host = |origin| BaseUrl::parse(origin).map(|url| url.host().to_owned());
+        headers
+            .retain(|(name, _)| !name.eq_ignore_ascii_case("host") || host(origin) == host(base));
         let http = ProtocolRequest {
             method,
             path: Cow::Owned(path.into()),
@@ -207,6 +211,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             _ => return None,
         };
+        // A rule would let a DELETE that a login page has refused count as done.
+        if request.http.method == HttpMethod::Delete && reply.status != 0 && reply.status != 303 {
+            return Some(problem);
+        }
         Some(format!(
             r#"{problem}. If it means success, add the rule {{"status": "{statuses}", "class": "ok"}} to the protocol's “answers”"#
         ))

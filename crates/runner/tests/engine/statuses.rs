@@ -198,6 +198,8 @@ fn a_fault_without_a_target_is_reported_before_the_load() {
     assert_eq!(ConsulNodes::default().run(&plan).1, None);
     let warning = ConsulNodes { role: Role::ClientAgents, ..ConsulNodes::default() }.run(&plan).1;
     assert!(warning.unwrap().starts_with("“at 5s: kill leader” can't be injected"));
+    let late = ConsulNodes::default().run(&json!({ "chaos": ["at 30s: kill any"] })).1;
+    assert!(late.unwrap().ends_with("The load ends before it."));
 }
 
 #[test]

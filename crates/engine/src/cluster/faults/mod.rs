@@ -464,15 +464,19 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             let ChaosAction::Fault { fault, target, .. } = &rule.action else { return None };
             let lacks_leader = matches!(target, FaultTarget::Leader | FaultTarget::Follower)
                 && cache.cached_leader().is_none();
+            let (ChaosSchedule::At(first) | ChaosSchedule::Every(first, _)) = rule.schedule;
             let reason = match fault {
+                _ if first >= self.run.plan.load.total_duration() => {
+                    "The load ends before it.".into()
+                }
                 FaultId::Protocol(_) if self.state.is_unsupported.get() => {
                     "The nodes offer no faults.".into()
                 }
                 _ if !lacks_leader => return None,
                 _ if cache.is_unidentified.get() => RunStartError::UnidentifiedLeader.to_string(),
-                _ => "No node names the leader. Name a node instead.".into(),
+                _ => "No node names the leader at present. Name a node instead.".into(),
             };
-            Some(format!("“{}” can't be injected at present. {reason}", rule.text))
+            Some(format!("“{}” can't be injected. {reason}", rule.text))
         })
     }
 
