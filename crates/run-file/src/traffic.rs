@@ -64,6 +64,15 @@ impl std::fmt::Display for RedirectChain {
     }
 }
 
+/// `“B” was redirected: 302 → /login → 200 × 30.` Such runs may have measured another page than the
+/// planned one. Redirects to a leader are normal.
+pub fn describe_redirects(name: &str, runs: &[&RunFile]) -> Option<String> {
+    let mut sum = TrafficCounts::default();
+    runs.iter().filter(|run| !run.plan.has_leader()).for_each(|run| sum.merge(run.traffic.clone()));
+    let chain = sum.redirect_chains.iter().max_by_key(|chain| chain.count)?;
+    Some(format!("“{name}” was redirected: {chain} × {}.", format_integer(chain.count)))
+}
+
 impl RunFile {
     /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing. Capacity searches
     /// and faults overload a cluster on purpose.

@@ -279,3 +279,24 @@ fn a_rate_that_was_mostly_not_sent_is_no_success() {
         assert!(checks.contains("but a part of the load was never sent"), "{checks}");
     }
 }
+
+#[test]
+fn comparisons_name_redirects_and_unsent_load() {
+    let (server, _runtime) = LoggingServer::start(Behavior::Redirects(302, "/moved"), false);
+    let folder = TempDir::new().unwrap();
+    let run = |line: &str| {
+        let line = line.replace("ORIGIN", &server.origin);
+        let output =
+            fwit_command(folder.path(), &Vec::from_iter(line.split(' '))).output().unwrap();
+        Vec::from_iter(String::from_utf8(output.stdout).unwrap().split_whitespace()).join(" ")
+    };
+    let sweep =
+        run("run ORIGIN/a -z 1s --set warmup=0s --connections 1 --vary rate=1000,2000 -o sweep");
+    assert!(sweep.contains("In “rate=1000”, only "), "{sweep}");
+    run("run ORIGIN/a -n 30 -o a.json");
+    run("run ORIGIN/load/b -n 30 -o b.json");
+    let comparison = run("compare a.json b.json");
+    assert!(comparison.contains("was redirected: 302 → /moved → 200 × 30."), "{comparison}");
+    let experiment = run("experiment ORIGIN/a ORIGIN/load/b -c 1 --pairs 2 --period 1 --no-save");
+    assert!(experiment.contains("was redirected: 302 → /moved → 200 × "), "{experiment}");
+}

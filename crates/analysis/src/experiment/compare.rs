@@ -17,6 +17,7 @@ use super::view::{
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::traffic::describe_redirects;
 use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
 use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
@@ -191,6 +192,12 @@ fn compare_with_inference_design(
         out.is_generator_overloaded |= busy.is_some();
         let warnings: Vec<String> = busy
             .into_iter()
+            .chain(
+                [variants.a, variants.b]
+                    .into_iter()
+                    .zip(periods)
+                    .filter_map(|(name, runs)| describe_redirects(name, runs)),
+            )
             .chain(headline::describe_excluded_periods(variants, &counts))
             .collect();
         let finding = [match (&regression, by_operation.or(browser_limit)) {

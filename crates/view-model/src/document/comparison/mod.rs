@@ -157,7 +157,25 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
         None => single_runs_document(input),
     };
     document.lead.splice(..0, super::lead::browser_limit_blocks(input.whole_runs));
+    document.lead.splice(..0, unplanned_load_note(input));
     document
+}
+
+/// The first run whose load was not sent or went elsewhere. Its figures answer another question.
+fn unplanned_load_note(input: ComparisonInput) -> Option<Block> {
+    let names = input.names();
+    let mut lines = names.iter().zip(input.whole_runs).filter_map(|(name, run)| {
+        let unsent = run
+            .file
+            .describe_unsent_load()
+            .map(|unsent| format!("In “{name}”, {unsent}: {}.", run.file.traffic.unsent_cause));
+        unsent.or_else(|| fwit_run_file::traffic::describe_redirects(name, &[&run.file]))
+    });
+    Some(super::note_block(
+        super::ColorTone::Warn,
+        lines.next()?,
+        lines.map(super::text_block).collect(),
+    ))
 }
 
 fn single_runs_document(input: ComparisonInput) -> Document {
