@@ -259,11 +259,13 @@ impl ThreadHttpClient {
     async fn open_or_share_connection(
         &self,
         origin: &OriginEndpoint,
+        ticket: &mut Option<u64>,
     ) -> Result<LeasedConnection, TransportError> {
         let began = self.settings.clock.now();
         let may_share = origin.base.is_secure() && !origin.shared.is_http1.get();
         let limit = self.settings.connection_limit.filter(|_| may_share);
         let slot = limit.map(|limit| origin.shared.least_busy_slot(limit as usize));
+        let place = limit.map(|_| origin.shared.enqueue(ticket));
         // Boxed, because the state of a TLS handshake would be copied for every request.
         let open = async { Box::pin(self.open_connection(origin)).await };
         let (connection, is_new) = match &slot {
@@ -273,6 +275,9 @@ impl ThreadHttpClient {
         let connect_time = is_new.then(|| self.settings.clock.now().since(began));
         connect_time.inspect(|time| origin.connect_time.set(*time));
         let slot = slot.filter(|_| connection.http_version() == HttpVersion::Http2);
+        if let Some(place) = place.filter(|_| slot.is_some()) {
+            place.wait_for_turn().await;
+        }
         Ok(LeasedConnection { connection, connect_time, idle_since: None, slot })
     }
 
@@ -362,7 +367,7 @@ impl ThreadHttpClient {
     ) -> Result<UnreadResponse, TransportError> {
         let (origin, clock) = (outgoing.origin, &self.settings.clock);
         let explain = |error| self.add_certificate_advice(origin, error);
-        let (mut resends, mut first_sent_at) = (0, None);
+        let (mut resends, mut first_sent_at, mut ticket) = (0, None, None);
         loop {
             let idle = match first_sent_at {
                 None => self.take_idle_connection(origin).await,
@@ -370,7 +375,9 @@ impl ThreadHttpClient {
             };
             let mut lease = match idle {
                 Some(idle) => idle,
-                None => Box::pin(self.open_or_share_connection(origin)).await.map_err(explain)?,
+                None => Box::pin(self.open_or_share_connection(origin, &mut ticket))
+                    .await
+                    .map_err(explain)?,
             };
             let mut request = self.build_http_request(outgoing)?;
             lease.connection.set_request_target(&mut request, origin, outgoing.path)?;
@@ -413,8 +420,6 @@ impl ThreadHttpClient {
                 self.settings.own_requests.retries.fetch_add(1, Ordering::Relaxed);
                 first_sent_at.get_or_insert(sent_at);
             }
-            // Lets a shared connection learn that it is closing.
-            tokio::task::yield_now().await;
         }
     }
 

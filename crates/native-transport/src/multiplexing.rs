@@ -1,10 +1,11 @@
 //! The HTTP/2 connections that the requests to one address share, if their number is limited.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use fwit_engine::environment::TransportError;
-use tokio::sync::Mutex;
+use tokio::sync::{Mutex, Notify};
 
 use crate::connection::HttpConnection;
 use crate::http2::Http2Connection;
@@ -18,9 +19,43 @@ pub(crate) struct SharedConnections {
     slots: RefCell<Vec<ConnectionSlot>>,
     /// Whether the server has chosen HTTP/1.1, whose connections can't be shared.
     pub is_http1: Cell<bool>,
+    next_ticket: Cell<u64>,
+    /// The tickets of the requests that wait for a connection.
+    waiting: RefCell<BTreeSet<u64>>,
+    has_advanced: Notify,
+}
+
+/// A request's place in the queue. Older requests are sent first. Otherwise a server that closes
+/// its connections after a few requests could refuse the same ones every time.
+pub(crate) struct QueuePlace<'a> {
+    queue: &'a SharedConnections,
+    ticket: u64,
+}
+
+impl QueuePlace<'_> {
+    pub async fn wait_for_turn(self) {
+        while self.queue.waiting.borrow().first() != Some(&self.ticket) {
+            self.queue.has_advanced.notified().await;
+        }
+    }
+}
+
+impl Drop for QueuePlace<'_> {
+    fn drop(&mut self) {
+        self.queue.waiting.borrow_mut().remove(&self.ticket);
+        self.queue.has_advanced.notify_waiters();
+    }
 }
 
 impl SharedConnections {
+    /// A request keeps its `ticket` when it is sent again.
+    pub fn enqueue(&self, ticket: &mut Option<u64>) -> QueuePlace<'_> {
+        let ticket =
+            *ticket.get_or_insert_with(|| self.next_ticket.replace(self.next_ticket.get() + 1));
+        self.waiting.borrow_mut().insert(ticket);
+        QueuePlace { queue: self, ticket }
+    }
+
     /// The slot with the fewest requests. A new one is added only if all are busy.
     pub fn least_busy_slot(&self, limit: usize) -> ConnectionSlot {
         let mut slots = self.slots.borrow_mut();

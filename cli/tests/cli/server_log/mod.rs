@@ -297,6 +297,6 @@ fn comparisons_name_redirects_and_unsent_load() {
     run("run ORIGIN/load/b -n 30 -o b.json");
     let comparison = run("compare a.json b.json");
     assert!(comparison.contains("was redirected: 302 → /moved → 200 × 30."), "{comparison}");
-    let experiment = run("experiment ORIGIN/a ORIGIN/load/b -c 1 --pairs 2 --period 1 --no-save");
+    let experiment = run("experiment ORIGIN/a ORIGIN/load/b -c 1 --pairs 2 --period 2 --no-save");
     assert!(experiment.contains("was redirected: 302 → /moved → 200 × "), "{experiment}");
 }
