@@ -83,11 +83,10 @@ impl PooledVariance {
         if baseline.len().min(other.len()) < MIN_REPEATS_FOR_INTERVAL {
             return None;
         }
-        let own = PooledVariance::of_groups([baseline, other]);
-        let df = if own.variance() > 2.0 * self.variance() { own } else { self }.degrees_of_freedom;
-        let error = (self.variance().max(own.variance())
-            * (1.0 / baseline.len() as f64 + 1.0 / other.len() as f64))
-            .sqrt();
+        let (error, df) = match baseline.len() == other.len() {
+            true => self.pooled_error(baseline, other),
+            false => welch_error([baseline, other]),
+        };
         let (change, margin) = (
             libm::log(geometric_mean(other)? / geometric_mean(baseline)?),
             t_quantile(0.975, df) * error,
@@ -97,6 +96,22 @@ impl PooledVariance {
             p: 2.0 * t_cdf(-change.abs() / error, df),
         })
     }
+
+    /// The standard error of the difference of two groups of equal size, and its degrees of freedom.
+    fn pooled_error(self, baseline: &[f64], other: &[f64]) -> (f64, f64) {
+        let own = PooledVariance::of_groups([baseline, other]);
+        let df = if own.variance() > 2.0 * self.variance() { own } else { self }.degrees_of_freedom;
+        ((self.variance().max(own.variance()) * 2.0 / baseline.len() as f64).sqrt(), df)
+    }
+}
+
+/// The same by Welch's method. In a pooled variance, a large group would hide the noise of a small one.
+fn welch_error(groups: [&[f64]; 2]) -> (f64, f64) {
+    let [(a, a_df), (b, b_df)] = groups.map(|values| {
+        let count = values.len() as f64;
+        (variance_of(values) / count, count - 1.0)
+    });
+    ((a + b).sqrt(), (a + b).powi(2) / (a * a / a_df + b * b / b_df))
 }
 
 #[cfg(test)]
@@ -115,5 +130,21 @@ mod tests {
             "{test:?}"
         );
         assert_eq!(pooled.test_ratio(&a[..2], &b), None);
+    }
+
+    #[test]
+    fn a_small_noisy_group_gives_few_false_claims() {
+        let mut random = crate::random::RandomStream::new(1, "unequal groups", 0);
+        let mut share_of_claims = |ratio: f64| {
+            let is_claimed = |_: &u32| {
+                let a = Vec::from_iter((0..10).map(|_| random.lognormal(1.0, 0.02)));
+                let b = Vec::from_iter((0..3).map(|_| random.lognormal(ratio, 0.1)));
+                PooledVariance::of_typical_groups(&[&a, &b]).test_ratio(&a, &b).unwrap().p < 0.05
+            };
+            (0..1_000).filter(is_claimed).count() as f64 / 1_000.0
+        };
+        let (false_claims, power) = (share_of_claims(1.0), share_of_claims(2.0));
+        println!("false claims {false_claims}, power {power}");
+        assert!(false_claims <= 0.1 && power >= 0.95);
     }
 }
