@@ -58,7 +58,8 @@ fn thresholds_decide_the_exit_code() {
     assert_eq!(code, Some(0), "{stderr}");
     assert!(out.contains("✓ errors < 5%") && out.contains("Saved as pass.fwit.json"), "{out}");
     assert_eq!(run("fail", "cluster.p50 < 1us").0, Some(99));
-    let (code, out, _) = run("few", "get.cluster.p99.9 < 1s");
+    // A simulation has no first byte.
+    let (code, out, _) = run("few", "first_byte.p50 < 1s");
     assert_eq!(code, Some(4), "{out}");
     // `check` evaluates the saved runs in the same way.
     for (name, code) in [("pass", 0), ("fail", 99), ("few", 4)] {

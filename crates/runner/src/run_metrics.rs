@@ -172,6 +172,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             by_op,
             events: &file.subscribers,
             health: file.health.verdict,
+            is_final: self.is_drained_and_recorded(),
             has_unsent_load: file.describe_unsent_load().is_some(),
             measured_s,
             longest_outage,

@@ -13,7 +13,7 @@ use fwit_run_file::health::{HealthVerdict, ThresholdResult};
 
 /// Minimum measured time to evaluate a rate, s.
 const MIN_S_FOR_RATE: f64 = 2.0;
-/// Minimum number of requests to evaluate an error fraction.
+/// Minimum number of requests to evaluate an error fraction during a run.
 const MIN_REQUESTS_FOR_ERROR_SHARE: u64 = 20;
 
 /// The numbers that thresholds are evaluated on.
@@ -29,6 +29,8 @@ pub struct ThresholdInput<'a> {
     pub longest_outage: Option<Micros>,
     /// Whether the latencies are those of a lighter load than the planned one.
     pub has_unsent_load: bool,
+    /// Whether no further requests will come, so that even a few decide a threshold.
+    pub is_final: bool,
 }
 
 impl<'a> From<&'a RunView> for ThresholdInput<'a> {
@@ -41,6 +43,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             measured_s: run.file.window.measured_s,
             longest_outage: run.file.longest_outage_us.map(Micros),
             has_unsent_load: run.file.describe_unsent_load().is_some(),
+            is_final: true,
         }
     }
 }
@@ -55,10 +58,12 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         None => Some(total),
         Some(op) => by_op.iter().find(|row| row.op.as_ref() == Some(op)),
     };
+    let min_requests = if input.is_final { 1 } else { MIN_REQUESTS_FOR_ERROR_SHARE };
     let value = row.and_then(|row| match threshold.metric {
         ThresholdMetric::Latency(measure, stat) => latency_stat_us(row, measure, stat),
-        ThresholdMetric::Errors => (row.successes() + row.errors() >= MIN_REQUESTS_FOR_ERROR_SHARE)
-            .then(|| row.error_share()),
+        ThresholdMetric::Errors => {
+            (row.successes() + row.errors() >= min_requests).then(|| row.error_share())
+        }
         ThresholdMetric::Rate => (measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
         ThresholdMetric::Health => {
             (verdict != HealthVerdict::NotJudged).then(|| f64::from(verdict as u8))
@@ -68,6 +73,10 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         ThresholdMetric::LostEventShare => expected_events.map(|expected| lost / expected),
     });
     let passes = |value: f64| threshold.operator.is_satisfied(value, threshold.limit);
+    let bound = row
+        .filter(|_| value.is_none() && input.is_final)
+        .and_then(|row| deciding_bound_us(row, threshold));
+    let (value, prefix) = bound.map_or((value, ""), |(us, prefix)| (Some(us), prefix));
     let format_value = |value: f64| match threshold.metric {
         ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
             Micros(value.round() as u64).to_string()
@@ -118,7 +127,10 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
             ThresholdMetric::Latency(..) | ThresholdMetric::Outage => v / 1e3,
             _ => v,
         }),
-        value_text: value.map_or_else(|| without_value.into(), format_value) + caveat,
+        value_text: format!(
+            "{prefix}{}{caveat}",
+            value.map_or_else(|| without_value.into(), format_value)
+        ),
         pass: value.filter(|_| !is_unknown).map(passes),
         stopped: false,
     }
@@ -146,6 +158,26 @@ fn latency_stat_us(row: &StatsRow, measure: Measure, stat: LatencyStatistic) -> 
                 .then(|| summary.at_us[percentile] as f64)
         }
     }
+}
+
+/// A percentile with too few samples lies between a lower one and the maximum. If the limit does
+/// not, this is the bound nearer to it, with the words before its value.
+fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<(f64, &'static str)> {
+    let ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(_)) = threshold.metric
+    else {
+        return None;
+    };
+    let summary = Some(row.latency(measure)).filter(|summary| summary.count > 0)?;
+    let shown = Percentile::ALL
+        .into_iter()
+        .filter_map(|lower| summary.percentile_us_if_enough_samples(lower));
+    let (low, high) =
+        (shown.max().unwrap_or(summary.at_us[Percentile::P50]) as f64, summary.max_us as f64);
+    if low > threshold.limit {
+        return Some((low, "at least "));
+    }
+    let has_timeouts = row.outcome_count(RequestOutcome::Timeout) > 0;
+    (high < threshold.limit && !has_timeouts).then_some((high, "at most "))
 }
 
 fn is_among_timeouts(row: &StatsRow, metric: ThresholdMetric) -> bool {
@@ -189,6 +221,7 @@ mod tests {
                 &t,
                 ThresholdInput {
                     has_unsent_load: false,
+                    is_final: false,
                     longest_outage: None,
                     total: &total,
                     by_op: std::slice::from_ref(&get),
@@ -225,6 +258,7 @@ mod tests {
                 &t,
                 ThresholdInput {
                     has_unsent_load: false,
+                    is_final: false,
                     longest_outage: None,
                     total: &row,
                     by_op: &[],
@@ -239,5 +273,30 @@ mod tests {
         let expected = "47.0 ms without redirects; “cluster” includes them: 90.0 ms, which fails";
         assert_eq!(description("service.p95 < 50ms"), expected);
         assert_eq!(description("service.p95 < 100ms"), "47.0 ms");
+    }
+
+    #[test]
+    fn a_small_sample_decides_what_it_can() {
+        let cluster = LatencySummary {
+            count: 200,
+            max_us: 90_000,
+            at_us: [5_000, 6_000, 7_000, 80_000, 90_000],
+            ..LatencySummary::default()
+        };
+        let mut run = RunView::new(fwit_run_file::format::RunFile::new(Default::default()));
+        (run.total.cluster, run.total.outcomes[RequestOutcome::Ok.index()]) = (cluster, 10);
+        let evaluate = |run: &RunView, text: &str| {
+            let result = evaluate_threshold(&parse_threshold(text, &[]).unwrap(), run.into());
+            (result.pass, result.value_text)
+        };
+        assert_eq!(evaluate(&run, "p99 < 1ms"), (Some(false), "at least 7.00 ms".into()));
+        assert_eq!(evaluate(&run, "p99 < 1s"), (Some(true), "at most 90.0 ms".into()));
+        assert_eq!(evaluate(&run, "p99 < 50ms").0, None);
+        assert_eq!(evaluate(&run, "errors = 0").0, Some(true));
+        run.total.outcomes[RequestOutcome::Timeout.index()] = 1;
+        assert_eq!(
+            (evaluate(&run, "errors = 0").0, evaluate(&run, "p99 < 1s").0),
+            (Some(false), None)
+        );
     }
 }
