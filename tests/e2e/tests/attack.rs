@@ -97,7 +97,7 @@ fn rejects_api_key_with_invalid_header_characters() {
 }
 
 #[test]
-fn endless_response_bodies_count_as_rejected() {
+fn endless_response_bodies_count_as_aborted() {
     let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Fixed(
         Duration::from_millis(5),
     )))
@@ -109,9 +109,13 @@ fn endless_response_bodies_count_as_rejected() {
     let load = json!({ "entities": 2, "think_ms": 20, "warmup_s": 0, "duration_s": 3 });
     start_run_with_options(&browser, &single_node_plan(&server, &load), &json!({}));
     let (_, file, view) = wait_for_run(&browser);
-    let rejected = view.total.outcome_count(RequestOutcome::Rejected);
-    assert!(rejected > 0 && view.total.successes() == 0, "{:?}", file.errors);
-    assert!(file.errors.iter().any(|e| e.text.contains("longer than 16 MiB")), "{:?}", file.errors);
+    let aborted = view.total.outcome_count(RequestOutcome::Aborted);
+    assert!(aborted > 0 && aborted == view.total.issued, "{:?}", file.errors);
+    assert!(
+        file.health.limits.iter().any(|text| text.contains("at most 16 MiB")),
+        "{:?}",
+        file.health
+    );
 }
 
 #[test]

@@ -50,7 +50,7 @@ pub struct TrialRequestResult {
     /// HTTP status, or 0 without a response.
     pub status: u16,
     /// The redirects before that status: `302 → /login → 200`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default)]
     pub redirects: Option<String>,
     /// The beginning of the response's text.
     #[serde(rename = "answer")]
