@@ -69,7 +69,11 @@ async fn printed_link_includes_token() {
     assert!(
         gateway.node_url(0).ends_with(gateway.printed_text_after("token: every path begins with "))
     );
-    assert!(gateway.printed_text_after("open: ").contains(&format!("={}&", gateway.node_url(0))));
+    assert!(
+        gateway
+            .printed_text_after("open: ")
+            .ends_with(&format!("{}&load=light", gateway.node_url(0)))
+    );
 }
 
 #[tokio::test]
