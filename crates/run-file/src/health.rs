@@ -144,6 +144,16 @@ impl GeneratorHealth {
         self.add_warning(WarningLevel::Hint, kind, text);
     }
 
+    pub fn warning(&self, kind: WarningKind) -> Option<&RunWarning> {
+        self.warnings.iter().find(|warning| warning.kind == kind)
+    }
+
+    /// Whether the load generator could not keep up with its own work.
+    pub fn was_busy(&self) -> bool {
+        use WarningKind::{CpuPressure, LateTimers, SendDelay};
+        [LateTimers, SendDelay, CpuPressure].into_iter().any(|kind| self.warning(kind).is_some())
+    }
+
     /// The verdict that follows from the warnings, for a run in which something was measured.
     pub fn verdict_from_warnings(&self) -> HealthVerdict {
         match self.timing_warnings.len() {

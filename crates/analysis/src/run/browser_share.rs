@@ -62,20 +62,16 @@ impl BrowserLimit {
         // Fast clients send more requests, so a median may not show the slow ones.
         let ranges = ops.iter().flat_map(|op| [range(op, median_us), range(op, mean_us)]).flatten();
         let is_explained = ranges.into_iter().all(|[low, high]| high - low <= HOPS * delay);
-        let has = |kind| {
-            runs.iter()
-                .any(|run| run.file.health.warnings.iter().any(|warning| warning.kind == kind))
-        };
-        let is_busy = [WarningKind::LateTimers, WarningKind::SendDelay, WarningKind::CpuPressure]
-            .into_iter()
-            .any(has);
-        match is_distorted || is_explained {
-            // Sticky clients have the connections of only one node, so their load is lighter.
-            _ if has(WarningKind::ConnectionLimit) => Some(Self::Overloaded),
-            true if is_busy => Some(Self::Overloaded),
-            true => Some(Self::TooSmall),
-            false => None,
+        // Sticky clients have the connections of only one node, so their load is lighter.
+        if runs.iter().any(|run| run.file.health.warning(WarningKind::ConnectionLimit).is_some()) {
+            return Some(Self::Overloaded);
         }
+        let was_busy = runs.iter().any(|run| run.file.health.was_busy());
+        (is_distorted || is_explained).then_some(if was_busy {
+            Self::Overloaded
+        } else {
+            Self::TooSmall
+        })
     }
 }
 

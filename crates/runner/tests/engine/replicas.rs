@@ -218,7 +218,7 @@ fn lagging_nodes_pass_and_diverged_nodes_fail() {
     );
 }
 
-fn status_of(view: &RunView, kind: CheckKind) -> CheckStatus {
+pub(super) fn status_of(view: &RunView, kind: CheckKind) -> CheckStatus {
     view.file.checks.iter().find(|check| check.kind == kind).unwrap().status
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::rc::Rc;
 
-use super::replicas::EmptyEventStream;
+use super::replicas::{EmptyEventStream, status_of};
 use super::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -162,10 +162,6 @@ impl FaultInjector for ConsulNodes {
     ) -> Pin<Box<dyn Future<Output = Result<(), String>> + 'a>> {
         Box::pin(std::future::ready(Ok(())))
     }
-}
-
-fn status_of(run: &RunView, kind: CheckKind) -> CheckStatus {
-    run.file.checks.iter().find(|check| check.kind == kind).unwrap().status
 }
 
 #[test]

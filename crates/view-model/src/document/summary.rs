@@ -45,9 +45,8 @@ pub fn run_summary(run: &RunView) -> RunSummary {
         .checks
         .iter()
         .find(|check| check.kind == CheckKind::Cleanup && check.status == CheckStatus::Passed);
-    let pauses = health.warnings.iter().find(|hint| hint.kind == WarningKind::ClientsPaused);
     let notes = [
-        pauses.map(|hint| hint.text.clone()),
+        health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
         stickiness::stickiness_note(run),
         subscribers::event_delivery_summary(run).map(|(_, line)| line),
         cleanup.map(|check| format!("Cleanup: {}.", check.detail)),

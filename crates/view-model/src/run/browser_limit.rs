@@ -25,19 +25,16 @@ pub fn with_default_browser_load(mut plan: Plan) -> Plan {
 
 /// How the browser limited a run, if it did. A capacity search names its own bottleneck.
 pub(super) fn find_browser_limit(run: &RunView) -> Option<&'static str> {
-    use WarningKind::{ConnectionLimit, CpuPressure, LateTimers, SendDelay};
-    let has = |kind| run.file.health.warnings.iter().any(|warning| warning.kind == kind);
+    let health = &run.file.health;
     if !run.is_browser_run()
         || run.file.capacity.is_some()
         || run.total.error_share() > MAX_ERROR_SHARE
     {
         None
-    } else if run.total.rate_per_s > EASY_RATE_PER_S
-        && [LateTimers, SendDelay, CpuPressure].into_iter().any(has)
-    {
+    } else if run.total.rate_per_s > EASY_RATE_PER_S && health.was_busy() {
         Some("it could not keep up with the load")
     } else {
-        has(ConnectionLimit).then_some("clients waited for its connections")
+        health.warning(WarningKind::ConnectionLimit).map(|_| "clients waited for its connections")
     }
 }
 
