@@ -4,6 +4,8 @@ use std::rc::Rc;
 
 use anyhow::bail;
 use anyhow::{Result, ensure};
+use fwit_analysis::grouping::entry_path;
+use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
@@ -15,8 +17,7 @@ use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::compared_runs::RunStyle;
-use fwit_view_model::comparison::groups::entry_path;
-use fwit_view_model::comparison::groups::{GroupTable, Grouping, GroupingChoice, NO_DIMENSION};
+use fwit_view_model::comparison::groups::GroupTable;
 use fwit_view_model::document::Document;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 
@@ -88,12 +89,7 @@ pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {
     } else {
         build_run_comparison(&views, &names, Measure::Cluster)
     };
-    let styles = Vec::from_iter(
-        names
-            .into_iter()
-            .enumerate()
-            .map(|(index, name)| RunStyle { name, ..RunStyle::default_for_index(index) }),
-    );
+    let styles = RunStyle::for_names(&names);
     comparison_document(ComparisonInput {
         comparison: &comparison,
         runs: &views,

@@ -6,14 +6,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason};
 use fwit_analysis::sweep::{SweepRun, describe_full_store, describe_settings, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
-use fwit_view_model::comparison::groups::{
-    GroupTable, Grouping, GroupingChoice, NO_DIMENSION, groups_headline,
-};
+use fwit_view_model::comparison::groups::{GroupTable, groups_headline};
 use fwit_view_model::document::{Block, Document, text_block};
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::number_format::format_count_with_noun;

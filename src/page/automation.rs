@@ -4,8 +4,9 @@
 use super::state::read_data_file;
 use std::rc::Rc;
 
+use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::view::Percentile;
-use fwit_view_model::comparison::groups::{GroupTable, GroupingChoice};
+use fwit_view_model::comparison::groups::GroupTable;
 use js_sys::{Array, Error, Function, JSON, Object, Promise, Reflect};
 use leptos::prelude::WithUntracked;
 use leptos::prelude::*;

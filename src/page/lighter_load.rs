@@ -1,8 +1,8 @@
 //! The offer to repeat runs with a load that the browser can send.
 
 use fwit_analysis::experiment::experiment_from_plans;
+use fwit_analysis::grouping::run_names::distinguishing_names;
 use fwit_analysis::run::view::RunView;
-use fwit_view_model::comparison::run_names::distinguishing_names;
 use fwit_view_model::run::browser_limit::lighter_plans;
 use leptos::prelude::*;
 

@@ -1,8 +1,9 @@
 //! The live view of the current run: its progress and its results so far.
 
+use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::view::LiveSnapshot;
 use fwit_analysis::run::view::{Measure, Percentile};
-use fwit_view_model::comparison::groups::{GroupTable, GroupingChoice};
+use fwit_view_model::comparison::groups::GroupTable;
 use fwit_view_model::document::comparison::group_charts_block;
 use fwit_view_model::document::{Block, TextStyle};
 use leptos::prelude::*;

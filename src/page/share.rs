@@ -1,6 +1,7 @@
 //! The Share button of results and comparisons, and its dialog with a link, a file, Markdown and a
 //! picture.
 
+use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::run::link::{LinkOptions, MAX_COMPARISON_LINK_CHARS};
 use fwit_analysis::run::operation_aliases::applicable_aliases;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
@@ -8,7 +9,6 @@ use fwit_analysis::run::view::Measure;
 use fwit_plan::plan::BaseUrl;
 use fwit_run_file::relabel::set_opened_from_in_json;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
-use fwit_view_model::comparison::groups::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_view_model::document::Document;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::share_link_messages::{describe_link_contents, describe_link_length};

@@ -9,6 +9,7 @@
 
 pub mod checks;
 pub mod experiment;
+pub mod grouping;
 pub mod live_summary;
 pub mod run;
 pub mod sweep;

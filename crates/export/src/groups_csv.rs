@@ -1,7 +1,8 @@
 //! Writes the table of a comparison as CSV: one line for each group and metric, with the group's
 //! dimensions.
 
-use fwit_view_model::comparison::groups::{Dimension, GroupTable};
+use fwit_analysis::grouping::Dimension;
+use fwit_view_model::comparison::groups::GroupTable;
 
 use crate::csv_writer::{escape_formula, rows_to_csv_text};
 use crate::error::ExportError;

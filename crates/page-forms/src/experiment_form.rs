@@ -1,7 +1,7 @@
 //! The form for an experiment: where problems are shown, and the labels of its fields.
 
+use fwit_plan::plan::field_labels::field_label;
 use fwit_plan::plan::{PlanField, PlanFieldKind, ValidationProblem};
-use fwit_view_model::page::plan_form;
 
 pub fn experiment_field_label(field: &str) -> String {
     let parts: Vec<&str> = field.splitn(3, '.').collect();
@@ -30,7 +30,7 @@ pub fn variant_label(variant_index: usize) -> String {
 
 /// The label of a plan's field in the table of variants.
 pub fn plan_field_label(path: &str) -> String {
-    plan_form::field_label(path)
+    field_label(path)
 }
 
 /// Assigns problems to the controls that show them, in the form's order. Problems of the plan are
@@ -41,7 +41,7 @@ pub fn assign_problems_to_controls(
     rows: &[PlanField],
 ) -> Vec<ValidationProblem> {
     let moved = |to: String, path: &str, message: &str| {
-        ValidationProblem::new(to, format!("{} {message}", plan_form::field_label(path)))
+        ValidationProblem::new(to, format!("{} {message}", field_label(path)))
     };
     let assign = |p: ValidationProblem| match p.field.split_once('.') {
         Some(("base", path)) => moved("base".into(), path, &p.message),

@@ -75,6 +75,11 @@ fn round_half_up(value: f64) -> u64 {
     below.saturating_add(u64::from(value - below as f64 >= 0.5))
 }
 
+/// A planned duration, without decimals that are zero.
+pub fn format_planned_duration(t: Micros) -> String {
+    t.to_string().replace(".00 ", " ").replace(".0 ", " ")
+}
+
 /// Appends a whole number: `write!` takes several times as long, which matters for a million
 /// numbers.
 pub fn append_integer(out: &mut String, mut number: u64) {

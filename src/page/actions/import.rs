@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use fwit_view_model::comparison::groups::entry_path;
-use fwit_view_model::comparison::groups::source_path;
+use fwit_analysis::grouping::entry_path;
+use fwit_analysis::grouping::source_path;
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};

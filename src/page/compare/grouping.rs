@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
-use fwit_view_model::comparison::groups::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;

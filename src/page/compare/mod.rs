@@ -110,7 +110,10 @@ fn ComparisonLayout(
         if grouping.read().is_by_single_run {
             styles.get()
         } else {
-            grouping.read().styles().into_iter().take(MAX_COMPARED_RUNS).collect()
+            RunStyle::for_names(&grouping.read().names)
+                .into_iter()
+                .take(MAX_COMPARED_RUNS)
+                .collect()
         }
     });
     view! {

@@ -46,8 +46,8 @@ use super::components::FilePicker;
 use super::published::PublishedRunsSection;
 use super::state::{EngineClient, NoticeQueue, PastedText, PlanFormState};
 use crate::browser::document;
+use fwit_plan::plan::field_labels::field_label;
 use fwit_plan::plan::{Plan, PlanDraft};
-use fwit_view_model::page::plan_form::field_label;
 use fwit_view_model::page::route::PlanPrefill;
 
 #[component]

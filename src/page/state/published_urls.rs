@@ -1,9 +1,9 @@
 //! Remembers where runs were opened from. Links name URLs instead of embedding the runs, and
 //! comparisons group by folders and file names.
 
+use fwit_analysis::grouping::source_path;
 use fwit_plan::plan::BaseUrl;
 use fwit_run_file::format::RunFile;
-use fwit_view_model::comparison::groups::source_path;
 
 use crate::browser::{document, prefs};
 

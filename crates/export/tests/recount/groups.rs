@@ -1,10 +1,9 @@
 //! Recounts a sweep of two builds, two sizes and three repeats, with one file missing.
 
+use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::charts::groups::ChartedGroups;
-use fwit_view_model::comparison::groups::{
-    GroupTable, Grouping, GroupingChoice, MetricKind, groups_headline,
-};
+use fwit_view_model::comparison::groups::{GroupTable, MetricKind, groups_headline};
 
 use super::comparisons::{extract, with_operation};
 use super::*;

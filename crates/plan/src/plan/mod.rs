@@ -9,6 +9,7 @@ mod base_url;
 pub mod chaos;
 mod draft;
 pub mod duration;
+pub mod field_labels;
 mod fields;
 mod file;
 mod line_rules;

@@ -10,10 +10,11 @@ use fwit_analysis::run::like_for_like::{
 use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunView};
 
 use super::change::Certainty;
-use super::differences::{NOTABLE_ERROR_SHARE, has_injected_fault};
-use super::run_names::without_repeat_number;
+use super::differences::NOTABLE_ERROR_SHARE;
 use crate::page::view_state::OPERATION_KINDS;
 use crate::run::browser_limit::find_limit_of_comparison;
+use fwit_analysis::grouping::run_names::has_injected_fault;
+use fwit_analysis::grouping::run_names::without_repeat_number;
 
 const MAX_NAMED_OPERATIONS: usize = 3;
 /// Values with a smaller ratio are a tie, even without a confidence interval.

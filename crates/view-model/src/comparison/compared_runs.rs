@@ -4,7 +4,7 @@
 //! The first run is always the baseline. A run keeps its name, colour and line style when it is
 //! moved.
 
-use super::groups::GroupingChoice;
+use fwit_analysis::grouping::GroupingChoice;
 use std::fmt;
 
 use fwit_analysis::run::compare::run_letter;
@@ -14,11 +14,9 @@ use fwit_chart::figure::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
 use fwit_plan::protocol::encode_query_value;
 
-/// The runs or groups in one chart are limited by the number of distinct colours and line styles.
-pub const MAX_COMPARED_RUNS: usize = SERIES_COLOR_COUNT;
+pub use fwit_analysis::grouping::{MAX_COMPARED_RUNS, MAX_NAME_CHARS};
 
-/// Maximum length of a run's name in a comparison.
-pub const MAX_NAME_CHARS: usize = 32;
+const _: () = assert!(MAX_COMPARED_RUNS == SERIES_COLOR_COUNT);
 
 /// The names of the colours, for users who can't see them.
 pub const COLOR_NAMES: [&str; SERIES_COLOR_COUNT] = [
@@ -63,6 +61,15 @@ impl RunStyle {
             color: n % SERIES_COLOR_COUNT,
             line_style: n % SERIES_COLOR_COUNT,
         }
+    }
+
+    /// The default styles of runs or groups with these names.
+    pub fn for_names(names: &[String]) -> Vec<RunStyle> {
+        let style = |(index, name): (usize, &String)| RunStyle {
+            name: name.clone(),
+            ..RunStyle::default_for_index(index)
+        };
+        names.iter().enumerate().map(style).collect()
     }
 
     pub fn color(&self) -> ColorName {

@@ -3,13 +3,13 @@
 
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
-use fwit_analysis::run::view::{Outage, RunFile, RunView, TimelineEventKind};
+use fwit_analysis::run::view::{Outage, RunView, TimelineEventKind};
 
-use super::settings::differing_settings;
 use crate::number_format::format_integer;
 use crate::run::checks;
 use crate::run::event_descriptions::format_elapsed;
 use crate::tone::ColorTone;
+use fwit_analysis::grouping::settings::{differing_settings, load_generator_name};
 
 /// Further settings are only counted.
 const MAX_LISTED_SETTINGS: usize = 3;
@@ -107,13 +107,6 @@ pub fn list_problems(runs: &[&RunView], names: &[String]) -> Vec<RunDifference> 
     problems
 }
 
-/// The timeline also has the faults that could not be injected.
-pub(super) fn has_injected_fault(run: &RunView) -> bool {
-    let RunFile { faults, timeline, .. } = &run.file;
-    let failed: u64 = faults.iter().map(|fault| u64::from(fault.failed)).sum();
-    timeline.iter().filter(|event| event.kind == TimelineEventKind::Fault).count() as u64 > failed
-}
-
 pub(super) fn longest_outage(run: &RunView) -> Option<&Outage> {
     run.outages.iter().max_by_key(|outage| outage.duration())
 }
@@ -159,15 +152,6 @@ fn setting_differences(runs: &[&RunView]) -> Vec<RunDifference> {
         list.push(difference(ColorTone::Plain, "Load settings", "the same"));
     }
     list
-}
-
-pub(super) fn load_generator_name(run: &RunView) -> String {
-    match &run.file.source {
-        Some(source) => source.tool.clone(),
-        None if run.is_simulated() => "simulation".into(),
-        None if run.is_native() => "native client".into(),
-        None => "browser".into(),
-    }
 }
 
 /// `n1`, `n1, then n3`, or a dash if no leader is known.

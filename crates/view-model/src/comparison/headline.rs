@@ -9,13 +9,13 @@ use fwit_quantities::units::capitalize;
 use super::change::Certainty;
 use super::claims::{Claim, ClaimedMetric, LatencyScope, comparison_claims};
 use super::differences::longest_outage;
-use super::run_names::{capitalize_generated, without_repeat_number};
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::percentile_label;
 use crate::run::selection::selection_label;
 use crate::run::stickiness::{
     describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
 };
+use fwit_analysis::grouping::run_names::{capitalize_generated, without_repeat_number};
 use fwit_analysis::run::select::RunSelection;
 
 /// `runs` are the parts of `whole_runs` that `selection` names, and `comparison` was computed from

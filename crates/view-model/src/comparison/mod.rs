@@ -6,5 +6,3 @@ pub mod compared_runs;
 pub mod differences;
 pub mod groups;
 pub mod headline;
-pub mod run_names;
-pub mod settings;

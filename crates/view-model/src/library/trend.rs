@@ -14,8 +14,8 @@ use fwit_chart::number::AxisQuantity;
 
 use crate::charts::{OptionalChart, some_chart};
 use crate::library::{LibraryCard, LibraryCardKind};
-use crate::page::plan_form::{field_label, format_field_value};
 use crate::run::import_source::has_start_time;
+use fwit_plan::plan::field_labels::{field_label, format_field_value};
 
 /// With more plan changes than this, their labels would be unreadable and are omitted.
 const MAX_LABELLED_CHANGES: usize = 8;
@@ -360,7 +360,8 @@ fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<Strin
             of_plan
                 .iter()
                 .filter(|d| {
-                    d.field != "seed" && !crate::comparison::settings::is_generated_field(&d.field)
+                    d.field != "seed"
+                        && !fwit_analysis::grouping::settings::is_generated_field(&d.field)
                 })
                 .map(|d| {
                     let values: Vec<String> =

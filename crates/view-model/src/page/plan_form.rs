@@ -1,12 +1,12 @@
 //! Helpers for the plan form: field labels, the control that shows each validation problem, presets
 //! and automatic names.
 
+use fwit_plan::plan::field_labels::field_label;
 use fwit_plan::plan::name::{self, GeneratedNameParts};
 use fwit_plan::plan::preset_mix_for_protocol;
 use fwit_plan::plan::{
     BaseUrl, NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem,
-    default_nodes, find_plan_field, preset_sim_cluster, sim_cluster_to_json, sim_node_index,
-    stages,
+    default_nodes, preset_sim_cluster, sim_cluster_to_json, sim_node_index, stages,
 };
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS, file::ProtocolFile};
@@ -39,53 +39,6 @@ pub fn control_id(form_id: &str, field: &str) -> String {
         );
     }
     id
-}
-
-/// Formats the JSON value of a plan field to match [`field_label`]. Booleans become yes and no.
-/// `disable_leader_stickiness` is inverted, because its label is "Leader-sticky".
-pub fn format_field_value(field: &str, value: &str) -> String {
-    match (field, value) {
-        ("disable_leader_stickiness", "true") => "no".into(),
-        ("disable_leader_stickiness", "false") | (_, "true") => "yes".into(),
-        (_, "false") => "no".into(),
-        (_, "null") => "none".into(),
-        _ => value.into(),
-    }
-}
-
-/// The label of a field in the page.
-pub fn field_label(field: &str) -> String {
-    let parts: Vec<&str> = field.split('.').collect();
-    let number =
-        |i: &str| i.parse::<usize>().map_or_else(|_| i.to_string(), |i| (i + 1).to_string());
-    match parts.as_slice() {
-        ["cluster", "nodes", i, "url"] => format!("Node {}, address", number(i)),
-        ["cluster", "nodes", i, "raft"] => format!("Node {}, Raft address", number(i)),
-        ["cluster", "nodes", i, "name"] => format!("Node {}, name", number(i)),
-        ["cluster", "nodes", i, "lanes", j] => {
-            format!("Node {}, extra address {}", number(i), number(j))
-        }
-        ["cluster", "nodes", i, ..] => format!("Node {}, extra addresses", number(i)),
-        ["cluster", "custom"] => "Protocol".into(),
-        ["cluster", "custom", rest @ ..] => format!("Protocol, {}", rest.join(".")),
-        ["cluster", "sim"] => "Simulated cluster".into(),
-        ["cluster", "sim", rest @ ..] => format!("Simulated cluster, {}", rest.join(".")),
-        ["cluster", "trusted_origins"] => "Trusted origins".into(),
-        ["cluster", "trusted_origins", i, ..] => format!("Trusted origin {}", number(i)),
-        ["mix", op] => format!("Weight of {op}"),
-        ["mix"] => "Operation weights".into(),
-        ["thresholds", i] => format!("Threshold {}", number(i)),
-        ["chaos", i] => format!("What happens, line {}", number(i)),
-        _ => match field {
-            "" => "Plan".into(),
-            "cluster.dialect" => "Protocol".into(),
-            "cluster.nodes" => "Nodes".into(),
-            "thresholds" => "Thresholds".into(),
-            "chaos" => "What happens meanwhile".into(),
-            "load.stages" => "Stages".into(),
-            other => find_plan_field(other).map_or_else(|| other.into(), |f| f.label.into_owned()),
-        },
-    }
 }
 
 /// The HTML `inputmode`, which selects the on-screen keyboard.
@@ -312,6 +265,7 @@ pub fn next_unused_node_name(draft: &PlanDraft) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use fwit_plan::plan::field_labels::format_field_value;
     use fwit_plan::plan::{Plan, preset_plan};
 
     fn quick_preset_draft() -> PlanDraft {

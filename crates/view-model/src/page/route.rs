@@ -10,7 +10,7 @@ use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::percent_decode;
 
 use crate::comparison::compared_runs::ComparedRuns;
-use crate::comparison::groups::GroupingChoice;
+use fwit_analysis::grouping::GroupingChoice;
 
 /// A view of the page.
 #[derive(Clone, Debug, PartialEq, Eq)]

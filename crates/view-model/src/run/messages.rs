@@ -11,6 +11,7 @@ use fwit_plan::plan::{
     ArrivalDistribution, LoadModel, Plan, SIM_PRESETS, preset_sim_cluster, stages,
 };
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
+pub use fwit_quantities::units::format_planned_duration;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::warning::WarningKind;
 
@@ -175,11 +176,6 @@ pub fn describe_plan(plan: &Plan) -> String {
         ),
         describe_operation_mix(&plan.mix)
     )
-}
-
-/// A planned duration, without decimals that are zero.
-pub fn format_planned_duration(t: Micros) -> String {
-    t.to_string().replace(".00 ", " ").replace(".0 ", " ")
 }
 
 /// Milliseconds with at most one decimal.

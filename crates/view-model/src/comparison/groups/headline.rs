@@ -5,10 +5,10 @@ use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::units::capitalize;
 use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
 
-use super::layout::Grouping;
 use super::metrics::MetricKind;
 use super::table::{GroupChange, GroupTable};
 use crate::number_format::{format_count_with_noun, format_percent};
+use fwit_analysis::grouping::Grouping;
 
 const MAX_SENTENCES: usize = 3;
 /// A row is the example for a single operation's change only if that is much the largest.

@@ -8,8 +8,8 @@ use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
 use serde::Serialize;
 
-use super::layout::Grouping;
 use super::metrics::{GroupMetric, MetricKind, has_mostly_failed, list_metrics};
+use fwit_analysis::grouping::Grouping;
 
 const SIGNIFICANCE_LEVEL: f64 = 0.05;
 /// A smaller change is within the precision of the histograms.

@@ -5,6 +5,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
 use super::*;
+use fwit_analysis::grouping::{Grouping, GroupingChoice};
 
 fn run(clients: u32, [p50_ms, p99_ms, rate]: [f64; 3]) -> RunView {
     let mut view = RunView::new(RunFile::new(Default::default()));

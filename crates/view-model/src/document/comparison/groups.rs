@@ -9,11 +9,9 @@ use super::{
     time_charts_block,
 };
 use crate::charts::groups::ChartedGroups;
-use crate::comparison::compared_runs::MAX_COMPARED_RUNS;
+use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, RunStyle};
 use crate::comparison::differences::{RunDifference, describe_leaders, join_values, list_problems};
-use crate::comparison::groups::{
-    Dimension, GroupTable, Grouping, MetricKind, groups_headline, list_findings,
-};
+use crate::comparison::groups::{GroupTable, MetricKind, groups_headline, list_findings};
 use crate::document::Selector;
 use crate::document::{
     Block, ChartSync, CheckStatus, Document, MAIN_CHART_HEIGHT, PageControl, TextStyle,
@@ -23,6 +21,7 @@ use crate::number_format::format_count_with_noun;
 use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::selection::selection_label;
 use crate::tone::ColorTone;
+use fwit_analysis::grouping::{Dimension, Grouping};
 
 const MAX_LISTED_DIFFERENCES: usize = 4;
 const DOT_ROW_HEIGHT: f64 = 32.0;
@@ -127,7 +126,7 @@ fn dashboard_charts(input: ComparisonInput, table: &GroupTable) -> Vec<Block> {
     let styles = Vec::from_iter(
         row.runs
             .iter()
-            .zip(table.grouping.styles())
+            .zip(RunStyle::for_names(&table.grouping.names))
             .flat_map(|(group, style)| vec![style; group.len()]),
     );
     let [runs, whole_runs] = &[input.runs, input.whole_runs]

@@ -30,7 +30,6 @@ use crate::charts::{self, shift};
 use crate::comparison::change::CERTAINTY_LEGEND;
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::list_differences;
-use crate::comparison::groups::Grouping;
 use crate::comparison::headline::comparison_headline;
 use crate::comparison::headline::latency_groups_headline;
 use crate::page::share_link_messages::omitted_data_message;
@@ -39,6 +38,7 @@ use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
 use crate::tone::ColorTone;
+use fwit_analysis::grouping::Grouping;
 use fwit_run_file::import_source::{ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES};
 
 pub use self::groups::group_charts_block;

@@ -8,16 +8,16 @@ use super::ComparisonInput;
 use crate::comparison::change::{ChangeDescription, uncertain_latency_change};
 use crate::comparison::claims::{find_metric, latencies_by_kind_us, latency_metric};
 use crate::comparison::differences::describe_leaders;
-use crate::comparison::settings::{differing_settings, is_generated_field};
 use crate::document::table::table_row;
 use crate::document::{Block, ColumnHeader, DocumentTable, TableCell, number_column, text_column};
 use crate::number_format::format_ms;
-use crate::page::plan_form::{field_label, format_field_value};
 use crate::page::view_state::percentile_label;
 use crate::run::table_cells::{
     StatColumn, collapsed_and_visible_differences, format_compared_metric,
 };
 use crate::run::{import_source, messages};
+use fwit_analysis::grouping::settings::{differing_settings, is_generated_field};
+use fwit_plan::plan::field_labels::{field_label, format_field_value};
 
 /// More settings than this are only in the tab Details.
 const MAX_SETTING_COLUMNS: usize = 3;

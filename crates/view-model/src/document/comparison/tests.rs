@@ -12,7 +12,7 @@ use fwit_analysis::run::view::{
 };
 
 use super::*;
-use crate::comparison::run_names::distinguishing_names;
+use fwit_analysis::grouping::run_names::distinguishing_names;
 
 /// A run with 20 + `more_per_s` requests per second, of which half are writes.
 fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFile {

@@ -1,19 +1,19 @@
 //! Finds the dimensions of runs: the tags, folders, names and settings in which they differ.
 
-use fwit_analysis::run::compare::{PlanDifference, diff_run_plans};
-use fwit_analysis::run::view::{RunFile, RunView};
-use fwit_analysis::sweep::short_name_of_path;
+use crate::run::compare::{PlanDifference, diff_run_plans};
+use crate::run::view::{RunFile, RunView};
+use crate::sweep::short_name_of_path;
 use fwit_run_file::import_source::file_stem;
 use serde::Serialize;
 
+use super::MAX_NAME_CHARS;
 use super::names::{
     independent_parts, level_count, levels_of, remove_job_numbers, remove_repeat_numbers,
     split_quantity, without_timestamps_and_seeds,
 };
-use crate::comparison::compared_runs::MAX_NAME_CHARS;
-use crate::comparison::differences::load_generator_name;
-use crate::comparison::settings::{DifferingSetting, IMPORTED_SETTINGS, is_generated_field};
-use crate::number_format::format_count_with_noun;
+use super::settings::load_generator_name;
+use super::settings::{DifferingSetting, IMPORTED_SETTINGS, is_generated_field};
+use fwit_run_file::count_format::format_count_with_noun;
 
 const MISSING: &str = "–";
 /// Bounds the work for a hostile name.

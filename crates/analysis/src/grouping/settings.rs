@@ -1,12 +1,12 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
-use fwit_analysis::run::compare::{PlanDifference, diff_run_plans};
-use fwit_analysis::run::view::RunView;
+use crate::run::compare::{PlanDifference, diff_run_plans};
+use crate::run::view::RunView;
 use fwit_quantities::units::{Micros, capitalize};
 
-use crate::number_format::format_count_with_noun;
-use crate::page::plan_form::{field_label, format_field_value};
-use crate::run::messages::format_planned_duration;
+use fwit_plan::plan::field_labels::{field_label, format_field_value};
+use fwit_quantities::units::format_planned_duration;
+use fwit_run_file::count_format::format_count_with_noun;
 
 pub(super) const STICKY: &str = "sticky";
 pub(super) const NOT_STICKY: &str = "not sticky";
@@ -64,8 +64,8 @@ pub fn is_generated_field(field: &str) -> bool {
     field.starts_with("cluster.nodes.") && field.contains(".lanes")
 }
 
-/// The settings that differ, the load first. Faults are left to [`super::differences`], which
-/// reports what was injected instead of what was planned.
+/// The settings that differ, the load first. Faults are left out, because results report what was
+/// injected instead of what was planned.
 pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     let mut plans = diff_run_plans(runs);
     let has_real_run = runs.iter().any(|run| !run.is_simulated());
@@ -108,4 +108,13 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     }));
     settings.extend(measured("Duration", false, durations.unzip()));
     settings
+}
+
+pub fn load_generator_name(run: &RunView) -> String {
+    match &run.file.source {
+        Some(source) => source.tool.clone(),
+        None if run.is_simulated() => "simulation".into(),
+        None if run.is_native() => "native client".into(),
+        None => "browser".into(),
+    }
 }

@@ -1,13 +1,13 @@
 //! Decides which dimension is compared, and arranges the runs in rows and groups.
 
-use fwit_analysis::run::view::RunView;
+use crate::run::view::RunView;
 use serde::Serialize;
 
+use super::MAX_COMPARED_RUNS;
 use super::dimensions::{Dimension, DimensionKind, find_dimensions, joint_levels};
 use super::names::{level_count, levels_of, natural_order};
-use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, RunStyle};
-use crate::comparison::run_names::distinguishing_names;
-use crate::number_format::format_count_with_noun;
+use super::run_names::distinguishing_names;
+use fwit_run_file::count_format::format_count_with_noun;
 
 /// Selects no dimension.
 pub const NO_DIMENSION: &str = "none";
@@ -81,7 +81,7 @@ impl Grouping {
         let find = |name: &str| {
             dimensions.iter().find(|known| {
                 known.members().any(|member| {
-                    member.name.eq_ignore_ascii_case(fwit_analysis::sweep::short_name_of_path(name))
+                    member.name.eq_ignore_ascii_case(crate::sweep::short_name_of_path(name))
                 })
             })
         };
@@ -239,17 +239,6 @@ impl Grouping {
             "{}{by}{across}, {repeats}{pooled}",
             format_count_with_noun(sizes.iter().sum::<usize>() as u64, "run")
         )
-    }
-
-    pub fn styles(&self) -> Vec<RunStyle> {
-        self.names
-            .iter()
-            .enumerate()
-            .map(|(index, name)| RunStyle {
-                name: name.clone(),
-                ..RunStyle::default_for_index(index)
-            })
-            .collect()
     }
 
     /// One distinct name per run, such as `v2, 8 clients #3`.

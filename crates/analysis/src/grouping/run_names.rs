@@ -1,10 +1,9 @@
 //! Names compared runs by what distinguishes them.
 
-use fwit_analysis::run::view::RunView;
+use crate::run::view::{RunFile, RunView, TimelineEventKind};
 use fwit_quantities::units::capitalize;
 
-use super::compared_runs::MAX_NAME_CHARS;
-use super::differences::has_injected_fault;
+use super::MAX_NAME_CHARS;
 use super::settings::{DifferingSetting, NOT_STICKY, STICKY, differing_settings};
 
 const WITH_FAULT: &str = "with fault";
@@ -54,8 +53,15 @@ pub fn distinguishing_names(runs: &[&RunView]) -> Vec<String> {
     names.iter().enumerate().map(number).collect()
 }
 
+/// The timeline also has the faults that could not be injected.
+pub fn has_injected_fault(run: &RunView) -> bool {
+    let RunFile { faults, timeline, .. } = &run.file;
+    let failed: u64 = faults.iter().map(|fault| u64::from(fault.failed)).sum();
+    timeline.iter().filter(|event| event.kind == TimelineEventKind::Fault).count() as u64 > failed
+}
+
 /// The name as it begins a sentence. Capitalizing a user's word, such as “etcd”, would change it.
-pub(super) fn capitalize_generated(name: &str) -> String {
+pub fn capitalize_generated(name: &str) -> String {
     let mut rests = [STICKY, NOT_STICKY, WITH_FAULT, NO_FAULT, UNNAMED]
         .into_iter()
         .filter_map(|phrase| name.strip_prefix(phrase));
@@ -67,7 +73,7 @@ pub(super) fn capitalize_generated(name: &str) -> String {
 }
 
 /// `sticky` for `sticky #2`: the name that a run shares with its repeats.
-pub(super) fn without_repeat_number(name: &str) -> &str {
+pub fn without_repeat_number(name: &str) -> &str {
     let numbered = name.rsplit_once(" #").filter(|(_, number)| number.parse::<u8>().is_ok());
     numbered.map_or(name, |(shared, _)| shared)
 }
@@ -122,7 +128,7 @@ fn distinct_name_parts(names: &[&str]) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_analysis::run::sample::sample_run_view;
+    use crate::run::sample::sample_run_view;
 
     fn names(runs: &[(&str, u32, bool)]) -> Vec<String> {
         let view = |(name, clients, is_sticky): &(&str, u32, bool)| {

@@ -1,0 +1,16 @@
+//! Arranges compared runs. Runs with equal dimensions form a group. One dimension is compared, and
+//! the others make rows, each with its own baseline.
+
+mod dimensions;
+mod layout;
+mod names;
+pub mod run_names;
+pub mod settings;
+
+pub use dimensions::{Dimension, entry_path, source_path};
+pub use layout::{GroupRow, Grouping, GroupingChoice, NO_DIMENSION};
+
+/// Maximum length of a run's name in a comparison.
+pub const MAX_NAME_CHARS: usize = 32;
+/// One chart has distinct colours and line styles for this many runs or groups.
+pub const MAX_COMPARED_RUNS: usize = 12;
