@@ -82,7 +82,8 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
     let result = run.view.file.capacity.as_ref();
     if let Some(result) = result {
         sheet.add_blank_line();
-        sheet.add_paragraph(TerminalTone::Strong, &capacity::capacity_summary(result));
+        sheet.add_paragraph(TerminalTone::Strong, &capacity::capacity_headline(result));
+        sheet.add_paragraph(TerminalTone::Plain, &capacity::capacity_reason(result));
     }
     let saved = save::print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
     if flags.json {

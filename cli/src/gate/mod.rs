@@ -127,7 +127,7 @@ pub fn print_json_result(mut fields: Value, checks: &[Check], exit: ExitOutcome)
 /// The fields of `--json` for a run. `file` is where it was saved.
 pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
     let result = match &run.file.capacity {
-        Some(capacity) => fwit_view_model::run::capacity::capacity_summary(capacity),
+        Some(capacity) => fwit_view_model::run::capacity::capacity_headline(capacity),
         None => fwit_view_model::run::verdict::run_verdict(run).headline,
     };
     let problem = fwit_view_model::run::checks::describe_worst_problem(run.file.checks.iter());

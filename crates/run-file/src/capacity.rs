@@ -14,7 +14,7 @@ pub struct CapacityResult {
     pub found: CapacityFinding,
     /// The estimate. For `at_least` and `missed`, the rate that was tried.
     pub per_s: f64,
-    /// See [`CapacityResult::sustained_step`]. Absent in older files.
+    /// What [`CapacityResult::sustained_step`] delivered. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub passed_per_s: Option<f64>,
     /// The 95 % confidence interval for `between`.
@@ -89,23 +89,22 @@ impl CapacityResult {
             })
     }
 
-    /// The step with the highest rate that passed, below all that failed. A failure does not count
-    /// if its immediate repetition passed.
+    pub fn lowest_failed_per_s(&self) -> Option<f64> {
+        let failed = self.steps.iter().filter(|step| !self.has_passed(step));
+        failed.map(|step| step.rate_per_s).reduce(f64::min)
+    }
+
+    /// The step that delivered the most, among those below every rate that failed even once.
     pub fn sustained_step(&self) -> Option<&CapacityStep> {
-        let is_withdrawn = |index: usize| {
-            self.steps.get(index + 1).is_some_and(|next| {
-                next.rate_per_s == self.steps[index].rate_per_s && self.has_passed(next)
-            })
-        };
-        let failed = self
-            .steps
-            .iter()
-            .enumerate()
-            .filter(|(index, step)| !self.has_passed(step) && !is_withdrawn(*index));
-        let lowest_failed = failed.map(|(_, step)| step.rate_per_s).fold(f64::INFINITY, f64::min);
-        self.steps
-            .iter()
-            .filter(|step| step.rate_per_s < lowest_failed && self.has_passed(step))
-            .max_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s))
+        let lowest_failed = self.lowest_failed_per_s().unwrap_or(f64::INFINITY);
+        let below = self.steps.iter().filter(|step| step.rate_per_s < lowest_failed);
+        below.max_by(|a, b| a.delivered_per_s().total_cmp(&b.delivered_per_s()))
+    }
+}
+
+impl CapacityStep {
+    /// A backlog or random arrivals can make the responses of a step fewer or more than its rate.
+    pub fn delivered_per_s(&self) -> f64 {
+        self.successes_per_s.min(self.rate_per_s)
     }
 }

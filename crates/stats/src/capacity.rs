@@ -55,6 +55,8 @@ pub struct CapacityEstimator {
     /// The fraction of late requests that is allowed, above 0 and below 1.
     allowed_late_fraction: f64,
     steps: Vec<RateStepResult>,
+    /// The lowest rate that failed and then passed.
+    unreliable_rate: Option<f64>,
 }
 
 impl CapacityEstimator {
@@ -66,14 +68,16 @@ impl CapacityEstimator {
             max_rate: highest,
             allowed_late_fraction: allowed,
             steps: Vec::new(),
+            unreliable_rate: None,
         }
     }
 
     /// Adds the result of a step. The first rate that fails is repeated immediately. If it then
-    /// passes, the earlier step is treated as an outlier and removed.
+    /// passes, the estimate leaves out the earlier step as an outlier.
     pub fn add_step(&mut self, step: RateStepResult) {
         if self.is_within_limit(&step) && self.rate_to_repeat() == Some(step.rate) {
             self.steps.pop();
+            self.unreliable_rate = Some(step.rate.min(self.unreliable_rate.unwrap_or(f64::MAX)));
         }
         self.steps.push(step);
     }
@@ -85,6 +89,14 @@ impl CapacityEstimator {
             .last()
             .filter(|last| failures == 1 && !self.is_within_limit(last))
             .map(|last| last.rate)
+    }
+
+    /// A rate just below the unreliable one, unless such a rate was tried. Only rates below every
+    /// failure are reported as sustained, so the gap below it must be closed.
+    fn rate_below_unreliable(&self) -> Option<f64> {
+        let rate = self.unreliable_rate? / libm::exp(BRACKET_TOLERANCE / 2.0);
+        let is_tried = self.steps.iter().any(|step| step.rate == rate);
+        (!is_tried && rate >= self.min_rate).then_some(rate)
     }
 
     pub fn is_within_limit(&self, step: &RateStepResult) -> bool {
@@ -114,7 +126,7 @@ impl CapacityEstimator {
     /// The next rate to try. `None` if the highest rate passed twice, or the lowest rate failed
     /// twice.
     pub fn next_rate(&self) -> Option<f64> {
-        if let Some(rate) = self.rate_to_repeat() {
+        if let Some(rate) = self.rate_to_repeat().or(self.rate_below_unreliable()) {
             return Some(rate);
         }
         let tried = |rate: f64| self.steps.iter().filter(|s| s.rate == rate).count();
@@ -301,6 +313,19 @@ mod tests {
         }
         let CapacityInterval { low, high, .. } = search.estimate(0.0).unwrap();
         assert!(low <= 500.0 && high >= 500.0 && high / low < 1.2, "{low} {high}");
+    }
+
+    #[test]
+    fn searches_the_gap_below_a_rate_that_failed_once() {
+        let mut search = CapacityEstimator::new(50.0, [5.0, 10_000.0], 0.01);
+        let mut rates = Vec::new();
+        for step in 0..8 {
+            let rate = search.next_rate().unwrap();
+            let late = f64::from(step == 4 || rate > 500.0);
+            search.add_step(RateStepResult { rate, requests: 500.0, late_fraction: late });
+            rates.push(rate.round());
+        }
+        assert_eq!(rates[3..7], [246.0, 418.0, 418.0, 409.0]);
     }
 
     #[test]

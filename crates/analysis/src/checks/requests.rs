@@ -3,7 +3,7 @@
 use fwit_plan::plan::threshold::{self, ThresholdMetric};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::capacity::{CapacityFinding, CapacityResult};
+use fwit_run_file::capacity::{CapacityFinding, CapacityResult, CapacityStep};
 use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 
@@ -173,7 +173,7 @@ pub(super) fn evaluate_reads_return_values(file: &RunFile) -> StatusAndDetail {
 
 pub(super) fn evaluate_any_rate_met_limit(capacity: &CapacityResult) -> Option<StatusAndDetail> {
     let rate = format_three_significant_digits(
-        capacity.sustained_step().map_or(capacity.per_s, |step| step.rate_per_s),
+        capacity.sustained_step().map_or(capacity.per_s, CapacityStep::delivered_per_s),
     );
     match capacity.found {
         CapacityFinding::Between | CapacityFinding::AtLeast => {

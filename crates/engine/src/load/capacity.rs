@@ -176,7 +176,7 @@ impl CapacitySearch {
             steps: steps.iter().map(|j| j.step).collect(),
             ..CapacityResult::default()
         };
-        capacity.passed_per_s = capacity.sustained_step().map(|step| step.rate_per_s);
+        capacity.passed_per_s = capacity.sustained_step().map(CapacityStep::delivered_per_s);
         let passed = |j: &&StepMeasurements| search.is_within_limit(&to_rate_step_result(j));
         let max_passed_rate =
             steps.iter().filter(passed).map(|j| j.step.rate_per_s).reduce(f64::max);
@@ -187,7 +187,7 @@ impl CapacitySearch {
         };
         let Some(estimate) = search.estimate(unseen) else {
             let min_rate = steps.iter().map(|j| j.step.rate_per_s).reduce(f64::min);
-            (capacity.found, capacity.per_s) = match (capacity.passed_per_s, min_rate) {
+            (capacity.found, capacity.per_s) = match (max_passed_rate, min_rate) {
                 (Some(max_passed_rate), _) => (CapacityFinding::AtLeast, max_passed_rate),
                 (None, Some(min_rate)) => (CapacityFinding::Missed, min_rate),
                 _ => return capacity,

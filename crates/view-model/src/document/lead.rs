@@ -229,7 +229,7 @@ pub(super) fn capacity_metric_tiles(search: &CapacityResult) -> Option<Block> {
     Some(Block::Tiles(vec![
         plain_tile(
             "Throughput",
-            format_three_significant_digits(step.successes_per_s),
+            capacity::format_rate(step.delivered_per_s()),
             "/s",
             caption.clone(),
         ),

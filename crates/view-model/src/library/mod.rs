@@ -154,7 +154,7 @@ impl LibraryCard {
         };
         match view.file.capacity.as_ref().and_then(crate::run::capacity::step_near_capacity) {
             Some(step) => LibraryCard {
-                rate_per_s: step.successes_per_s,
+                rate_per_s: step.delivered_per_s(),
                 p50_us: Some(step.p50_us),
                 p95_us: None,
                 p99_us: Some(step.p99_us),

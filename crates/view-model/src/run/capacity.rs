@@ -1,4 +1,4 @@
-//! Presents a capacity search: a two-sentence summary, progress messages, and a chart of latency by
+//! Presents a capacity search: its headline and reason, progress messages, and a chart of latency by
 //! request rate.
 
 use fwit_analysis::run::view::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
@@ -18,7 +18,7 @@ use crate::number_format::format_integer;
 const MAX_NAMED_NODES: usize = 5;
 
 /// A rate with three digits, or as a whole number from 100 on.
-fn format_rate(per_s: f64) -> String {
+pub(crate) fn format_rate(per_s: f64) -> String {
     if per_s >= 100.0 {
         format_integer(per_s.round() as u64)
     } else {
@@ -29,26 +29,38 @@ fn format_rate(per_s: f64) -> String {
 /// The result in one sentence.
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
     let (limit, estimate) = (&capacity.limit, format_rate(capacity.per_s));
-    let passed = capacity.sustained_step().map(|step| format_rate(step.rate_per_s));
-    match (capacity.found, passed, capacity.interval_per_s) {
-        (CapacityFinding::Nothing, ..) => "No rate was tested to completion.".into(),
-        (CapacityFinding::Missed, ..) => {
+    let sustained = capacity.sustained_step().map(|step| format_rate(step.delivered_per_s()));
+    match (capacity.found, sustained) {
+        (CapacityFinding::Nothing, _) => "No rate was tested to completion.".into(),
+        (CapacityFinding::Missed, _) => {
             format!("{limit} is not met even at {estimate} requests/s.")
         }
-        (_, None, _) => format!("No rate met {limit} reliably."),
-        (CapacityFinding::Between, Some(passed), Some([low, high])) => format!(
-            "The cluster sustains {passed} requests/s with {limit}. Its estimated capacity is {estimate} ({} to {}).",
-            format_rate(low),
-            format_rate(high)
-        ),
-        (_, Some(passed), _) => {
-            format!("The cluster sustains at least {passed} requests/s with {limit}.")
+        (_, None) => format!("No rate met {limit} reliably."),
+        (CapacityFinding::Between, Some(rate)) => {
+            format!("The cluster sustains {rate} requests/s with {limit}.")
+        }
+        (CapacityFinding::AtLeast, Some(rate)) => {
+            format!("The cluster sustains at least {rate} requests/s with {limit}.")
         }
     }
 }
 
+/// The line below the headline.
+pub fn capacity_reason(capacity: &CapacityResult) -> String {
+    let failed = capacity
+        .lowest_failed_per_s()
+        .filter(|_| capacity.found != CapacityFinding::Missed)
+        .map(|rate| format!("A step at {}/s failed.", format_rate(rate)));
+    let estimate = capacity.interval_per_s.map(|interval| {
+        let [low, high] = interval.map(format_rate);
+        format!("The estimate is {}/s ({low} to {high}).", format_rate(capacity.per_s))
+    });
+    let sentences = [failed, estimate, describe_bottleneck(capacity)];
+    Vec::from_iter(sentences.into_iter().flatten()).join(" ")
+}
+
 /// What limits the capacity, and how to find out more. `None` if it is unknown.
-pub fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
+fn describe_bottleneck(capacity: &CapacityResult) -> Option<String> {
     if capacity.found == CapacityFinding::Missed {
         let step = capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s))?;
         return Some(format!("A request takes {} there (median).", Micros(step.p50_us)));
@@ -90,15 +102,6 @@ pub fn step_near_capacity(capacity: &CapacityResult) -> Option<&CapacityStep> {
     capacity
         .sustained_step()
         .or_else(|| capacity.steps.iter().min_by(|a, b| a.rate_per_s.total_cmp(&b.rate_per_s)))
-}
-
-/// The headline followed by the bottleneck.
-pub fn capacity_summary(capacity: &CapacityResult) -> String {
-    [capacity_headline(capacity)]
-        .into_iter()
-        .chain(describe_bottleneck(capacity))
-        .collect::<Vec<_>>()
-        .join(" ")
 }
 
 /// The load that a search will send, shown before it starts.
@@ -209,12 +212,17 @@ mod tests {
             per_s: 1_840.4,
             interval_per_s: Some([1_790.0, 1_881.0]),
             bottleneck: Some(Bottleneck::Node { name: "n1".into(), leads: true }),
-            steps: vec![CapacityStep { rate_per_s: 1_800.0, ..Default::default() }],
+            steps: vec![CapacityStep {
+                rate_per_s: 1_800.0,
+                successes_per_s: 1_803.0,
+                ..Default::default()
+            }],
         };
         assert_eq!(
             capacity_headline(&capacity),
-            "The cluster sustains 1800 requests/s with cluster.p99 < 200ms. Its estimated capacity is 1840 (1790 to 1881)."
+            "The cluster sustains 1800 requests/s with cluster.p99 < 200ms."
         );
+        assert!(capacity_reason(&capacity).starts_with("The estimate is 1840/s (1790 to 1881)."));
         let cause_of = |capacity: &CapacityResult| describe_bottleneck(capacity).unwrap();
         assert_eq!(
             cause_of(&capacity),
@@ -237,18 +245,16 @@ mod tests {
     }
 
     #[test]
-    fn the_headline_names_no_rate_at_or_above_a_failed_one() {
+    fn the_headline_names_a_delivered_rate_below_every_failure() {
         let step = |(rate_per_s, late)| CapacityStep {
             rate_per_s,
             late,
-            successes_per_s: rate_per_s,
+            successes_per_s: 0.95 * rate_per_s,
             p99_us: 5,
             ..CapacityStep::default()
         };
         let steps =
-            [(100.0, 0.5), (100.0, 0.0), (246.0, 0.0), (418.0, 0.0), (710.0, 0.9), (418.0, 0.3)]
-                .map(step)
-                .into();
+            [(100.0, 0.0), (246.0, 0.0), (418.0, 0.3), (418.0, 0.0), (710.0, 0.9)].map(step).into();
         let capacity = CapacityResult {
             limit: "set.cluster.p99 < 500ms".into(),
             found: CapacityFinding::Between,
@@ -257,9 +263,10 @@ mod tests {
             steps,
             ..CapacityResult::default()
         };
-        assert!(capacity_headline(&capacity).starts_with("The cluster sustains 246 requests/s"));
+        assert!(capacity_headline(&capacity).starts_with("The cluster sustains 234 requests/s"));
+        assert!(capacity_reason(&capacity).starts_with("A step at 418/s failed."));
         let chart = latency_by_rate_chart(&capacity).unwrap().unwrap();
         let is_failed = Vec::from_iter(chart.data_table().rows(0, 9).map(|row| row[3] != "–"));
-        assert_eq!(is_failed, [true, false, false, false, true, true]);
+        assert_eq!(is_failed, [false, false, true, false, true]);
     }
 }

@@ -72,7 +72,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     }
     if let Some(found) = &run.file.capacity {
         let (headline, cause) =
-            (capacity::capacity_headline(found), capacity::describe_bottleneck(found));
+            (capacity::capacity_headline(found), Some(capacity::capacity_reason(found)));
         return RunVerdict { headline, cause, ..RunVerdict::default() };
     }
     let shifted = describe_latency_shift_after_event(run);
