@@ -119,7 +119,9 @@ fn exit_code_follows_relevant_benchmark_metrics() {
                 &["--fail-if-worse"],
             );
             assert_eq!(exit_code, *code, "{a} | {b}: {text}");
-            assert!(json["answer"].as_str().unwrap().contains(named), "{a} | {b}: {json}");
+            // A headline names only a change. The checks and warnings have the rest.
+            let place = if *code == 99 { &json["answer"] } else { &json };
+            assert!(place.to_string().contains(named), "{a} | {b}: {json}");
         };
         // The order of the builds is random, so a repetition often starts with the other one. Both
         // mostly wait, so they run concurrently.

@@ -203,6 +203,18 @@ fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
     );
 }
 
+/// They are written anew from the periods whenever an experiment is opened.
+fn remove_sentences_of_comparisons(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|name, _| !["headline", "text"].contains(&name.as_str()));
+            fields.values_mut().for_each(remove_sentences_of_comparisons);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_sentences_of_comparisons),
+        _ => {}
+    }
+}
+
 /// Whether `read` has every value of `stored`. Numbers may differ in their notation.
 fn has_every_value(read: &Value, stored: &Value) -> bool {
     match stored {
@@ -230,8 +242,9 @@ fn files_and_links_of_29_december_open_completely() {
             continue;
         }
         let bytes = std::fs::read(&path).unwrap();
-        let stored: Value =
+        let mut stored: Value =
             serde_json::from_slice(&fwit_run_file::decompress_and_decode(&bytes).unwrap()).unwrap();
+        remove_sentences_of_comparisons(stored.get_mut("comparisons").unwrap_or(&mut Value::Null));
         let read = match stored["format"].as_str().unwrap() {
             "fwit-run" => serde_json::to_string(&run::read_run_with_view(&bytes).unwrap().0),
             _ => serde_json::to_string(&experiment::read_and_analyze_experiment(&bytes).unwrap().0),
