@@ -6,6 +6,7 @@ use anyhow::bail;
 use anyhow::{Result, ensure};
 use fwit_analysis::grouping::entry_path;
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
@@ -17,7 +18,7 @@ use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::compared_runs::RunStyle;
-use fwit_view_model::comparison::groups::GroupTable;
+use fwit_view_model::comparison::json::comparison_json;
 use fwit_view_model::document::Document;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 
@@ -63,10 +64,11 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     if flags.json || flags.csv {
         // The JSON output labels the runs A, B and so on.
         let comparison = compare_with_confidence_intervals(&runs, &[]);
-        let table = GroupTable::new(&grouping, &views, comparison.measure, Percentile::P50);
         return Ok(terminal::print_stdout(&if flags.json {
-            table.to_json_with(&comparison) + "\n"
+            comparison_json(&comparison, &views, &grouping) + "\n"
         } else {
+            let table =
+                GroupTable::new(&grouping, &views, comparison.measure, Percentile::P50, None);
             fwit_export::render_groups_csv(&table)?
         })?);
     }

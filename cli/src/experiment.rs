@@ -96,7 +96,7 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     if flags.json {
         let file = saved.map(|path| path.display().to_string());
         let fields = serde_json::json!({
-            "answer": crate::experiment_summary::summary_line(&view),
+            "answer": fwit_view_model::experiment::experiment_headline(&view).text,
             "comparisons": view.comparisons,
             "file": file,
         });

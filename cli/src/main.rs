@@ -21,7 +21,6 @@ mod convert;
 mod demo;
 mod exit;
 mod experiment;
-mod experiment_summary;
 mod export;
 mod faults;
 mod file_groups;

@@ -7,12 +7,12 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, anyhow, ensure};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason};
 use fwit_analysis::sweep::{SweepRun, describe_full_store, describe_settings, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
-use fwit_view_model::comparison::groups::{GroupTable, groups_headline};
 use fwit_view_model::document::{Block, Document, text_block};
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::number_format::format_count_with_noun;
@@ -233,10 +233,10 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         flags.gate.policy,
     )?;
     if flags.gate.json {
-        let table = grouping
-            .as_ref()
-            .map(|grouping| GroupTable::new(grouping, &views, Measure::Cluster, Percentile::P50));
-        let answer = table.as_ref().map(groups_headline).or(early_end);
+        let table = grouping.as_ref().map(|grouping| {
+            GroupTable::new(grouping, &views, Measure::Cluster, Percentile::P50, None)
+        });
+        let answer = document.headline().map(String::from).or(early_end);
         let runs = Vec::from_iter(
             views.iter().zip(&files).map(|(run, file)| gate::run_json_fields(run, file.as_deref())),
         );

@@ -5,8 +5,8 @@ use super::state::read_data_file;
 use std::rc::Rc;
 
 use fwit_analysis::grouping::GroupingChoice;
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::view::Percentile;
-use fwit_view_model::comparison::groups::GroupTable;
 use js_sys::{Array, Error, Function, JSON, Object, Promise, Reflect};
 use leptos::prelude::WithUntracked;
 use leptos::prelude::*;
@@ -575,9 +575,10 @@ fn compare_runs(library: RunLibrary, ids: JsValue) -> Promise {
         );
         navigate_to(&Route::Compare(ids.into()));
         let grouping = super::compare::group_runs(&runs, &GroupingChoice::default());
-        JSON::parse(
-            &GroupTable::new(&grouping, &views, comparison.measure, Percentile::P50)
-                .to_json_with(&comparison),
-        )
+        JSON::parse(&fwit_view_model::comparison::json::comparison_json(
+            &comparison,
+            &views,
+            &grouping,
+        ))
     })
 }

@@ -1,9 +1,9 @@
 //! The live view of the current run: its progress and its results so far.
 
 use fwit_analysis::grouping::GroupingChoice;
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::view::LiveSnapshot;
 use fwit_analysis::run::view::{Measure, Percentile};
-use fwit_view_model::comparison::groups::GroupTable;
 use fwit_view_model::document::comparison::group_charts_block;
 use fwit_view_model::document::{Block, TextStyle};
 use leptos::prelude::*;
@@ -212,7 +212,7 @@ fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
     )];
     blocks.extend((runs.len() > 1).then(|| {
         group_charts_block(
-            &GroupTable::new(&grouping, &views, Measure::Cluster, Percentile::P50),
+            &GroupTable::new(&grouping, &views, Measure::Cluster, Percentile::P50, None),
             &views,
         )
     }));

@@ -1,6 +1,9 @@
 //! The trend view: charts and a table of how metrics change from run to run. It uses only the
 //! library's cards, so no run is opened.
 
+use fwit_analysis::judgement::Conclusion;
+use fwit_analysis::judgement::series::JudgedStep;
+use fwit_view_model::comparison::headline::describe_step;
 use fwit_view_model::document::trend::{trend_document, trend_headline};
 use leptos::prelude::*;
 
@@ -13,7 +16,7 @@ use crate::browser::environment::{format_local_date_time, local_epoch_seconds};
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::search::LibraryQuery;
-use fwit_view_model::library::trend::{LocalTime, MetricStep, RunTrend, TrendRun};
+use fwit_view_model::library::trend::{LocalTime, RunTrend, TrendRun};
 use fwit_view_model::number_format::{format_ms, format_percent};
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::statistical_methods::SECTIONS;
@@ -170,25 +173,24 @@ fn TrendCharts(trend: Memo<RunTrend>) -> impl IntoView {
 
 /// One line for each run at which metrics stepped to a new level, the latest first.
 fn render_steps(trend: &RunTrend) -> impl IntoView + use<> {
-    let line = |steps: &[MetricStep]| {
-        let (before, after) =
-            (trend.runs.get(steps.first()?.run_before)?, trend.runs.get(steps.first()?.run_after)?);
+    let line = |step: &JudgedStep| {
+        let (before, after) = (trend.runs.get(step.run_before)?, trend.runs.get(step.run_after)?);
         let href =
             Route::Compare(vec![before.card.id.clone(), after.card.id.clone()].into()).to_string();
-        let is_worse = steps.iter().any(MetricStep::is_regression);
-        let (class, verdict) =
-            if is_worse { ("badge badge-bad", "worse") } else { ("badge badge-good", "better") };
-        let changes = steps.iter().map(MetricStep::label).collect::<Vec<_>>().join(", ");
+        let (class, verdict) = match step.conclusion() {
+            conclusion if conclusion.has_cost() => ("badge badge-bad", "worse"),
+            Conclusion::Changed { .. } => ("badge badge-good", "better"),
+            _ => ("badge", "not comparable"),
+        };
         Some(view! {
             <li>
                 <span class=class>{verdict}</span>
-                {format!(" New level from “{}” ({}): {changes}. ", after.card.name, after.start_time.text)}
+                {format!(" {} ", describe_step(step, &after.label()))}
                 <a href=href>"Compare before and after"</a>
             </li>
         })
     };
-    let by_run = trend.steps.chunk_by(|a, b| a.run_after == b.run_after).rev();
-    view! { <ul class="trend-steps">{by_run.filter_map(line).collect_view()}</ul> }
+    view! { <ul class="trend-steps">{trend.steps.iter().rev().filter_map(line).collect_view()}</ul> }
 }
 
 /// The table of the runs, the latest first.

@@ -29,13 +29,16 @@ use std::path::Path;
 use self::sweep::AbSweep;
 use anyhow::anyhow;
 use anyhow::{Result, bail, ensure};
+use fwit_analysis::experiment::OverallVerdict;
 use fwit_analysis::experiment::analyze_experiment;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::sweep::apply_settings;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::LoginCredentials;
+use fwit_view_model::experiment::experiment_headline;
 use fwit_view_model::library::run_file_name;
 
 use self::ab_run::{AbRun, PeriodDesign};
@@ -45,7 +48,6 @@ use self::worktree::Worktree;
 use crate::browsers::BrowserStopHandle;
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
-use crate::experiment_summary;
 use crate::flags::{AbFlags, ComparedBuildsFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
@@ -193,19 +195,15 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     show::write_experiment(&mut sheet, &view);
     let written = flags.verdict.write_reports(&view);
     let saved = save::print_result(&flags.save, flags.json, sheet, saved);
-    let summary = experiment_summary::summary_line(&view);
+    let Headline { text, reason } = experiment_headline(&view);
     print_summary_line(
-        &summary,
+        format!("{text} {reason}").trim_end(),
         flags.json || flags.save.output.as_deref() == Some(Path::new("-")),
     )?;
     written?;
     let saved = saved?;
     if flags.json {
-        gate::print_json_result(
-            experiment_summary::result_json(&view, &summary, saved.as_deref()),
-            &view.checks,
-            exit,
-        )?;
+        gate::print_json_result(result_json(&view, saved.as_deref()), &view.checks, exit)?;
     }
     if !view.is_benchmark {
         progress.metrics.publish_variant_totals(&file.variants, &file.periods);
@@ -223,6 +221,19 @@ fn print_summary_line(text: &str, use_stderr: bool) -> Result<()> {
         terminal::print_stdout(&(text + "\n"))?;
     }
     Ok(())
+}
+
+/// The machine-readable result. docs/ab.md describes it.
+fn result_json(view: &ExperimentView, file: Option<&Path>) -> serde_json::Value {
+    let warnings = view.comparisons.iter().flat_map(|c| &c.warnings).chain(&view.notes);
+    serde_json::json!({
+        "verdict": OverallVerdict::of_experiment(view),
+        "answer": experiment_headline(view).text,
+        "warnings": Vec::from_iter(warnings),
+        "pairs": view.pairs_used,
+        "metrics": Vec::from_iter(view.comparisons.iter().flat_map(|c| &c.primaries)),
+        "file": file.map(|path| path.display().to_string()),
+    })
 }
 
 /// The builds that the command line names, ready to start.

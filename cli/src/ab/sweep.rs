@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use anyhow::{Result, anyhow, ensure};
 use fwit_analysis::checks::Check;
-use fwit_analysis::experiment::correct_for_several_experiments;
+use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison};
+use fwit_analysis::experiment::{OverallVerdict, analyze_experiments_together};
 use fwit_analysis::sweep::{
     Setting, apply_settings, combinations, describe_full_store, describe_settings,
     short_name_of_path,
@@ -16,15 +17,15 @@ use fwit_quantities::units::Micros;
 use fwit_view_model::document::{
     Block, Document, DocumentTable, TableCell, TextStyle, number_column, text_block, text_column,
 };
+use fwit_view_model::experiment::experiment_headline;
 use fwit_view_model::run::checks::describe_check;
 use fwit_view_model::run::messages::format_planned_duration;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::variant_build::VariantBuild;
-use super::{AbContext, print_summary_line};
+use super::{AbContext, print_summary_line, result_json};
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
-use crate::experiment_summary::{result_json, summary_line};
 use crate::flags::AbFlags;
 use crate::sweep::{FullStoreError, ResultFolder, incomplete_check};
 use crate::terminal::{self, TerminalTextBuilder};
@@ -32,16 +33,6 @@ use crate::{gate, save, show};
 
 const RESERVED_VARIABLES: [&str; 7] = ["HOST", "NODES", "PORT", "DATA", "SIDE", "PERIOD", "RESULT"];
 const MAX_METRIC_COLUMNS: usize = 5;
-/// The verdicts of [`result_json`] with their wording. The first one that any row has is the
-/// overall verdict.
-const VERDICTS: [(&str, &str); 6] = [
-    ("mixed", "B is partly worse"),
-    ("worse", "B is worse"),
-    ("not_checked", "Not checked"),
-    ("inconclusive", "Not decided"),
-    ("better", "B is better"),
-    ("no_relevant_difference", "No relevant difference"),
-];
 
 pub struct AbSweep {
     rows: Vec<(Vec<Setting>, Option<Plan>)>,
@@ -88,7 +79,7 @@ impl AbSweep {
         context: &AbContext,
         mut builds: [VariantBuild; 2],
         checkpoint: &CheckpointFile,
-        done: &mut Vec<(ExperimentView, Option<PathBuf>)>,
+        done: &mut Vec<(ExperimentFile, Option<PathBuf>)>,
     ) -> Result<()> {
         for (index, (settings, plan)) in self.rows.iter().enumerate() {
             let label = describe_settings(settings);
@@ -100,26 +91,19 @@ impl AbSweep {
             let variables = settings
                 .iter()
                 .map(|setting| (format!("FWIT_{}", variable_name(setting)), setting.value.clone()));
-            let (ab_run, mut file, view) =
+            let (ab_run, mut file, _) =
                 context.compare(builds, plan.as_ref(), variables.collect())?;
             file.name = format!("{label}: {}", file.name).chars().take(100).collect();
-            done.push((
-                view,
-                self.folder.save(
-                    checkpoint,
-                    index,
-                    &label,
-                    &file.id,
-                    &fwit_plan::json::to_compact_string(&file),
-                )?,
-            ));
+            let text = fwit_plan::json::to_compact_string(&file);
+            let path = self.folder.save(checkpoint, index, &label, &file.id, &text)?;
             let full_store =
                 file.periods.iter().find_map(|period| describe_full_store(&period.run));
+            done.push((file, path));
             let is_last = context.interrupt.is_interrupted()
                 || full_store.is_some()
                 || done.len() == self.rows.len();
             // Each value gets fresh builds.
-            ab_run.stop_builds(is_last && done.iter().all(|(view, _)| view.problem.is_none()));
+            ab_run.stop_builds(is_last && done.iter().all(|(file, _)| file.problem.is_none()));
             if is_last {
                 return full_store.map_or(Ok(()), |message| Err(FullStoreError(message).into()));
             }
@@ -146,8 +130,8 @@ impl AbSweep {
         if done.is_empty() {
             return outcome.map(|()| ExitOutcome::Interrupted);
         }
-        let (mut views, files): (Vec<_>, Vec<_>) = done.into_iter().unzip();
-        correct_for_several_experiments(&mut views);
+        let (experiments, files): (Vec<_>, Vec<_>) = done.into_iter().unzip();
+        let mut views = analyze_experiments_together(&experiments)?;
         let labels =
             Vec::from_iter(self.rows.iter().map(|(settings, _)| describe_settings(settings)));
         let mut checks =
@@ -169,13 +153,12 @@ impl AbSweep {
                 name: format!("{} at {label}", check.name),
                 ..check.clone()
             }));
-            let summary = summary_line(view);
-            notes.push(text_block(format!("{label}: {summary}")));
-            let mut row = result_json(view, &summary, file.as_deref());
+            notes.push(text_block(format!("{label}: {}", experiment_headline(view).text)));
+            let mut row = result_json(view, file.as_deref());
             row["settings"] = json!(label);
             rows.push(row);
         }
-        let (verdict, answer) = overall_verdict(&labels, &rows);
+        let (verdict, answer) = overall_verdict(&labels, &views);
         let lead = [
             vec![Block::Text(TextStyle::Verdict, answer.clone()), changes_table(&labels, &views)],
             notes,
@@ -212,31 +195,32 @@ impl AbSweep {
     }
 }
 
-/// Labels without a row were not measured.
-fn overall_verdict(labels: &[String], rows: &[Value]) -> (&'static str, String) {
-    let verdict_of = |index: usize| {
-        rows.get(index).and_then(|row| row["verdict"].as_str()).unwrap_or("not_checked")
+/// The verdict of all values, and its headline. Labels without a view were not measured.
+fn overall_verdict(labels: &[String], views: &[ExperimentView]) -> (OverallVerdict, String) {
+    let mut verdicts = Vec::from_iter(views.iter().map(OverallVerdict::of_experiment));
+    verdicts.resize(labels.len(), OverallVerdict::NotChecked);
+    let describe = |verdict: OverallVerdict| {
+        let matching = labels.iter().zip(&verdicts).filter(|(_, other)| **other == verdict);
+        let place = match Vec::from_iter(matching.map(|(label, _)| label))[..] {
+            [] => return None,
+            [label] => format!("at {label}"),
+            ref all if all.len() == labels.len() => "throughout".into(),
+            ref some => format!("at {} of {} values", some.len(), labels.len()),
+        };
+        let finding = match verdict {
+            OverallVerdict::Mixed => "B is partly worse",
+            OverallVerdict::Worse => "B is worse",
+            OverallVerdict::NotChecked => "Not checked",
+            OverallVerdict::Inconclusive => "Not decided",
+            OverallVerdict::Better => "B is better",
+            OverallVerdict::NoRelevantDifference => "No relevant difference",
+        };
+        Some(format!("{finding} {place}"))
     };
-    let (found, sentences): (Vec<_>, Vec<_>) = VERDICTS
-        .iter()
-        .filter_map(|(verdict, wording)| {
-            let matching = Vec::from_iter(
-                (0..labels.len())
-                    .filter(|index| verdict_of(*index) == *verdict)
-                    .map(|index| labels[index].as_str()),
-            );
-            (!matching.is_empty())
-                .then(|| (*verdict, format!("{wording} at {}.", matching.join("; "))))
-        })
-        .unzip();
-    (
-        if found.contains(&"worse") && found.contains(&"better") {
-            "mixed"
-        } else {
-            found.first().copied().unwrap_or("not_checked")
-        },
-        sentences.join(" "),
-    )
+    let first = verdicts.iter().copied().min().unwrap_or(OverallVerdict::NotChecked);
+    let gain = describe(OverallVerdict::Better).filter(|_| first != OverallVerdict::Better);
+    let answer = Vec::from_iter(describe(first).into_iter().chain(gain)).join(", but ") + ".";
+    (OverallVerdict::of_several(&verdicts), answer)
 }
 
 fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
@@ -252,14 +236,18 @@ fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
         }
     }
     let cell = |metric: &MetricComparison| {
-        let direction = match (metric.verdict.is_difference(), metric.improves) {
+        let direction = match (metric.is_relevant_difference(), metric.improves) {
             (false, _) => "",
             (_, true) => " better",
             _ => " worse",
         };
+        let change = metric.difference.map_or_else(
+            || format_ratio_short(metric.ratio),
+            |difference| metric.unit.format_signed(difference.mean),
+        );
         TableCell {
             interval: metric.ci95.map(|[low, high]| format_ratio_range(low, high)),
-            ..(format_ratio_short(metric.ratio) + direction).into()
+            ..(change + direction).into()
         }
     };
     let rows = labels.iter().zip(views).map(|(label, view)| {

@@ -4,9 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-use fwit_analysis::run::intervals::regression::{
-    self, BaselineRule, RuleResult, RuleVerdict, RunWithView,
-};
+use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, have_same_settings};
 use fwit_quantities::units::Micros;
 use fwit_view_model::run::messages;
@@ -61,7 +59,7 @@ impl BaselineRules {
                 as_comparison_side(run),
             )
         };
-        let results: Vec<Vec<RuleResult>> = self.runs.iter().map(by_baseline).collect();
+        let results: Vec<Vec<Check>> = self.runs.iter().map(by_baseline).collect();
         let missing = self.missing.first().map(|path| {
             format!(
                 "{} does not exist yet. Save this run there as the first baseline",
@@ -69,12 +67,12 @@ impl BaselineRules {
             )
         });
         let check = |(index, rule): (usize, &BaselineRule)| {
-            let results =
-                results.iter().filter_map(|list| list.get(index)).map(rule_status_and_detail);
-            let without_baseline = (CheckStatus::NotChecked, missing.clone().unwrap_or_default());
-            let (status, detail) =
-                results.min_by_key(|(status, _)| *status).unwrap_or(without_baseline);
-            Check::new(CheckKind::BaselineRule, &rule.text).with_result(status, detail)
+            let best =
+                results.iter().filter_map(|list| list.get(index)).min_by_key(|check| check.status);
+            best.cloned().unwrap_or_else(|| {
+                Check::new(CheckKind::BaselineRule, &rule.text)
+                    .with_result(CheckStatus::NotChecked, missing.clone().unwrap_or_default())
+            })
         };
         self.rules.iter().enumerate().map(check).collect()
     }
@@ -88,18 +86,6 @@ impl BaselineRules {
             let text = format!("{name} used a different plan, which may explain the difference.");
             sheet.add_list_item("!", TerminalTone::Warn, &text);
         }
-    }
-}
-
-fn rule_status_and_detail(result: &RuleResult) -> (CheckStatus, String) {
-    let change = &result.change_text;
-    match &result.verdict {
-        RuleVerdict::Passed => (CheckStatus::Passed, change.clone()),
-        RuleVerdict::Regressed => (CheckStatus::Failed, change.clone()),
-        RuleVerdict::Inconclusive(reason) => {
-            (CheckStatus::Inconclusive, format!("{change}, inconclusive: {reason}"))
-        }
-        RuleVerdict::NotChecked(reason) => (CheckStatus::NotChecked, reason.clone()),
     }
 }
 

@@ -72,7 +72,7 @@ fn reports_slower_build_and_cleans_up() {
     let text = String::from_utf8(output.stdout).unwrap();
     let last = text.trim_end().lines().last().unwrap_or_default();
     let stderr = String::from_utf8_lossy(&output.stderr);
-    assert!(last.contains("B ") && last.contains("read p50"), "{text}\n{stderr}");
+    assert!(last.starts_with("B: reads ") && last.contains(" slower"), "{text}\n{stderr}");
     assert_eq!(output.status.code(), Some(99), "{text}");
     let builds = started_build_ports_and_folders(folder.path());
     assert_eq!(builds.len(), 2, "{builds:?}");

@@ -49,10 +49,7 @@ fn a_lower_rate_fails_the_gate_and_the_file_opens() {
     assert!(!fs::read_to_string(folder.path().join("ab.json")).unwrap().contains("secret"));
     let show_output = fwit_command(&folder, &["show", "ab.json"]).output().unwrap().stdout;
     let text = String::from_utf8(show_output).unwrap();
-    assert!(
-        ["19", "20"].iter().any(|n| text.contains(&format!("B is worse: put is {n} % lower"))),
-        "{text}"
-    );
+    assert!(["19", "20"].iter().any(|n| text.contains(&format!("B: put {n} % lower."))), "{text}");
     assert_eq!(
         fwit_command(&folder, &["experiment", "ab.json", "--sim"]).output().unwrap().status.code(),
         Some(1)
@@ -204,7 +201,7 @@ fn folders_of_terminal_output_are_compared_by_test_despite_other_files() {
     }
     let (code, out, log) = run_fwit(folder.path(), &["compare", "new", "old", "--markdown"]);
     assert!(code == Some(0) && log.contains("Skipped README.md"), "{log}");
-    assert!(out.contains("new has a lower throughput than old at SET: throughput −50"), "{out}");
+    assert!(out.contains("new: throughput 50 % lower at SET."), "{out}");
     assert_eq!(run_fwit(folder.path(), &["compare", "new", "old/README.md"]).0, Some(1));
 }
 
@@ -219,7 +216,7 @@ fn a_comparison_gives_each_output_its_own_caveats() {
         fs::write(folder.path().join("a.txt"), a).unwrap();
         fs::write(folder.path().join("b.txt"), b).unwrap();
         let (_, out, log) = run_fwit(folder.path(), &["compare", "a.txt", "b.txt", "--markdown"]);
-        out.lines().find(|line| line.contains("Caveats:")).expect(&log).to_string()
+        out.split_once("Caveats:").expect(&log).1.to_lowercase()
     };
     let line = |rate: u32| format!("SET: {rate}.00 requests per second, p50=0.200 msec\n");
     let text = caveats(&line(1000), &line(2000));
@@ -231,8 +228,8 @@ fn a_comparison_gives_each_output_its_own_caveats() {
         + "pgbench: error: Run was aborted; the above results are incomplete.\n";
     let text = caveats(&k6, &aborted);
     let (of_k6, of_pgbench) = (
-        "iterations are not counted as errors in “k6, a”;",
-        "clients are not counted as errors in “pgbench, b”;",
+        "iterations are not counted as errors in “k6, a”",
+        "clients are not counted as errors in “pgbench, b”",
     );
     assert!(text.contains(of_k6) && text.contains(of_pgbench), "{text}");
 }

@@ -216,7 +216,7 @@ fn a_build_that_finds_nothing_is_worse_and_periods_share_no_uuid() {
     let text = String::from_utf8_lossy(&output.stdout);
     assert!(
         output.status.code() == Some(99)
-            && text.contains("B is worse: “not found” rose")
+            && text.contains("B: “not found” rose")
             && !text.contains("faster")
             && !text.contains("better"),
         "{output:?}"

@@ -135,7 +135,10 @@ fn baseline_rule_fails_only_a_worse_run() {
 
     let (code, out, _) = run_fwit(dir, &["compare", "before.fwit.json", "slower.fwit.json"]);
     assert!(
-        code == Some(0) && out.contains("95 % confidence interval") && out.contains("get p50"),
+        code == Some(0)
+            && out.contains("Confidence intervals")
+            && out.contains("slower: reads ")
+            && !out.contains("(unconfirmed)"),
         "{out}"
     );
     let json = run_fwit(dir, &["compare", "before.fwit.json", "slower.fwit.json", "--json"]).1;

@@ -35,7 +35,8 @@ fn two_sweeps_compare_row_by_row() {
     }
     let markdown = run(&folder, "compare v1 v2 --markdown").1;
     assert!(
-        markdown.contains("v2 is slower than v1 throughout")
+        markdown.contains("v2: reads up to ")
+            && markdown.contains(" slower throughout.")
             && markdown.lines().count() <= 50
             && markdown.matches(" clients | ").count() == 3,
         "{markdown}"
@@ -118,11 +119,7 @@ fn ab_fails_if_b_is_worse_at_one_value() {
             "--fail-if-worse",
         ],
     );
-    assert_eq!(
-        (code, out.lines().last()),
-        (Some(99), Some("B is worse at size=8. No relevant difference at size=1.")),
-        "{out}{log}"
-    );
+    assert_eq!((code, out.lines().last()), (Some(99), Some("B is worse at size=8.")), "{out}{log}");
 }
 
 #[test]

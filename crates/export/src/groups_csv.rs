@@ -2,7 +2,7 @@
 //! dimensions.
 
 use fwit_analysis::grouping::Dimension;
-use fwit_view_model::comparison::groups::GroupTable;
+use fwit_analysis::judgement::groups::GroupTable;
 
 use crate::csv_writer::{escape_formula, rows_to_csv_text};
 use crate::error::ExportError;

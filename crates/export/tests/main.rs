@@ -7,6 +7,7 @@
     reason = "a test fails by panicking"
 )]
 
+mod agreement;
 mod golden;
 mod hostile;
 mod k6;

@@ -1,7 +1,7 @@
 //! Formats relative changes: how one value compares with another.
 //!
-//! There is one notation: a signed percentage, and a factor from 2× on. Sentences use the same
-//! number, with a word in place of the sign. Fractions are compared by their difference in
+//! There is one notation: a signed percentage, and a factor from 2× on. Sentences have a word in
+//! place of the sign, and a factor for twice as fast or more. Fractions are compared by their difference in
 //! percentage points, not by a ratio.
 
 use crate::units::{format_three_significant_digits, format_with_digit_groups};
@@ -11,41 +11,34 @@ const MIN_FACTOR_RATIO: f64 = 1.995;
 
 /// The comparatives that describe a change in one kind of metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ChangeWording {
-    /// "12 % *slower*".
-    more: &'static str,
-    /// "11 % *faster*".
-    less: &'static str,
-    /// "2.0× *as long*".
-    times: &'static str,
+pub enum ChangeWording {
+    /// Higher and lower.
+    Magnitude,
+    /// Slower and faster.
+    Latency,
+}
+
+/// A ratio, b / a, as text about b: `12 % slower`, `2.0× slower`, `10× faster`, `52 % lower`, `the
+/// same`. `–` for a ratio that is negative or not finite.
+pub fn describe_ratio(ratio: f64, wording: ChangeWording) -> String {
+    let is_much_faster =
+        wording == ChangeWording::Latency && ratio > 0.0 && 1.0 / ratio >= MIN_FACTOR_RATIO;
+    let change = format_ratio_short(if is_much_faster { 1.0 / ratio } else { ratio });
+    match change.as_str() {
+        "–" => change,
+        "0 %" => "the same".into(),
+        _ => format!("{} {}", change.trim_start_matches(['+', '−']), wording.comparative(ratio)),
+    }
 }
 
 impl ChangeWording {
-    /// Throughput, concurrency: higher, lower, as high.
-    pub const MAGNITUDE: ChangeWording =
-        ChangeWording { more: "higher", less: "lower", times: "as high" };
-    /// Latencies: slower, faster, as long.
-    pub const LATENCY: ChangeWording =
-        ChangeWording { more: "slower", less: "faster", times: "as long" };
-}
-
-/// Whether a ratio is shown as a multiple: `2.0× as long`.
-pub fn is_shown_as_multiple(ratio: f64) -> bool {
-    ratio >= MIN_FACTOR_RATIO
-}
-
-/// A ratio, b / a, as text about b: `12 % slower`, `2.0× as long`, `52 % lower`, `the same`. `–`
-/// for a ratio that is negative or not finite.
-pub fn describe_ratio(ratio: f64, wording: ChangeWording) -> String {
-    let change = format_ratio_short(ratio);
-    if !ratio.is_finite() || ratio < 0.0 {
-        change
-    } else if is_shown_as_multiple(ratio) {
-        format!("{change} {}", wording.times)
-    } else if let Some(size) = change.strip_prefix(['+', '−']) {
-        format!("{size} {}", if ratio > 1.0 { wording.more } else { wording.less })
-    } else {
-        "the same".into()
+    pub fn comparative(self, ratio: f64) -> &'static str {
+        match (self, ratio > 1.0) {
+            (ChangeWording::Magnitude, true) => "higher",
+            (ChangeWording::Magnitude, false) => "lower",
+            (ChangeWording::Latency, true) => "slower",
+            (ChangeWording::Latency, false) => "faster",
+        }
     }
 }
 
@@ -99,26 +92,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn changes_and_sentences_use_the_same_number() {
+    fn formats_changes_with_a_sign_and_in_words() {
         for (ratio, change, description) in [
             (1.123, "+12 %", "12 % slower"),
-            (0.0004, "−99.96 %", "99.96 % faster"),
+            (0.0004, "−99.96 %", "2500× faster"),
             (0.969, "−3.1 %", "3.1 % faster"),
             (1.00001, "0 %", "the same"),
             (1.63, "+63 %", "63 % slower"),
-            (1.999, "2.0×", "2.0× as long"),
-            (21.0, "21×", "21× as long"),
-            (2_500.0, "2500×", "2500× as long"),
-            (0.22, "−78 %", "78 % faster"),
-            (0.004, "−99.6 %", "99.6 % faster"),
+            (1.999, "2.0×", "2.0× slower"),
+            (21.0, "21×", "21× slower"),
+            (2_500.0, "2500×", "2500× slower"),
+            (0.22, "−78 %", "4.5× faster"),
+            (0.004, "−99.6 %", "250× faster"),
             (0.0, "−100 %", "100 % faster"),
             (f64::NAN, "–", "–"),
             (f64::INFINITY, "–", "–"),
         ] {
             assert_eq!(format_ratio_short(ratio), change);
-            assert_eq!(describe_ratio(ratio, ChangeWording::LATENCY), description);
+            assert_eq!(describe_ratio(ratio, ChangeWording::Latency), description);
         }
-        assert_eq!(describe_ratio(0.05, ChangeWording::MAGNITUDE), "95 % lower");
+        assert_eq!(describe_ratio(0.05, ChangeWording::Magnitude), "95 % lower");
         assert_eq!(format_ratio_range(1.8, 2.3), "+80 % to 2.3×");
     }
 

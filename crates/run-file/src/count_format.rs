@@ -1,4 +1,6 @@
-//! Formats counts for messages.
+//! Formats counts and shares for messages.
+
+use fwit_quantities::units::format_three_significant_digits;
 
 /// Groups the digits, like all other numbers of a result.
 pub fn format_integer(n: u64) -> String {
@@ -8,4 +10,16 @@ pub fn format_integer(n: u64) -> String {
 /// A count with its noun: `1 request`, `2 requests`.
 pub fn format_count_with_noun(n: u64, noun: &str) -> String {
     format!("{} {noun}{}", format_integer(n), if n == 1 { "" } else { "s" })
+}
+
+/// Formats a fraction (0 to 1) as a percentage.
+pub fn format_percent(share: f64) -> String {
+    let percent = share * 100.0;
+    if !percent.is_finite() {
+        "–".into()
+    } else if percent > 0.0 && percent < 0.005 {
+        "<0.01\u{202f}%".into()
+    } else {
+        format!("{}\u{202f}%", format_three_significant_digits(percent))
+    }
 }

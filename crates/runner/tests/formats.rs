@@ -194,13 +194,15 @@ fn a_saved_experiment_keeps_its_verdict_and_explains_it_after_added_pairs() {
         "release-2026-12-28/experiment.fwit.json.gz"
     ))
     .unwrap();
-    assert!(view.comparisons[0].headline.contains("is worse"));
-    file.extended.push(Default::default());
-    let headline = experiment::analyze_experiment(&file).unwrap().comparisons.remove(0).headline;
     assert!(
-        headline.contains("stricter test") && !headline.to_lowercase().contains("no difference"),
-        "{headline}"
+        view.comparisons[0].headline.ends_with("throughput 52 % lower."),
+        "{}",
+        view.comparisons[0].headline
     );
+    file.extended.push(Default::default());
+    let view = experiment::analyze_experiment(&file).unwrap();
+    assert!(view.notes.concat().contains("need more pairs"), "{:?}", view.notes);
+    assert!(!view.headline.text.starts_with("No "), "{:?}", view.headline);
 }
 
 /// They are written anew from the periods whenever an experiment is opened.

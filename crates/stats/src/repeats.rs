@@ -1,6 +1,7 @@
 //! Compares groups of repeated runs with a t-test on the logarithms of their values.
 
 use crate::distributions::{t_cdf, t_quantile};
+use crate::error::mean_and_variance;
 
 pub const MIN_REPEATS_FOR_INTERVAL: usize = 3;
 /// Repeats with equal values still have the rounding error of their histograms.
@@ -85,7 +86,7 @@ impl PooledVariance {
         }
         let (error, df) = match baseline.len() == other.len() {
             true => self.pooled_error(baseline, other),
-            false => welch_error([baseline, other]),
+            false => welch_error([baseline, other].map(variance_of), [baseline.len(), other.len()]),
         };
         let (change, margin) = (
             libm::log(geometric_mean(other)? / geometric_mean(baseline)?),
@@ -106,17 +107,39 @@ impl PooledVariance {
 }
 
 /// The same by Welch's method. In a pooled variance, a large group would hide the noise of a small one.
-fn welch_error(groups: [&[f64]; 2]) -> (f64, f64) {
-    let [(a, a_df), (b, b_df)] = groups.map(|values| {
-        let count = values.len() as f64;
-        (variance_of(values) / count, count - 1.0)
+fn welch_error(variances: [f64; 2], counts: [usize; 2]) -> (f64, f64) {
+    let [(a, a_df), (b, b_df)] = [0, 1].map(|group| {
+        let count = counts[group] as f64;
+        (variances[group] / count, count - 1.0)
     });
     ((a + b).sqrt(), (a + b).powi(2) / (a * a / a_df + b * b / b_df))
+}
+
+/// The two-sided p-value of a t-test on the values themselves, which may be zero. It is Welch's if
+/// the sizes differ. `None` with too few repeats.
+pub fn test_difference(baseline: &[f64], other: &[f64]) -> Option<f64> {
+    if baseline.len().min(other.len()) < MIN_REPEATS_FOR_INTERVAL {
+        return None;
+    }
+    let [(mean_a, variance_a), (mean_b, variance_b)] = [baseline, other].map(mean_and_variance);
+    if variance_a + variance_b == 0.0 {
+        return Some(f64::from(mean_a == mean_b));
+    }
+    let (error, welch_df) = welch_error([variance_a, variance_b], [baseline.len(), other.len()]);
+    let df = if baseline.len() == other.len() { 2.0 * (other.len() - 1) as f64 } else { welch_df };
+    Some(2.0 * t_cdf(-(mean_b - mean_a).abs() / error, df))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn tests_the_difference_of_values_that_may_be_zero() {
+        let p = test_difference(&[0.0, 1.0, 2.0], &[3.0, 4.0, 5.0]).unwrap();
+        assert!((p - 0.0213).abs() < 1e-4, "{p}");
+        assert_eq!(test_difference(&[0.0; 3], &[0.5; 4]), Some(0.0));
+    }
 
     #[test]
     fn one_pair_gives_students_interval() {

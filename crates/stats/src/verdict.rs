@@ -347,47 +347,19 @@ pub fn more_pairs_label(pairs: u64) -> String {
     format!("{pairs} more {}", if pairs == 1 { "pair" } else { "pairs" })
 }
 
-/// For example, "sticky is 12.3 % faster than random" or "sticky takes 2.00 times as long as
-/// random".
+/// For example, "sticky is 12.3 % faster than random".
 fn describe_change(better: BetterDirection, log_ratio: f64, variants: VariantNames<'_>) -> String {
     let kind = match better {
-        BetterDirection::Lower => ChangeWording::LATENCY,
-        BetterDirection::Higher => ChangeWording::MAGNITUDE,
+        BetterDirection::Lower => ChangeWording::Latency,
+        BetterDirection::Higher => ChangeWording::Magnitude,
     };
     let change = describe_ratio(libm::exp(log_ratio), kind);
-    let is =
-        if better == BetterDirection::Lower && change.ends_with("long") { "takes" } else { "is" };
-    let than = if change.contains('%') { "than" } else { "as" };
-    format!("{} {is} {change} {than} {}", variants.b, variants.a)
+    format!("{} is {change} than {}", variants.b, variants.a)
 }
 
 fn format_percent(share: f64) -> String {
     let p = share * 100.0;
     if (p - p.round()).abs() < 1e-9 { format!("{p:.0} %") } else { format!("{p:.1} %") }
-}
-
-/// The change between two variants, compared with the change between two runs of the same variant.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ChangeVersusControl {
-    /// The change is not larger.
-    NotLarger,
-    /// The change is at most three times as large.
-    SameSize,
-    /// The change is more than three times as large. This suggests a difference, but does not prove
-    /// it.
-    MuchLarger,
-}
-
-/// Compares ln(B / A) with ln(A' / A), where A' is a control run with A's settings.
-pub fn compare_with_control(log_ratio: f64, control_log_ratio: f64) -> ChangeVersusControl {
-    let (change, noise) = (log_ratio.abs(), control_log_ratio.abs());
-    if change <= noise {
-        ChangeVersusControl::NotLarger
-    } else if change <= 3.0 * noise {
-        ChangeVersusControl::SameSize
-    } else {
-        ChangeVersusControl::MuchLarger
-    }
 }
 
 #[cfg(test)]

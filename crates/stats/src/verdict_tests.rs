@@ -77,9 +77,9 @@ fn produces_each_verdict_and_its_text() {
     assert!(j.text.contains("; about ") && j.text.contains("would show a difference of 7.6 %"));
     // Differences of more than 50 % are described as factors, in both directions.
     let twice = evaluate(std::f64::consts::LN_2, 0.02);
-    assert!(twice.text.contains("sticky takes 2.0× as long as random"), "{}", twice.text);
+    assert!(twice.text.contains("sticky is 2.0× slower than random"), "{}", twice.text);
     let half = evaluate(-std::f64::consts::LN_2, 0.02);
-    assert!(half.text.contains("sticky is 50 % faster than random"), "{}", half.text);
+    assert!(half.text.contains("sticky is 2.0× faster than random"), "{}", half.text);
     let rate = evaluate_single_metric(
         &ComparedMetric::throughput(),
         &evenly_spread_comparison(-3.0, 0.02, 10),

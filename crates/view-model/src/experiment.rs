@@ -3,12 +3,16 @@
 use std::sync::Arc;
 
 use super::charts::OptionalChart;
+use crate::run::checks::check_headline;
 use crate::tone::ColorTone;
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver};
 use fwit_analysis::experiment::view::{
     ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, ReportedVerdict,
     VariantComparison,
 };
 use fwit_analysis::experiment::{Experiment, RequiredPairs, STICKINESS_PATHS};
+use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::sentence::Headline;
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
@@ -20,7 +24,7 @@ use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank
 use fwit_chart::scale::ScaleKind;
 use fwit_chart::scene::MarkerShape;
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
-use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_quantities::units::format_three_significant_digits;
 
 /// A value of a metric with its unit.
 pub fn format_metric_value(unit: MetricUnit, v: f64) -> String {
@@ -45,9 +49,39 @@ pub fn format_ratio_interval(ci: Option<[f64; 2]>) -> String {
     ci.map_or_else(|| "–".into(), |[low, high]| format_ratio_range(low, high))
 }
 
-/// The recommendation if there is one, otherwise the comparison's finding.
-pub fn recommendation_or_headline<'a>(view: &ExperimentView, c: &'a VariantComparison) -> &'a str {
-    stickiness_recommendation(view, c).unwrap_or(c.headline_without_warnings())
+/// Why the experiment ended without a verdict, or its most serious failed check, or else its verdict.
+pub fn experiment_headline(view: &ExperimentView) -> Headline {
+    let mut headline = view.headline.clone();
+    if let [comparison] = &view.comparisons[..] {
+        let reason = view.caveats.line(Cause::AssumedDirection).map(String::as_str);
+        headline.reason =
+            reason.or(stickiness_recommendation(view, comparison)).unwrap_or_default().into();
+    }
+    let is_outside_verdict = |check: &&Check| {
+        !matches!(
+            check.kind,
+            CheckKind::Comparison | CheckKind::BenchmarkNumbers | CheckKind::LoadCompleted
+        ) && check.waiver != Some(CheckWaiver::Baseline)
+    };
+    let checks = Vec::from_iter(view.checks.iter().filter(is_outside_verdict).cloned());
+    let is_worse =
+        |check: &Check| check.kind == CheckKind::Comparison && check.status == CheckStatus::Failed;
+    let early_end = view.problem.as_deref().filter(|_| !view.checks.iter().any(is_worse));
+    headline.below(early_end.map(condense_problem).or_else(|| check_headline(&checks)))
+}
+
+/// Explains in one line why a build exited: `B has ended (exit status: 3): no such disk.` The
+/// remaining lines of `problem` are the tail of the build's output.
+fn condense_problem(problem: &str) -> String {
+    let mut lines = problem.trim().lines();
+    let first = lines.next().unwrap_or_default();
+    match lines.next_back() {
+        Some(last) => {
+            let first_sentence = first.split(". ").next().unwrap_or(first);
+            format!("{first_sentence}: {}.", last.trim().trim_end_matches('.'))
+        }
+        None => format!("{}.", first.trim_end_matches('.')),
+    }
 }
 
 /// An e-value: `21`, `>1000`; a dash if there is none.
@@ -334,10 +368,7 @@ pub fn experiment_progress_message(p: &ExperimentProgress, variants: &[String]) 
 
 /// Advice, if the two variants differ only in whether clients stick to the leader, and the medians
 /// of reads or writes differ.
-pub fn stickiness_recommendation(
-    view: &ExperimentView,
-    c: &VariantComparison,
-) -> Option<&'static str> {
+fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Option<&'static str> {
     let sticky = |variant: usize| {
         let changes = &view.variants.get(variant)?.changes;
         let [off, _] = STICKINESS_PATHS;
@@ -348,7 +379,7 @@ pub fn stickiness_recommendation(
     let b = sticky(c.variant as usize).filter(|b| sticky(0) == Some(!b))?;
     // Whether sticking to the leader is faster.
     let faster = |id: &str| {
-        let found = c.primaries.iter().find(|m| m.id == id && m.verdict.is_difference());
+        let found = c.primaries.iter().find(|m| m.id == id && m.is_relevant_difference());
         found.map(|m| m.improves == b)
     };
     match (faster("read.p50"), faster("write.p50")) {
@@ -361,38 +392,6 @@ pub fn stickiness_recommendation(
         (Some(false) | None, Some(false)) => Some("Don't let clients stick to the leader."),
         (Some(true), Some(false)) | (None, None) => None,
     }
-}
-
-/// Describes each variant's mean latency under the plan's operation mix. `None` if there are no
-/// valid pairs or no latency differs. The flag says whether the text names a faster variant. Means
-/// have no confidence interval, so that claim relies on the verdicts: either throughput differs, or
-/// all differing latencies favour that variant.
-pub fn describe_variant_mean_latencies(
-    view: &ExperimentView,
-    c: &VariantComparison,
-) -> Option<(bool, String)> {
-    let mean = |variant: usize| {
-        let run = view.variants.get(variant)?.run.as_ref()?;
-        (run.total.cluster.count > 0).then_some(run.total.cluster.mean_us)
-    };
-    let decided = c.primaries.iter().filter(|m| m.verdict.is_difference());
-    let latencies: Vec<bool> = decided.clone().filter(|m| m.latency).map(|m| m.improves).collect();
-    let throughput = decided.clone().find(|m| !m.latency).map(|m| m.improves);
-    let (a, b) = (mean(0)?, mean(c.variant as usize)?);
-    let is_claimed = throughput == Some(b < a)
-        || throughput.is_none() && latencies.iter().all(|improves| *improves == (b < a));
-    let ((faster, short), (slower, long)) =
-        if a < b { ((&c.a, a), (&c.b, b)) } else { ((&c.b, b), (&c.a, a)) };
-    let (short_us, long_us) = (Micros(short as u64), Micros(long as u64));
-    let both = format!("{short_us} with “{faster}” and {long_us} with “{slower}” (means)");
-    let text = match () {
-        () if is_claimed => format!("With this mix, “{faster}” is faster: a request takes {both}."),
-        () if long < 1.05 * short => {
-            format!("With this mix, a request takes about as long with both: {both}.")
-        }
-        () => format!("With this mix, a request takes {both}."),
-    };
-    (!latencies.is_empty()).then_some((is_claimed, text))
 }
 
 #[cfg(test)]
@@ -475,6 +474,8 @@ mod tests {
                 points: vec![[0.0, 1.0, 0.9, 1.1], [0.5, 2.0, 1.9, 2.1]],
             }],
             notes: vec![],
+            headline: Headline::default(),
+            caveats: Default::default(),
             environment: vec![],
             calibration: vec![],
             plan: to_plan_file(&preset_plan("quick").unwrap()),
@@ -511,37 +512,6 @@ mod tests {
         ] {
             assert_eq!(decide(&view, reads, writes), expected, "{reads} {writes}");
         }
-    }
-
-    /// Reads are slower with “sticky”, and writes faster.
-    #[test]
-    fn names_faster_variant_only_if_verdicts_support_it() {
-        let mut view = sample_experiment_view();
-        let run = |mean_us| {
-            let mut run = fwit_analysis::run::sample::sample_run_view("x", 1.0);
-            (run.total.cluster.count, run.total.cluster.mean_us) = (100, mean_us);
-            run
-        };
-        let mut describe = |sticky_us: f64, throughput: ReportedVerdict, reads: f64| {
-            view.variants[0].run = Some(run(478_000.0));
-            view.variants[1].run = Some(run(sticky_us));
-            let primaries = vec![
-                MetricComparison {
-                    latency: false,
-                    ..sample_latency_metric("throughput", 0.9, throughput)
-                },
-                sample_latency_metric("read p50", reads, ReportedVerdict::Different),
-                sample_latency_metric("write p50", 0.8, ReportedVerdict::Different),
-            ];
-            let c = VariantComparison { primaries, ..view.comparisons[0].clone() };
-            describe_variant_mean_latencies(&view, &c).unwrap()
-        };
-        let (named, text) = describe(474_000.0, ReportedVerdict::Inconclusive, 6.0);
-        assert!(!named && text.contains("about as long with both: 474 ms with “sticky”"), "{text}");
-        assert!(!describe(300_000.0, ReportedVerdict::Inconclusive, 6.0).0);
-        assert!(describe(300_000.0, ReportedVerdict::Different, 6.0).0);
-        let (named, text) = describe(300_000.0, ReportedVerdict::Inconclusive, 0.7);
-        assert!(named && text.contains("“sticky” is faster"), "{text}");
     }
 
     #[test]
@@ -633,5 +603,14 @@ mod tests {
         let about = describe_experiment_design(&experiment);
         assert!(about.contains("not sticky against sticky: 10 pairs of 8 s"), "{about}");
         assert!(about.contains("about 3 min"), "{about}");
+    }
+
+    #[test]
+    fn condenses_a_problem_to_one_line() {
+        let text =
+            "B has exited (exit status: 3). Its output is in /b.log, and ends with:\none\ntwo.";
+        assert_eq!(condense_problem(text), "B has exited (exit status: 3): two.");
+        let silent = "B has exited. It printed nothing.";
+        assert_eq!(condense_problem(silent), silent);
     }
 }

@@ -18,19 +18,7 @@ pub fn format_ms(us: f64) -> String {
     }
 }
 
-pub use fwit_run_file::count_format::{format_count_with_noun, format_integer};
-
-/// Formats a fraction (0 to 1) as a percentage.
-pub fn format_percent(share: f64) -> String {
-    let percent = share * 100.0;
-    if !percent.is_finite() {
-        "–".into()
-    } else if percent > 0.0 && percent < 0.005 {
-        "<0.01\u{202f}%".into()
-    } else {
-        format!("{}\u{202f}%", format_three_significant_digits(percent))
-    }
-}
+pub use fwit_run_file::count_format::{format_count_with_noun, format_integer, format_percent};
 
 /// A duration in the form `0:07`, `9:59`, `1:02:03`.
 pub fn format_stopwatch_time(us: u64) -> String {

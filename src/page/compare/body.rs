@@ -1,12 +1,12 @@
 //! The comparison of opened runs: its dashboard, tabs and actions.
 
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_plan::plan::validate_plan;
 use fwit_view_model::comparison::compared_runs::{RunSource, RunStyle};
-use fwit_view_model::comparison::groups::GroupTable;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{Document, PageControl};
 use fwit_view_model::page::filter_options::FilterOptions;
@@ -127,6 +127,7 @@ pub(super) fn ComparisonBody(
                 &run_views(&filtered.runs.read()),
                 measure.get(),
                 filters.percentile.get(),
+                None,
             ))
             .map_err(|error| error.to_string())
         })

@@ -10,7 +10,8 @@
     reason = "a measurement that fails may panic"
 )]
 
-use fwit_analysis::run::intervals::regression::{self, BaselineRule, RuleVerdict, RunWithView};
+use fwit_analysis::checks::CheckStatus;
+use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::serialization;
@@ -60,11 +61,9 @@ fn count_rule_outcomes(latency_factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
             for (count, result) in
                 counts.iter_mut().zip(regression::evaluate_baseline_rules(&rules, before, now))
             {
-                count[0] += u64::from(result.verdict == RuleVerdict::Regressed);
-                count[1] += u64::from(!matches!(
-                    result.verdict,
-                    RuleVerdict::Regressed | RuleVerdict::Passed
-                ));
+                count[0] += u64::from(result.status == CheckStatus::Failed);
+                count[1] +=
+                    u64::from(!matches!(result.status, CheckStatus::Failed | CheckStatus::Passed));
             }
         }
         counts

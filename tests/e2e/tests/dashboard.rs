@@ -81,9 +81,11 @@ fn first_screen_has_headline_differences_filters_and_both_charts() {
     let parts = [".answer", ".differences", ".verdict", ".filter-bar", latency, throughput];
     assert_eq!(is_on_first_screen(&browser, &parts), json!([true; 6].to_vec()));
     let headline = text_of(&browser, ".answer");
-    for expected in ["read latency", "write latency", "throughput", "outage"] {
-        assert!(headline.contains(expected), "{headline}");
-    }
+    assert!(
+        headline.starts_with("“not sticky” had a") && headline.contains("outage"),
+        "{headline}"
+    );
+    assert!(text_of(&browser, ".tiles").contains("Writes"));
     let differences = text_of(&browser, ".differences");
     for expected in ["Leader-sticky: yes → no", "leader-far, then near-", "utage in “not sticky”"]
     {
@@ -254,7 +256,7 @@ fn trend_marks_a_step_and_links_to_the_runs_around_it() {
     let steps = text_of(&browser, ".trend-steps");
     assert!(
         steps.starts_with("worse")
-            && steps.contains("throughput −20 %")
+            && steps.contains("throughput 20 % lower")
             && steps.lines().count() == 1,
         "{steps}"
     );

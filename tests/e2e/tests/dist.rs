@@ -239,7 +239,7 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     other.open(link).unwrap();
     other
         .wait_for(
-            "document.querySelector('.answer')?.innerText.match(/Not sticky: .* on followers/)",
+            "document.querySelector('main')?.innerText.match(/Not sticky: reads .* faster[^]* on followers/)",
             RUN_TIMEOUT,
         )
         .unwrap();

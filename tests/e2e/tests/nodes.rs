@@ -58,7 +58,7 @@ fn simulated_examples_run_without_contacting_a_node() {
     wait_for_text(&browser, ".answer", "The cluster rolls values back");
     for (question, headline) in [
         ("What does a distant leader cost?", "Distant leader: read latency"),
-        ("Should clients stick to the leader?", "Stick to the leader for writes"),
+        ("Should clients stick to the leader?", "Sticky: "),
         ("How much load does a cluster sustain?", "The cluster sustains"),
     ] {
         browser.open(&page.url("#/")).unwrap();

@@ -128,8 +128,10 @@ fn remove_verify_and_thresholds(plan: &mut Plan) -> Vec<String> {
 
 /// Mean and standard deviation of the log ratio of the metric with this id.
 fn log_ratio_summary(view: &ExperimentView, id: &str) -> Option<LogRatioSummary> {
-    let metrics = &view.comparisons.first()?.primaries;
-    let metric = metrics.iter().find(|m| m.id == id && m.difference.is_none())?;
+    let comparison = view.comparisons.first()?;
+    // A single operation is a primary metric only where it has changed.
+    let mut metrics = comparison.primaries.iter().chain(&comparison.exploratory);
+    let metric = metrics.find(|m| m.id == id && m.difference.is_none())?;
     Some(LogRatioSummary { mean: metric.ratio.ln(), sd: metric.sd, pairs: metric.pairs })
 }
 

@@ -40,11 +40,7 @@ pub struct Slowdown {
 
 impl Slowdown {
     pub fn find_largest(view: &ExperimentView) -> Option<Slowdown> {
-        let worse = view.comparisons.first()?.primaries.iter().filter(|m| {
-            let has_ratio = m.difference.is_none() && (m.latency || view.is_benchmark);
-            has_ratio && m.verdict.is_difference() && !m.improves
-        });
-        let m = worse.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()))?;
+        let m = view.comparisons.first()?.largest_slowdown(view.is_benchmark)?;
         let (id, name) = (m.id.clone(), m.name.clone());
         Some(Slowdown { id, name, unit: m.unit, ratio: m.ratio, ci95: m.ci95 })
     }

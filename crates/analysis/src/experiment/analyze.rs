@@ -2,24 +2,20 @@
 
 use std::collections::BTreeMap;
 
-use super::compare::{VariantComparisons, compare_variants_with_first};
-use super::format::{ExperimentFile, PeriodRecord, VariantSpec};
+use super::benchmark::fill_benchmark_view;
+use super::compare::{Analysis, VariantComparisons, compare_variants};
+use super::format::{ExperimentFile, PeriodRecord};
 use super::half_load::with_half_load;
 use super::merge::merge_periods;
-use super::metrics::{
-    LatencyDistribution, OperationGroup, count_successes_and_errors, primary_metrics,
-};
-use super::model::{MIN_PAIRS, min_pairs_for_significance};
-use super::outlier_detection;
+use super::metrics::{LatencyDistribution, OperationGroup, primary_metrics};
+use super::model::min_pairs_for_significance;
 use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
+use crate::judgement::caveat::Cause;
+use crate::judgement::sentence::{Headline, describe_variants};
 use crate::run::summary;
-use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::RunFileError;
-use fwit_run_file::count_format::format_integer;
-use fwit_run_file::format::OutcomeCounts;
 use fwit_stats::drift::mann_kendall_test;
 use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
-use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 /// The percentiles at which the curves have points.
 const CURVE_QUANTILES: [f64; 23] = [
@@ -32,7 +28,18 @@ const CURVE_QUANTILES: [f64; 23] = [
 /// # Errors
 /// If a period's run is inconsistent or can't be read.
 pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFileError> {
-    let compared = compare_variants_with_first(file)?;
+    analyze_among_others(file, 0.0)
+}
+
+/// For one of several experiments with a common verdict, and its p-value among them.
+pub(super) fn analyze_among_others(
+    file: &ExperimentFile,
+    p_among_experiments: f64,
+) -> Result<ExperimentView, RunFileError> {
+    let compared = compare_variants(file, Analysis::Final { p_among_experiments })?;
+    let mut caveats = super::caveats::list_caveats(file, &compared);
+    let notes = caveats.lines();
+    caveats.extend(compared.caveats.clone());
     let mut variants = Vec::with_capacity(file.variants.len());
     let mut curves = Vec::new();
     for (i, variant) in file.variants.iter().enumerate() {
@@ -78,10 +85,9 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
         finished_at: file.finished_at.clone(),
         ended: file.ended,
         problem: file.problem.clone(),
-        half_load_setup: compared
-            .is_generator_overloaded
-            .then(|| with_half_load(file))
-            .flatten()
+        half_load_setup: caveats
+            .line(Cause::Timing)
+            .and_then(|_| with_half_load(file))
             .map(|(half, description)| (fwit_plan::json::to_compact_string(&half), description)),
         pairs: file.design.pairs,
         pairs_used: compared.pairs.len() as u32,
@@ -95,7 +101,9 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
             .collect(),
         periods: periods.collect(),
         drift: detect_drift_in_first_variant(file, &compared),
-        notes: build_experiment_notes(file, &compared),
+        headline: describe_experiment(file, &compared),
+        caveats,
+        notes,
         environment: text(&file.environment),
         calibration: text(&file.calibration),
         plan: file.base.clone(),
@@ -103,16 +111,28 @@ pub fn analyze_experiment(file: &ExperimentFile) -> Result<ExperimentView, RunFi
         variants,
         curves,
     };
-    let benchmark_checks = match &file.benchmark {
-        Some(benchmark) => super::benchmark::fill_benchmark_view(file, benchmark, &mut view)?,
-        None => Vec::new(),
+    let checks = match &file.benchmark {
+        Some(benchmark) => fill_benchmark_view(file, benchmark, p_among_experiments, &mut view)?,
+        None => compared.checks,
     };
-    view.checks = super::checks::evaluate_experiment_checks(file, &view, benchmark_checks);
+    view.checks = super::checks::evaluate_experiment_checks(file, &view, checks);
     Ok(view)
 }
 
+fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> Headline {
+    let VariantComparisons { comparisons, judgements, pairs, .. } = compared;
+    match &comparisons[..] {
+        [first, ..] if comparisons.len() == 1 || pairs.is_empty() => Headline::new(&first.headline),
+        _ => {
+            let names = comparisons.iter().map(|comparison| comparison.b.as_str());
+            let baseline = file.variants.first().map_or("", |variant| &variant.name);
+            describe_variants(baseline, &Vec::from_iter(names.zip(judgements)))
+        }
+    }
+}
+
 /// Why a period is excluded from the comparison: it is invalid itself, or its pair is unusable.
-fn exclusion_reason(
+pub(super) fn exclusion_reason(
     file: &ExperimentFile,
     compared: &VariantComparisons,
     period: &PeriodRecord,
@@ -196,174 +216,6 @@ fn percentile_curve_points(periods: &[&LatencyDistribution]) -> Vec<[f64; 4]> {
     CURVE_QUANTILES.iter().filter_map(point).collect()
 }
 
-fn build_experiment_notes(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<String> {
-    let mut notes = Vec::new();
-    if let Some(shares) = &compared.page_clock_shares {
-        let variants: Vec<_> = file
-            .variants
-            .iter()
-            .zip(shares)
-            .map(|(variant, share)| format!("{}: {:.1} %", variant.name, 100.0 * share))
-            .collect();
-        notes.push(format!(
-            "The variants were not timed by the same clock (share of responses with JavaScript \
-             timing: {}). Latencies are therefore compared as response times, which are measured \
-             the same way for all variants and include connection waits and browser overhead.",
-            variants.join("; ")
-        ));
-    }
-    let (used, claim) = (compared.pairs.len(), min_pairs_for_significance(file.variants.len()));
-    if file.ended.is_some() && (MIN_PAIRS as usize..claim as usize).contains(&used) {
-        notes.push(format!(
-            "With {used} pairs no difference can be claimed, however large: corrected over all \
-             comparisons, the randomization test needs {claim}."
-        ));
-    }
-    for c in &compared.comparisons {
-        let [ab, ba] = c.orders;
-        if used >= claim as usize && (ab.min(ba) as usize) < MIN_PAIRS_PER_ORDER {
-            notes.push(format!(
-                "{} ran first in {ab} pairs and {} in {ba}, by chance: too uneven to separate a \
-                 difference from a drift. Add pairs.",
-                c.a, c.b
-            ));
-        }
-    }
-    if !file.extended.is_empty() || file.design.stop_when_decided.is_some() {
-        let reason = match file.extended.as_slice() {
-            [] => "The results were checked after every pair".to_string(),
-            [pairs] => format!("Pairs were added after the results of {pairs} were seen"),
-            many => {
-                format!("Pairs were added {} times after interim results were seen", many.len())
-            }
-        };
-        notes.push(format!(
-            "{reason}, so fixed-sample p-values are not valid. Verdicts and confidence intervals \
-             use e-values, which are valid at any stopping time."
-        ));
-    }
-    notes.extend(outlier_detection::outlier_period_notes(file, compared));
-    notes.extend(outlier_detection::carryover_effect_note(file, compared));
-    notes.extend(failures_and_leader_changes_note(file));
-    notes.extend(event_delivery_note(file));
-    let counted: Vec<_> =
-        compared.pairs.iter().flatten().filter_map(|i| compared.period_metrics.get(*i)).collect();
-    let bounds =
-        primary_metrics().into_iter().filter(|w| counted.iter().any(|m| w.is_lower_bound(m)));
-    let bounds: Vec<String> = bounds.map(|w| w.to_compared_metric(&file.margins).name).collect();
-    if !bounds.is_empty() {
-        notes.push(format!(
-            "In some periods {} fell among abandoned requests: the longest wait is used instead, \
-             so the variant that fails is really slower than shown.",
-            bounds.join(", ")
-        ));
-    }
-    if !compared.missing_metrics.is_empty() {
-        notes.push(format!(
-            "Not compared, because a period had too few successful requests: {}. Use longer \
-             periods or more clients.",
-            compared.missing_metrics.join(", ")
-        ));
-    }
-    notes.extend(excluded_periods_note(file, compared));
-    notes.extend(file.problem.clone().map(|t| format!("It ended early: {t}.")));
-    let plans: Vec<_> = file.variants.iter().map(|a| &a.changes).collect();
-    if plans.windows(2).all(|w| w[0] == w[1]) {
-        notes.push(
-            "All variants run the same plan: this shows how much results vary without a change."
-                .into(),
-        );
-    }
-    notes
-}
-
-/// A note on failures and leader changes per variant. They are included in the numbers.
-fn failures_and_leader_changes_note(file: &ExperimentFile) -> Option<String> {
-    let periods_of =
-        |variant: usize| file.periods.iter().filter(move |p| p.variant as usize == variant);
-    let mut parts = Vec::new();
-    for (i, variant) in file.variants.iter().enumerate() {
-        let (mut failed, mut all) = (0_u64, 0_u64);
-        for [answers, errors] in periods_of(i).map(|p| count_successes_and_errors(&p.run)) {
-            failed = failed.saturating_add(errors);
-            all = all.saturating_add(answers).saturating_add(errors);
-        }
-        let moved =
-            |p: &&PeriodRecord| matches!(&p.leader, [Some(before), Some(after)] if before != after);
-        let elections = periods_of(i).filter(moved).count();
-        if failed > 0 {
-            let share = 100.0 * failed as f64 / all.max(1) as f64;
-            let mut counts = OutcomeCounts::default();
-            periods_of(i).flat_map(|p| p.run.totals.values()).for_each(|more| counts.merge(more));
-            parts.push(format!(
-                "{}: {} % of the requests failed (not found {}, conflict {})",
-                variant.name,
-                format_three_significant_digits(share),
-                format_integer(counts.not_found),
-                format_integer(counts.conflict)
-            ));
-        }
-        if elections > 0 {
-            let periods = if elections == 1 { "period" } else { "periods" };
-            parts.push(format!("{}: the leader changed in {elections} {periods}", variant.name));
-        }
-    }
-    let list = parts.join("; ");
-    (!parts.is_empty())
-        .then(|| format!("Included in the results, because the cluster caused them: {list}."))
-}
-
-/// A note on the delivered and lost events of each variant, if there were subscribers.
-fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
-    let of_variant = |(index, variant): (usize, &VariantSpec)| {
-        let periods = file.periods.iter().filter(|p| p.variant as usize == index);
-        let events = periods.map(|p| &p.run.subscribers);
-        let counts = events.filter(|e| e.published > 0 && !e.list.is_empty());
-        let (delivered, lost) = counts
-            .map(|events| (events.total_delivered(), events.total_lost()))
-            .reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))?;
-        let (delivered, lost) = (format_integer(delivered), format_integer(lost));
-        Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
-    };
-    let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();
-    (!parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
-}
-
-/// The category of an exclusion reason, without its details. Only older files have reasons.
-fn exclusion_category(reason: &str) -> &str {
-    const KNOWN_CATEGORIES: [&str; 2] = ["the leader changed", "the browser made the numbers"];
-    let known = KNOWN_CATEGORIES.into_iter().find(|class| reason.starts_with(class));
-    let failed = reason.contains("of the requests failed").then_some("too many requests failed");
-    known.or(failed).unwrap_or(reason)
-}
-
-/// A note on the number of excluded periods, the reasons, and what happened to their pairs.
-fn excluded_periods_note(file: &ExperimentFile, compared: &VariantComparisons) -> Option<String> {
-    let periods: Vec<String> =
-        file.periods.iter().filter_map(|p| exclusion_reason(file, compared, p)).collect();
-    let mut reasons: Vec<(&str, u32)> = Vec::new();
-    for reason in &periods {
-        let class = exclusion_category(reason);
-        match reasons.iter_mut().find(|(known, _)| *known == class) {
-            Some((_, n)) => *n += 1,
-            None => reasons.push((class, 1)),
-        }
-    }
-    let are = if periods.len() == 1 { "is" } else { "are" };
-    let list: Vec<_> = reasons.iter().map(|(reason, n)| format!("{reason} ({n})")).collect();
-    let repeated = file.periods.iter().filter(|p| p.attempt > 1).map(|p| p.pair);
-    let repeated = repeated.collect::<std::collections::BTreeSet<_>>().len();
-    let then = match repeated {
-        0 => "No pair was repeated.".to_string(),
-        1 => "One pair was repeated.".to_string(),
-        n => format!("{n} pairs were repeated."),
-    };
-    (!periods.is_empty()).then(|| {
-        let (out, all) = (periods.len(), file.periods.len());
-        format!("{out} of {all} periods {are} excluded: {}. {then}", list.join(", "))
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::super::compare::tests::experiment_with_slowdown;
@@ -394,8 +246,7 @@ mod tests {
         let mut file = experiment_with_slowdown(1.2);
         file.periods[4].invalid = Some("the leader changed from n1 to n2".into());
         let view = analyze_experiment(&file).unwrap();
-        let note = "2 of 20 periods are excluded: the leader changed (1), the other period of its \
-                    pair is excluded (1). No pair was repeated.";
+        let note = "2 of 20 periods are excluded. Details lists why.";
         assert!(view.notes.iter().any(|n| n == note), "{:?}", view.notes);
         assert_eq!((view.periods.len(), view.pairs_used, view.min_pairs), (20, 9, 6));
         let out: Vec<_> = view.periods.iter().filter_map(|p| p.excluded.as_deref()).collect();

@@ -1,23 +1,24 @@
 //! Experiments whose load comes from the user's own command (`fwit ab --load`). Each period has a
 //! few metrics instead of a run. They are evaluated with the same statistical tests.
 
-use super::checks::new_comparison_check;
-use super::compare::{build_metric_comparison, inference_design_for, stats_error_to_file_error};
-use super::format::ExperimentFile;
-use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
-use super::headline::{self, PairAndPeriodCounts};
-use super::outlier_detection::median_and_outliers;
-use super::view::{
-    AbsoluteDifference, ExperimentView, MetricComparison, MetricUnit, PeriodView, VariantComparison,
-};
-use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
-use crate::checks::{Check, CheckKind, check_with_default_name};
 use fwit_run_file::RunFileError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
-use fwit_stats::paired::paired_log_ratios;
-use fwit_stats::randomization::{PairedComparison, RandomizationTest};
-use fwit_stats::verdict::{BetterDirection, ComparedMetric, VariantNames, evaluate_metric_family};
+use fwit_stats::randomization::RandomizationTest;
+use fwit_stats::verdict::VariantNames;
+
+use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
+use super::format::ExperimentFile;
+use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
+use super::outlier_detection::median_and_outliers;
+use super::paired::{PairTests, PairedValues};
+use super::view::{ExperimentView, MetricUnit, PeriodView, VariantComparison};
+use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use crate::checks::{Check, CheckKind, check_with_default_name};
+use crate::judgement::caveat::{Cause, Caveats};
+use crate::judgement::sentence::Headline;
+use crate::judgement::{Evidence, Metric, Policy, Scope, Statistic, judge};
+use crate::run::columns::{BetterDirection, ValueUnit};
 
 /// Maximum number of metrics per period. Each additional one makes a difference harder to prove.
 pub const MAX_BENCHMARK_METRICS: usize = 256;
@@ -29,6 +30,7 @@ pub const MAX_FAILED_PERIODS: u32 = 3;
 pub(super) fn fill_benchmark_view(
     file: &ExperimentFile,
     benchmark: &BenchmarkResults,
+    p_among_experiments: f64,
     view: &mut ExperimentView,
 ) -> Result<Vec<Check>, RunFileError> {
     let invalid = |message: &str| RunFileError::Corrupt {
@@ -49,11 +51,17 @@ pub(super) fn fill_benchmark_view(
         return Err(invalid("a value is negative or too large"));
     }
     let pairs = benchmark.complete_pairs(file.design.pairs);
-    let comparison =
-        compare_benchmark_variants(file, benchmark, VariantNames { a: &a.name, b: &b.name });
-    let (comparison, checks) = comparison.map_err(|error| stats_error_to_file_error(&error))?;
-    view.comparisons = vec![comparison];
-    view.notes = file.problem.iter().map(|reason| format!("It ended early: {reason}")).collect();
+    let order = |[a, b]: &[&BenchmarkPeriod; 2]| {
+        if a.started_s < b.started_s { PairOrder::Ab } else { PairOrder::Ba }
+    };
+    let tests = PairTests {
+        permutations: RandomizationTest::new(&Vec::from_iter(pairs.iter().map(order)), file.seed),
+        design: inference_design_for(file),
+        variants: VariantNames { a: &a.name, b: &b.name },
+        p_among_experiments,
+    };
+    let checks = compare_benchmark_variants(file, benchmark, &tests, view)
+        .map_err(|error| stats_error_to_file_error(&error))?;
     view.pairs_used = pairs.len() as u32;
     view.metrics = benchmark.metrics.iter().map(|n| (n.name.clone(), n.unit)).collect();
     let period = |p: &BenchmarkPeriod| {
@@ -75,92 +83,40 @@ pub(super) fn fill_benchmark_view(
     Ok(checks)
 }
 
-/// A metric that both variants have in every pair.
-struct PairedBenchmarkMetric {
-    metric: ComparedMetric,
-    unit: MetricUnit,
-    /// Of A and of B, one per pair.
-    values: [Vec<f64>; 2],
-    comparison: PairedComparison,
-    /// If any value is zero, the test uses the differences divided by this scale instead of log
-    /// ratios. It is the larger of the two means, so that the margin is still a fraction of the
-    /// metric.
-    scale: Option<f64>,
-}
-
-fn mean(values: &[f64]) -> f64 {
-    values.iter().sum::<f64>() / values.len().max(1) as f64
-}
-
-impl PairedBenchmarkMetric {
-    fn new(
-        number: &BenchmarkMetric,
-        values: [Vec<f64>; 2],
-        permutations: &RandomizationTest,
-    ) -> Result<Self, StatsError> {
-        let [a, b] = &values;
-        let has_zero = a.contains(&0.0) || b.contains(&0.0);
-        let scale = has_zero.then(|| mean(a).max(mean(b)).max(f64::MIN_POSITIVE));
-        let changes = match scale {
-            Some(scale) => a.iter().zip(b).map(|(a, b)| (b - a) / scale).collect(),
-            None => paired_log_ratios(a, b)?,
+impl BenchmarkMetric {
+    fn to_paired_values(&self, values: [Vec<f64>; 2]) -> PairedValues {
+        let statistic = match self.kind {
+            _ if self.higher_is_better => Statistic::Other(BetterDirection::Higher),
+            BenchmarkMetricKind::Failures => Statistic::Failures,
+            _ => Statistic::Other(BetterDirection::Lower),
         };
-        let better =
-            if number.higher_is_better { BetterDirection::Higher } else { BetterDirection::Lower };
-        let metric = ComparedMetric { name: number.name.clone(), better, margin: number.margin };
-        let comparison = permutations.compare_variants(changes)?;
-        Ok(PairedBenchmarkMetric { metric, unit: number.unit, values, comparison, scale })
+        let unit =
+            if self.unit == MetricUnit::Micros { ValueUnit::Micros } else { ValueUnit::Count };
+        let metric = Metric {
+            name: self.name.clone(),
+            unit,
+            statistic,
+            scope: Scope::All,
+            margin: self.margin,
+        };
+        PairedValues { id: self.name.clone(), metric, unit: self.unit, values }
     }
+}
 
-    fn is_constant(&self) -> bool {
-        self.values.iter().flatten().all(|value| Some(value) == self.values[0].first())
-    }
-
-    /// A warning for each variant that has periods much worse than its others.
-    fn outlier_warnings(&self, names: [&str; 2]) -> impl Iterator<Item = String> {
-        let sign = if self.metric.better == BetterDirection::Higher { -1.0 } else { 1.0 };
-        let variants = self.values.iter().zip(names).filter(|_| self.scale.is_none());
-        variants.filter_map(move |(values, name)| {
-            let badness: Vec<_> = values.iter().map(|v| sign * libm::log(*v)).enumerate().collect();
-            let (count, all) = (median_and_outliers(&badness).1.len(), values.len());
-            let number = &self.metric.name;
-            (count > 0).then(|| {
-                format!("In {count} of {all} periods of {name}, {number} was much worse than in its others.")
-            })
+/// A line for the first variant that has periods much worse than its others.
+fn describe_outliers(paired: &PairedValues, names: [&str; 2]) -> Option<String> {
+    let sign = if paired.metric.is_higher_better() { -1.0 } else { 1.0 };
+    let mut variants = paired.values.iter().zip(names).filter(|_| paired.scale().is_none());
+    variants.find_map(|(values, name)| {
+        let badness: Vec<_> = values.iter().map(|v| sign * libm::log(*v)).enumerate().collect();
+        let (count, all) = (median_and_outliers(&badness).1.len(), values.len());
+        let number = &paired.metric.name;
+        (count > 0).then(|| {
+            format!(
+                "In {count} of {all} periods of {name}, {number} was much worse than in its others."
+            )
         })
-    }
-
-    /// Converts a result of the test on scaled differences to the metric's unit.
-    fn to_absolute_difference(
-        &self,
-        result: MetricComparison,
-        scale: f64,
-        names: [&str; 2],
-    ) -> MetricComparison {
-        let [a, b] = self.values.each_ref().map(|values| mean(values));
-        let ci95 = result.ci95.map(|ends| ends.map(|end| libm::log(end) * scale));
-        let difference = AbsoluteDifference { mean: b - a, ci95 };
-        let text = format!(
-            "{}: {} with {} instead of {} with {} (95 % confidence interval of the difference: {})",
-            result.name,
-            self.unit.format(b),
-            names[1],
-            self.unit.format(a),
-            names[0],
-            difference.format_interval(self.unit)
-        );
-        MetricComparison {
-            a,
-            b,
-            ratio: if a == b { 1.0 } else { b / a },
-            difference: Some(difference),
-            ci95: None,
-            ci90: None,
-            planned_effect: None,
-            text,
-            ..result
-        }
-    }
+    })
 }
 
 /// Whether most periods of A have this time or throughput, and it is absent or zero in all of B's.
@@ -175,27 +131,30 @@ fn is_missing_only_in_b(metric: &BenchmarkMetric, [a, b]: &[Vec<Option<f64>>; 2]
 }
 
 /// The check that the command does not fail with B alone.
-fn only_b_fails_check(names: [&str; 2], [[a, _], [b, all]]: [[u32; 2]; 2]) -> Check {
+fn only_b_fails_check(tests: &PairTests, [[a, _], [b, all]]: [[u32; 2]; 2]) -> Check {
     let status = match (a, b) {
         (0, MAX_FAILED_PERIODS..) => Failed,
         (_, 0) => Passed,
         _ => Inconclusive,
     };
-    let detail = format!("{b} of {all} periods of {} failed, and {a} of {}", names[1], names[0]);
-    new_comparison_check("failed periods", names[0], names[1]).with_result(status, detail)
+    let VariantNames { a: a_name, b: b_name } = tests.variants;
+    let detail = format!("{b} of {all} periods of {b_name} failed, and {a} of {a_name}");
+    tests.new_check("failed periods").with_result(status, detail)
 }
 
 /// Checks that the metrics could have revealed a difference between the builds.
-fn metrics_vary_check(family: &[PairedBenchmarkMetric]) -> Check {
+fn metrics_vary_check(family: &[PairedValues]) -> Check {
     let names: Vec<&str> = family.iter().map(|number| number.metric.name.as_str()).collect();
     let (check, names) = (check_with_default_name(CheckKind::BenchmarkNumbers), names.join(", "));
     let advice = "Choose the number that matters with --number";
-    let mut rates = family.iter().filter(|n| n.metric.better == BetterDirection::Higher).peekable();
-    let is_zero =
-        |rate: &PairedBenchmarkMetric| rate.values.iter().flatten().all(|value| *value == 0.0);
+    let mut rates = family.iter().filter(|number| number.metric.is_higher_better()).peekable();
+    let is_zero = |rate: &PairedValues| rate.values.iter().flatten().all(|value| *value == 0.0);
+    let is_constant = |PairedValues { values, .. }: &PairedValues| {
+        values.iter().flatten().all(|value| Some(value) == values[0].first())
+    };
     if family.is_empty() {
         check.with_result(NotChecked, format!("no number is in all periods. {advice}"))
-    } else if family.iter().all(PairedBenchmarkMetric::is_constant) {
+    } else if family.iter().all(is_constant) {
         check.with_result(NotChecked, format!("identical in all periods: {names}. {advice}"))
     } else if rates.peek().is_some() && rates.all(is_zero) {
         check
@@ -204,9 +163,6 @@ fn metrics_vary_check(family: &[PairedBenchmarkMetric]) -> Check {
         check.with_result(Passed, names)
     }
 }
-
-/// Begins the warning that belongs to every verdict on such numbers.
-pub const ASSUMED_DIRECTION_WARNING: &str = "Assumed to be better:";
 
 fn describe_assumed_directions(metrics: &[BenchmarkMetric]) -> Option<String> {
     const MAX_NAMED: usize = 3;
@@ -217,115 +173,94 @@ fn describe_assumed_directions(metrics: &[BenchmarkMetric]) -> Option<String> {
     names
         .extend((assumed.len() > MAX_NAMED).then(|| format!("{} more", assumed.len() - MAX_NAMED)));
     (!names.is_empty()).then(|| {
-        format!("{ASSUMED_DIRECTION_WARNING} {}. --better sets the direction.", names.join(", "))
+        format!("Assumed to be better: {}. --better sets the direction.", names.join(", "))
     })
 }
 
+/// Sets the view's comparison, headline and caveats, and returns the checks.
 fn compare_benchmark_variants(
     file: &ExperimentFile,
     benchmark: &BenchmarkResults,
-    variants: VariantNames,
-) -> Result<(VariantComparison, Vec<Check>), StatsError> {
-    let (pairs, names) = (benchmark.complete_pairs(file.design.pairs), [variants.a, variants.b]);
-    let order = |[a, b]: &[&BenchmarkPeriod; 2]| {
-        if a.started_s < b.started_s { PairOrder::Ab } else { PairOrder::Ba }
-    };
-    let permutations =
-        RandomizationTest::new(&pairs.iter().map(order).collect::<Vec<_>>(), file.seed);
+    tests: &PairTests,
+    view: &mut ExperimentView,
+) -> Result<Vec<Check>, StatsError> {
+    let pairs = benchmark.complete_pairs(file.design.pairs);
+    let names = [tests.variants.a, tests.variants.b];
     let excluded = [0, 1].map(|variant| {
         let periods = || benchmark.periods.iter().filter(|p| p.variant == variant);
         [periods().filter(|p| p.failure.is_some()).count() as u32, periods().count() as u32]
     });
-    let failed = excluded.iter().zip(names).filter(|([failed, _], _)| *failed > 0);
-    let mut warnings: Vec<String> = failed
-        .map(|([failed, all], name)| format!("The command failed in {failed} of {all} periods of {name}. Their pairs are excluded."))
-        .collect();
-    let mut checks = vec![only_b_fails_check(names, excluded)];
-    let mut family = Vec::new();
+    let mut checks = vec![only_b_fails_check(tests, excluded)];
+    let mut caveats = Caveats::default();
+    caveats.add(Cause::AssumedDirection, describe_assumed_directions(&benchmark.metrics));
+    if excluded.iter().any(|[failed, _]| *failed > 0) {
+        caveats.add(
+            Cause::ExcludedPeriods,
+            format!("{}. Their pairs are excluded.", checks[0].detail),
+        );
+    }
+    let (mut family, mut incomplete) = (Vec::new(), Vec::new());
     for (i, number) in benchmark.metrics.iter().enumerate().filter(|_| !pairs.is_empty()) {
         let values =
             [0, 1].map(|v| pairs.iter().map(|pair| pair[v].value_of_metric(i, number)).collect());
-        let check = new_comparison_check(&number.name, variants.a, variants.b);
+        let check = tests.new_check(&number.name);
         if is_missing_only_in_b(number, &values) {
             let detail =
-                format!("“{}” is absent or zero in every period of {}", number.name, variants.b);
+                format!("“{}” is absent or zero in every period of {}", number.name, names[1]);
             checks.push(check.with_result(Failed, detail));
             continue;
         }
         let is_usual = 2 * values[0].iter().flatten().count() > pairs.len();
         let [Some(a), Some(b)] = values.map(|values| values.into_iter().collect()) else {
-            warnings
-                .push(format!("“{}” is not compared, because some periods lack it.", number.name));
+            incomplete.push(format!("“{}”", number.name));
             checks.extend(is_usual.then(|| check.with_result(NotChecked, "some periods lack it")));
             continue;
         };
-        let paired = PairedBenchmarkMetric::new(number, [a, b], &permutations)?;
-        warnings.extend(paired.outlier_warnings(names));
+        let paired = number.to_paired_values([a, b]);
+        caveats.add(Cause::Outliers, describe_outliers(&paired, names));
         family.push(paired);
     }
-    let each: Vec<_> = family.iter().map(|number| (&number.metric, &number.comparison)).collect();
-    let results =
-        evaluate_metric_family(&permutations, &each, inference_design_for(file), variants)?;
-    let primaries = family.iter().zip(&results).map(|(number, result)| {
-        let PairedBenchmarkMetric { metric, unit, values: [a, b], comparison, scale } = number;
-        let result = build_metric_comparison(
-            metric,
-            *unit,
-            [a, b],
-            comparison,
-            result,
-            inference_design_for(file),
-        );
-        match scale {
-            Some(scale) => number.to_absolute_difference(result, *scale, names),
-            None => result,
-        }
-    });
-    let mut primaries: Vec<_> = primaries.collect();
-    let counts_errors = |m: &&MetricComparison| {
-        benchmark
-            .metrics
-            .iter()
-            .any(|known| known.name == m.name && known.kind == BenchmarkMetricKind::Failures)
-    };
-    if let Some(errors) =
-        primaries.iter().filter(counts_errors).find(|m| m.verdict.is_difference() && !m.improves)
-    {
-        let reason = format!("“{}” is worse", errors.name);
-        super::response_quality::withdraw_improvements(primaries.iter_mut(), variants, &reason);
+    if !incomplete.is_empty() {
+        let line =
+            format!("Not compared, because some periods lack it: {}.", incomplete.join(", "));
+        caveats.add(Cause::MissingValues, line);
     }
     let failure = checks.iter().find(|check| check.status == Failed).map(|c| c.detail.clone());
     let numbers = (!pairs.is_empty() && failure.is_none()).then(|| metrics_vary_check(&family));
-    let counts = PairAndPeriodCounts {
-        pairs: pairs.len(),
-        excluded,
-        min_pairs_for_claim: super::min_pairs_for_significance(2),
-    };
-    let summary = headline::format_headline(&primaries, variants, &counts);
-    let finding = match (failure, &numbers) {
-        (Some(failure), _) => format!("{} is worse: {failure}.", variants.b),
-        (_, Some(numbers)) if numbers.is_failed_or_unchecked() => {
-            format!("Not checked: {}.", numbers.detail)
-        }
-        (_, Some(numbers)) if primaries.iter().all(|m| !m.verdict.is_difference()) => {
-            format!("{summary} Compared: {}.", numbers.detail)
-        }
-        _ => summary,
-    };
-    warnings.splice(..0, describe_assumed_directions(&benchmark.metrics));
+    let is_useless = numbers.as_ref().is_some_and(Check::is_failed_or_unchecked);
     checks.extend(numbers);
-    let comparison = VariantComparison {
-        a: variants.a.into(),
-        b: variants.b.into(),
+
+    let tested = tests.test_family(family)?;
+    let estimates = tested.iter().map(|metric| metric.estimate.clone()).collect();
+    let judgement = judge(Evidence { estimates, ..Evidence::default() }, Policy::Gate);
+    let mut primaries = Vec::new();
+    for (metric, judged) in tested.iter().zip(&judgement.metrics) {
+        let reported = tests.report(metric, judged.verdict);
+        let check = tests.check(&reported, judged.verdict, view.min_pairs);
+        checks.push(match is_useless {
+            true => check.with_result(NotChecked, "the numbers can't show a difference"),
+            false => check,
+        });
+        primaries.push(reported);
+    }
+    view.headline = Headline::new(match failure {
+        Some(failure) => format!("{} is worse: {failure}.", names[1]),
+        None if is_useless => "Not checked: the numbers can't show a difference.".into(),
+        None => describe_comparison(file, pairs.len(), &judgement, names),
+    });
+    view.comparisons = vec![VariantComparison {
+        a: names[0].into(),
+        b: names[1].into(),
         variant: 1,
-        headline: [&[finding], &warnings[..]].concat().join(" "),
-        warnings,
-        orders: permutations.order_counts(),
+        headline: view.headline.text.clone(),
+        warnings: caveats.lines(),
+        orders: tests.permutations.order_counts(),
         excluded,
         primaries,
         exploratory: Vec::new(),
         control: Vec::new(),
         shift: Vec::new(),
-    };
-    Ok((comparison, checks))
+    }];
+    view.caveats.extend(caveats);
+    Ok(checks)
 }

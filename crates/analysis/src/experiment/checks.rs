@@ -6,39 +6,26 @@ use fwit_run_file::timeline::RunEndReason;
 
 use super::format::{ExperimentFile, PeriodRecord, VariantSpec};
 use super::merge::merge_periods;
-use super::view::{ExperimentView, MetricComparison, ReportedVerdict, VariantComparison};
-use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use super::view::ExperimentView;
+use crate::checks::CheckStatus::{Inconclusive, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, CheckWaiver, check_with_default_name, evaluate_checks};
 use crate::run::{summary, threshold};
 
 /// Evaluates all checks. Returns none if the experiment was not run. Failed faults come first.
-/// `benchmark` contains the checks of a benchmark's periods and metrics.
 pub(super) fn evaluate_experiment_checks(
     file: &ExperimentFile,
     view: &ExperimentView,
-    benchmark: Vec<Check>,
+    comparison_checks: Vec<Check>,
 ) -> Vec<Check> {
     if file.ended.is_none() && view.periods.is_empty() {
         return Vec::new();
     }
-    let is_constant = benchmark
-        .iter()
-        .any(|c| c.kind == CheckKind::BenchmarkNumbers && c.is_failed_or_unchecked());
     let mut checks = vec![load_completed_check(file, view)];
-    checks.extend(benchmark);
     checks.extend(file.cleanup.iter().map(crate::checks::cleanup_check));
     for (index, variant) in file.variants.iter().enumerate() {
         checks.extend(evaluate_variant_checks(file, index, variant));
     }
-    for comparison in &view.comparisons {
-        checks.extend(comparison.primaries.iter().map(|metric| {
-            let check = metric_regression_check(comparison, metric, view.min_pairs);
-            match is_constant {
-                true => check.with_result(NotChecked, "the numbers can't show a difference"),
-                false => check,
-            }
-        }));
-    }
+    checks.extend(comparison_checks);
     if view.comparisons.iter().all(|comparison| comparison.primaries.is_empty()) {
         let reason = view.problem.as_deref().unwrap_or("there is no valid pair of periods");
         checks.push(
@@ -107,80 +94,4 @@ fn evaluate_variant_checks(
         Check { variant: Some(variant.name.clone()), waiver, ..check }
     };
     checks.map(of_variant).collect()
-}
-
-/// Corrects the p-values of experiments that lead to one verdict, and withdraws the differences
-/// that are then no longer significant.
-pub fn correct_for_several_experiments(views: &mut [ExperimentView]) {
-    let smallest_p = |view: &ExperimentView| {
-        view.comparisons
-            .iter()
-            .flat_map(|c| &c.primaries)
-            .map(|m| m.p_corrected)
-            .fold(1.0, f64::min)
-    };
-    let corrected =
-        fwit_stats::multiplicity::hochberg_adjust(&Vec::from_iter(views.iter().map(smallest_p)))
-            .unwrap_or_default();
-    for (view, p) in views.iter_mut().zip(corrected) {
-        for comparison in &mut view.comparisons {
-            for index in 0..comparison.primaries.len() {
-                let metric = &mut comparison.primaries[index];
-                metric.p_corrected = metric.p_corrected.max(p);
-                if p <= 0.05 || !metric.verdict.is_difference() {
-                    continue;
-                }
-                (metric.verdict, metric.text) = (
-                    ReportedVerdict::Inconclusive,
-                    "significant alone, but not among all values. More pairs would decide it"
-                        .into(),
-                );
-                comparison.headline =
-                    format!("Not decided yet: the change of {} is {}.", metric.name, metric.text);
-                let new = metric_regression_check(
-                    comparison,
-                    &comparison.primaries[index],
-                    view.min_pairs,
-                );
-                view.checks
-                    .iter_mut()
-                    .filter(|check| check.name == new.name)
-                    .for_each(|check| check.clone_from(&new));
-            }
-        }
-    }
-}
-
-/// The check that B is not worse than A in a metric.
-pub(super) fn new_comparison_check(metric: &str, a: &str, b: &str) -> Check {
-    Check::new(CheckKind::Comparison, format!("{metric} of {b} against {a}"))
-}
-
-/// Fails if B is proven to be worse, unless the difference is proven to be smaller than the margin.
-fn metric_regression_check(
-    comparison: &VariantComparison,
-    metric: &MetricComparison,
-    min_pairs: u32,
-) -> Check {
-    let is_within_margin = metric.ci90.is_some_and(|[low, high]| {
-        let limit = 1.0 + metric.margin;
-        if metric.latency { high <= limit } else { low >= 1.0 / limit }
-    });
-    let status = match metric.verdict {
-        _ if metric.pairs < min_pairs => NotChecked,
-        ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen if !metric.improves => {
-            Failed
-        }
-        ReportedVerdict::Inconclusive if !is_within_margin || metric.masked_by_delay => {
-            Inconclusive
-        }
-        _ => Passed,
-    };
-    let detail = match (status, metric.verdict) {
-        (Passed, ReportedVerdict::Inconclusive) => {
-            format!("not worse by more than the margin; {}", metric.text)
-        }
-        _ => metric.text.clone(),
-    };
-    new_comparison_check(&metric.name, &comparison.a, &comparison.b).with_result(status, detail)
 }

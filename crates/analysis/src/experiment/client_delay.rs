@@ -7,7 +7,7 @@
 
 use super::metrics::median;
 use super::metrics::{PeriodMetricSelector, PeriodMetrics};
-use super::view::{MetricComparison, ReportedVerdict};
+use crate::judgement::{Basis, Estimate};
 use fwit_quantities::units::Micros;
 
 /// At least this share of a value is left when the delay is subtracted.
@@ -62,34 +62,26 @@ impl PeriodMetricSelector {
     }
 }
 
-/// Makes the verdict inconclusive if the test without the delays does not confirm it. `share` is
-/// the fraction of the value that is delay.
-pub(super) fn withdraw_unconfirmed_verdict(
-    metric: &mut MetricComparison,
-    without_delay: &MetricComparison,
-    (delays, share): ([f64; 2], f64),
-) {
-    use ReportedVerdict::{Inconclusive, NoRelevantDifference, SmallerThanMargin};
-    let small = |verdict| matches!(verdict, NoRelevantDifference | SmallerThanMargin);
-    let same = match metric.verdict {
-        Inconclusive => return,
-        verdict if small(verdict) => small(without_delay.verdict) && share <= MASKING_DELAY_SHARE,
-        _ => without_delay.verdict.is_difference() && without_delay.improves == metric.improves,
-    };
-    if same {
-        return;
+/// Whether the test without the delays confirms what the test with them has shown.
+pub(super) fn is_confirmed_without_delay(
+    measured: &Estimate,
+    without_delay: &Estimate,
+    selector: &PeriodMetricSelector,
+    periods: [&[&PeriodMetrics]; 2],
+) -> bool {
+    let is_masked = periods.iter().any(|periods| {
+        let shares = periods.iter().map(|period| selector.client_delay_share(period));
+        median(shares.collect()) > MASKING_DELAY_SHARE
+    });
+    match (measured.basis, without_delay.basis) {
+        (Basis::Pairs { is_equivalent: true, .. }, Basis::Pairs { is_equivalent, .. }) => {
+            is_equivalent && !is_masked
+        }
+        (Basis::Pairs { is_different: true, .. }, Basis::Pairs { is_different, .. }) => {
+            is_different && without_delay.looks_better() == measured.looks_better()
+        }
+        _ => true,
     }
-    let [a, b] = delays.map(|us| Micros(us as u64));
-    let reason = if small(metric.verdict) {
-        format!(
-            "the load generator delayed requests by about {}, which can hide a difference",
-            a.max(b)
-        )
-    } else {
-        format!("the client-side delay was {a} with one variant and {b} with the other")
-    };
-    (metric.verdict, metric.masked_by_delay) = (ReportedVerdict::Inconclusive, true);
-    metric.text = format!("{}: inconclusive, because {reason}", metric.name);
 }
 
 /// A warning that the load generator was overloaded, if the delay is large enough to report.
@@ -115,17 +107,4 @@ pub(super) fn generator_overload_warning(
         format!("{} too long in both", p99([a[0].max(b[0]), a[1].max(b[1])]))
     };
     Some(format!("The load generator was busy: times are up to {times}."))
-}
-
-/// The median delay of each variant that a metric may include, µs, and the larger median of its
-/// share of the values.
-pub(super) fn median_client_delays_and_share(
-    selector: &PeriodMetricSelector,
-    periods: [&[&PeriodMetrics]; 2],
-) -> ([f64; 2], f64) {
-    let medians_of = |get: fn(&PeriodMetricSelector, &PeriodMetrics) -> f64| {
-        periods.map(|periods| median(periods.iter().map(|period| get(selector, period)).collect()))
-    };
-    let [a, b] = medians_of(PeriodMetricSelector::client_delay_share);
-    (medians_of(PeriodMetricSelector::client_delay_us), a.max(b))
 }

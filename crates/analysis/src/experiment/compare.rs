@@ -1,55 +1,54 @@
 //! Compares the variants pair by pair: estimates, intervals, tests, verdicts, the A-A control and
 //! the shift function.
 
-use super::client_delay;
-use super::format::ExperimentFile;
-use super::headline::{self, PairAndPeriodCounts};
-use super::metrics::{
-    OperationGroup, PeriodMetricSelector, PeriodMetrics, exploratory_metrics,
-    extract_period_metrics, primary_metrics,
-};
-use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
-use super::response_quality::ResponseRegression;
-use super::response_quality::{operations_if_mixes_differ, withdraw_improvements};
-use super::view::{
-    MetricComparison, MetricUnit, ReportedVerdict, VariantComparison, VariantPercentileRatio,
-};
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::traffic::describe_redirects;
 use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
-use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
-use fwit_stats::randomization::{PairedComparison, RandomizationTest};
+use fwit_stats::paired::LogRatioInterval;
+use fwit_stats::randomization::RandomizationTest;
 use fwit_stats::shift::log_ratios_by_percentile;
-use fwit_stats::verdict::{
-    BetterDirection, ComparedMetric, InferenceDesign, MarginVerdict, MetricVerdict, VariantNames,
-    evaluate_metric_family,
+use fwit_stats::verdict::{InferenceDesign, VariantNames};
+
+use super::format::ExperimentFile;
+use super::metrics::{
+    OperationGroup, PeriodMetricSelector, PeriodMetrics, exploratory_metrics,
+    extract_period_metrics, primary_metrics,
+};
+use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
+use super::paired::{PairTests, PairedValues, TestedMetric};
+use super::view::{MetricComparison, VariantComparison, VariantPercentileRatio};
+use super::{client_delay, responses};
+use crate::checks::Check;
+use crate::judgement::caveat::{Cause, Caveats};
+use crate::judgement::sentence::describe_conclusion;
+use crate::judgement::work::WorkDifference;
+use crate::judgement::{
+    Certainty, Conclusion, Evidence, Judgement, Policy, Reason, judge, judge_metric,
 };
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct VariantComparisons {
     /// Each variant compared with the first.
     pub comparisons: Vec<VariantComparison>,
+    /// One for each comparison.
+    pub(super) judgements: Vec<Judgement>,
+    pub(super) checks: Vec<Check>,
+    /// The warnings of all comparisons.
+    pub(super) caveats: Caveats,
     /// The metrics of every period, in file order.
     pub(super) period_metrics: Vec<PeriodMetrics>,
     /// For each included pair, the index of each variant's period in the file.
     pub(super) pairs: Vec<Vec<usize>>,
-    /// Names of the primary metrics that could not be compared.
-    pub(super) missing_metrics: Vec<String>,
-    /// For each variant, the fraction of responses timed by the page's clock, if these fractions
-    /// differ. In that case response times are compared, because one clock measures them for all
-    /// variants.
-    pub(super) page_clock_shares: Option<Vec<f64>>,
-    /// Whether the load generator was so overloaded that the headline warns about it.
-    pub(super) is_generator_overloaded: bool,
+    /// If so, response times are compared, because one clock measures them for all variants.
+    pub(super) has_different_clocks: bool,
 }
 
-/// For each variant, the fraction of responses timed by the page's clock; `None` if the fractions
-/// do not differ between the variants.
-fn differing_page_clock_shares(file: &ExperimentFile) -> Option<Vec<f64>> {
+/// Whether the variants differ in the fraction of responses that the page's clock has timed.
+fn have_different_clocks(file: &ExperimentFile) -> bool {
     let share = |variant: usize| {
         let periods =
             file.periods.iter().filter(|p| p.variant as usize == variant && p.invalid.is_none());
@@ -57,263 +56,263 @@ fn differing_page_clock_shares(file: &ExperimentFile) -> Option<Vec<f64>> {
         periods.for_each(|p| sources.merge(p.run.time_sources));
         sources.page_clock_fraction().unwrap_or_default()
     };
-    let shares: Vec<f64> = (0..file.variants.len()).map(share).collect();
-    TimeSourceCounts::have_different_clocks(shares.iter().copied()).then_some(shares)
+    TimeSourceCounts::have_different_clocks((0..file.variants.len()).map(share))
 }
 
 /// Compares each variant with the first.
 pub fn compare_variants_with_first(
     file: &ExperimentFile,
 ) -> Result<VariantComparisons, RunFileError> {
-    compare_with_inference_design(file, inference_design_for(file), false)
+    compare_variants(file, Analysis::Final { p_among_experiments: 0.0 })
 }
 
-/// The primary metrics of each comparison for an experiment in progress. Verdicts are based only on
-/// e-values, which are valid at any time.
+/// The primary metrics of each comparison for an experiment in progress.
 pub fn interim_primary_comparisons(
     file: &ExperimentFile,
 ) -> Result<Vec<VariantComparison>, RunFileError> {
-    Ok(compare_with_inference_design(
-        file,
-        InferenceDesign { is_sequential: true, ..inference_design_for(file) },
-        true,
-    )?
-    .comparisons)
+    Ok(compare_variants(file, Analysis::Interim)?.comparisons)
 }
 
-/// If `primaries_only` is set, skips the control, the shift function and the exploratory metrics.
-fn compare_with_inference_design(
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Analysis {
+    /// Only the primary metrics, judged by e-values, which are valid at any time.
+    Interim,
+    /// See [`crate::judgement::Basis::Pairs`].
+    Final { p_among_experiments: f64 },
+}
+
+pub(super) fn compare_variants(
     file: &ExperimentFile,
-    inference_design: InferenceDesign,
-    primaries_only: bool,
+    analysis: Analysis,
 ) -> Result<VariantComparisons, RunFileError> {
-    let clocks = differing_page_clock_shares(file);
-    let measure = if clocks.is_some() { Measure::Response } else { Measure::Cluster };
-    let measured: Vec<PeriodMetrics> =
-        file.periods.iter().map(|p| extract_period_metrics(&p.run, measure)).collect();
-    let pairs = period_indexes_of_included_pairs(file);
+    let has_different_clocks = have_different_clocks(file);
+    let measure = if has_different_clocks { Measure::Response } else { Measure::Cluster };
     let mut out = VariantComparisons {
-        comparisons: Vec::new(),
-        period_metrics: measured,
-        pairs,
-        missing_metrics: Vec::new(),
-        page_clock_shares: clocks,
-        is_generator_overloaded: false,
+        period_metrics: file
+            .periods
+            .iter()
+            .map(|p| extract_period_metrics(&p.run, measure))
+            .collect(),
+        pairs: period_indexes_of_included_pairs(file),
+        has_different_clocks,
+        ..VariantComparisons::default()
     };
-    let Some(first) = file.variants.first() else { return Ok(out) };
     for variant in 1..file.variants.len() {
-        let variants =
-            VariantNames { a: &first.name, b: file.variants.get(variant).map_or("", |a| &a.name) };
-        let permutations = RandomizationTest::new(&out.pair_orders(file, variant), file.seed);
-        // The primary metrics of this comparison are one family for the correction.
-        let mut family: Vec<PairedPeriodMetric> = Vec::new();
-        for selector in primary_metrics() {
-            match out.paired_metric(file, &selector, variant, &permutations) {
-                Some(paired) => family.push(paired),
-                None if out.pairs.is_empty() => {}
-                None if !out.period_metrics.iter().any(|period| selector.applies_to(period)) => {}
-                None => {
-                    let name = selector.to_compared_metric(&file.margins).name;
-                    if !out.missing_metrics.contains(&name) {
-                        out.missing_metrics.push(name);
-                    }
-                }
-            }
-        }
-        let mut primaries =
-            compare_metric_family(&permutations, &family, inference_design, variants)
-                .map_err(|e| stats_error_to_file_error(&e))?;
-        let both = [out.included_period_metrics(0), out.included_period_metrics(variant)];
-        let both = both.each_ref().map(Vec::as_slice);
-        recheck_without_client_delay(
-            &mut primaries,
-            &family,
-            &permutations,
-            (inference_design, variants, both),
-        )
-        .map_err(|e| stats_error_to_file_error(&e))?;
-        let busy = client_delay::generator_overload_warning([variants.a, variants.b], both);
-        let mut more = Vec::new();
-        let further =
-            if primaries_only { Vec::new() } else { exploratory_metrics(&out.period_metrics) };
-        for selector in further {
-            // Exploratory metrics are evaluated one by one, without a correction.
-            let paired: Vec<PairedPeriodMetric> =
-                out.paired_metric(file, &selector, variant, &permutations).into_iter().collect();
-            more.extend(
-                compare_metric_family(&permutations, &paired, inference_design, variants)
-                    .map_err(|e| stats_error_to_file_error(&e))?,
-            );
-        }
-        let periods = [0, variant].map(|variant| {
-            Vec::from_iter(out.pairs.iter().map(|pair| &file.periods[pair[variant]].run))
-        });
-        let periods = periods.each_ref().map(Vec::as_slice);
-        let regression = ResponseRegression::find(periods);
-        let is_native = file.environment.get("client").is_some_and(|client| client == "native");
-        let metrics = primaries.iter_mut().chain(&mut more);
-        let browser_limit = if is_native || regression.is_some() {
-            None
-        } else {
-            super::response_quality::withdraw_if_browser_limited(metrics, periods)
-        };
-        if let Some(regression) = &regression {
-            withdraw_improvements(
-                primaries.iter_mut().chain(&mut more),
-                variants,
-                &regression.describe(),
-            );
-            if regression.has_lost_most {
-                primaries.extend(
-                    compare_useful_responses(
-                        regression,
-                        periods,
-                        &permutations,
-                        inference_design,
-                        variants,
-                    )
-                    .map_err(|e| stats_error_to_file_error(&e))?,
-                );
-            }
-        }
-        let by_operation = operations_if_mixes_differ(periods).map(|ops| {
-            withdraw_improvements(primaries.iter_mut(), variants, "the mix of operations differs");
-            headline::describe_other_mix(&ops, &more, variants)
-        });
-        let counts = count_pairs_and_exclusions(file, &out.pairs, variant);
-        let (mut control, mut shift) = (Vec::new(), Vec::new());
-        if !primaries_only {
-            control =
-                out.aa_control_metrics(file, variant).map_err(|e| stats_error_to_file_error(&e))?;
-            shift = out
-                .percentile_ratios_by_group(file, variant)
-                .map_err(|e| stats_error_to_file_error(&e))?;
-        }
-        out.is_generator_overloaded |= busy.is_some();
-        let warnings: Vec<String> = busy
-            .into_iter()
-            .chain(
-                [variants.a, variants.b]
-                    .into_iter()
-                    .zip(periods)
-                    .filter_map(|(name, runs)| describe_redirects(name, runs)),
-            )
-            .chain(headline::describe_excluded_periods(variants, &counts))
-            .collect();
-        let finding = [match (&regression, by_operation.or(browser_limit)) {
-            (Some(regression), _) => {
-                headline::describe_response_regression(regression, &primaries, variants)
-            }
-            (None, Some(text)) => text,
-            (None, None) => {
-                headline::format_headline(&primaries, variants, &counts)
-                    + headline::explain_added_pairs(&primaries, !file.extended.is_empty())
-            }
-        }];
-        let comparison = VariantComparison {
-            a: variants.a.to_string(),
-            b: variants.b.to_string(),
-            variant: variant as u32,
-            headline: [&finding[..], &warnings].concat().join(" "),
-            warnings,
-            exploratory: more,
-            control,
-            shift,
-            orders: permutations.order_counts(),
-            excluded: counts.excluded,
-            primaries,
-        };
-        out.comparisons.push(comparison);
+        out.add_comparison(file, variant, analysis).map_err(|e| stats_error_to_file_error(&e))?;
     }
     Ok(out)
 }
 
-/// The additional primary metric of a variant that has lost most of its useful responses. The
-/// verdict comes from the counts of requests, so it does not depend on the number of pairs.
-fn compare_useful_responses(
-    regression: &ResponseRegression,
-    periods: [&[&RunFile]; 2],
-    permutations: &RandomizationTest,
-    design: InferenceDesign,
-    variants: VariantNames<'_>,
-) -> Result<Option<MetricComparison>, StatsError> {
-    let percent = |run: &&RunFile| {
-        let counts = run
-            .totals
-            .iter()
-            .filter(|(op, _)| regression.shift.op.as_ref().is_none_or(|name| name == *op));
-        let (ok, all) = counts.fold((0.0, 0.0), |(ok, all), (_, counts)| {
-            (ok + counts.ok as f64, all + counts.issued as f64)
+impl VariantComparisons {
+    fn add_comparison(
+        &mut self,
+        file: &ExperimentFile,
+        variant: usize,
+        analysis: Analysis,
+    ) -> Result<(), StatsError> {
+        let names = [0, variant].map(|variant| file.variants[variant].name.as_str());
+        let design = inference_design_for(file);
+        let tests = PairTests {
+            permutations: RandomizationTest::new(&self.pair_orders(file, variant), file.seed),
+            design: InferenceDesign {
+                is_sequential: design.is_sequential || analysis == Analysis::Interim,
+                ..design
+            },
+            variants: VariantNames { a: names[0], b: names[1] },
+            p_among_experiments: match analysis {
+                Analysis::Interim => 0.0,
+                Analysis::Final { p_among_experiments } => p_among_experiments,
+            },
+        };
+        let runs = [0, variant].map(|variant| {
+            Vec::from_iter(self.pairs.iter().map(|pair| &file.periods[pair[variant]].run))
         });
-        // Half a response stands for none, because 0 has no ratio.
-        100.0 * f64::max(ok, 0.5) / f64::max(all, 1.0)
-    };
-    let [a, b] = periods.map(|runs| Vec::from_iter(runs.iter().map(percent)));
-    let metric =
-        ComparedMetric { name: "useful responses (%)".into(), ..ComparedMetric::throughput() };
-    let comparison = permutations.compare_variants(paired_log_ratios(&a, &b)?)?;
-    Ok(evaluate_metric_family(permutations, &[(&metric, &comparison)], design, variants)?
-        .first()
-        .map(|evaluated| MetricComparison {
-            id: headline::USEFUL_RESPONSES_ID.into(),
-            verdict: ReportedVerdict::Different,
-            improves: false,
-            more_pairs: None,
-            more_pairs_at_most: None,
-            text: format!("{} is worse: {}", variants.b, regression.describe()),
-            ..build_metric_comparison(
-                &metric,
-                MetricUnit::Plain,
-                [&a, &b],
-                &comparison,
-                evaluated,
-                design,
-            )
-        }))
+        let runs = runs.each_ref().map(Vec::as_slice);
+        let measured = [0, variant].map(|variant| self.included_period_metrics(variant));
+        let periods = measured.each_ref().map(Vec::as_slice);
+        let is_native = file.environment.get("client").is_some_and(|client| client == "native");
+        let work = responses::compare_work(runs, is_native);
+
+        let mut tested = test_with_and_without_delay(file, &tests, &primary_metrics(), periods)?;
+        if analysis != Analysis::Interim {
+            tested.extend(outstanding_operations(file, &tests, &tested, &work, periods)?);
+        }
+        let estimates = tested.iter().map(|metric| metric.estimate.clone()).collect();
+        let judgement = judge(Evidence { work, estimates }, Policy::Gate);
+        let verdicts = judgement.metrics.iter().map(|judged| judged.verdict);
+        let mut reported = Vec::from_iter(
+            tested
+                .iter()
+                .zip(verdicts)
+                .map(|(metric, verdict)| (tests.report(metric, verdict), verdict)),
+        );
+        reported.extend(responses::report_main_shift(&tests, &judgement, runs)?);
+        let min_pairs = min_pairs_for_significance(file.variants.len());
+        let checks = Vec::from_iter(
+            reported.iter().map(|(metric, verdict)| tests.check(metric, *verdict, min_pairs)),
+        );
+
+        let warnings = list_warnings(names, runs, periods);
+        let mut comparison = VariantComparison {
+            a: names[0].into(),
+            b: names[1].into(),
+            variant: variant as u32,
+            headline: describe_comparison(file, self.pairs.len(), &judgement, names),
+            warnings: warnings.lines(),
+            orders: tests.permutations.order_counts(),
+            excluded: [0, variant].map(|variant| count_excluded_periods(file, variant)),
+            primaries: reported.into_iter().map(|(metric, _)| metric).collect(),
+            exploratory: Vec::new(),
+            control: Vec::new(),
+            shift: Vec::new(),
+        };
+        if analysis != Analysis::Interim {
+            // Exploratory metrics are evaluated one by one, without a correction.
+            let tests = PairTests { p_among_experiments: 0.0, ..tests };
+            for selector in exploratory_metrics(&self.period_metrics) {
+                let family = Vec::from_iter(paired_values(file, &selector, periods));
+                comparison.exploratory.extend(report_family(&tests, family, &judgement.work)?);
+            }
+            comparison.control = self.aa_control_metrics(file, variant)?;
+            comparison.shift = self.percentile_ratios_by_group(file, variant)?;
+        }
+        self.checks.extend(checks);
+        self.caveats.extend(warnings);
+        self.comparisons.push(comparison);
+        self.judgements.push(judgement);
+        Ok(())
+    }
 }
 
-/// Repeats the test with the client-side delay subtracted, if that delay could matter, and
-/// withdraws the verdicts that the repeated test does not confirm.
-fn recheck_without_client_delay(
-    primaries: &mut [MetricComparison],
-    family: &[PairedPeriodMetric],
-    permutations: &RandomizationTest,
-    (inference_design, variants, [a, b]): (
-        InferenceDesign,
-        VariantNames<'_>,
-        [&[&PeriodMetrics]; 2],
-    ),
-) -> Result<(), StatsError> {
-    let undelayed = |p: &PairedPeriodMetric| {
-        [a, b]
-            .into_iter()
-            .all(|periods| p.selector.is_client_delay_negligible(p.metric.margin, periods))
-    };
-    if family.iter().all(undelayed) {
-        return Ok(());
+/// The sentence that the file stores.
+pub(super) fn describe_comparison(
+    file: &ExperimentFile,
+    pairs: usize,
+    judgement: &Judgement,
+    names: [&str; 2],
+) -> String {
+    let needed = min_pairs_for_significance(file.variants.len());
+    match Conclusion::new(&[judgement]) {
+        _ if pairs == 0 => "No pair of periods was finished, so there is no result.".into(),
+        Conclusion::Undecided if pairs < needed as usize => {
+            format!("Not enough pairs for a verdict: {pairs} of {needed}.")
+        }
+        conclusion => describe_conclusion(conclusion, names, ""),
     }
-    let mut without = Vec::with_capacity(family.len());
-    for paired in family {
-        let values = |periods: &[&PeriodMetrics]| -> Vec<f64> {
-            periods
-                .iter()
-                .filter_map(|period| paired.selector.value_without_client_delay(period))
-                .collect()
-        };
-        let (a, b) = (values(a), values(b));
-        let comparison = permutations.compare_variants(paired_log_ratios(&a, &b)?)?;
-        let (selector, metric) = (paired.selector.clone(), paired.metric.clone());
-        without.push(PairedPeriodMetric { selector, metric, a, b, comparison });
-    }
-    let without = compare_metric_family(permutations, &without, inference_design, variants)?;
-    for ((metric, without), paired) in primaries.iter_mut().zip(&without).zip(family) {
-        client_delay::withdraw_unconfirmed_verdict(
-            metric,
-            without,
-            client_delay::median_client_delays_and_share(&paired.selector, [a, b]),
+}
+
+fn list_warnings(
+    names: [&str; 2],
+    runs: [&[&RunFile]; 2],
+    periods: [&[&PeriodMetrics]; 2],
+) -> Caveats {
+    let mut warnings = Caveats::default();
+    warnings.add(Cause::Timing, client_delay::generator_overload_warning(names, periods));
+    for (name, runs) in names.into_iter().zip(runs) {
+        warnings.add(Cause::Redirects, describe_redirects(name, runs));
+        let unsent = runs.iter().find_map(|run| run.describe_unsent_load());
+        warnings.add(
+            Cause::UnsentLoad,
+            unsent.map(|unsent| format!("In a period of “{name}”, {unsent}.")),
         );
     }
-    Ok(())
+    warnings
+}
+
+/// `None` if a period lacks the metric.
+fn paired_values(
+    file: &ExperimentFile,
+    selector: &PeriodMetricSelector,
+    periods: [&[&PeriodMetrics]; 2],
+) -> Option<PairedValues> {
+    let [a, b] = periods.map(|periods| {
+        periods.iter().map(|period| selector.value_in_period(period)).collect::<Option<Vec<f64>>>()
+    });
+    Some(PairedValues {
+        id: selector.id(),
+        metric: selector.to_metric(&file.margins),
+        unit: selector.unit(),
+        values: [a.filter(|values| !values.is_empty())?, b?],
+    })
+}
+
+/// For metrics that no gate or headline rests on.
+fn report_family(
+    tests: &PairTests,
+    family: Vec<PairedValues>,
+    work: &WorkDifference,
+) -> Result<Vec<MetricComparison>, StatsError> {
+    let report = |tested: &TestedMetric| {
+        tests.report(tested, judge_metric(&tested.estimate, work, Policy::Report))
+    };
+    Ok(tests.test_family(family)?.iter().map(report).collect())
+}
+
+/// Tests a family. If the client-side delay could matter, the tests are repeated with it
+/// subtracted, and a result that they don't confirm has a flaw.
+fn test_with_and_without_delay(
+    file: &ExperimentFile,
+    tests: &PairTests,
+    selectors: &[PeriodMetricSelector],
+    periods: [&[&PeriodMetrics]; 2],
+) -> Result<Vec<TestedMetric>, StatsError> {
+    let (selectors, family): (Vec<_>, Vec<_>) = selectors
+        .iter()
+        .filter_map(|selector| Some((selector, paired_values(file, selector, periods)?)))
+        .unzip();
+    let mut tested = tests.test_family(family.clone())?;
+    let is_negligible = selectors.iter().zip(&family).all(|(selector, paired)| {
+        selector.is_client_delay_negligible(paired.metric.margin, &periods.concat())
+    });
+    if is_negligible {
+        return Ok(tested);
+    }
+    let without_delay = selectors.iter().zip(family).map(|(selector, paired)| {
+        let value = |period: &&PeriodMetrics| selector.value_without_client_delay(period);
+        PairedValues {
+            values: periods.map(|side| side.iter().filter_map(value).collect()),
+            ..paired
+        }
+    });
+    let without_delay = tests.test_family(without_delay.collect())?;
+    for ((metric, without), selector) in tested.iter_mut().zip(&without_delay).zip(selectors) {
+        let estimate = &mut metric.estimate;
+        if !client_delay::is_confirmed_without_delay(estimate, &without.estimate, selector, periods)
+        {
+            estimate.flaw = Some(Reason::GeneratorDelay);
+        }
+    }
+    Ok(tested)
+}
+
+/// The metrics of single operations that join the primary ones: all if the mix differs, and
+/// otherwise large changes of medians that those of reads and writes would hide.
+fn outstanding_operations(
+    file: &ExperimentFile,
+    tests: &PairTests,
+    primaries: &[TestedMetric],
+    work: &WorkDifference,
+    periods: [&[&PeriodMetrics]; 2],
+) -> Result<Vec<TestedMetric>, StatsError> {
+    let ops = periods[0].first().map(|period| &period.by_op).filter(|ops| ops.len() > 1);
+    let percentiles: &[f64] = if work.mix_differs { &[0.5, 0.99] } else { &[0.5] };
+    let selectors = Vec::from_iter(
+        ops.into_iter()
+            .flat_map(|ops| ops.keys())
+            .flat_map(|op| percentiles.iter().map(|p| PeriodMetricSelector::Op(op.clone(), *p))),
+    );
+    let mut tested = test_with_and_without_delay(file, tests, &selectors, periods)?;
+    tested.retain(|TestedMetric { estimate, .. }| {
+        let is_shown = primaries.iter().map(|primary| &primary.estimate).any(|primary| {
+            primary.metric.statistic == estimate.metric.statistic
+                && primary.certainty() == estimate.certainty()
+                && primary.looks_better() == estimate.looks_better()
+                && 2.0 * primary.size() > estimate.size()
+        });
+        let is_notable = estimate.is_large() && estimate.certainty() != Certainty::WithinNoise;
+        work.mix_differs || is_notable && !is_shown
+    });
+    Ok(tested)
 }
 
 /// The basis of this experiment's verdicts.
@@ -329,47 +328,10 @@ pub(super) fn inference_design_for(file: &ExperimentFile) -> InferenceDesign {
     }
 }
 
-/// Evaluates the metrics of one comparison together, as one family.
-fn compare_metric_family(
-    permutations: &RandomizationTest,
-    family: &[PairedPeriodMetric],
-    inference_design: InferenceDesign,
-    variants: VariantNames<'_>,
-) -> Result<Vec<MetricComparison>, StatsError> {
-    let each: Vec<_> = family.iter().map(|p| (&p.metric, &p.comparison)).collect();
-    let evaluated = evaluate_metric_family(permutations, &each, inference_design, variants)?;
-    Ok(family
-        .iter()
-        .zip(&evaluated)
-        .map(|(p, j)| MetricComparison {
-            id: p.selector.id(),
-            ..build_metric_comparison(
-                &p.metric,
-                p.selector.unit(),
-                [&p.a, &p.b],
-                &p.comparison,
-                j,
-                inference_design,
-            )
-        })
-        .collect())
-}
-
-/// The number of included pairs, and of excluded periods of the first variant and of this one.
-fn count_pairs_and_exclusions(
-    file: &ExperimentFile,
-    pairs: &[Vec<usize>],
-    variant: usize,
-) -> PairAndPeriodCounts {
-    let counts_of = |variant: usize| {
-        let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
-        [periods().filter(|p| p.invalid.is_some()).count() as u32, periods().count() as u32]
-    };
-    PairAndPeriodCounts {
-        pairs: pairs.len(),
-        excluded: [counts_of(0), counts_of(variant)],
-        min_pairs_for_claim: min_pairs_for_significance(file.variants.len()),
-    }
+/// The number of a variant's excluded periods, and of all its periods.
+fn count_excluded_periods(file: &ExperimentFile, variant: usize) -> [u32; 2] {
+    let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
+    [periods().filter(|p| p.invalid.is_some()).count() as u32, periods().count() as u32]
 }
 
 pub(super) fn stats_error_to_file_error(error: &StatsError) -> RunFileError {
@@ -397,102 +359,12 @@ fn period_indexes_of_included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
         .collect()
 }
 
-/// One metric of two variants.
-struct PairedPeriodMetric {
-    selector: PeriodMetricSelector,
-    metric: ComparedMetric,
-    a: Vec<f64>,
-    b: Vec<f64>,
-    comparison: PairedComparison,
-}
-
-impl PairedPeriodMetric {
-    /// `None` if a pair lacks the metric.
-    fn new(
-        file: &ExperimentFile,
-        selector: &PeriodMetricSelector,
-        values: impl Iterator<Item = (Option<f64>, Option<f64>)>,
-        permutations: &RandomizationTest,
-    ) -> Option<PairedPeriodMetric> {
-        let (a, b): (Vec<f64>, Vec<f64>) =
-            values.map(|(a, b)| Some((a?, b?))).collect::<Option<_>>()?;
-        let comparison = permutations.compare_variants(paired_log_ratios(&a, &b).ok()?).ok()?;
-        Some(PairedPeriodMetric {
-            selector: selector.clone(),
-            metric: selector.to_compared_metric(&file.margins),
-            a,
-            b,
-            comparison,
-        })
-    }
-}
-
-pub(super) fn build_metric_comparison(
-    metric: &ComparedMetric,
-    unit: MetricUnit,
-    [a, b]: [&[f64]; 2],
-    c: &PairedComparison,
-    evaluated: &MetricVerdict,
-    inference_design: InferenceDesign,
-) -> MetricComparison {
-    MetricComparison {
-        id: metric.name.clone(),
-        name: metric.name.clone(),
-        unit,
-        a: geometric_mean(a),
-        b: geometric_mean(b),
-        ratio: c.ratio(),
-        difference: None,
-        masked_by_delay: false,
-        ci95: evaluated.interval.map(log_interval_to_ratios),
-        ci90: c.ci90.filter(|_| !inference_design.is_sequential).map(log_interval_to_ratios),
-        p: c.p,
-        p_corrected: evaluated.p,
-        p_valid: !inference_design.is_sequential,
-        p_equivalence: Some(evaluated.p_equivalence),
-        e: evaluated.log_e.map(libm::exp),
-        margin: metric.margin,
-        verdict: match evaluated.verdict {
-            MarginVerdict::LargerThanMargin => ReportedVerdict::Different,
-            MarginVerdict::MarginUndecided => ReportedVerdict::DifferentMarginOpen,
-            MarginVerdict::SmallerThanMargin => ReportedVerdict::SmallerThanMargin,
-            MarginVerdict::Equivalent => ReportedVerdict::NoRelevantDifference,
-            MarginVerdict::Inconclusive => ReportedVerdict::Inconclusive,
-        },
-        more_pairs: evaluated.sample_size_advice.map(|p| p.additional.pairs),
-        more_pairs_at_most: evaluated.sample_size_advice.map(|p| p.additional.upper_bound),
-        planned_effect: evaluated.sample_size_advice.map(|p| p.effect),
-        text: evaluated.text.clone(),
-        pairs: c.log_ratios.len() as u32,
-        // The spread of a single pair is undefined.
-        sd: if c.sd.is_finite() { c.sd } else { 0.0 },
-        all_periods: None,
-        improves: (c.estimate > 0.0) == (metric.better == BetterDirection::Higher),
-        latency: metric.better == BetterDirection::Lower,
-    }
-}
-
-/// Geometric mean of positive values. The ratio of two such means corresponds to the mean log
-/// ratio.
-fn geometric_mean(values: &[f64]) -> f64 {
-    let logs: f64 = values.iter().map(|v| libm::log(*v)).sum();
-    libm::exp(logs / values.len().max(1) as f64)
-}
-
 /// Converts an interval of log ratios to ratios.
 fn log_interval_to_ratios(i: LogRatioInterval) -> [f64; 2] {
     [libm::exp(i.low), libm::exp(i.high)]
 }
 
 impl VariantComparisons {
-    fn period_metric_value(
-        &self,
-        selector: &PeriodMetricSelector,
-        period: Option<&usize>,
-    ) -> Option<f64> {
-        selector.value_in_period(self.period_metrics.get(*period?)?)
-    }
-
     /// Which variant ran first in each included pair.
     fn pair_orders(&self, file: &ExperimentFile, variant: usize) -> Vec<PairOrder> {
         let start_time =
@@ -505,22 +377,6 @@ impl VariantComparisons {
             }
         };
         self.pairs.iter().map(order).collect()
-    }
-
-    fn paired_metric(
-        &self,
-        file: &ExperimentFile,
-        selector: &PeriodMetricSelector,
-        variant: usize,
-        permutations: &RandomizationTest,
-    ) -> Option<PairedPeriodMetric> {
-        let both = |pair: &Vec<usize>| {
-            (
-                self.period_metric_value(selector, pair.first()),
-                self.period_metric_value(selector, pair.get(variant)),
-            )
-        };
-        PairedPeriodMetric::new(file, selector, self.pairs.iter().map(both), permutations)
     }
 
     /// The metrics of a variant's included periods.
@@ -544,29 +400,23 @@ impl VariantComparisons {
                 .extend(pairs.filter_map(|(i, j)| Some((*periods.get(i)?, *periods.get(j)?))));
         }
         let order = |(i, j): &(usize, usize)| if i < j { PairOrder::Ab } else { PairOrder::Ba };
-        let permutations =
-            RandomizationTest::new(&index_pairs.iter().map(order).collect::<Vec<_>>(), file.seed);
-        let mut list = Vec::new();
-        for selector in primary_metrics() {
-            let both = |(i, j): &(usize, usize)| {
-                (
-                    self.period_metric_value(&selector, Some(i)),
-                    self.period_metric_value(&selector, Some(j)),
-                )
-            };
-            list.extend(PairedPeriodMetric::new(
-                file,
-                &selector,
-                index_pairs.iter().map(both),
-                &permutations,
-            ));
-        }
-        compare_metric_family(
-            &permutations,
-            &list,
-            InferenceDesign::FIXED_SAMPLE,
-            VariantNames { a: "one half", b: "the other half" },
-        )
+        let tests = PairTests {
+            permutations: RandomizationTest::new(
+                &Vec::from_iter(index_pairs.iter().map(order)),
+                file.seed,
+            ),
+            design: InferenceDesign::FIXED_SAMPLE,
+            variants: VariantNames { a: "one half", b: "the other half" },
+            p_among_experiments: 0.0,
+        };
+        let (a, b): (Vec<_>, Vec<_>) = index_pairs
+            .iter()
+            .map(|(i, j)| (&self.period_metrics[*i], &self.period_metrics[*j]))
+            .unzip();
+        let selectors = primary_metrics();
+        let family =
+            selectors.iter().filter_map(|selector| paired_values(file, selector, [&a, &b]));
+        report_family(&tests, family.collect(), &WorkDifference::default())
     }
 
     fn percentile_ratios_by_group(
@@ -614,6 +464,7 @@ impl VariantComparisons {
 pub(super) mod tests {
     use super::super::merge::tests::sample_period;
     use super::super::model::stickiness_experiment;
+    use super::super::view::ReportedVerdict;
     use super::*;
     use fwit_plan::plan::preset_plan;
 
@@ -645,7 +496,7 @@ pub(super) mod tests {
         assert!(low < 1.5 && 1.5 < high && (read.ratio - 1.5).abs() < 0.05, "{read:?}");
         assert!(read.p <= read.p_corrected && read.p_corrected < 0.05);
         assert_eq!(c.primaries[0].verdict, ReportedVerdict::NoRelevantDifference);
-        assert!(c.headline.starts_with("Sticky is worse: reads are 5"), "{}", c.headline);
+        assert!(c.headline.starts_with("Sticky: reads 5"), "{}", c.headline);
         assert!(read.text.contains("sticky is 5"), "{}", read.text);
         assert!(
             read.text.contains("% slower than not sticky (95 % confidence interval +"),
@@ -691,9 +542,7 @@ pub(super) mod tests {
         }
         let few = compare_variants_with_first(&file).unwrap();
         let headline = &few.comparisons[0].headline;
-        let begin = "Not enough pairs for a verdict: 2 count, and 6 are needed. Unconfirmed: \
-                     the";
-        assert!(headline.starts_with(begin) && headline.contains(". Excluded"), "{headline}");
+        assert!(headline.ends_with(" % slower (unconfirmed)."), "{headline}");
         file.periods.clear();
         assert!(
             compare_variants_with_first(&file).unwrap().comparisons[0]

@@ -227,7 +227,7 @@ impl MetricUnit {
 
     /// The wording for a change in a value of this unit.
     pub fn ratio_wording(self) -> ChangeWording {
-        if self == Self::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
+        if self == Self::Micros { ChangeWording::Latency } else { ChangeWording::Magnitude }
     }
 }
 
@@ -337,6 +337,13 @@ pub struct MetricComparison {
     pub latency: bool,
 }
 
+impl MetricComparison {
+    /// Whether a difference is proven, and may be larger than the margin.
+    pub fn is_relevant_difference(&self) -> bool {
+        matches!(self.verdict, ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen)
+    }
+}
+
 /// B minus A, in the metric's unit.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct AbsoluteDifference {
@@ -397,9 +404,9 @@ pub struct VariantComparison {
     /// Index of the other variant.
     #[serde(rename = "arm")]
     pub variant: u32,
-    /// The verdict in one sentence, followed by its warnings.
+    /// The verdict in one sentence.
     pub headline: String,
-    /// The caveats at the end of the headline.
+    /// What may make the verdict misleading, one sentence each.
     #[serde(default)]
     pub warnings: Vec<String>,
     /// The number of included pairs in which A ran first, and in which B did.
@@ -420,8 +427,14 @@ pub struct VariantComparison {
 }
 
 impl VariantComparison {
-    pub fn headline_without_warnings(&self) -> &str {
-        self.headline.strip_suffix(&self.warnings.join(" ")).unwrap_or(&self.headline).trim_end()
+    /// The metric that a bisection follows. It has a ratio, and is proven to be worse.
+    pub fn largest_slowdown(&self, is_benchmark: bool) -> Option<&MetricComparison> {
+        let worse = self.primaries.iter().filter(|m| {
+            let has_ratio =
+                m.difference.is_none() && (m.unit == MetricUnit::Micros || is_benchmark);
+            has_ratio && m.verdict.is_difference() && !m.improves
+        });
+        worse.max_by(|a, b| a.ratio.ln().abs().total_cmp(&b.ratio.ln().abs()))
     }
 }
 

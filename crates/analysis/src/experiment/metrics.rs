@@ -7,6 +7,7 @@ use hdrhistogram::Histogram;
 use super::format::MetricMargins;
 use super::model::PRIMARY_METRIC_COUNT;
 use super::view::MetricUnit;
+use crate::judgement::{Metric, Scope, Statistic};
 use crate::run::columns::percentile_name;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
@@ -126,6 +127,14 @@ impl OperationGroup {
         }
     }
 
+    fn scope(self) -> Scope {
+        match self {
+            Self::Reads => Scope::Kind(OperationKind::Read),
+            Self::Writes => Scope::Kind(OperationKind::Write),
+            Self::All => Scope::All,
+        }
+    }
+
     /// The first part of its metrics' names and identifiers, which never changes.
     fn metric_prefix(self) -> &'static str {
         match self {
@@ -234,6 +243,18 @@ impl PeriodMetricSelector {
                 margins.metric_with_margin(ComparedMetric::latency(op, *p), Some(*p))
             }
         }
+    }
+
+    pub(super) fn to_metric(&self, margins: &MetricMargins) -> Metric {
+        let ComparedMetric { name, margin, .. } = self.to_compared_metric(margins);
+        let (statistic, scope) = match self {
+            PeriodMetricSelector::Throughput => (Statistic::Throughput, Scope::All),
+            PeriodMetricSelector::Group(group, p) => (Statistic::Percentile(*p), group.scope()),
+            PeriodMetricSelector::Op(op, p) => {
+                (Statistic::Percentile(*p), Scope::Operation(op.clone()))
+            }
+        };
+        Metric { name, margin, ..Metric::new(statistic, scope) }
     }
 
     /// Its identifier in JSON, which never changes.

@@ -12,6 +12,7 @@ mod analyze;
 pub(crate) mod apply_changes;
 mod assemble;
 pub mod benchmark;
+mod caveats;
 mod changes;
 mod checks;
 mod client_delay;
@@ -21,15 +22,16 @@ mod extend;
 pub mod format;
 mod from_runs;
 mod half_load;
-mod headline;
 pub(crate) mod merge;
 mod metrics;
 mod model;
 mod name;
 mod outlier_detection;
+mod overall;
 mod pair_estimate;
+mod paired;
 mod read;
-mod response_quality;
+mod responses;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod sequence;
@@ -41,7 +43,6 @@ pub mod view;
 pub use self::assemble::ExperimentOutcome;
 pub use analyze::analyze_experiment;
 pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, period_from_run};
-pub use checks::correct_for_several_experiments;
 pub use compare::{VariantComparisons, compare_variants_with_first};
 pub use draft::{ExperimentDraft, ExperimentTemplate, VariantDraft};
 pub use extend::{combine_experiments, extend_experiment};
@@ -53,6 +54,7 @@ pub use model::{
     Experiment, ExperimentVariant, MAX_VARIANTS, STICKINESS_PATHS, default_experiment_file,
     min_pairs_for_period_order, min_pairs_for_significance, stickiness_experiment,
 };
+pub use overall::{OverallVerdict, analyze_experiments_together};
 pub use pair_estimate::{PriorExperiment, RequiredPairs};
 pub use read::{ExperimentReadError, read_and_analyze_experiment, read_experiment};
 pub use sequence::{ExperimentEvent, ExperimentStartingPoint, run_periods_in_order};

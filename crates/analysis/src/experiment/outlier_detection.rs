@@ -47,11 +47,11 @@ pub(super) fn median_and_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, 
     (center, values.iter().copied().filter(|(_, value)| *value > limit).collect())
 }
 
-/// One note for each variant that has outlier periods.
-pub(super) fn outlier_period_notes(
+/// Names the outlier periods of each variant.
+pub(super) fn outlier_period_note(
     file: &ExperimentFile,
     compared: &VariantComparisons,
-) -> Vec<String> {
+) -> Option<String> {
     let variant_note = |variant: usize| {
         let mut found: Vec<(usize, String)> = Vec::new();
         let mut all = 0;
@@ -81,7 +81,7 @@ pub(super) fn outlier_period_notes(
             )
         })
     };
-    (0..file.variants.len()).filter_map(variant_note).collect()
+    (0..file.variants.len()).filter_map(variant_note).reduce(|notes, note| notes + " " + &note)
 }
 
 /// "read p50 300 ms instead of 41.0 ms".
@@ -134,8 +134,7 @@ pub(super) fn carryover_effect_note(
                 let (slow, fast) =
                     if b > a { (name(variant), name(0)) } else { (name(0), name(variant)) };
                 return Some(format!(
-                    "Periods after “{slow}” are worse than periods after “{fast}” ({}): “{slow}” seems \
-                     to slow down the period that follows it. Use a longer settle time, or for \
+                    "Periods after “{slow}” are worse than periods after “{fast}” ({}). Use a longer settle time, or for \
                      `fwit ab`, --one-at-a-time.",
                     selector.to_compared_metric(&file.margins).name
                 ));

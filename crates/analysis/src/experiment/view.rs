@@ -7,6 +7,8 @@
 use fwit_plan::plan::serialization::PlanFile;
 use serde::{Deserialize, Serialize};
 
+use crate::judgement::caveat::Caveats;
+use crate::judgement::sentence::Headline;
 use crate::run::view::{RunEndReason, RunView};
 use fwit_run_file::checks::Check;
 use fwit_run_file::labels::UserLabels;
@@ -167,7 +169,10 @@ pub struct ExperimentView {
     pub drift: Vec<DriftView>,
     /// Percentile curves.
     pub curves: Vec<PercentileCurveView>,
-    /// Notes on the result, one sentence each.
+    /// The verdict on all variants, whatever the checks say.
+    pub headline: Headline,
+    pub caveats: Caveats,
+    /// The lines of the caveats that are not among the warnings of the comparisons.
     pub notes: Vec<String>,
     /// Browser and machine: label and text.
     pub environment: Vec<(String, String)>,

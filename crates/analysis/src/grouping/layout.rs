@@ -31,7 +31,7 @@ pub struct GroupingChoice {
     pub row: String,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct GroupRow {
     /// `8 clients`. Empty if it is the only row.
     pub label: String,
@@ -45,7 +45,7 @@ pub struct GroupRow {
     pub runs: Vec<Vec<usize>>,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Grouping {
     pub dimensions: Vec<Dimension>,
     pub by: String,
@@ -170,6 +170,18 @@ impl Grouping {
             problem,
             is_by_single_run,
             dimensions,
+        }
+    }
+
+    /// Compares each of the runs with these names with the first.
+    pub fn of_single_runs(names: Vec<String>) -> Grouping {
+        let runs = (0..names.len()).map(|run| vec![run]).collect();
+        Grouping {
+            by: BY_RUN.into(),
+            names,
+            rows: vec![GroupRow { runs, ..GroupRow::default() }],
+            is_by_single_run: true,
+            ..Grouping::default()
         }
     }
 

@@ -72,12 +72,6 @@ pub fn capitalize_generated(name: &str) -> String {
     }
 }
 
-/// `sticky` for `sticky #2`: the name that a run shares with its repeats.
-pub fn without_repeat_number(name: &str) -> &str {
-    let numbered = name.rsplit_once(" #").filter(|(_, number)| number.parse::<u8>().is_ok());
-    numbered.map_or(name, |(shared, _)| shared)
-}
-
 /// Appends its phrase to each name that another run has too, with another phrase.
 fn extend_ambiguous_names(names: &mut [String], phrases: &[String]) {
     let before = names.to_vec();

@@ -166,7 +166,7 @@ pub enum ValueUnit {
 impl ValueUnit {
     /// The words for a change of such a value.
     pub fn ratio_wording(self) -> ChangeWording {
-        if self == ValueUnit::Micros { ChangeWording::LATENCY } else { ChangeWording::MAGNITUDE }
+        if self == ValueUnit::Micros { ChangeWording::Latency } else { ChangeWording::Magnitude }
     }
 }
 

@@ -1,27 +1,54 @@
 //! Compares two or more runs: the differences between their plans, and between their metrics.
 //!
-//! Every run is compared with the first. A change is reported only if both percentiles have enough
-//! samples to be shown without a warning. No change is called significant, because only an
-//! experiment can show what caused a difference. Confidence intervals come from `run::intervals`.
+//! Every run is compared with the first. Confidence intervals come from `run::intervals`.
 
+use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 use serde::Serialize;
 
-use super::columns::StatColumn;
-use super::intervals::have_same_settings;
-use super::like_for_like::{WorkDifference, is_beyond_each_operation, is_within_rounding};
-use super::view::{LatencyGroupsView, Measure, RunView, StatsRow, SubscriberResults};
-use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
+use super::columns::{BetterDirection, StatColumn, ValueUnit};
+use super::intervals::{OperationIntervals, have_same_settings, interval_quantile_index};
+use super::view::{
+    LatencyGroupsView, Measure, Percentile, RunView, StatsRow, SubscriberResults, TimeSourceCounts,
+};
+use crate::judgement::work::{ResponseClass, WorkDifference, find_flaw};
+use crate::judgement::{
+    Basis, Certainty, Estimate, JudgedMetric, Metric, Outcome, Policy, Scope, Statistic,
+    judge_metric,
+};
 
-mod notes;
 pub(in crate::run) mod plans;
 
-use super::columns::{BetterDirection, ValueUnit};
-use crate::run::view::Percentile;
-pub use notes::{ComparedRunHeader, RealOrSimulated, have_different_clocks};
-use notes::{build_comparison_notes, classify_real_or_simulated};
 pub use plans::{PlanDifference, diff_plan_json, diff_run_plans};
 
-/// Whether a value improved.
+/// Identifies and describes a run in a comparison.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct ComparedRunHeader {
+    /// `A`, `B` …, or the user's name for it.
+    pub label: String,
+    pub id: String,
+    pub name: String,
+    /// RFC 3339, UTC.
+    pub started_at: String,
+    /// Length of the measured window, s.
+    pub measured_s: f64,
+    /// `wire`, `page clock`, or a mix; `simulated`.
+    pub time_source: String,
+    /// Whether it ran on a simulated cluster.
+    pub simulated: bool,
+    /// Whether it comes from another tool.
+    pub foreign: bool,
+    /// Whether the load was sent without a browser.
+    pub native: bool,
+}
+
+/// Whether the runs were timed by different clocks.
+pub fn have_different_clocks(runs: &[&RunView]) -> bool {
+    TimeSourceCounts::have_different_clocks(
+        runs.iter().filter_map(|run| run.file.time_sources.page_clock_fraction()),
+    )
+}
+
+/// The direction of a change of any size, unless its verdict speaks against it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ChangeAssessment {
@@ -56,9 +83,50 @@ pub struct MetricChange {
     pub control: Option<f64>,
     /// 95 % confidence interval of that ratio.
     pub control_interval: Option<[f64; 2]>,
-    /// Whether other responses or another mix of operations could explain the change.
     #[serde(skip)]
-    pub is_confounded: bool,
+    pub judged: JudgedMetric,
+}
+
+impl MetricChange {
+    pub(super) fn new(estimate: Estimate, work: &WorkDifference) -> MetricChange {
+        let verdict = judge_metric(&estimate, work, Policy::Report);
+        let Estimate { metric, ratio, values: [first, value], .. } = &estimate;
+        let is_same = (ratio - 1.0).abs() < 0.005;
+        let has_direction = metric.statistic != Statistic::Other(BetterDirection::Neither)
+            && estimate.basis != Basis::TooFewSamples
+            && verdict.is_comparable()
+            && verdict.certainty() != Certainty::WithinNoise;
+        let may_be_due_to_errors =
+            !metric.counts_failures() && (work.has_rise() || work.has_more_errors(metric));
+        let assessment = match estimate.looks_better() {
+            _ if is_same => ChangeAssessment::Same,
+            _ if !has_direction => ChangeAssessment::Neutral,
+            true if may_be_due_to_errors && verdict.outcome() != Outcome::Better => {
+                ChangeAssessment::Neutral
+            }
+            true => ChangeAssessment::Better,
+            false => ChangeAssessment::Worse,
+        };
+        let mut description = match metric.unit {
+            _ if is_same => "the same".into(),
+            ValueUnit::Share => format_percentage_points(value - first),
+            _ if *first == 0.0 => "up from 0".into(),
+            unit => describe_ratio(*ratio, unit.ratio_wording()),
+        };
+        if let Outcome::NotComparable(reason) = verdict.outcome() {
+            description += &format!(", but {}", reason.describe());
+        }
+        MetricChange {
+            difference: value - first,
+            ratio: (*first != 0.0).then_some(*ratio),
+            assessment,
+            description,
+            interval: estimate.interval,
+            control: None,
+            control_interval: None,
+            judged: JudgedMetric { estimate, verdict },
+        }
+    }
 }
 
 /// One metric over all runs.
@@ -122,10 +190,12 @@ pub struct RunComparison {
     pub metrics: Vec<MetricAcrossRuns>,
     /// How the work of each run differs from that of the first.
     pub work_differences: Vec<WorkDifference>,
-    /// Notes on the comparison, one sentence each.
-    pub notes: Vec<String>,
-    /// What the intervals show, one sentence per run; empty until they are computed.
-    pub findings: Vec<String>,
+    /// Of reads and of writes, which have no metrics here.
+    #[serde(skip)]
+    pub intervals_by_kind: Vec<OperationIntervals>,
+    /// Why runs have no intervals, one sentence each.
+    #[serde(skip)]
+    pub interval_problems: Vec<String>,
     /// Another run with the first run's setting, if there is one.
     pub control: Option<ControlRun>,
     /// What the control run shows.
@@ -139,9 +209,21 @@ pub struct RunComparison {
 }
 
 impl RunComparison {
-    /// Whether the runs are real or simulated.
-    pub fn real_or_simulated(&self) -> RealOrSimulated {
-        classify_real_or_simulated(&self.runs)
+    pub fn metric(&self, op: Option<&str>, column: StatColumn) -> Option<&MetricAcrossRuns> {
+        let id = column.id();
+        self.metrics.iter().find(|metric| metric.op.as_deref() == op && metric.id == id)
+    }
+
+    /// The interval of a run's change from the first, from the noise within the two.
+    pub fn interval_of(&self, estimate: &Estimate, run: usize) -> Option<[f64; 2]> {
+        let metric = &estimate.metric;
+        let (Scope::Kind(_), Statistic::Percentile(p)) = (&metric.scope, metric.statistic) else {
+            let changes = &self.metric(metric.operation(), metric.column()?)?.changes;
+            return changes.get(run)?.as_ref()?.interval;
+        };
+        let intervals = self.intervals_by_kind.iter().find(|known| known.scope == metric.scope)?;
+        let ratios = intervals.ratios.get(run)?.as_ref()?;
+        ratios.at.get(interval_quantile_index(p)?)?.as_ref()?.moved_to(estimate.ratio)
     }
 }
 
@@ -151,7 +233,7 @@ pub fn run_letter(run_index: usize) -> String {
     if run_index < 26 { letter.to_string() } else { format!("{letter}{}", run_index / 26 + 1) }
 }
 
-/// The columns compared for whole runs. Means are included only if a run comes from another tool,
+/// The compared columns. Means are included only if a run comes from another tool,
 /// whose file may have nothing else.
 const RUN_COLUMNS: [StatColumn; 9] = [
     StatColumn::Rate,
@@ -163,18 +245,6 @@ const RUN_COLUMNS: [StatColumn; 9] = [
     StatColumn::Percentile(Percentile::P999),
     StatColumn::Errors,
     StatColumn::Redirected,
-];
-
-/// The columns compared for each operation. Means are included as for whole runs.
-const OPERATION_COLUMNS: [StatColumn; 8] = [
-    StatColumn::Rate,
-    StatColumn::Mean,
-    StatColumn::Percentile(Percentile::P50),
-    StatColumn::Percentile(Percentile::P90),
-    StatColumn::Percentile(Percentile::P95),
-    StatColumn::Percentile(Percentile::P99),
-    StatColumn::Percentile(Percentile::P999),
-    StatColumn::Errors,
 ];
 
 /// Compares runs with the first of them. `labels` are their names; missing ones default to
@@ -209,32 +279,31 @@ pub fn build_run_comparison(
         .collect();
     let measure = if have_different_clocks(runs) { Measure::Response } else { measure };
     let has_imported = runs.iter().any(|run| run.file.source.is_some());
-    let mut metrics = whole_run_metrics(runs, measure, has_imported);
+    let work_differences: Vec<_> =
+        runs.iter().map(|run| WorkDifference::between(runs[0], run)).collect();
+    let builder = MetricBuilder { runs, measure, work_differences: &work_differences };
+    let is_wanted = |column: &StatColumn| *column != StatColumn::Mean || has_imported;
+    let mut metrics = Vec::from_iter(
+        RUN_COLUMNS.into_iter().filter(is_wanted).map(|column| builder.column(None, column)),
+    );
+    metrics.extend(builder.concurrency_metrics());
+    metrics.extend(builder.event_metrics());
     for op in all_operation_names(runs) {
-        let is_same_op = |row: &&StatsRow| row.op.as_deref() == Some(&op);
-        let rows: Vec<Option<&StatsRow>> =
-            runs.iter().map(|run| run.by_op.iter().find(is_same_op)).collect();
-        let columns =
-            OPERATION_COLUMNS.into_iter().filter(|c| *c != StatColumn::Mean || has_imported);
-        metrics.extend(columns.map(|column| compare_column(Some(&op), column, &rows, measure)));
+        let columns = RUN_COLUMNS.into_iter().filter(|column| *column != StatColumn::Redirected);
+        metrics.extend(columns.filter(is_wanted).map(|column| builder.column(Some(&op), column)));
     }
     if has_imported {
         // Removes metrics that no file has.
         metrics.retain(|metric| metric.values.iter().any(Option::is_some));
     }
-
-    let work_differences: Vec<_> =
-        runs.iter().map(|run| WorkDifference::between(runs[0], run)).collect();
-    neutralize_changes_confounded_by_errors(&mut metrics, &work_differences, runs);
-    neutralize_changes_of_other_work(&mut metrics, &work_differences, runs, measure);
     RunComparison {
         work_differences,
         measure,
-        notes: build_comparison_notes(runs, &headers),
         runs: headers,
         plan_differences: diff_run_plans(runs),
         metrics,
-        findings: Vec::new(),
+        intervals_by_kind: Vec::new(),
+        interval_problems: Vec::new(),
         control: find_control_run(runs),
         control_findings: Vec::new(),
         shift: Vec::new(),
@@ -254,295 +323,125 @@ fn find_control_run(runs: &[&RunView]) -> Option<ControlRun> {
     })
 }
 
-fn whole_run_metrics(
-    runs: &[&RunView],
+struct MetricBuilder<'a> {
+    runs: &'a [&'a RunView],
     measure: Measure,
-    has_imported: bool,
-) -> Vec<MetricAcrossRuns> {
-    let rows: Vec<Option<&StatsRow>> = runs.iter().map(|r| Some(&r.total)).collect();
-    let columns = RUN_COLUMNS.into_iter().filter(|c| *c != StatColumn::Mean || has_imported);
-    let mut list: Vec<_> =
-        columns.map(|column| compare_column(None, column, &rows, measure)).collect();
-    let effective = runs.iter().map(|r| Some(r.file.concurrency.effective)).collect();
-    list.push(build_metric_across_runs(
-        None,
-        MetricIdAndName { id: "concurrency", name: "effective concurrency" },
-        ValueUnit::Count,
-        BetterDirection::Neither,
-        effective,
-        vec![true; runs.len()],
-    ));
-    let waiting = runs
-        .iter()
-        .map(|r| r.file.source.is_none().then_some(r.file.concurrency.waiting))
-        .collect();
-    let in_browsers = runs.iter().any(|r| r.file.source.is_none() && r.is_browser_run());
-    if runs.iter().any(|run| run.file.source.is_none()) {
-        list.push(build_metric_across_runs(
-            None,
-            MetricIdAndName {
-                id: "waiting",
-                name: if in_browsers { "waiting in the browser" } else { "waiting for a slot" },
-            },
-            ValueUnit::Count,
-            BetterDirection::Lower,
-            waiting,
-            vec![true; runs.len()],
-        ));
+    work_differences: &'a [WorkDifference],
+}
+
+impl MetricBuilder<'_> {
+    fn concurrency_metrics(&self) -> Vec<MetricAcrossRuns> {
+        let effective = |run: &RunView| Some(run.file.concurrency.effective);
+        let waiting =
+            |run: &RunView| run.file.source.is_none().then_some(run.file.concurrency.waiting);
+        let in_browsers =
+            self.runs.iter().any(|run| run.file.source.is_none() && run.is_browser_run());
+        let waiting_name =
+            if in_browsers { "waiting in the browser" } else { "waiting for a slot" };
+        let metrics = [
+            self.count("concurrency", "effective concurrency", BetterDirection::Neither, effective),
+            self.count("waiting", waiting_name, BetterDirection::Lower, waiting),
+        ];
+        metrics.into_iter().flatten().collect()
     }
-    list.extend(event_delivery_metrics(runs));
-    list
-}
 
-/// Delivered and lost events, if a run has subscribers.
-fn event_delivery_metrics(runs: &[&RunView]) -> Vec<MetricAcrossRuns> {
-    let has_events = |run: &RunView| {
-        run.file.source.is_none()
-            && run.file.subscribers.published > 0
-            && !run.file.subscribers.list.is_empty()
-    };
-    if !runs.iter().any(|run| has_events(run)) {
-        return Vec::new();
+    fn event_metrics(&self) -> impl Iterator<Item = MetricAcrossRuns> {
+        fn events(run: &RunView) -> Option<&SubscriberResults> {
+            let events = &run.file.subscribers;
+            (run.file.source.is_none() && events.published > 0 && !events.list.is_empty())
+                .then_some(events)
+        }
+        let delivered = |run: &RunView| Some(events(run)?.total_delivered() as f64);
+        let lost = |run: &RunView| Some(events(run)?.total_lost() as f64);
+        let metrics = [
+            self.count("events_delivered", "events delivered", BetterDirection::Neither, delivered),
+            self.count("events_lost", "events lost", BetterDirection::Lower, lost),
+        ];
+        metrics.into_iter().flatten()
     }
-    let count = |id, name, better, count: fn(&SubscriberResults) -> u64| {
-        let values =
-            runs.iter().map(|run| has_events(run).then(|| count(&run.file.subscribers) as f64));
-        let name = MetricIdAndName { id, name };
-        build_metric_across_runs(
-            None,
-            name,
-            ValueUnit::Count,
-            better,
-            values.collect(),
-            vec![true; runs.len()],
-        )
-    };
-    vec![
-        count(
-            "events_delivered",
-            "events delivered",
-            BetterDirection::Neither,
-            SubscriberResults::total_delivered,
-        ),
-        count("events_lost", "events lost", BetterDirection::Lower, SubscriberResults::total_lost),
-    ]
-}
 
-#[derive(Clone, Copy)]
-struct MetricIdAndName<'a> {
-    id: &'a str,
-    name: &'a str,
-}
-
-/// Compares one column across all runs.
-fn compare_column(
-    op: Option<&str>,
-    column: StatColumn,
-    rows: &[Option<&StatsRow>],
-    measure: Measure,
-) -> MetricAcrossRuns {
-    let values =
-        rows.iter().map(|row| row.and_then(|row| column.comparison_value(row, measure))).collect();
-    let flags = |predicate: fn(StatColumn, &StatsRow, Measure) -> bool| {
-        rows.iter().map(|row| row.is_some_and(|row| predicate(column, row, measure))).collect()
-    };
-    let (unit, better) = (column.unit(), column.better_direction());
-    let name = MetricIdAndName { id: &column.id(), name: &column.comparison_name() };
-    let mut metric =
-        build_metric_across_runs(op, name, unit, better, values, flags(StatColumn::is_reliable));
-    metric.is_lower_bound = flags(StatColumn::is_lower_bound);
-    metric.is_approximate = rows.iter().flatten().any(|row| row.latency(measure).is_approximate);
-    // A lower bound has no meaningful ratio.
-    let first = metric.is_lower_bound.first().copied().unwrap_or_default();
-    for (change, is_lower_bound) in metric.changes.iter_mut().zip(&metric.is_lower_bound) {
-        change.take_if(|_| first || *is_lower_bound);
-    }
-    metric
-}
-
-/// If a run's error fraction is higher by more than this, none of its other metrics is reported as
-/// better.
-pub(super) const ERROR_SHARE_TOLERANCE: f64 = 0.001;
-
-/// Removes "better" from runs in which more requests failed, and "worse" from runs in which fewer
-/// did: failed requests are not included in latencies, and leave more capacity for others.
-fn neutralize_changes_confounded_by_errors(
-    metrics: &mut [MetricAcrossRuns],
-    differences: &[WorkDifference],
-    runs: &[&RunView],
-) {
-    let share = |run: &RunView, op: &Option<String>| match op {
-        None => run.total.error_share(),
-        Some(_) => run.by_op.iter().find(|row| row.op == *op).map_or(0.0, StatsRow::error_share),
-    };
-    for metric in metrics.iter_mut().filter(|m| m.id != StatColumn::Errors.id()) {
-        // The rate of one operation depends on all others.
-        let of_others = |run| {
-            if metric.unit == ValueUnit::PerSecond && metric.op.is_some() {
-                share(run, &None)
-            } else {
-                0.0
-            }
+    /// `None` if no run has it.
+    fn count(
+        &self,
+        id: &str,
+        name: &str,
+        better: BetterDirection,
+        value_in: fn(&RunView) -> Option<f64>,
+    ) -> Option<MetricAcrossRuns> {
+        let values = Vec::from_iter(self.runs.iter().map(|run| value_in(run)));
+        let metric = Metric::new(Statistic::Other(better), Scope::All);
+        // These counts are what they are, whatever work the runs have done.
+        let change = |run: usize| {
+            let estimate = Estimate::new(metric.clone(), [values[0]?, values[run]?]);
+            (run > 0).then(|| MetricChange::new(estimate, &WorkDifference::default()))
         };
-        let shares: Vec<f64> =
-            runs.iter().map(|run| share(run, &metric.op) + of_others(run)).collect();
-        let Some(first) = shares.first() else { return };
-        for ((change, share), difference) in metric.changes.iter_mut().zip(&shares).zip(differences)
-        {
-            let Some(change) = change else { continue };
-            let more = *share > first + ERROR_SHARE_TOLERANCE
-                && change.assessment == ChangeAssessment::Better;
-            let fewer = *share < first - ERROR_SHARE_TOLERANCE
-                && change.assessment == ChangeAssessment::Worse;
-            if more || fewer {
-                let is_affected =
-                    metric.unit == ValueUnit::Micros || more && metric.unit == ValueUnit::PerSecond;
-                change.is_confounded = is_affected
-                    && difference.confounding_shift(metric.op.as_deref(), more).is_some();
-                change.assessment = ChangeAssessment::Neutral;
-                change.description.push_str(if more {
-                    ", but more failed"
-                } else {
-                    ", but fewer failed"
-                });
-            }
-        }
-    }
-}
-
-fn neutralize_changes_of_other_work(
-    metrics: &mut [MetricAcrossRuns],
-    differences: &[WorkDifference],
-    runs: &[&RunView],
-    measure: Measure,
-) {
-    for metric in metrics
-        .iter_mut()
-        .filter(|metric| matches!(metric.unit, ValueUnit::Micros | ValueUnit::PerSecond))
-    {
-        let is_common_percentile = metric.op.is_none()
-            && Percentile::ALL.iter().any(|p| StatColumn::Percentile(*p).id() == metric.id);
-        for (run, (change, difference)) in metric.changes.iter_mut().zip(differences).enumerate() {
-            let Some(
-                change @ MetricChange {
-                    assessment: ChangeAssessment::Better | ChangeAssessment::Worse,
-                    ..
-                },
-            ) = change
-            else {
-                continue;
-            };
-            let is_better = change.assessment == ChangeAssessment::Better;
-            // In a closed load, the rate of one operation depends on all others.
-            let op = metric.op.as_deref().filter(|_| metric.unit == ValueUnit::Micros);
-            change.description += &match difference.confounding_shift(op, is_better) {
-                Some(shift) => format!(
-                    ", but with {} {}",
-                    if is_better { "more" } else { "fewer" },
-                    shift.class.label()
-                ),
-                None if difference.browser_limit.is_some() => {
-                    ", but this browser could explain that".into()
-                }
-                None if difference.mix_differs && op.is_none() => {
-                    ", but with another mix of operations".into()
-                }
-                None if difference.latencies_include_failures
-                    && metric.unit == ValueUnit::Micros =>
-                {
-                    ", including failed requests".into()
-                }
-                None if metric.unit == ValueUnit::Micros
-                    && is_within_rounding([0.0, change.difference], &[runs[0], runs[run]]) =>
-                {
-                    ", but within the rounding of the files".into()
-                }
-                None if is_common_percentile
-                    && metric.values[run].zip(metric.values[0]).is_some_and(|(b, a)| {
-                        is_beyond_each_operation(b / a, [&runs[..1], &runs[run..=run]], measure)
-                    }) =>
-                {
-                    ", but no operation has changed that much".into()
-                }
-                None => continue,
-            };
-            change.assessment = ChangeAssessment::Neutral;
-            change.is_confounded = true;
-        }
-    }
-}
-
-fn build_metric_across_runs(
-    op: Option<&str>,
-    name: MetricIdAndName<'_>,
-    unit: ValueUnit,
-    better: BetterDirection,
-    values: Vec<Option<f64>>,
-    reliable: Vec<bool>,
-) -> MetricAcrossRuns {
-    let first = values.first().copied().flatten().zip(reliable.first().copied());
-    let changes = values
-        .iter()
-        .zip(&reliable)
-        .enumerate()
-        .map(|(i, (value, is_reliable))| match (i, first, value) {
-            (1.., Some((first, is_first_reliable)), Some(value)) => {
-                Some(compute_change(first, *value, unit, better, is_first_reliable && *is_reliable))
-            }
-            _ => None,
+        values.iter().any(Option::is_some).then(|| MetricAcrossRuns {
+            op: None,
+            id: id.into(),
+            name: name.into(),
+            unit: ValueUnit::Count,
+            better,
+            reliable: vec![true; values.len()],
+            is_lower_bound: vec![false; values.len()],
+            is_approximate: false,
+            changes: (0..values.len()).map(change).collect(),
+            values: values.clone(),
         })
-        .collect();
-    MetricAcrossRuns {
-        op: op.map(ToString::to_string),
-        id: name.id.into(),
-        name: name.name.into(),
-        unit,
-        better,
-        is_lower_bound: vec![false; values.len()],
-        is_approximate: false,
-        values,
-        reliable,
-        changes,
     }
-}
 
-fn compute_change(
-    first: f64,
-    value: f64,
-    unit: ValueUnit,
-    better: BetterDirection,
-    is_reliable: bool,
-) -> MetricChange {
-    let difference = value - first;
-    let ratio = (first != 0.0).then(|| value / first);
-    // Ratios of shares and counts near zero are not meaningful.
-    let same = match ratio {
-        Some(ratio) => (ratio - 1.0).abs() < 0.005,
-        None => value == 0.0,
-    };
-    let tendency = match better {
-        _ if same => ChangeAssessment::Same,
-        BetterDirection::Neither => ChangeAssessment::Neutral,
-        _ if !is_reliable => ChangeAssessment::Neutral,
-        BetterDirection::Higher if difference > 0.0 => ChangeAssessment::Better,
-        BetterDirection::Lower if difference < 0.0 => ChangeAssessment::Better,
-        _ => ChangeAssessment::Worse,
-    };
-    let description = match (unit, ratio) {
-        _ if same => "the same".into(),
-        (ValueUnit::Share, _) => format_percentage_points(difference),
-        (_, None) => "up from 0".into(),
-        (_, Some(ratio)) => describe_ratio(ratio, unit.ratio_wording()),
-    };
-    MetricChange {
-        difference,
-        ratio,
-        assessment: tendency,
-        description,
-        interval: None,
-        control: None,
-        control_interval: None,
-        is_confounded: false,
+    /// Compares one column across all runs.
+    fn column(&self, op: Option<&str>, column: StatColumn) -> MetricAcrossRuns {
+        let MetricBuilder { runs, measure, work_differences } = *self;
+        let rows = Vec::from_iter(runs.iter().map(|run| run.row(op)));
+        let flags = |predicate: fn(StatColumn, &StatsRow, Measure) -> bool| {
+            Vec::from_iter(
+                rows.iter().map(|row| row.is_some_and(|row| predicate(column, row, measure))),
+            )
+        };
+        let values =
+            Vec::from_iter(rows.iter().map(|row| column.comparison_value((*row)?, measure)));
+        let reliable = flags(StatColumn::is_reliable);
+        let is_lower_bound = flags(StatColumn::is_lower_bound);
+        let statistic = match column {
+            StatColumn::Rate => Statistic::Throughput,
+            StatColumn::Mean => Statistic::Mean,
+            StatColumn::Percentile(percentile) => Statistic::Percentile(percentile.quantile()),
+            StatColumn::Errors => Statistic::Share(ResponseClass::Errors),
+            _ => Statistic::Other(column.better_direction()),
+        };
+        let metric =
+            Metric { unit: column.unit(), ..Metric::new(statistic, Scope::of_operation(op)) };
+        let is_approximate = rows.iter().flatten().any(|row| row.latency(measure).is_approximate);
+        let change = |run: usize| {
+            // A lower bound has no meaningful ratio.
+            if run == 0 || is_lower_bound[0] || is_lower_bound[run] {
+                return None;
+            }
+            let mut estimate = Estimate::new(metric.clone(), [values[0]?, values[run]?]);
+            estimate.is_approximate = is_approximate;
+            estimate.flaw = find_flaw(&estimate, [&runs[..1], &runs[run..=run]], measure);
+            if !(reliable[0] && reliable[run]) {
+                estimate.basis = Basis::TooFewSamples;
+            }
+            let no_difference = WorkDifference::default();
+            let is_redirects = column == StatColumn::Redirected;
+            Some(MetricChange::new(
+                estimate,
+                if is_redirects { &no_difference } else { &work_differences[run] },
+            ))
+        };
+        MetricAcrossRuns {
+            op: op.map(String::from),
+            id: column.id(),
+            name: column.comparison_name(),
+            unit: column.unit(),
+            better: column.better_direction(),
+            changes: (0..runs.len()).map(change).collect(),
+            values,
+            reliable,
+            is_lower_bound,
+            is_approximate,
+        }
     }
 }
 

@@ -2,7 +2,6 @@
 //!
 //! More tests are in crates/runner/tests/.
 
-pub mod browser_share;
 pub mod client_selection;
 pub mod columns;
 pub mod compare;
@@ -11,7 +10,6 @@ mod exact_figures;
 pub mod headline_warnings;
 pub mod intervals;
 pub mod latency_groups;
-pub mod like_for_like;
 pub mod link;
 mod log_bins;
 pub mod merge;

@@ -436,6 +436,11 @@ impl RunView {
         }
     }
 
+    /// The row of an operation, or the total.
+    pub fn row(&self, op: Option<&str>) -> Option<&StatsRow> {
+        op.map_or(Some(&self.total), |_| self.by_op.iter().find(|row| row.op.as_deref() == op))
+    }
+
     pub fn op_names(&self) -> Vec<&str> {
         self.ops.iter().map(|(name, _)| name.as_str()).collect()
     }

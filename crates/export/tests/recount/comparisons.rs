@@ -2,25 +2,29 @@
 
 use std::rc::Rc;
 
+use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::work::ResponseClass;
+use fwit_analysis::judgement::{JudgedMetric, Outcome, Scope, Statistic};
 use fwit_analysis::run::compare::{ChangeAssessment, RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
     ComparisonIntervalsJob, PerSecondLatencies, add_intervals_to_comparison,
 };
-use fwit_analysis::run::like_for_like::ResponseClass;
 use fwit_analysis::run::select::ComparedPart;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, ThresholdResult};
 use fwit_view_model::comparison::change::ChangeDescription;
-use fwit_view_model::comparison::claims::{Claim, ClaimedMetric, LatencyScope, comparison_claims};
-use fwit_view_model::comparison::headline::comparison_headline;
+use fwit_view_model::comparison::headline::{HeadlineInput, comparison_answer};
 use fwit_view_model::run::table_cells::format_compared_metric;
 
 use super::reference::Request;
 use super::*;
 
-struct Compared {
-    comparison: RunComparison,
-    claims: Vec<Claim>,
-    headline: String,
+pub struct Compared {
+    pub comparison: RunComparison,
+    /// The judged metrics of the second run.
+    judged: Vec<JudgedMetric>,
+    pub findings: Vec<JudgedMetric>,
+    pub headline: String,
 }
 
 pub fn extract(file: &RunFile, filter: &Filter) -> (RunFile, RunView) {
@@ -28,7 +32,7 @@ pub fn extract(file: &RunFile, filter: &Filter) -> (RunFile, RunView) {
         .extract_from(file)
 }
 
-fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
+pub fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
     let runs = Vec::from_iter(parts.iter().map(|(_, view)| view));
     let mut comparison = build_run_comparison(&runs, &[], Measure::Cluster);
     let mut job = ComparisonIntervalsJob::new(
@@ -40,17 +44,24 @@ fn compare(parts: &[&(RunFile, RunView)]) -> Compared {
     );
     while job.process_next_run() {}
     add_intervals_to_comparison(&mut comparison, &job.into_results(), None);
+    let names = Vec::from_iter(comparison.runs.iter().map(|run| run.label.clone()));
+    let grouping = Grouping::of_single_runs(names);
+    let table =
+        GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, Some(&comparison));
+    let (headline, findings) = headline_of(&table, &runs);
     Compared {
-        claims: comparison_claims(&comparison, &runs, &runs, Percentile::P50),
-        headline: comparison_headline(
-            &comparison,
-            &runs,
-            &runs,
-            &RunSelection::default(),
-            Percentile::P50,
-        ),
+        judged: table.cells[0][1].judgement.all().cloned().collect(),
+        findings,
+        headline,
         comparison,
     }
+}
+
+pub fn headline_of(table: &GroupTable, runs: &[&RunView]) -> (String, Vec<JudgedMetric>) {
+    let names = &Vec::from_iter((0..runs.len()).map(fwit_analysis::run::compare::run_letter));
+    let input = HeadlineInput { table, runs, whole_runs: runs, names, measure: Measure::Cluster };
+    let answer = comparison_answer(input, &mut Default::default());
+    (answer.headline.text, answer.findings)
 }
 
 /// The values, changes and certainty marks of all latencies, rates and errors.
@@ -62,7 +73,7 @@ fn table_texts(comparison: &RunComparison) -> Vec<String> {
         .map(|metric| {
             let change = metric.changes[1]
                 .as_ref()
-                .map(|change| ChangeDescription::new(metric, change).text);
+                .map(|change| ChangeDescription::new(&change.judged).text);
             format!(
                 "{:?} {} {:?} {change:?}",
                 metric.op,
@@ -88,13 +99,19 @@ pub fn check(files: &[RunFile; 2], links: &[RunFile; 2], logs: &[Log; 2], filter
         part
     });
     let (sent, received) = (compare(&[&a, &b]), compare(&[&linked_a, &linked_b]));
-    assert_eq!(received.claims, sent.claims, "{filter:?}");
+    let verdicts = |compared: &Compared| {
+        Vec::from_iter(
+            compared.judged.iter().map(|judged| (judged.estimate.values, judged.verdict)),
+        )
+    };
+    assert_eq!(received.headline, sent.headline, "{filter:?}");
+    assert_eq!(verdicts(&received), verdicts(&sent), "{filter:?}");
     table_texts(&received.comparison)
         .iter()
         .zip(&table_texts(&sent.comparison))
         .for_each(|(received, sent)| assert_eq!(received, sent, "{filter:?}"));
-    for claim in &sent.claims {
-        (0..2).for_each(|run| check_claim(claim, run, &logs[run], filter));
+    for judged in sent.judged.iter().filter(|judged| judged.estimate.flaw.is_none()) {
+        (0..2).for_each(|run| check_value(judged, run, &logs[run], filter));
     }
 
     let swapped = compare(&[&b, &a]).comparison;
@@ -132,65 +149,51 @@ pub fn check(files: &[RunFile; 2], links: &[RunFile; 2], logs: &[Log; 2], filter
             .flat_map(|metric| metric.changes.iter().flatten())
             .all(|change| change.assessment == ChangeAssessment::Same)
     );
-    assert!(
-        !same.claims.iter().any(|claim| matches!(
-            claim,
-            Claim::Best { .. } | Claim::Outcomes { .. } | Claim::DifferentMix
-        )),
-        "{}",
-        same.headline
-    );
+    let is_claim = |judged: &JudgedMetric| {
+        matches!(judged.verdict.outcome(), Outcome::Better | Outcome::Worse)
+    };
+    assert!(!same.findings.iter().any(is_claim), "{}", same.headline);
 }
 
-fn check_claim(claim: &Claim, run: usize, log: &Log, filter: &Filter) {
-    let median = |filter: &Filter| log.count(filter).percentile_us(50);
-    let (shown, expected) = match claim {
-        Claim::Change { metric, values, .. } => (
-            values[run],
-            match metric {
-                ClaimedMetric::Latency(LatencyScope::All) => median(filter),
-                ClaimedMetric::Latency(LatencyScope::Kind(kind)) => {
-                    median(&Filter { is_write: Some(*kind == "writes"), ..filter.clone() })
-                }
-                ClaimedMetric::Latency(LatencyScope::Operation(op)) => {
-                    median(&with_operation(filter, Some(op)))
-                }
-                ClaimedMetric::Throughput | ClaimedMetric::ContactedFirst => {
-                    Some(log.count(filter).rate)
-                }
-                ClaimedMetric::Served => {
-                    let (all, (from, to)) =
-                        (log.count(&Filter { node: None, ..filter.clone() }), log.bounds_ms());
-                    Some(
-                        all.requests
-                            .iter()
-                            .filter(|request| {
-                                request.is_success() && Some(request.last_node) == filter.node
-                            })
-                            .count() as f64
-                            * 1e3
-                            / (to - from) as f64,
-                    )
-                }
-                ClaimedMetric::MeanLatency(_) => {
-                    panic!("a mean leaves out the timeouts, and these files have percentiles")
-                }
-            },
-        ),
-        Claim::Outcomes { shift, .. } => {
-            let counted = log.count(&with_operation(filter, shift.op.as_deref()));
-            (
-                shift.shares[run],
-                Some(counted.share(match shift.class {
-                    ResponseClass::Errors => counted.errors(),
-                    ResponseClass::NotFound => counted.with_status(&[404]),
-                    ResponseClass::Conflicts => counted.with_status(&[409]),
-                })),
-            )
+/// A metric's value in a log.
+pub fn recount(
+    metric: &fwit_analysis::judgement::Metric,
+    log: &Log,
+    filter: &Filter,
+) -> Option<f64> {
+    let counted = log.count(&match &metric.scope {
+        Scope::Kind(kind) => {
+            Filter { is_write: Some(*kind == OperationKind::Write), ..filter.clone() }
         }
-        _ => return,
-    };
-    assert_near(Some(shown), expected, precision_of(filter), &format!("{claim:?}, {filter:?}"));
+        _ => with_operation(filter, metric.operation()),
+    });
+    match metric.statistic {
+        Statistic::Percentile(p) => counted.percentile_us((100.0 * p).round() as _),
+        Statistic::Throughput => Some(counted.rate).filter(|rate| *rate > 0.0),
+        Statistic::Share(ResponseClass::Errors) => Some(counted.share(counted.errors())),
+        Statistic::Share(ResponseClass::NotFound) => {
+            Some(counted.share(counted.with_status(&[404])))
+        }
+        Statistic::Share(ResponseClass::Conflicts) => {
+            Some(counted.share(counted.with_status(&[409])))
+        }
+        other => panic!("{other:?} is not for files with percentiles"),
+    }
+}
+
+fn check_value(
+    JudgedMetric { estimate, .. }: &JudgedMetric,
+    run: usize,
+    log: &Log,
+    filter: &Filter,
+) {
+    let expected = recount(&estimate.metric, log, filter);
+    assert_near(
+        Some(estimate.values[run]),
+        expected,
+        precision_of(filter),
+        &format!("{estimate:?}, {filter:?}"),
+    );
 }
 
 /// Turns the slowest successes into failures that take no time.
@@ -213,8 +216,8 @@ pub fn check_fast_failures(
         (request.status, request.latency_ms) = (503, 1);
     }
     let (original, broken) = (extract(file, &all), extract(&convert(&broken), &all));
-    let Compared { comparison, claims, headline } = compare(&[&original, &broken, &original]);
-    assert!(!claims.iter().any(|claim| matches!(claim, Claim::Best { run: 1, .. })), "{headline}");
+    let Compared { comparison, headline, .. } = compare(&[&original, &broken, &original]);
+    assert!(!headline.contains("best"), "{headline}");
     for metric in &comparison.metrics {
         assert!(
             metric.changes[1]
@@ -252,21 +255,19 @@ fn headlines_begin_with_what_makes_runs_unequal() {
     });
     faster.1 = fwit_analysis::run::summary::build_run_view(&faster.0);
     for (runs, expected) in [
-        (
-            &[&healthy, &run(&[(0, 1, 404)])][..],
-            "B: “not found” 0 % → 100 %, latency not comparable",
-        ),
+        (&[&healthy, &run(&[(0, 1, 404)])][..], "B: “not found” rose from 0 % to 100 %."),
         (
             &[&run(&[(0, 5, 200), (2, 60, 200), (2, 60, 200)]), &healthy],
-            "B: another mix of operations, “GET /a” latency +60 %",
+            "B: “GET /a” 60 % slower (unconfirmed).",
         ),
         (
-            &[&healthy, &faster, &run(&[(0, 1, 503), (0, 1, 200)])],
-            "“C” had 50.0 % errors. Of the 2 runs with the fewest faults and errors, lowest latency: “B” (−50 %). Throughput: no difference",
+            &[&healthy, &run(&[(0, 4, 200)]), &run(&[(0, 1, 503), (0, 1, 200), (0, 1, 200)])],
+            "B is best: p50 2.0× faster; C is worse (unconfirmed).",
         ),
+        (&[&healthy, &faster], "Failed: the check “p95 < 1ms” with B."),
         (
             &[&run(&[(2, 8, 200), (2, 8, 409)]), &run(&[(2, 4, 200), (2, 4, 409), (2, 4, 409)])],
-            "B: latency −50 %",
+            "B is 2.0× faster",
         ),
     ] {
         let headline = compare(runs).headline.replace(char::is_whitespace, " ");
@@ -305,7 +306,7 @@ fn a_median_that_crosses_the_gap_between_operations_is_no_improvement() {
     };
     let Compared { comparison, headline, .. } =
         compare(&[&run(49, [10, 200]), &run(51, [11, 220])]);
-    assert!(headline.contains("+10") && !headline.contains('−'), "{headline}");
+    assert_eq!(headline, "Not comparable: the mix of operations differs.");
     let latencies = comparison.metrics.iter().filter(|metric| metric.id.starts_with('p'));
     let mut changes = latencies.filter_map(|metric| metric.changes[1].as_ref());
     assert!(changes.all(|change| change.assessment != ChangeAssessment::Better));

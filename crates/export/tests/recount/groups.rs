@@ -1,11 +1,11 @@
 //! Recounts a sweep of two builds, two sizes and three repeats, with one file missing.
 
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::charts::groups::ChartedGroups;
-use fwit_view_model::comparison::groups::{GroupTable, MetricKind, groups_headline};
 
-use super::comparisons::{extract, with_operation};
+use super::comparisons::{extract, headline_of, recount};
 use super::*;
 
 pub fn check(
@@ -50,25 +50,16 @@ pub fn check(
         let runs = Vec::from_iter(&views);
         let grouping = Grouping::new(&runs, &[], &GroupingChoice::default());
         assert_eq!(grouping.names, ["old", "new"]);
-        let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50);
+        let table = GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50, None);
         (0..table.metrics.len()).for_each(|metric| check_metric(&table, metric, &logs, filter));
-        groups_headline(&table)
+        headline_of(&table, &runs).0
     });
     assert_eq!(sent, received, "{filter:?}");
 }
 
 fn check_metric(table: &GroupTable, index: usize, logs: &[Log], filter: &Filter) {
     let metric = &table.metrics[index];
-    let value = |log: &Log| match &metric.kind {
-        MetricKind::Throughput => Some(log.count(filter).rate).filter(|rate| *rate > 0.0),
-        MetricKind::TailLatency => {
-            log.count(filter).percentile_us(metric.name[1..].parse().unwrap())
-        }
-        MetricKind::LatencyOfKind(kind) => log
-            .count(&Filter { is_write: Some(*kind == OperationKind::Write), ..filter.clone() })
-            .percentile_us(50),
-        _ => log.count(&with_operation(filter, metric.operation())).percentile_us(50),
-    };
+    let value = |log: &Log| recount(metric, log, filter);
     let chart = ChartedGroups { table, rows: &[0, 1], groups: &[0, 1] }
         .across_number(&[index])
         .unwrap()

@@ -1,10 +1,10 @@
 //! Compares what fwit shows of generated request logs with a naive recount. `FWIT_CASES` sets their
 //! number.
 
-mod comparisons;
-mod formats;
+pub mod comparisons;
+pub mod formats;
 mod groups;
-mod reference;
+pub mod reference;
 mod single_run;
 
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};

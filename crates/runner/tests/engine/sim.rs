@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use fwit_analysis::run::intervals::regression::{self, RuleVerdict, RunWithView};
+use fwit_analysis::checks::CheckStatus;
+use fwit_analysis::run::intervals::regression::{self, RunWithView};
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::RunView;
 use fwit_engine::environment::Clock;
@@ -401,14 +402,14 @@ fn a_large_regression_is_found_although_the_runs_drift() {
     };
     let rules = [regression::parse_baseline_rule("get.cluster.p50 +60 %", &["get"]).unwrap()];
     let (before, again, slower) = (drifting(1, 1.0), drifting(2, 1.0), drifting(3, 4.0));
-    let side = |run: &'_ (RunFile, RunView)| -> RuleVerdict {
+    let side = |run: &'_ (RunFile, RunView)| -> CheckStatus {
         let [first, second] = [&before, run].map(|(file, view)| RunWithView { file, view });
-        regression::evaluate_baseline_rules(&rules, first, second).remove(0).verdict
+        regression::evaluate_baseline_rules(&rules, first, second).remove(0).status
     };
     let unfit =
         regression::unusable_as_baseline_reason(RunWithView { file: &before.0, view: &before.1 });
     assert!(unfit.unwrap().contains("it drifted too slowly"));
-    assert_eq!((side(&again), side(&slower)), (RuleVerdict::Passed, RuleVerdict::Regressed));
+    assert_eq!((side(&again), side(&slower)), (CheckStatus::Passed, CheckStatus::Failed));
 }
 
 #[test]

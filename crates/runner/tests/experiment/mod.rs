@@ -132,11 +132,7 @@ fn an_experiment_runs_its_pairs_in_order_and_the_difference_is_found() {
     let write = primaries.iter().find(|m| m.name == "write p99").unwrap();
     assert_eq!((write.verdict, write.pairs, write.improves), (ReportedVerdict::Different, 8, true));
     let headline = &view.comparisons[0].headline;
-    assert!(
-        headline.starts_with("Sticky is better: ")
-            && headline.contains("writes (p99) are 50 % faster"),
-        "{headline}"
-    );
+    assert_eq!(headline, "Sticky: write p99 2.0× faster.");
     let read = primaries.iter().find(|m| m.name == "read p50").unwrap();
     assert_eq!(read.verdict, ReportedVerdict::NoRelevantDifference);
 
@@ -194,13 +190,13 @@ fn busy_machine_periods_count_and_verdict_warns() {
     assert!(outcome.periods.iter().all(|p| p.invalid.is_none()));
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 8);
-    let headline = &view.comparisons[0].headline;
-    assert!(headline.contains("The load generator was busy: times are up to 60"), "{headline}");
+    let warning = &view.comparisons[0].warnings[0];
+    assert!(warning.contains("The load generator was busy: times are up to 60"), "{warning}");
     // Reads take 5 ms with both variants, but the delay could hide a difference.
     let read = view.comparisons[0].primaries.iter().find(|m| m.name == "read p99").unwrap();
     assert_eq!(read.verdict, ReportedVerdict::Inconclusive, "{read:?}");
     assert!(
-        read.text.contains("inconclusive, because the load generator delayed requests"),
+        read.text.contains("not comparable, because the load generator delayed requests"),
         "{read:?}"
     );
     let check = view.checks.iter().find(|check| check.detail == read.text).unwrap();
@@ -254,7 +250,7 @@ fn experiment_can_be_extended_and_resumed() {
     assert_eq!(view.pairs_used, 11);
     let m = &view.comparisons[0].primaries[4];
     assert!(!m.p_valid && m.e.unwrap() > 100.0 && m.verdict.is_difference(), "{m:?}");
-    assert!(view.notes.iter().any(|n| n.starts_with("Pairs were added after the results of 8")));
+    assert!(view.notes.iter().any(|n| n.starts_with("Results were seen before the end")));
     // This verdict was already reported during the experiment.
     assert!(claims.borrow().iter().any(|c| c.metric == m.name && c.verdict.is_difference()));
 
@@ -293,7 +289,7 @@ fn stop_keeps_the_pairs_that_are_finished() {
     assert_eq!((outcome.ended, outcome.periods.len()), (RunEndReason::Stopped, 5));
     let view = analyze_experiment(&file_with_outcome(sample_experiment_file(), &outcome)).unwrap();
     assert_eq!(view.pairs_used, 2);
-    assert!(view.comparisons[0].headline.contains("Not enough pairs for a verdict: 2 count"));
+    assert!(view.comparisons[0].headline.contains("Not enough pairs for a verdict: 2 of 6"));
     assert_eq!(view.periods[4].excluded.as_deref(), Some("its pair was not finished"));
 }
 

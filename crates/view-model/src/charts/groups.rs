@@ -1,5 +1,7 @@
 //! Charts of grouped runs: curves across a number, latency against throughput, and dot plots.
 
+use fwit_analysis::judgement::Scope;
+use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
 use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
@@ -11,7 +13,7 @@ use fwit_quantities::units::capitalize;
 
 use super::time_series::latency_axis;
 use super::{OptionalChart, some_chart};
-use crate::comparison::groups::{GroupTable, GroupValue, MetricKind};
+use crate::comparison::change::format_value;
 
 /// The part of a table that fits into one chart. Methods take indexes of metrics with one unit.
 #[derive(Clone, Copy, Debug)]
@@ -45,9 +47,9 @@ impl ChartedGroups<'_> {
 
     /// `reads` or `writes` after a label, if the metric is for one of them.
     fn with_kind(&self, label: &str, metric: usize) -> String {
-        match self.table.metrics[metric].kind {
-            MetricKind::LatencyOfKind(OperationKind::Read) => format!("{label}: reads"),
-            MetricKind::LatencyOfKind(_) => format!("{label}: writes"),
+        match self.table.metrics[metric].scope {
+            Scope::Kind(OperationKind::Read) => format!("{label}: reads"),
+            Scope::Kind(_) => format!("{label}: writes"),
             _ => label.into(),
         }
     }
@@ -81,8 +83,8 @@ impl ChartedGroups<'_> {
                 curves.push(Curve {
                     label: self.with_kind(&self.table.grouping.names[*group], *metric),
                     color: ColorName::for_series(color),
-                    is_dashed: self.table.metrics[*metric].kind
-                        == MetricKind::LatencyOfKind(OperationKind::Read),
+                    is_dashed: self.table.metrics[*metric].scope
+                        == Scope::Kind(OperationKind::Read),
                     points,
                 });
             }
@@ -120,7 +122,7 @@ impl ChartedGroups<'_> {
                 rate,
                 format!(
                     "{} at {}",
-                    self.table.metrics[throughput].format_value(rate),
+                    format_value(&self.table.metrics[throughput], rate),
                     self.table.grouping.rows[row].label
                 ),
             ))

@@ -18,7 +18,7 @@ const MAX_RUNS_WITH_VALUES: usize = 2;
 const MAX_LISTED_LEADERS: usize = 3;
 const MAX_ERROR_MESSAGE_CHARS: usize = 32;
 /// Fewer failed requests than this share are only in the tables.
-pub(super) const NOTABLE_ERROR_SHARE: f64 = 0.001;
+const NOTABLE_ERROR_SHARE: f64 = 0.001;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunDifference {

@@ -1,254 +1,301 @@
-//! The headline of a comparison: latency, throughput, and whatever makes them misleading.
+//! The headlines of compared runs: of a pair, a ranking, a sweep, a single curve and a series.
 
-use fwit_analysis::checks::CheckStatus;
-use fwit_analysis::run::compare::RunComparison;
-use fwit_analysis::run::view::{Percentile, RunView};
-use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::grouping::run_names::has_injected_fault;
+use fwit_analysis::judgement::caveat::Caveats;
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::sentence::{
+    Headline, describe_conclusion, describe_variant, describe_variants, sentence_end,
+};
+use fwit_analysis::judgement::series::{JudgedStep, RunFigures, judge_steps, main_step};
+use fwit_analysis::judgement::{Conclusion, JudgedMetric, Outcome, Ranking};
+use fwit_analysis::run::intervals::settings_hash;
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_quantities::units::capitalize;
 
-use super::change::Certainty;
-use super::claims::{Claim, ClaimedMetric, LatencyScope, comparison_claims};
+use super::change::format_value;
 use super::differences::longest_outage;
-use crate::number_format::{format_count_with_noun, format_percent};
-use crate::page::view_state::percentile_label;
-use crate::run::selection::selection_label;
+use crate::number_format::format_percent;
+use crate::run::checks::check_headline;
 use crate::run::stickiness::{
     describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
 };
-use fwit_analysis::grouping::run_names::{capitalize_generated, without_repeat_number};
-use fwit_analysis::run::select::RunSelection;
 
-/// `runs` are the parts of `whole_runs` that `selection` names, and `comparison` was computed from
-/// them.
-pub fn comparison_headline(
-    comparison: &RunComparison,
-    runs: &[&RunView],
-    whole_runs: &[&RunView],
-    selection: &RunSelection,
-    percentile: Percentile,
-) -> String {
-    let names: Vec<&str> = comparison.runs.iter().map(|run| run.label.as_str()).collect();
-    let claims = comparison_claims(comparison, runs, whole_runs, percentile);
-    let is_approximate =
-        runs.iter().any(|run| run.total.latency(comparison.measure).is_approximate);
-    let wording =
-        ClaimWording { names: &names, percentile, mark: if is_approximate { "≈" } else { "" } };
-    let text = match (runs, claims.as_slice()) {
-        (_, [claim @ Claim::NoRequests(_)]) => wording.describe(claim),
-        ([baseline, other], _) => format!(
-            "{}: {}",
-            describe_subject(names[1], baseline, other),
-            wording.describe_changes(&claims)
-        ),
-        _ => wording.describe_ranking(&claims),
-    };
-    // People quote headlines, so they name the filter.
-    let mut scope = Vec::from_iter((!selection.is_whole_run()).then(|| selection_label(selection)));
-    scope.extend((percentile != Percentile::P50).then(|| percentile_label(percentile)));
-    let scope = if scope.is_empty() { String::new() } else { format!(" ({})", scope.join(" · ")) };
-    text + &scope + &describe_worst_problem(&names, whole_runs).unwrap_or_default()
+/// The lists have one entry for each run of the table.
+#[derive(Clone, Copy, Debug)]
+pub struct HeadlineInput<'a> {
+    pub table: &'a GroupTable<'a>,
+    /// The selected parts of `whole_runs`.
+    pub runs: &'a [&'a RunView],
+    pub whole_runs: &'a [&'a RunView],
+    pub names: &'a [String],
+    pub measure: Measure,
 }
 
-/// The headline of two whole runs if the clients of one fall into latency groups or stickiness had
-/// no effect, and the line below it.
-pub fn latency_groups_headline(
-    comparison: &RunComparison,
-    runs: &[&RunView],
-) -> Option<(String, String)> {
-    let is_like_for_like = runs.len() == 2
-        && comparison.work_differences[1] == Default::default()
-        && !runs.iter().any(|run| has_failed_check(run));
-    if is_like_for_like
-        && runs[0].is_sticky() != runs[1].is_sticky()
-        && runs.iter().all(|run| nothing_redirects(run))
-    {
-        let changes =
-            comparison_headline(comparison, runs, runs, &RunSelection::default(), Percentile::P50);
-        return Some(("Nothing redirected, so stickiness had no effect.".into(), changes + "."));
+#[derive(Debug)]
+pub struct ComparisonAnswer {
+    pub headline: Headline,
+    /// What the headline says of the runs' figures.
+    pub findings: Vec<JudgedMetric>,
+    /// Whether the findings are those of a step in a series.
+    pub is_of_step: bool,
+}
+
+/// A caveat that explains why there is no verdict becomes the second line.
+pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
+    let mut answer = step_answer(input).unwrap_or_else(|| table_answer(input, caveats));
+    let problem =
+        describe_empty_run(input).or_else(|| describe_failed_check(input, &answer.findings));
+    answer.headline = answer.headline.below(problem.or_else(|| describe_outage(input)));
+    answer
+}
+
+fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
+    let table = input.table;
+    let names = &table.grouping.names;
+    let groups = ranked_groups(input);
+    let judgements = Vec::from_iter(groups.iter().map(|group| table.judgements_of(*group)));
+    if groups.is_empty() {
+        let headline = curve_headline(table);
+        return ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false };
     }
-    let (divided, kind) = runs
-        .iter()
-        .find_map(|run| Some((run, dividing_kind(run)?)))
-        .filter(|_| is_like_for_like)?;
-    let sentences = runs.iter().zip(&comparison.runs).map(|(run, header)| {
-        Some(format!(
-            "{}: {}",
-            describe_subject(&header.label, run, run),
-            describe_client_groups(run, kind)?
-        ))
-    });
-    Some((
-        sentences.collect::<Option<Vec<_>>>()?.join(". ") + " (means).",
-        describe_cause(divided, kind).unwrap_or_default(),
-    ))
-}
-
-fn describe_subject(name: &str, baseline: &RunView, other: &RunView) -> String {
-    let mut subject = capitalize_generated(name);
-    let [before, after] = [baseline, other].map(|run| run.file.concurrency.clients);
-    if before != after && before.min(after) > 0 && !subject.contains("client") {
-        subject += &format!(
-            ", with {} instead of {before}",
-            format_count_with_noun(after.into(), "client")
+    let ranking = Ranking::new(&judgements);
+    let conclusion = Conclusion::new(&judgements[ranking.most_important]);
+    let mut findings = Vec::from_iter(conclusion.findings().cloned());
+    let mut headline = if table.cells.len() > 1 {
+        sweep_headline(table, groups[ranking.most_important], conclusion)
+    } else {
+        let best = ranking.best.filter(|best| *best != ranking.most_important);
+        findings.extend(
+            best.and_then(|best| Conclusion::new(&judgements[best]).findings().next()).cloned(),
         );
+        let variants =
+            groups.iter().zip(&judgements).map(|(group, rows)| (names[*group].as_str(), rows[0]));
+        describe_variants(&names[0], &Vec::from_iter(variants))
+    };
+    if headline.reason.is_empty() {
+        let reason = match conclusion {
+            Conclusion::NotComparable(reason, _) => caveats.take_explanation(reason),
+            _ => describe_stickiness(input),
+        };
+        headline.reason = reason.unwrap_or_default();
     }
-    subject
+    ComparisonAnswer { headline, findings, is_of_step: false }
 }
 
-struct ClaimWording<'a> {
-    names: &'a [&'a str],
-    percentile: Percentile,
-    /// Precedes each ratio.
-    mark: &'static str,
-}
-
-impl ClaimWording<'_> {
-    fn describe_changes(&self, claims: &[Claim]) -> String {
-        let mut parts: Vec<String> = claims.iter().map(|claim| self.describe(claim)).collect();
-        if parts.len() == 2
-            && claims.iter().all(|claim| {
-                matches!(claim, Claim::Change { certainty: Certainty::WithinNoise, .. })
+/// The groups besides the baseline. Among several, one with a fault or an outage can only be worse.
+fn ranked_groups(HeadlineInput { table, whole_runs, .. }: HeadlineInput) -> Vec<usize> {
+    let all = Vec::from_iter(1..table.grouping.names.len());
+    let is_ranked = |group: &usize| {
+        let mut runs = table.grouping.rows.iter().flat_map(|row| &row.runs[*group]);
+        Conclusion::new(&table.judgements_of(*group)).has_cost()
+            || runs.any(|run| {
+                whole_runs[*run].outages.is_empty() && !has_injected_fault(whole_runs[*run])
             })
-        {
-            parts.push("both within noise".into());
-        }
-        parts.join(", ")
-    }
+    };
+    let ranked = Vec::from_iter(all.iter().copied().filter(is_ranked));
+    if ranked.is_empty() { all } else { ranked }
+}
 
-    fn describe_ranking(&self, claims: &[Claim]) -> String {
-        let mut text = String::new();
-        for (index, claim) in claims.iter().enumerate() {
-            text += &match claims[..index].last() {
-                None => capitalize(&self.describe(claim)),
-                Some(Claim::RankedRuns(2..)) => format!(", {}", self.describe(claim)),
-                Some(_) => format!(". {}", capitalize(&self.describe(claim))),
+fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> Headline {
+    let (all_names, rows) = (&table.grouping.names, &table.grouping.rows);
+    let names = [all_names[0].as_str(), &all_names[group]];
+    let place_of = |finding: &JudgedMetric| {
+        let row = table
+            .cells
+            .iter()
+            .position(|cells| cells[group].judgement.all().any(|other| other == finding));
+        row.map(|row| format!(" at {}", rows[row].label)).unwrap_or_default()
+    };
+    let Conclusion::Changed { first, second } = conclusion else {
+        let place = conclusion.findings().next().map(place_of).unwrap_or_default();
+        return Headline::new(match conclusion {
+            Conclusion::Equivalent | Conclusion::Undecided if all_names.len() > 2 => {
+                format!("No clear difference among all {}.", all_names.len())
+            }
+            Conclusion::NoValues => {
+                format!("No row has values of both {} and {}.", names[0], names[1])
+            }
+            _ => describe_conclusion(conclusion, names, &place),
+        });
+    };
+    // The size is that of one row, so it is an upper bound for several.
+    let qualifier_and_place = |finding: &JudgedMetric| {
+        let found = table.rows_with(group, finding);
+        let metric = &finding.estimate.metric;
+        let [first_row, _, ..] = found[..] else { return ("", place_of(finding)) };
+        let facet = &rows[first_row].facet;
+        let place = match found.len() {
+            _ if metric.counts_failures() => return ("", place_of(finding)),
+            count if count == rows.len() => " throughout".into(),
+            _ if table.begins_at_first_row(group, metric, &found) => {
+                format!(" from {} on", rows[first_row].label)
+            }
+            _ if (0..rows.len()).all(|row| found.contains(&row) == (rows[row].facet == *facet)) => {
+                format!(" with {facet}")
+            }
+            count => format!(" in {count} of {} rows", rows.len()),
+        };
+        ("up to ", place)
+    };
+    let (qualifier, place) = qualifier_and_place(first);
+    let mut headline =
+        Headline::new(describe_variant(names[1], &first.estimate, qualifier) + &place);
+    if let Some(second) = second.filter(|second| second.verdict.outcome() != Outcome::Undecided) {
+        let (qualifier, place) = qualifier_and_place(second);
+        let (estimate, metric) = (&second.estimate, &second.estimate.metric);
+        headline.reason = format!(
+            "Also: {}{place}{}",
+            estimate.describe(qualifier),
+            sentence_end([second].into_iter())
+        );
+        if second.verdict.outcome() != first.verdict.outcome() {
+            let change = metric.unit.ratio_wording().comparative(estimate.ratio);
+            headline.text += &match *metric == first.estimate.metric {
+                true => format!(", but {change} elsewhere"),
+                false => format!(", but {} {change}", metric.subject()),
             };
         }
-        text
     }
-
-    fn describe(&self, claim: &Claim) -> String {
-        let ClaimWording { names, mark, .. } = self;
-        let name = |run: &usize| format!("“{}”", without_repeat_number(names[*run]));
-        match claim {
-            Claim::NoRequests(run) => format!("“{}” has no requests to compare", names[*run]),
-            Claim::Outcomes { run, shift } => {
-                let op = shift.op.as_ref().map(|op| format!(" in “{op}”")).unwrap_or_default();
-                let (class, [before, after]) =
-                    (shift.class.label(), shift.shares.map(format_percent));
-                if names.len() == 2 {
-                    format!("{class} {before} → {after}{op}")
-                } else {
-                    format!("“{}” had {after} {class}{op}", names[*run])
-                }
-            }
-            Claim::DifferentMix => "another mix of operations".into(),
-            Claim::BrowserLimit(limit) => limit.description().into(),
-            Claim::MoreOperations(count) => format!("{count} more in the table"),
-            Claim::Change { metric, values: [before, after], .. } => {
-                format!("{} {mark}{}", metric_name(metric), format_ratio_short(after / before))
-            }
-            Claim::NotComparable(metric) => format!("{} not comparable", metric_name(metric)),
-            Claim::NotEnoughData => {
-                format!("not enough data for {}", percentile_label(self.percentile))
-            }
-            Claim::RankedRuns(0 | 1) => {
-                "there is no ranking, because too few runs are free of faults and errors".into()
-            }
-            Claim::RankedRuns(count) => {
-                format!("of the {count} runs with the fewest faults and errors")
-            }
-            Claim::Best { metric, run, ratios } => {
-                let change = ratios.map(|[low, high]| {
-                    match format_ratio_short(low) == format_ratio_short(high) {
-                        true => format!(" ({mark}{})", format_ratio_short(low)),
-                        false => format!(" ({mark}{})", format_ratio_range(low, high)),
-                    }
-                });
-                format!("{}: {}{}", superlative(metric), name(run), change.unwrap_or_default())
-            }
-            Claim::Tie { metric, runs } if runs.is_empty() => {
-                format!("{}: no difference", metric_name(metric))
-            }
-            Claim::Tie { metric, runs } => format!(
-                "{}: no difference between {}",
-                superlative(metric),
-                Vec::from_iter(runs.iter().map(name)).join(" and ")
-            ),
-            Claim::RepeatsOverlap(metric) => {
-                format!("{}: unclear, because repeats overlap", superlative(metric))
-            }
-            Claim::BestHasMoreErrors { metric, run } => format!(
-                "{}: unclear, because more requests of {} failed",
-                superlative(metric),
-                name(run)
-            ),
-        }
-    }
+    headline.text += sentence_end([first].into_iter());
+    headline
 }
 
-pub(super) fn metric_name(metric: &ClaimedMetric) -> String {
-    let latency = |scope: &LatencyScope| match scope {
-        LatencyScope::All => "latency".into(),
-        LatencyScope::Kind(kind) => format!("{} latency", kind.trim_end_matches('s')),
-        LatencyScope::Operation(op) => format!("“{op}” latency"),
+/// For a single group: its highest throughput or capacity, and where that curve ends.
+fn curve_headline(table: &GroupTable) -> Headline {
+    let rows = &table.grouping.rows;
+    let at = |row: usize| {
+        if rows.len() > 1 { format!(" at {}", rows[row].label) } else { String::new() }
     };
-    match metric {
-        ClaimedMetric::Latency(scope) => latency(scope),
-        ClaimedMetric::MeanLatency(scope) => format!("mean {}", latency(scope)),
-        ClaimedMetric::Throughput => "throughput".into(),
-        ClaimedMetric::Served => "served".into(),
-        ClaimedMetric::ContactedFirst => "contacted first".into(),
-    }
-}
-
-fn superlative(metric: &ClaimedMetric) -> String {
-    match metric {
-        ClaimedMetric::Latency(LatencyScope::Kind(kind)) => format!("fastest {kind}"),
-        ClaimedMetric::Served | ClaimedMetric::ContactedFirst => {
-            format!("most {}", metric_name(metric))
-        }
-        _ => format!(
-            "{} {}",
-            if metric.is_latency() { "lowest" } else { "highest" },
-            metric_name(metric)
-        ),
-    }
-}
-
-fn has_failed_check(run: &RunView) -> bool {
-    run.file.checks.iter().any(|check| check.status == CheckStatus::Failed)
-}
-
-/// A failed check, or else the longest outage, to append to the headline.
-fn describe_worst_problem(names: &[&str], runs: &[&RunView]) -> Option<String> {
-    let named = || names.iter().zip(runs);
-    // The headline of two runs is about the second one.
-    let describe = |name: &&str, verb: &str, noun: String| match names {
-        [_, subject] if subject == name => format!(", and {noun}"),
-        _ => format!(". “{name}” {verb} {noun}"),
+    let error_shares = table
+        .cells
+        .iter()
+        .enumerate()
+        .filter_map(|(row, cells)| Some((row, cells[0].error_share?)));
+    let errors = error_shares
+        .max_by(|a, b| a.1.total_cmp(&b.1))
+        .filter(|(_, share)| *share > super::caveats::NOTABLE_ERROR_SHARE);
+    let errors = errors.map(|(row, share)| {
+        format!("{} of the requests failed{}.", format_percent(share), at(row))
+    });
+    let rate = table.metrics.iter().position(|metric| !metric.is_latency()).unwrap_or_default();
+    let typical = |row: usize, metric: usize| table.cells[row][0].metrics[metric].typical;
+    let describe = |row: usize, metric: usize| {
+        let bound =
+            if table.cells[row][0].metrics[metric].is_lower_bound { "at least " } else { "" };
+        Some(format!("{bound}{}", format_value(&table.metrics[metric], typical(row, metric)?)))
     };
-    let several =
-        |count: usize| if runs.len() == 2 { "Both runs".into() } else { format!("{count} runs") };
-    if let count @ 2.. = runs.iter().filter(|run| has_failed_check(run)).count() {
-        return Some(format!(". {} have a failed check", several(count)));
+    let by_rate = |a: &usize, b: &usize| {
+        typical(*a, rate).partial_cmp(&typical(*b, rate)).unwrap_or(std::cmp::Ordering::Equal)
+    };
+    let peak = (0..rows.len()).max_by(by_rate).and_then(|row| Some((row, describe(row, rate)?)));
+    let Some((peak, value)) = peak else {
+        return Headline::new(errors.unwrap_or("There are no values to compare.".into()));
+    };
+    let name = capitalize(&table.metrics[rate].name);
+    let verb = if rows.len() > 1 { "peaks at" } else { "is typically" };
+    let latency = describe(peak, 0)
+        .filter(|_| rate > 0)
+        .map(|value| format!(", with {} {value}", table.metrics[0].name));
+    let mut headline =
+        Headline::new(format!("{name} {verb} {value}{}{}.", at(peak), latency.unwrap_or_default()));
+    let last = rows.iter().rposition(|row| row.position.is_some() && row.facet == rows[peak].facet);
+    if let Some(last) = last.filter(|last| *last != peak)
+        && let Some(value) = describe(last, rate)
+    {
+        headline.reason = format!("It is {value}{}.", at(last));
     }
-    if let Some((name, _)) = named().rfind(|(_, run)| has_failed_check(run)) {
-        return Some(describe(name, "has", "a failed check".into()));
+    headline.below(errors)
+}
+
+/// `Since “night 10”: p50 40 % slower.`
+pub fn describe_step(step: &JudgedStep, run_name: &str) -> String {
+    let changes = match step.conclusion() {
+        Conclusion::NotComparable(reason, judged) if !judged.estimate.metric.counts_failures() => {
+            reason.describe()
+        }
+        conclusion => {
+            Vec::from_iter(conclusion.findings().map(|judged| judged.estimate.describe("")))
+                .join(", ")
+        }
+    };
+    format!("Since “{run_name}”: {changes}.")
+}
+
+/// For single runs with equal settings, if they step to a new level in the order of their times.
+fn step_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
+    let HeadlineInput { table, runs, names, measure, .. } = input;
+    let [row] = &table.grouping.rows[..] else { return None };
+    let is_ungrouped = row.runs.len() == 1 || row.runs.iter().all(|group| group.len() == 1);
+    let mut order = row.runs.concat();
+    let setup = |run: &usize| {
+        let file = &runs[*run].file;
+        (settings_hash(&file.plan), file.source.as_ref().map(|source| &source.tool))
+    };
+    if !is_ungrouped || order.len() < 3 || !order.iter().map(setup).is_sorted_by(|a, b| a == b) {
+        return None;
     }
-    let outages = named().filter_map(|(name, run)| Some((name, longest_outage(run)?)));
-    let (name, outage) = outages.clone().max_by_key(|(_, outage)| outage.duration())?;
-    if let count @ 2.. = outages.count() {
-        return Some(format!(
-            ". {} had outages, of up to {}",
-            several(count),
-            outage.describe_duration()
-        ));
+    order.sort_by_key(|run| &runs[*run].file.started_at);
+    let figures = Vec::from_iter(order.iter().map(|run| RunFigures::new(runs[*run], measure)));
+    let steps = judge_steps(&Vec::from_iter(&figures));
+    let step = main_step(&steps)?;
+    Some(ComparisonAnswer {
+        headline: Headline::new(describe_step(step, &names[order[step.run_after]])),
+        findings: step.conclusion().findings().cloned().collect(),
+        is_of_step: true,
+    })
+}
+
+fn describe_empty_run(HeadlineInput { table, runs, names, .. }: HeadlineInput) -> Option<String> {
+    let is_empty = |run: &&RunView| {
+        run.total.issued == 0 && (run.total.completed == 0 || run.file.source.is_none())
+    };
+    let run = runs.iter().position(is_empty).filter(|_| table.grouping.is_by_single_run)?;
+    Some(format!("“{}” has no requests to compare.", names[run]))
+}
+
+fn describe_failed_check(input: HeadlineInput, findings: &[JudgedMetric]) -> Option<String> {
+    // A finding about errors says more than the checks that they have failed.
+    let names_errors = findings.iter().any(|finding| finding.estimate.metric.counts_failures());
+    let is_news = |check: &&Check| {
+        check.status == CheckStatus::Failed
+            && !(names_errors && matches!(check.kind, CheckKind::Requests | CheckKind::Operations))
+    };
+    let failed = input.whole_runs.iter().zip(input.names).flat_map(|(run, name)| {
+        let checks = run.file.checks.iter().filter(is_news);
+        checks.map(|check| Check { variant: Some(name.clone()), ..check.clone() })
+    });
+    check_headline(&Vec::from_iter(failed))
+}
+
+/// The longest of single runs, unless the baseline had one too.
+fn describe_outage(
+    HeadlineInput { table, whole_runs, names, .. }: HeadlineInput,
+) -> Option<String> {
+    if !table.grouping.is_by_single_run || !whole_runs.first()?.outages.is_empty() {
+        return None;
     }
+    let outages =
+        names.iter().zip(whole_runs).filter_map(|(name, run)| Some((name, longest_outage(run)?)));
+    let (name, outage) = outages.max_by_key(|(_, outage)| outage.duration())?;
     let article = if outage.is_writes_only { "a" } else { "an" };
-    Some(describe(
-        name,
-        "had",
-        format!("{article} {} of {}", outage.label(), outage.describe_duration()),
-    ))
+    Some(format!("“{name}” had {article} {} of {}.", outage.label(), outage.describe_duration()))
+}
+
+/// The groups of clients in one of two whole runs, or that stickiness had no effect.
+fn describe_stickiness(
+    HeadlineInput { runs, whole_runs, names, .. }: HeadlineInput,
+) -> Option<String> {
+    let [a, b] = whole_runs else { return None };
+    if runs.iter().zip(whole_runs).any(|(part, whole)| part.total.issued != whole.total.issued) {
+        return None;
+    }
+    if a.is_sticky() != b.is_sticky() && nothing_redirects(a) && nothing_redirects(b) {
+        return Some("Nothing redirected, so stickiness had no effect.".into());
+    }
+    names.iter().zip(whole_runs).rev().find_map(|(name, run)| {
+        let kind = dividing_kind(run)?;
+        let groups = format!("In “{name}”, {} (means).", describe_client_groups(run, kind)?);
+        Some(describe_cause(run, kind).map_or(groups.clone(), |cause| format!("{groups} {cause}")))
+    })
 }

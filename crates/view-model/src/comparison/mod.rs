@@ -1,8 +1,10 @@
-//! The runs of a comparison, and descriptions of their differences.
+//! The runs of a comparison, and the wording of its judgement.
 
+pub mod caveats;
 pub mod change;
-pub mod claims;
 pub mod compared_runs;
 pub mod differences;
-pub mod groups;
 pub mod headline;
+pub mod json;
+#[cfg(test)]
+mod tests;

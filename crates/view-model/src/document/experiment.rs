@@ -3,11 +3,12 @@
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
 use fwit_analysis::run::view::RunEndReason;
+use fwit_quantities::ratio::describe_ratio;
 
 use super::table::table_row;
 use super::{
-    Block, ChartSync, Document, DocumentTable, PageControl, TableCell, TextStyle, chart_block,
-    charts_block, combined_note_block, hint_block, latency_groups, lead, new_section, note_block,
+    Block, ChartSync, Document, DocumentTable, PageControl, TableCell, TextStyle, caveats_block,
+    chart_block, charts_block, headline_blocks, hint_block, latency_groups, lead, new_section,
     number_column, plan_json_block, text_block, text_column,
 };
 use crate::document::Selector;
@@ -18,8 +19,7 @@ use crate::experiment::{
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
-use crate::run::{checks, messages};
-use crate::tone::ColorTone;
+use crate::run::messages;
 use crate::{charts, statistical_methods};
 
 pub fn experiment_document(view: &ExperimentView) -> Document {
@@ -98,17 +98,13 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
     if view.periods.is_empty() && view.ended.is_none() {
         blocks.push(text_block("It did not run yet: `fwit experiment FILE` runs it."));
     }
-    let problem = checks::failed_check_headline(&view.checks);
-    let style = if problem.is_some() { TextStyle::Lead } else { TextStyle::Verdict };
-    blocks.extend(problem.map(|line| Block::Text(TextStyle::Verdict, line)));
+    blocks.extend(headline_blocks(experiment_text::experiment_headline(view)));
+    blocks.extend(caveats_block(&view.caveats));
     for c in &view.comparisons {
-        blocks
-            .push(Block::Text(style, experiment_text::recommendation_or_headline(view, c).into()));
         blocks.extend(
-            experiment_text::describe_variant_mean_latencies(view, c)
-                .map(|(_, mix)| Block::Text(TextStyle::Lead, mix)),
+            (view.comparisons.len() > 1)
+                .then(|| Block::Text(TextStyle::Heading, comparison_label(c))),
         );
-        blocks.extend(combined_note_block(ColorTone::Warn, &c.warnings));
         blocks.extend(primary_effect_blocks(c));
     }
     // If only comparison checks are notable, the tables above already cover them.
@@ -120,7 +116,6 @@ fn lead_blocks(view: &ExperimentView) -> Vec<Block> {
     if view.checks.iter().any(is_notable) {
         blocks.extend(lead::checks_summary_note(&view.checks));
     }
-    blocks.extend(view.notes.iter().map(|line| note_block(ColorTone::Plain, line, Vec::new())));
     blocks.extend((!view.is_benchmark).then_some(Block::Control(PageControl::MorePairs)));
     blocks.push(period_charts_block(view));
     blocks
@@ -165,7 +160,11 @@ fn primary_effect_blocks(c: &VariantComparison) -> Vec<Block> {
 }
 
 fn format_metric_change(m: &MetricComparison) -> String {
-    m.difference.map_or_else(|| format_ratio_change(m.ratio), |d| m.unit.format_signed(d.mean))
+    match m.difference {
+        Some(difference) => m.unit.format_signed(difference.mean),
+        None if m.is_relevant_difference() => describe_ratio(m.ratio, m.unit.ratio_wording()),
+        None => format_ratio_change(m.ratio),
+    }
 }
 
 fn format_metric_interval(m: &MetricComparison) -> String {

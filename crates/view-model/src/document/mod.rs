@@ -32,6 +32,8 @@ use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::node_status::NodeStatusRow;
 use crate::statistical_methods::StatisticalMethod;
 use crate::tone::ColorTone;
+use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::view::{Measure, Percentile};
 
@@ -56,11 +58,16 @@ impl Document {
             return;
         }
         self.title += &format!(", {scope}");
-        if let Some(Block::Text(_, headline)) =
-            self.lead.iter_mut().find(|block| matches!(block, Block::Text(..)))
-        {
+        if let Some(Block::Text(_, headline)) = self.lead.first_mut() {
             headline.insert_str(0, &format!("At {scope}: "));
         }
+    }
+
+    pub fn headline(&self) -> Option<&str> {
+        self.lead.iter().find_map(|block| match block {
+            Block::Text(TextStyle::Verdict, text) => Some(text.as_str()),
+            _ => None,
+        })
     }
 
     /// The facts on one line, followed by the start time in UTC.
@@ -303,6 +310,19 @@ pub fn hint_block(text: impl Into<String>) -> Block {
 
 fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> Block {
     Block::Note(StatusNote { tone, line: line.into(), reasons, ..StatusNote::default() })
+}
+
+fn headline_blocks(Headline { text, reason }: Headline) -> Vec<Block> {
+    vec![Block::Text(TextStyle::Verdict, text), Block::Text(TextStyle::Lead, reason)]
+}
+
+/// The titles on one line, which expands to the line of each.
+fn caveats_block(caveats: &Caveats) -> Option<Block> {
+    let tone =
+        if caveats.causes().next()?.is_warning() { ColorTone::Warn } else { ColorTone::Plain };
+    let titles = Vec::from_iter(caveats.causes().map(Cause::title)).join("; ");
+    let lines = caveats.lines().into_iter().map(text_block);
+    Some(note_block(tone, format!("Caveats: {titles}."), lines.collect()))
 }
 
 /// Combines notes into one line: the most serious one, with the others among its reasons.

@@ -1,26 +1,20 @@
 //! The headline of a trend, and its document for sharing.
 
+use fwit_analysis::judgement::series::main_step;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::{
     Block, ChartSync, Document, DocumentTable, MAIN_CHART_HEIGHT, TextStyle, charts_block,
 };
-use crate::library::trend::{MetricStep, RunTrend, TrendRun};
+use crate::comparison::headline::describe_step;
+use crate::library::trend::{RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms, format_percent};
 
-/// Names the latest step.
 pub fn trend_headline(trend: &RunTrend) -> String {
-    let latest = trend.steps.chunk_by(|a, b| a.run_after == b.run_after).next_back();
-    match latest.and_then(|steps| Some((steps, trend.runs.get(steps.first()?.run_after)?))) {
-        Some((steps, run)) => format!(
-            "{} since “{}” ({}): {}",
-            if steps.iter().any(MetricStep::is_regression) { "Worse" } else { "Better" },
-            run.card.name,
-            run.start_time.text,
-            Vec::from_iter(steps.iter().map(MetricStep::label)).join(", ")
-        ),
+    match main_step(&trend.steps) {
+        Some(step) => describe_step(step, &trend.runs[step.run_after].label()),
         None => format!(
-            "No step to a new level was found in {}",
+            "No step to a new level was found in {}.",
             format_count_with_noun(trend.runs.len() as u64, "run")
         ),
     }
@@ -47,8 +41,11 @@ pub fn trend_document(trend: &RunTrend) -> Document {
         &["started", "per second", "p50, ms", "p99, ms", "errors"].map(|name| (name, "")),
         rows.collect(),
     );
+    let findings =
+        main_step(&trend.steps).into_iter().flat_map(|step| step.conclusion().findings());
     let lead = vec![
         Block::Text(TextStyle::Verdict, trend_headline(trend)),
+        Block::Tiles(findings.map(super::comparison::tiles::change_tile).collect()),
         charts_block(
             MAIN_CHART_HEIGHT,
             ChartSync::None,

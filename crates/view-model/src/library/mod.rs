@@ -11,15 +11,15 @@ pub mod trend;
 use serde::{Deserialize, Serialize};
 
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::{RunEndReason, RunView};
+use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 7;
+pub const CARD_VERSION: u32 = 8;
 
 /// The kind of file that a card describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -84,6 +84,9 @@ pub struct LibraryCard {
     pub errors: u64,
     /// The share of failed requests.
     pub error_share: f64,
+    /// What a trend judges.
+    #[serde(default)]
+    pub figures: RunFigures,
     /// Number of warnings about the measurement and the cluster.
     #[serde(rename = "doubts")]
     pub warning_count: u32,
@@ -140,6 +143,7 @@ impl LibraryCard {
             intervals: card_confidence_intervals(view),
             errors: view.total.errors(),
             error_share: view.total.error_share(),
+            figures: RunFigures::new(view, Measure::Cluster),
             warning_count: u32::try_from(
                 view.file.health.timing_warnings.len() + view.headlines.len().max(problems),
             )
@@ -184,12 +188,7 @@ impl LibraryCard {
         let card = LibraryCard {
             kind: LibraryCardKind::Experiment,
             about,
-            headline: view
-                .comparisons
-                .first()
-                .map(|c| crate::experiment::recommendation_or_headline(view, c))
-                .unwrap_or_default()
-                .into(),
+            headline: crate::experiment::experiment_headline(view).text,
             version: CARD_VERSION,
             id: view.id.clone(),
             name: view.name.clone(),
@@ -208,6 +207,7 @@ impl LibraryCard {
             intervals: [None; 4],
             errors: 0,
             error_share: 0.0,
+            figures: RunFigures::default(),
             warning_count: 0,
             setting: 0,
             plan: String::new(),

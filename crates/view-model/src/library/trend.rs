@@ -4,6 +4,8 @@
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
 //! line connects runs of different plans or tools, or a real run with a simulated one.
 
+use fwit_analysis::judgement::Outcome;
+use fwit_analysis::judgement::series::{JudgedStep, judge_steps};
 use fwit_analysis::run::compare::{diff_plan_json, run_letter};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, LaneSegment, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
@@ -45,6 +47,11 @@ pub struct TrendRun {
 }
 
 impl TrendRun {
+    /// Its name and start time.
+    pub fn label(&self) -> String {
+        format!("{}, {}", self.card.name, self.start_time.text)
+    }
+
     /// What changed, in short: `Clients: 50 → 100 and 2 more`. Empty if nothing changed.
     pub fn summarize_plan_changes(&self) -> String {
         match self.plan_changes.as_slice() {
@@ -55,60 +62,24 @@ impl TrendRun {
     }
 }
 
-/// A metric that stepped to a new level.
-#[derive(Clone, Debug, PartialEq)]
-pub struct MetricStep {
-    /// Index into [`card_metrics`].
-    metric: usize,
-    /// The last run at the old level, as an index into [`RunTrend::runs`].
-    pub run_before: usize,
-    /// The first run at the new level.
-    pub run_after: usize,
-    /// The new level divided by the old one.
-    ratio: f64,
-}
-
-/// The names of the first [`card_metrics`], which are searched for steps.
-const STEP_METRICS: [&str; 4] = ["throughput", "p50", "p95", "p99"];
-
-impl MetricStep {
-    /// `p99 +12 %`.
-    pub fn label(&self) -> String {
-        format!(
-            "{} {}",
-            STEP_METRICS[self.metric],
-            fwit_quantities::ratio::format_ratio_short(self.ratio)
-        )
-    }
-
-    pub fn is_regression(&self) -> bool {
-        (self.ratio < 1.0) == (self.metric == 0)
-    }
-}
-
 /// The steps among the runs of each plan, in the order of the runs.
-fn find_metric_steps(runs: &[TrendRun]) -> Vec<MetricStep> {
+fn find_steps(runs: &[TrendRun]) -> Vec<JudgedStep> {
     let mut steps = Vec::new();
     for group in 0..runs.iter().map(|run| run.group + 1).max().unwrap_or_default() {
-        for metric in 0..STEP_METRICS.len() {
-            let same_plan = runs.iter().enumerate().filter(|(_, run)| run.group == group);
-            let values = same_plan
-                .filter_map(|(index, run)| Some((index, card_metrics(&run.card)[metric]?)));
-            let (indices, values): (Vec<usize>, Vec<f64>) =
-                values.filter(|(_, value)| *value > 0.0).unzip();
-            steps.extend(fwit_stats::steps::find_steps(&values).into_iter().map(|step| {
-                MetricStep {
-                    metric,
-                    run_before: indices[step.index - 1],
-                    run_after: indices[step.index],
-                    ratio: step.after / step.before,
-                }
-            }));
-        }
+        let members = Vec::from_iter((0..runs.len()).filter(|run| runs[*run].group == group));
+        let figures = Vec::from_iter(members.iter().map(|run| &runs[*run].card.figures));
+        steps.extend(judge_steps(&figures).into_iter().map(|step| JudgedStep {
+            run_before: members[step.run_before],
+            run_after: members[step.run_after],
+            ..step
+        }));
     }
-    steps.sort_by_key(|step| (step.run_after, step.metric));
+    steps.sort_by_key(|step| step.run_after);
     steps
 }
+
+/// The names of [`card_metrics`].
+const METRIC_NAMES: [&str; 5] = ["throughput", "p50", "p95", "p99", "errors"];
 
 /// Runs in the order in which they began.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -118,7 +89,7 @@ pub struct RunTrend {
     /// Number of runs that were left out because their files have no start time.
     pub without_time: usize,
     /// Sorted by their runs.
-    pub steps: Vec<MetricStep>,
+    pub steps: Vec<JudgedStep>,
     by_time: bool,
 }
 
@@ -161,7 +132,7 @@ impl RunTrend {
                 group,
             });
         }
-        RunTrend { steps: find_metric_steps(&runs), runs, without_time: all - cards.len(), by_time }
+        RunTrend { steps: find_steps(&runs), runs, without_time: all - cards.len(), by_time }
     }
 
     /// Number of different plans.
@@ -242,27 +213,33 @@ impl RunTrend {
         } else {
             ChartAxis::linear("run", AxisQuantity::Count)
         };
-        let name = |run: &TrendRun| format!("{}, {}", run.card.name, run.start_time.text);
         let mut marks = self.plan_change_marks();
-        let steps = self
+        let charted = Vec::from_iter(series.iter().map(|(_, metric)| METRIC_NAMES[*metric]));
+        let changes = self
             .steps
             .iter()
-            .filter(|step| series.iter().any(|(_, metric)| *metric == step.metric));
-        marks.highlights.extend(steps.map(|step| {
+            .flat_map(|step| step.judgement.all().map(move |judged| (step, judged)));
+        let changes =
+            changes.filter(|(_, judged)| charted.contains(&judged.estimate.metric.name.as_str()));
+        marks.highlights.extend(changes.map(|(step, judged)| {
             let (before, at) = (self.runs[step.run_before].x, self.runs[step.run_after].x);
-            let color = if step.is_regression() { ColorName::Bad } else { ColorName::Good };
+            let color = match judged.verdict.outcome() {
+                Outcome::Worse => ColorName::Bad,
+                Outcome::Better => ColorName::Good,
+                _ => ColorName::Muted,
+            };
             // The mark is just before the run, so that it is visible for the last run too.
             let from = at - (at - before) / 100.0;
             HighlightedRange {
                 from,
                 to: at + (at - before) / 100.0,
-                label: step.label(),
+                label: judged.estimate.describe(""),
                 kind: HighlightKind::Moment(color),
             }
         }));
         let mut chart = LineChart::new(title, x_axis, y, x)?
             .with_y_from_zero(true)
-            .with_x_labels(self.runs.iter().map(name).collect())?
+            .with_x_labels(self.runs.iter().map(TrendRun::label).collect())?
             .with_annotations(marks)
             .with_breaks(self.plan_change_points().map(|(n, _, _)| n).collect())
             .with_error_bars();

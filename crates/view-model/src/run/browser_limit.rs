@@ -1,6 +1,6 @@
 //! Recognizes runs whose load the browser could not send, and finds a load that it can.
 
-use fwit_analysis::run::browser_share::BrowserLimit;
+use fwit_analysis::judgement::browser_limit::BrowserLimit;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::{LoadModel, Plan, validate_plan};
 use fwit_quantities::units::Micros;

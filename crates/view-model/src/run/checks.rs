@@ -22,29 +22,49 @@ pub fn summarize_checks(checks: &[Check]) -> String {
     format!("{} of {all} {}{rest}.", format_integer(number(worst)), worst.label())
 }
 
+/// JSON and JUnit keep the released names.
+fn display_name(check: &Check) -> &str {
+    match check.kind {
+        CheckKind::Requests => "requests succeed",
+        CheckKind::WritesKept => "no acknowledged write is lost",
+        _ => &check.name,
+    }
+}
+
 /// A check's name and evidence, and why it does not count if it is waived.
 pub fn describe_check(check: &Check) -> String {
     let waiver = check.waiver.filter(|_| check.status != CheckStatus::Passed);
     let waiver = waiver.map(|waiver| format!(" ({})", waiver.label())).unwrap_or_default();
-    // JSON and JUnit keep the released names.
-    let name = match check.kind {
-        CheckKind::Requests => "requests succeed",
-        CheckKind::WritesKept => "no acknowledged write is lost",
-        _ => &check.name,
-    };
+    let name = display_name(check);
     let variant = check.variant.as_ref().map(|variant| format!("{variant}: ")).unwrap_or_default();
     format!("{variant}{name}: {}{waiver}", check.detail)
 }
 
-/// Describes the most serious check that failed or was not checked. Checks that are not waived take
-/// priority, and among those, fault checks.
+/// The most serious check that failed or was not checked. Checks that are not waived take priority,
+/// and among those, fault checks.
+fn worst_problem<'a>(checks: impl DoubleEndedIterator<Item = &'a Check>) -> Option<&'a Check> {
+    let problems = checks.filter(|check| check.is_failed_or_unchecked()).rev();
+    problems.max_by_key(|c| (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status))
+}
+
 pub fn describe_worst_problem<'a>(
     checks: impl DoubleEndedIterator<Item = &'a Check>,
 ) -> Option<String> {
-    let problems = checks.filter(|check| check.is_failed_or_unchecked()).rev();
-    let worst =
-        problems.max_by_key(|c| (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status))?;
+    let worst = worst_problem(checks)?;
     Some(format!("{}: {}.", capitalize(worst.status.label()), describe_check(worst)))
+}
+
+/// The headline of a comparison whose runs or variants have these checks, if one has a problem.
+pub fn check_headline(checks: &[Check]) -> Option<String> {
+    let worst = worst_problem(checks.iter())?;
+    let is_same = |check: &&Check| (&check.name, check.status) == (&worst.name, worst.status);
+    let place = match (checks.iter().filter(is_same).count(), &worst.variant) {
+        (1, Some(variant)) => format!(" with {variant}"),
+        (1, None) => String::new(),
+        (count, _) => format!(", {count} times"),
+    };
+    let status = capitalize(worst.status.label());
+    Some(format!("{status}: the check “{}”{place}.", display_name(worst)))
 }
 
 /// The headline of a result if a check matters more than the latency: a fault that was not

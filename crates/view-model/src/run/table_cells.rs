@@ -3,9 +3,7 @@
 use crate::number_format::{self, FormattedValue};
 pub use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::columns::ValueUnit;
-use fwit_analysis::run::compare::{
-    MetricAcrossRuns, PlanDifference, RealOrSimulated, RunComparison,
-};
+use fwit_analysis::run::compare::{MetricAcrossRuns, PlanDifference, RunComparison};
 use fwit_analysis::run::view::{Measure, NodeRecord, PercentileVisibility, StatsRow};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::format_three_significant_digits;
@@ -135,7 +133,7 @@ pub fn format_error_outcomes(row: &StatsRow) -> String {
 pub fn collapsed_and_visible_differences(
     c: &RunComparison,
 ) -> (Vec<&PlanDifference>, Vec<&PlanDifference>) {
-    let both = c.real_or_simulated() == RealOrSimulated::Both;
+    let both = c.runs.iter().any(|run| run.simulated) && c.runs.iter().any(|run| !run.simulated);
     c.plan_differences.iter().partition(|d| both && d.field.starts_with("cluster.sim."))
 }
 

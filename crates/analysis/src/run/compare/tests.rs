@@ -20,12 +20,12 @@ fn reports_changes_relative_to_the_first_run() {
     assert_eq!((change.difference, change.ratio), (100.0, Some(2.0)));
     assert_eq!(
         (change.assessment, change.description.as_str()),
-        (ChangeAssessment::Better, "2.0× as high")
+        (ChangeAssessment::Better, "2.0× higher")
     );
     let p99 = find_metric(&c, Some("get"), "p99").changes[1].as_ref().unwrap();
     assert_eq!(
         (p99.assessment, p99.description.as_str()),
-        (ChangeAssessment::Better, "50 % faster")
+        (ChangeAssessment::Better, "2.0× faster")
     );
     assert_eq!(throughput.changes[0], None);
     let swapped = build_run_comparison(&[&b, &a], &[], Measure::Cluster);
@@ -82,48 +82,15 @@ fn lists_each_plan_difference_once() {
 }
 
 #[test]
-fn notes_mention_clocks_durations_and_health_warnings() {
-    let a = sample_run_view("a", 1.0);
-    let mut b = sample_run_view("b", 1.0);
-    assert_eq!(build_run_comparison(&[&a, &b], &[], Measure::Cluster).notes.len(), 1);
-    b.file.time_sources = TimeSourceCounts { wire: 0, page_clock: 5 };
-    b.file.window.measured_s = 40.0;
-    b.file.health.timing_warnings.push("the tab froze".into());
-    let c = build_run_comparison(&[&a, &b], &["before".into(), " ".into()], Measure::Cluster);
-    assert_eq!((c.runs[0].label.as_str(), c.runs[1].label.as_str()), ("before", "B"));
-    assert_eq!(c.notes.len(), 4);
-    assert_eq!(c.notes[3], "B: the tab froze");
-}
-
-#[test]
-fn distinguishes_simulated_from_real_runs() {
+fn simulated_runs_have_no_clock_and_no_browser() {
     let simulated = |id| {
         let mut run = sample_run_view(id, 1.0);
         run.file.plan.cluster.protocol = fwit_plan::protocol::SIMULATED_PROTOCOL.into();
         run
     };
-    let (a, b, real) = (simulated("a"), simulated("b"), sample_run_view("c", 0.5));
-    let only = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
-    assert_eq!(only.real_or_simulated(), RealOrSimulated::Simulated);
-    assert!(only.notes[0].starts_with("These runs are simulated"), "{:?}", only.notes);
-    assert!(only.notes.iter().all(|n| !n.contains("hour") && !n.contains("wire")));
+    let only = build_run_comparison(&[&simulated("a"), &simulated("b")], &[], Measure::Cluster);
     assert_eq!(only.runs[0].time_source, "simulated");
     assert!(only.metrics.iter().all(|m| !m.name.contains("browser")));
-    let both = build_run_comparison(&[&a, &real], &[], Measure::Cluster);
-    assert_eq!(
-        (both.real_or_simulated(), both.notes.len()),
-        (RealOrSimulated::Both, 1),
-        "{:?}",
-        both.notes
-    );
-    assert!(both.notes[0].starts_with("Simulated runs (A) are compared with real ones (B)"));
-    let two_real =
-        build_run_comparison(&[&real, &a, &sample_run_view("d", 1.0)], &[], Measure::Cluster);
-    assert!(two_real.notes[0].starts_with("Simulated runs (B)"), "{:?}", two_real.notes);
-    assert!(
-        two_real.notes[1]
-            .starts_with("A, C: Weak evidence: these runs were made one after the other")
-    );
 }
 
 #[test]
@@ -140,8 +107,6 @@ fn reports_share_changes_in_points_even_from_zero() {
         find_metric(&c, Some("get"), "errors").changes[1].as_ref().unwrap().description,
         "the same"
     );
-    let waiting = compute_change(0.0, 3.0, ValueUnit::Count, BetterDirection::Lower, true);
-    assert_eq!((waiting.ratio, waiting.description.as_str()), (None, "up from 0"));
 }
 
 #[test]
@@ -157,7 +122,11 @@ fn run_with_more_errors_is_not_reported_as_better() {
     for name in ["throughput", "p50", "p99"] {
         let change = find_metric(&c, None, name).changes[1].as_ref().unwrap();
         assert_eq!(change.assessment, ChangeAssessment::Neutral, "{name}");
-        assert!(change.description.ends_with(", but more failed"), "{}", change.description);
+        assert!(
+            change.description.ends_with(", but the share of errors differs"),
+            "{}",
+            change.description
+        );
     }
     let errors = find_metric(&c, None, "errors").changes[1].as_ref().unwrap();
     assert_eq!(errors.assessment, ChangeAssessment::Worse);
@@ -175,11 +144,10 @@ fn runs_with_different_clocks_are_compared_by_response_time() {
     b.file.time_sources = TimeSourceCounts { wire: 1_900, page_clock: 100 };
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     assert_eq!(c.measure, Measure::Response);
-    assert!(c.notes.iter().any(|n| n.contains("by the same clock")), "{:?}", c.notes);
 }
 
 #[test]
-fn notes_explain_limits_of_comparing_imported_runs() {
+fn imported_runs_have_only_the_metrics_of_their_files() {
     use fwit_run_file::import_source::{
         ImportSource, LatencyDetail, OmissionCorrection, ReportedSummary, to_latency_summary,
     };
@@ -213,15 +181,6 @@ fn notes_explain_limits_of_comparing_imported_runs() {
     let k6 = imported("k6", source("k6", OmissionCorrection::Uncorrected, "ms"));
     let wrk = imported("wrk", source("wrk2", OmissionCorrection::Corrected, "ms"));
     let c = build_run_comparison(&[&k6, &wrk, &from_fwit], &[], Measure::Cluster);
-    let all = c.notes.join("\n");
-    for part in [
-        "come from different tools",
-        "A: what k6 calls one; B:",
-        "due or sent",
-        "different resolutions",
-    ] {
-        assert!(all.contains(part), "{part}: {all}");
-    }
     // A number that a file does not have is missing; one that no file has gets no row.
     assert_eq!(
         find_metric(&c, None, "p99").values,
@@ -232,7 +191,4 @@ fn notes_explain_limits_of_comparing_imported_runs() {
     let c = build_run_comparison(&[&k6, &wrk], &[], Measure::Cluster);
     assert!(c.metrics.iter().all(|m| m.name != "p90" && m.name != "waiting in the browser"));
     assert_eq!(c.plan_differences, []);
-    // Two runs from the same tool do not get this note.
-    let notes = build_run_comparison(&[&k6, &k6], &[], Measure::Cluster).notes.join("\n");
-    assert!(!notes.contains("different"), "{notes}");
 }

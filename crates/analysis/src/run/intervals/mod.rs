@@ -18,10 +18,12 @@ pub use self::view::{
     CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
     OperationIntervals, RatioIntervalEstimates, RunIntervalEstimates, interval_quantile_index,
 };
-use super::exact_figures::{applicable_shared_view, scope_of_operation};
+use super::exact_figures::applicable_shared_view;
 use super::time_buckets::{end_of_complete_seconds, first_measured_second};
-use super::view::Measure;
+use super::view::{Measure, OperationKind};
+use crate::judgement::Scope;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::shared_view::RequestScope;
 pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
 use fwit_stats::sections::{RunEstimates, SECTION_COUNT, SectionEstimate};
 use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_start_and_width};
@@ -37,8 +39,10 @@ pub struct PerSecondLatencies {
     count: usize,
     /// See [`fwit_run_file::format::SeriesResolution::bucket_step`].
     bucket_step: u16,
-    /// The estimates of a link's sender, for all operations together and for each.
-    shared: Vec<(Option<String>, RunEstimates)>,
+    /// The kind of each operation.
+    kinds: Vec<(String, OperationKind)>,
+    /// The estimates of a link's sender.
+    shared: Vec<(Scope, RunEstimates)>,
 }
 
 impl PerSecondLatencies {
@@ -49,20 +53,22 @@ impl PerSecondLatencies {
                 && shared.seconds > 0
         });
         if let Some(shared) = shared {
-            let ops =
-                [None].into_iter().chain(file.operations.iter().map(|op| Some(op.name.clone())));
-            let estimates = ops.filter_map(|op| {
-                let (_, found) = shared.estimates.iter().find(|(scope, found)| {
-                    *scope == scope_of_operation(file, op.as_deref())
-                        && found.percentiles.len() == INTERVAL_QUANTILES.len()
-                })?;
-                Some((op, found.clone()))
+            let estimates = shared.estimates.iter().filter_map(|(scope, found)| {
+                let scope = match *scope {
+                    RequestScope::All => Scope::All,
+                    RequestScope::Kind(kind) => Scope::Kind(kind),
+                    RequestScope::Operation(op) => {
+                        Scope::Operation(file.operations.get(op)?.name.clone())
+                    }
+                };
+                (found.percentiles.len() == INTERVAL_QUANTILES.len())
+                    .then(|| (scope, found.clone()))
             });
             return PerSecondLatencies {
-                ops: Vec::new(),
                 count: shared.seconds,
                 bucket_step: 1,
                 shared: estimates.collect(),
+                ..PerSecondLatencies::default()
             };
         }
         let inside = |t: u32| is_usable_second(file, t);
@@ -77,6 +83,7 @@ impl PerSecondLatencies {
             .min(MAX_SECONDS);
         let mut out = PerSecondLatencies {
             shared: Vec::new(),
+            kinds: file.operations.iter().map(|op| (op.name.clone(), op.kind)).collect(),
             ops: Vec::new(),
             count,
             bucket_step: file.series.resolution().bucket_step,
@@ -116,29 +123,40 @@ impl PerSecondLatencies {
         self.ops.iter().flat_map(|o| &o.1).map(|s| s.bucket_counts().len()).sum()
     }
 
-    /// The estimates for one operation or for all. `None` if the run is too short.
-    pub(super) fn estimates(&self, op: Option<&str>) -> Option<RunEstimates> {
+    /// `None` if the run is too short.
+    pub(super) fn estimates(&self, scope: &Scope) -> Option<RunEstimates> {
         if self.ops.is_empty() {
-            return self
-                .shared
-                .iter()
-                .find(|(known, _)| known.as_deref() == op)
-                .map(|(_, found)| found.clone());
+            let shared = self.shared.iter().find(|(known, _)| known == scope);
+            return shared.map(|(_, found)| found.clone());
         }
-        RunEstimates::new(&self.histograms_per_second(op), &quantiles_for_operation(op))
+        RunEstimates::new(&self.histograms_per_second(scope), &quantiles_for_scope(scope))
     }
 
-    pub(super) fn operations(&self) -> impl Iterator<Item = &String> {
-        self.ops
-            .iter()
-            .map(|(op, _)| op)
-            .chain(self.shared.iter().filter_map(|(op, _)| op.as_ref()))
+    /// All operations together, reads and writes if it has both, and each operation.
+    pub(super) fn scopes(&self) -> Vec<Scope> {
+        let kinds = [OperationKind::Read, OperationKind::Write].map(Scope::Kind);
+        let has_both =
+            kinds.iter().all(|kind| self.ops.iter().any(|(op, _)| self.includes(kind, op)));
+        let mut scopes = vec![Scope::All];
+        scopes.extend(kinds.into_iter().filter(|_| has_both));
+        scopes.extend(self.ops.iter().map(|(op, _)| Scope::Operation(op.clone())));
+        let shared = self.shared.iter().map(|(scope, _)| scope.clone());
+        scopes.extend(shared.filter(|scope| *scope != Scope::All));
+        scopes
     }
 
-    /// The histogram of every second, for one operation or for all.
-    fn histograms_per_second(&self, op: Option<&str>) -> Vec<SparseHistogram> {
+    fn includes(&self, scope: &Scope, op: &str) -> bool {
+        match scope {
+            Scope::All => true,
+            Scope::Kind(kind) => self.kinds.iter().any(|(name, other)| name == op && other == kind),
+            Scope::Operation(name) => name == op,
+        }
+    }
+
+    /// The histogram of every second.
+    fn histograms_per_second(&self, scope: &Scope) -> Vec<SparseHistogram> {
         let mut out = vec![SparseHistogram::default(); self.count];
-        for (_, seconds) in self.ops.iter().filter(|o| op.is_none_or(|op| op == o.0)) {
+        for (_, seconds) in self.ops.iter().filter(|(op, _)| self.includes(scope, op)) {
             out.iter_mut().zip(seconds).for_each(|(sum, second)| sum.merge(second));
         }
         out
@@ -164,7 +182,7 @@ pub(super) fn single_run_intervals(
     let cells: Vec<SparseHistogram> = measured.map(|(_, histogram)| histogram.clone()).collect();
     let keep_summary_quantile = |p: f64| if SUMMARY_QUANTILES.contains(&p) { p } else { f64::NAN };
     let estimates = RunEstimates::new(&cells, &INTERVAL_QUANTILES.map(keep_summary_quantile));
-    build_operation_intervals(None, &[estimates], file.series.resolution().bucket_step)
+    build_operation_intervals(Scope::All, &[estimates], file.series.resolution().bucket_step)
         .runs
         .pop()
         .flatten()
@@ -177,8 +195,7 @@ const SUMMARY_QUANTILES: [f64; 3] = [0.5, 0.95, 0.99];
 #[derive(Debug)]
 pub struct ComparisonIntervalsJob {
     runs: Vec<Rc<PerSecondLatencies>>,
-    /// The scopes in order; `None` means all operations.
-    ops: Vec<Option<String>>,
+    scopes: Vec<Scope>,
     scope_index: usize,
     /// Results of the finished runs in the current scope.
     finished_runs: Vec<Option<RunEstimates>>,
@@ -189,10 +206,10 @@ impl ComparisonIntervalsJob {
     /// Prepares the comparison of these runs with the first one.
     pub fn new(runs: Vec<Rc<PerSecondLatencies>>, measure: Measure) -> ComparisonIntervalsJob {
         let measure = if measure == Measure::Cluster { measure } else { Measure::Response };
-        let mut ops: Vec<Option<String>> = vec![None];
-        for op in runs.iter().flat_map(|run| run.operations()) {
-            if !ops.iter().any(|o| o.as_ref() == Some(op)) {
-                ops.push(Some(op.clone()));
+        let mut scopes = vec![Scope::All];
+        for scope in runs.iter().flat_map(|run| run.scopes()) {
+            if !scopes.contains(&scope) {
+                scopes.push(scope);
             }
         }
         let out = ComparisonIntervals {
@@ -203,7 +220,7 @@ impl ComparisonIntervalsJob {
         };
         ComparisonIntervalsJob {
             runs,
-            ops,
+            scopes,
             scope_index: 0,
             finished_runs: Vec::new(),
             results: out,
@@ -212,10 +229,10 @@ impl ComparisonIntervalsJob {
 
     /// Processes one more run. Returns true while there is more to do.
     pub fn process_next_run(&mut self) -> bool {
-        let Some(op) = self.ops.get(self.scope_index).cloned() else { return false };
+        let Some(scope) = self.scopes.get(self.scope_index).cloned() else { return false };
         if let Some(run) = self.runs.get(self.finished_runs.len()) {
-            let estimates = run.estimates(op.as_deref());
-            if op.is_none() {
+            let estimates = run.estimates(&scope);
+            if scope == Scope::All {
                 let label = super::compare::run_letter(self.finished_runs.len());
                 self.results.problems.extend(missing_interval_message(
                     &label,
@@ -228,16 +245,16 @@ impl ComparisonIntervalsJob {
         if self.finished_runs.len() >= self.runs.len() {
             let done = std::mem::take(&mut self.finished_runs);
             let bucket_step = self.runs.iter().map(|run| run.bucket_step).max().unwrap_or(1);
-            self.results.scopes.push(build_operation_intervals(op, &done, bucket_step));
+            self.results.scopes.push(build_operation_intervals(scope, &done, bucket_step));
             self.scope_index += 1;
         }
-        self.scope_index < self.ops.len()
+        self.scope_index < self.scopes.len()
     }
 
     /// Share of the work done, 0 to 1.
     pub fn progress(&self) -> f64 {
         let runs = self.finished_runs.len() as f64 / self.runs.len().max(1) as f64;
-        ((self.scope_index as f64 + runs) / self.ops.len() as f64).min(1.0)
+        ((self.scope_index as f64 + runs) / self.scopes.len() as f64).min(1.0)
     }
 
     /// The results so far, beginning with the scope of all operations.
@@ -253,8 +270,9 @@ impl ComparisonIntervalsJob {
 
 /// The percentiles to compute: all of [`INTERVAL_QUANTILES`] for the whole run, fewer for a single
 /// operation. NaN marks those that are not computed.
-fn quantiles_for_operation(op: Option<&str>) -> Vec<f64> {
-    let is_needed = |p: f64| op.is_none() || p == 0.1 || super::view::PERCENTILES.contains(&p);
+fn quantiles_for_scope(scope: &Scope) -> Vec<f64> {
+    let is_needed =
+        |p: f64| *scope == Scope::All || p == 0.1 || super::view::PERCENTILES.contains(&p);
     INTERVAL_QUANTILES.iter().map(|p| if is_needed(*p) { *p } else { f64::NAN }).collect()
 }
 
@@ -302,7 +320,7 @@ fn missing_interval_message(
 }
 
 fn build_operation_intervals(
-    op: Option<String>,
+    scope: Scope,
     done: &[Option<RunEstimates>],
     bucket_step: u16,
 ) -> OperationIntervals {
@@ -351,7 +369,7 @@ fn build_operation_intervals(
         Some(RatioIntervalEstimates { rate: ratio_interval(b.rate, a.rate, false), at })
     };
     let ratios = (0..done.len()).map(|i| if i == 0 { None } else { ratio(i) }).collect();
-    OperationIntervals { op, ratios, runs: done.iter().map(|d| d.as_ref().map(run)).collect() }
+    OperationIntervals { scope, ratios, runs: done.iter().map(|d| d.as_ref().map(run)).collect() }
 }
 
 /// Relative resolution of the seconds' histograms at a latency: the width of its bucket divided by

@@ -9,14 +9,18 @@
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_operation_and_metric};
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::Measure;
-use fwit_quantities::units::{Micros, parse_decimal};
+use fwit_quantities::units::parse_decimal;
 use fwit_stats::sections::{
     MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_percentiles_or_rates,
 };
 
 use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
+use crate::checks::{Check, CheckKind, CheckStatus};
+use crate::judgement::work::{WorkDifference, find_flaw};
+use crate::judgement::{
+    Estimate, Metric, Outcome, Reason, RuleEvidence, Scope, Statistic, judge_rule,
+};
 use crate::run::columns::StatColumn;
-use crate::run::compare::ERROR_SHARE_TOLERANCE;
 use crate::run::view::Percentile;
 use crate::run::view::{RunView, StatsRow};
 use fwit_run_file::format::RunFile;
@@ -39,30 +43,6 @@ pub struct BaselineRule {
     metric: RuleMetric,
     /// The largest allowed ratio, or, if below 1, the smallest.
     limit: f64,
-}
-
-/// The result of a rule.
-#[derive(Clone, Debug, PartialEq)]
-pub enum RuleVerdict {
-    /// The metric got worse by more than the limit.
-    Regressed,
-    /// The metric did not get worse by more than the limit.
-    Passed,
-    /// Noise alone could explain a change beyond the limit. Contains the reason.
-    Inconclusive(String),
-    /// The rule can't be evaluated. Contains the reason, and what to do.
-    NotChecked(String),
-}
-
-/// A rule with its result.
-#[derive(Clone, Debug, PartialEq)]
-pub struct RuleResult {
-    /// The rule's text.
-    pub text: String,
-    /// Its result.
-    pub verdict: RuleVerdict,
-    /// The change with its confidence interval, as text; empty if it is not known.
-    pub change_text: String,
 }
 
 /// Parses a rule for these operations: `[OPERATION.]MEASURE.PERCENTILE +N %`, or `rate -N %`.
@@ -132,22 +112,13 @@ pub struct RunWithView<'a> {
     pub view: &'a RunView,
 }
 
-impl RunWithView<'_> {
-    fn operation_row(&self, op: Option<&str>) -> Option<&StatsRow> {
-        match op {
-            None => Some(&self.view.total),
-            Some(op) => self.view.by_op.iter().find(|row| row.op.as_deref() == Some(op)),
-        }
-    }
-}
-
 /// Why a run can't serve as a baseline; `None` if it can.
 pub fn unusable_as_baseline_reason(run: RunWithView<'_>) -> Option<String> {
     let seconds = PerSecondLatencies::from_run(run.file, Measure::Cluster);
     if seconds.len() < MIN_SECONDS_FOR_INTERVAL {
         return Some(format!("rules need {MIN_SECONDS_FOR_INTERVAL} s of measured time"));
     }
-    let found = RunEstimates::new(&seconds.histograms_per_second(None), &[0.5]);
+    let found = RunEstimates::new(&seconds.histograms_per_second(&Scope::All), &[0.5]);
     missing_interval_message("It", seconds.len(), found.as_ref())
 }
 
@@ -155,76 +126,39 @@ pub fn unusable_as_baseline_reason(run: RunWithView<'_>) -> Option<String> {
 /// requests are at most this fraction of the requests above the percentile.
 const MAX_REDIRECTED_SHARE: f64 = 0.1;
 
-/// Evaluates all rules for a run against the baseline.
+/// One check for each rule.
 pub fn evaluate_baseline_rules(
     rules: &[BaselineRule],
     baseline: RunWithView<'_>,
     run: RunWithView<'_>,
-) -> Vec<RuleResult> {
+) -> Vec<Check> {
     // Each rule gets an equal share of the 5 %.
     let level = 1.0 - 0.05 / rules.len().max(1) as f64;
+    let work = WorkDifference::between(baseline.view, run.view);
     let evaluate = |rule: &BaselineRule| {
-        let (verdict, change_text) = match change_from_baseline(rule, baseline, run, level) {
-            Ok(change) => (change.evaluate_rule(rule, baseline, run), change.describe()),
-            Err(reason) => (RuleVerdict::NotChecked(reason), String::new()),
+        let (status, detail) = match change_from_baseline(rule, baseline, run, level) {
+            Ok(change) => change.evaluate(rule, &work, [baseline.view, run.view]),
+            Err(reason) => (CheckStatus::NotChecked, reason),
         };
-        RuleResult { text: rule.text.clone(), verdict, change_text }
+        Check::new(CheckKind::BaselineRule, &rule.text).with_result(status, detail)
     };
     rules.iter().map(evaluate).collect()
 }
 
-/// For rules on latencies: a caveat if more requests failed than in the baseline.
-fn more_failures_caveat(
-    rule: &BaselineRule,
-    baseline: RunWithView<'_>,
-    run: RunWithView<'_>,
-) -> Option<String> {
-    let share = |side: RunWithView<'_>| {
-        side.operation_row(rule.op.as_deref()).map_or(0.0, StatsRow::error_share)
-    };
-    let (before, now) = (share(baseline), share(run));
-    (rule.metric != RuleMetric::Rate && now > before + ERROR_SHARE_TOLERANCE).then(|| {
-        let percent = |share: f64| format!("{:.1} %", 100.0 * share);
-        format!(
-            "{} of the requests failed instead of {}: failed requests are not included in \
-             latencies",
-            percent(now),
-            percent(before)
-        )
-    })
-}
-
-/// A caveat if client-side delay could explain the whole regression: without the delay in excess of
-/// the baseline's, the confidence interval would not be beyond the limit.
-fn client_delay_caveat(
-    rule: &BaselineRule,
-    [low, high]: [f64; 2],
-    baseline: RunWithView<'_>,
-    run: RunWithView<'_>,
-) -> Option<String> {
+/// The share of the run's latency that is client-side delay in excess of the baseline's.
+fn added_delay_share(rule: &BaselineRule, [baseline, run]: [&RunView; 2]) -> Option<f64> {
     let before = baseline.file.health.own_delay_us.unwrap_or_default();
     let after = run.file.health.own_delay_us?;
     let delays = [0, 1].map(|i| after[i].saturating_sub(before[i]));
-    let row = run.operation_row(rule.op.as_deref())?;
+    let row = run.row(rule.op.as_deref())?;
     let (delay, value) = match rule.metric {
         RuleMetric::Rate => (delays[0], row.response.at_us[Percentile::P50]),
         RuleMetric::Percentile(measure, p) => {
-            let percentile = Percentile::from_quantile(p)?;
-            (
-                delays[usize::from(p > 0.5)],
-                StatColumn::Percentile(percentile).table_value(row, measure)? as u64,
-            )
+            let column = StatColumn::Percentile(Percentile::from_quantile(p)?);
+            (delays[usize::from(p > 0.5)], column.table_value(row, measure)? as u64)
         }
     };
-    let remaining = 1.0 - delay.min(value) as f64 / value.max(1) as f64;
-    let without = if rule.metric == RuleMetric::Rate { high / remaining } else { low * remaining };
-    let explains = if rule.limit < 1.0 { without >= rule.limit } else { without <= rule.limit };
-    explains.then(|| {
-        format!(
-            "the load generator delayed requests by up to {} more, which could explain that",
-            Micros(delay)
-        )
-    })
+    Some(delay.min(value) as f64 / value.max(1) as f64)
 }
 
 /// A change from the baseline.
@@ -237,55 +171,44 @@ struct BaselineChange {
 }
 
 impl BaselineChange {
-    fn describe(&self) -> String {
-        let [low, high] = *self.interval.as_ref().unwrap_or(&self.section_ratio_range);
-        format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high))
-    }
-
-    /// A regression is proven by the interval, or if each section of the run is worse than each of
-    /// the baseline by more than the limit. In equal runs of a minute whose seconds have a
-    /// correlation of 0.95, that happens in 0.5 % of pairs with a limit of 10 %, and in 1.7 % with
-    /// 5 %.
-    fn evaluate_rule(
+    fn evaluate(
         &self,
         rule: &BaselineRule,
-        baseline: RunWithView<'_>,
-        run: RunWithView<'_>,
-    ) -> RuleVerdict {
-        let interval = self.interval.as_ref().ok();
-        let proof = interval.into_iter().chain([&self.section_ratio_range]);
-        let mut worse = proof.filter(|bounds| is_beyond_limit(rule.limit, **bounds) == Some(true));
-        if let Some(bounds) = worse.next() {
-            return client_delay_caveat(rule, *bounds, baseline, run)
-                .map_or(RuleVerdict::Regressed, |reason| {
-                    RuleVerdict::NotChecked(format!("{}, but {reason}", self.describe()))
-                });
-        }
-        if let Some(reason) = more_failures_caveat(rule, baseline, run) {
-            return RuleVerdict::NotChecked(format!("{}, but {reason}", self.describe()));
-        }
-        match &self.interval {
-            Err(reason) => RuleVerdict::Inconclusive(reason.clone()),
-            Ok(bounds) if is_beyond_limit(rule.limit, *bounds).is_none() => {
-                RuleVerdict::Inconclusive(
-                    "the confidence interval is too wide to exclude the limit: a longer run, or \
-                 `fwit experiment`, can decide"
-                        .into(),
-                )
+        work: &WorkDifference,
+        runs: [&RunView; 2],
+    ) -> (CheckStatus, String) {
+        let op = rule.op.as_deref();
+        let (statistic, measure) = match rule.metric {
+            RuleMetric::Rate => (Statistic::Throughput, Measure::Cluster),
+            RuleMetric::Percentile(measure, p) => (Statistic::Percentile(p), measure),
+        };
+        let metric = Metric::new(statistic, Scope::of_operation(op));
+        let mut estimate = Estimate::new(metric, [1.0, self.ratio]);
+        estimate.interval = self.interval.clone().ok();
+        estimate.flaw = find_flaw(&estimate, [&runs[..1], &runs[1..]], measure)
+            .filter(|flaw| *flaw == Reason::Mix && estimate.looks_better());
+        let evidence = RuleEvidence {
+            limit: rule.limit,
+            section_ratios: self.section_ratio_range,
+            delay_share: added_delay_share(rule, runs).unwrap_or_default(),
+        };
+        let verdict = judge_rule(&estimate, work, evidence);
+        let [low, high] = estimate.interval.unwrap_or(self.section_ratio_range);
+        let change =
+            format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high));
+        let detail = match (verdict.outcome(), &self.interval) {
+            (Outcome::NotComparable(reason), _) => {
+                return (CheckStatus::NotChecked, format!("{change}, but {}", reason.describe()));
             }
-            Ok(_) => RuleVerdict::Passed,
-        }
+            (Outcome::Undecided, Err(reason)) => format!("{change}, inconclusive: {reason}"),
+            (Outcome::Undecided, Ok(_)) => format!(
+                "{change}, inconclusive: the confidence interval is too wide to exclude the limit: \
+                 a longer run, or `fwit experiment`, can decide"
+            ),
+            _ => change,
+        };
+        (verdict.check_status(), detail)
     }
-}
-
-/// Whether an interval is beyond the limit; `None` if it includes the limit.
-fn is_beyond_limit(ratio_limit: f64, [low, high]: [f64; 2]) -> Option<bool> {
-    let (beyond, within) = if ratio_limit < 1.0 {
-        (high < ratio_limit, low >= ratio_limit)
-    } else {
-        (low > ratio_limit, high <= ratio_limit)
-    };
-    (beyond || within).then_some(beyond)
 }
 
 /// How a metric changed from the baseline, or why it can't be compared.
@@ -304,7 +227,7 @@ fn change_from_baseline(
             // most by the number of redirected requests, which is a tenth of those above it.
             let few = MAX_REDIRECTED_SHARE * (1.0 - p);
             let many = |row: &StatsRow| row.redirected as f64 > few * row.issued as f64;
-            if [baseline, run].iter().any(|side| side.operation_row(op).is_some_and(many)) {
+            if [baseline, run].iter().any(|side| side.view.row(op).is_some_and(many)) {
                 return Err(format!(
                     "Too many requests of {name} were redirected, and per-second latencies include \
                      redirects, not only the last hop: write cluster instead of service."
@@ -319,11 +242,11 @@ fn change_from_baseline(
         RuleMetric::Percentile(_, p) => Some(p),
     };
     let sections = |label: &str, side: RunWithView<'_>| -> Result<MetricPerSection, String> {
-        if side.operation_row(op).is_none_or(|row| row.successes() == 0) {
+        if side.view.row(op).is_none_or(|row| row.successes() == 0) {
             return Err(format!("{label} has no successful requests for {name}."));
         }
         let seconds = PerSecondLatencies::from_run(side.file, measure);
-        let cells = seconds.histograms_per_second(op);
+        let cells = seconds.histograms_per_second(&Scope::of_operation(op));
         let found = RunEstimates::new(&cells, &percentile.map_or(Vec::new(), |p| vec![p]));
         let problem = || missing_interval_message(label, seconds.len(), found.as_ref());
         let values = section_percentiles_or_rates(&cells, percentile).ok_or_else(|| {
@@ -393,7 +316,7 @@ fn displayed_ratio(
     run: RunWithView<'_>,
 ) -> Option<f64> {
     let value = |side: RunWithView<'_>| {
-        let row = side.operation_row(rule.op.as_deref())?;
+        let row = side.view.row(rule.op.as_deref())?;
         match rule.metric {
             RuleMetric::Rate => Some(row.rate_per_s),
             RuleMetric::Percentile(measure, p) => {
@@ -433,15 +356,5 @@ mod tests {
             let error = parse_baseline_rule(text, &OPS).unwrap_err();
             assert!(error.contains(expected), "{text}: {error}");
         }
-    }
-
-    #[test]
-    fn only_an_interval_beyond_the_limit_is_a_regression() {
-        assert_eq!(is_beyond_limit(1.05, [1.051, 1.2]), Some(true));
-        assert_eq!(is_beyond_limit(1.05, [1.04, 1.2]), None);
-        assert_eq!(is_beyond_limit(1.05, [0.9, 1.05]), Some(false));
-        assert_eq!(is_beyond_limit(0.9, [0.8, 0.89]), Some(true));
-        assert_eq!(is_beyond_limit(0.9, [0.85, 0.95]), None);
-        assert_eq!(is_beyond_limit(0.9, [0.9, 1.1]), Some(false));
     }
 }

@@ -3,7 +3,6 @@
 use super::*;
 use crate::run::compare::{ControlRun, build_run_comparison};
 use crate::run::sample::sample_run_view;
-use crate::run::view::RunView;
 use fwit_stats::random::RandomStream;
 
 /// A run of `n` seconds with `rate` requests per second, whose latencies are lognormal with this
@@ -20,6 +19,7 @@ fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLa
         .collect();
     PerSecondLatencies {
         shared: Vec::new(),
+        kinds: Vec::new(),
         ops: vec![("get".into(), cells)],
         count: n,
         bucket_step: 1,
@@ -105,6 +105,7 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
     });
     let drifting = PerSecondLatencies {
         shared: Vec::new(),
+        kinds: Vec::new(),
         ops: vec![("get".into(), cells.collect())],
         count: 60,
         bucket_step: 1,
@@ -143,58 +144,18 @@ fn adds_intervals_and_findings_to_a_comparison() {
     let [low, high] = change.interval.unwrap();
     assert!(low < 0.75 && 0.75 < high && high < 0.85, "{change:?}");
     assert!((change.control.unwrap() - 1.01).abs() < 0.03);
+    assert_eq!(change.judged.verdict.certainty(), crate::judgement::Certainty::BeyondNoise);
+    let control = &comparison.control_findings[0];
     assert!(
-        comparison.findings[0]
-            .starts_with("B against A, with 95 % confidence intervals: throughput "),
-        "{:?}",
-        comparison.findings
+        control.starts_with("“the same again” has the settings of “A”, and differs by throughput"),
+        "{control}"
     );
-    assert!(comparison.findings[0].contains("p50 25 % faster (−"), "{:?}", comparison.findings);
-    let largest = &comparison.findings[1];
-    assert!(largest.starts_with("The largest of ") && largest.contains(" differences, B "));
-    assert!(largest.ends_with("was picked for its size: measured again, expect a smaller one."));
-    assert!(
-        comparison.control_findings[0].contains("“the same again”, in this browser’s library,"),
-        "{:?}",
-        comparison.control_findings
-    );
-    assert!(
-        comparison.control_findings[1].contains("p50")
-            && comparison.control_findings[1].contains("not a proof"),
-        "{:?}",
-        comparison.control_findings
-    );
-    assert!(comparison.notes[0].contains("not what changed between runs"));
     assert!(comparison.shift[0].is_empty() && comparison.shift[1].len() >= 11);
     // There are no wait times by second, so their percentiles get no interval.
     let mut wait = build_run_comparison(&views, &[], Measure::Wait);
     add_intervals_to_comparison(&mut wait, &c, None);
     let p50 = wait.metrics.iter().find(|m| m.op.is_none() && m.name == "p50").unwrap();
     assert!(p50.changes[1].as_ref().is_none_or(|c| c.interval.is_none()));
-}
-
-#[test]
-fn reports_browser_overhead_for_same_plan_in_browser_and_native() {
-    let (page, mut native) = (sample_run_view("a", 1.0), sample_run_view("b", 0.75));
-    native.file.environment.insert("client".into(), "native".into());
-    let first_finding = |runs: [&RunView; 2], medians: [f64; 2]| {
-        let mut c = build_run_comparison(&runs, &[], Measure::Cluster);
-        let seconds = |(seed, median)| lognormal_seconds(seed, 60, median, 90);
-        add_intervals_to_comparison(
-            &mut c,
-            &compute_intervals([1, 2].into_iter().zip(medians).map(seconds).collect()),
-            None,
-        );
-        c.findings[0].clone()
-    };
-    let adds = "The browser adds 1.00 ms to a typical request (0.";
-    let [first, other] =
-        [first_finding([&page, &native], [4e3, 3e3]), first_finding([&native, &page], [3e3, 4e3])];
-    assert!(first.contains(adds) && other.contains(adds), "{first}\n{other}");
-    assert!(!first_finding([&page, &page], [4e3, 3e3]).contains("browser"));
-    let mut another = native.clone();
-    another.file.plan.load.clients += 100;
-    assert!(!first_finding([&page, &another], [4e3, 3e3]).contains("browser"));
 }
 
 #[test]

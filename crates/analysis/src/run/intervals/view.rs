@@ -3,6 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::judgement::Scope;
 use fwit_quantities::sample::Measure;
 
 /// The percentiles that have intervals.
@@ -21,6 +22,16 @@ pub struct IntervalEstimate {
     pub low: f64,
     /// Upper end.
     pub high: f64,
+}
+
+impl IntervalEstimate {
+    /// The interval of a ratio, moved to the ratio that is shown. That comes from the histograms of
+    /// whole runs, which have a higher resolution than those of seconds.
+    pub fn moved_to(self, ratio: f64) -> Option<[f64; 2]> {
+        let factor = ratio / self.value;
+        let ends = [(self.low * factor).min(ratio), (self.high * factor).max(ratio)];
+        (ratio > 0.0 && self.value > 0.0 && ends.iter().all(|end| end.is_finite())).then_some(ends)
+    }
 }
 
 /// One run's confidence intervals, for one operation or for all.
@@ -45,11 +56,10 @@ pub struct RatioIntervalEstimates {
     pub at: Vec<Option<IntervalEstimate>>,
 }
 
-/// The intervals of all runs, for all operations together or for one.
+/// The intervals of all runs, for all operations together, for one, or for reads or writes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OperationIntervals {
-    /// The operation, `None` for all.
-    pub op: Option<String>,
+    pub scope: Scope,
     /// One entry per run; `None` if it has too little data.
     pub runs: Vec<Option<RunIntervalEstimates>>,
     /// One entry per run, compared with the first; `None` for the first, and if one of the two has
@@ -74,7 +84,7 @@ pub struct ComparisonIntervals {
 impl ComparisonIntervals {
     /// The intervals of an operation, or of all operations together.
     pub fn for_operation(&self, op: Option<&str>) -> Option<&OperationIntervals> {
-        self.scopes.iter().find(|s| s.op.as_deref() == op)
+        self.scopes.iter().find(|intervals| intervals.scope == Scope::of_operation(op))
     }
 }
 

@@ -28,8 +28,10 @@ use super::intervals::PerSecondLatencies;
 use super::select::{RunSelection, extract_selection};
 use super::summary;
 use super::view::{Measure, RunView};
+use crate::judgement::Scope;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::latencies::EncodedHistogram;
+use fwit_run_file::shared_view::RequestScope;
 use fwit_run_file::{RunFileError, into_validated_run, parse_and_upgrade_run};
 
 /// Maximum length of an encoded run, in characters. Browsers support 64,000 and more, but messages
@@ -167,10 +169,13 @@ fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedVi
     if options.is_for_comparison && selection.nodes.is_empty() && !options.is_summary {
         let seconds = PerSecondLatencies::from_run(&part, *measure);
         shared.seconds = seconds.len();
-        for op in [None].into_iter().chain(seconds.operations().map(|op| Some(op.as_str()))) {
-            shared
-                .estimates
-                .extend(seconds.estimates(op).map(|found| (scope_of_operation(file, op), found)));
+        for scope in seconds.scopes() {
+            let stored = match &scope {
+                Scope::Kind(kind) => RequestScope::Kind(*kind),
+                Scope::Operation(op) => scope_of_operation(file, Some(op)),
+                Scope::All => RequestScope::All,
+            };
+            shared.estimates.extend(seconds.estimates(&scope).map(|found| (stored, found)));
         }
     }
     if !selection.is_whole_run() {

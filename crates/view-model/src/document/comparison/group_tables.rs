@@ -1,14 +1,16 @@
 //! The tables of repeats and sweeps.
 
-use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_analysis::judgement::groups::{GroupCell, GroupTable, GroupValue};
+use fwit_analysis::judgement::work::ResponseClass;
+use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 
-use crate::comparison::groups::{GroupCell, GroupMetric, GroupTable, GroupValue, MetricKind};
-use crate::document::{Block, DocumentTable, TableCell, number_column, text_column};
+use crate::comparison::change::{ChangeDescription, format_number};
+use crate::document::{Block, ColumnHeader, DocumentTable, TableCell, number_column, text_column};
 use crate::number_format::format_percent;
 use crate::tone::ColorTone;
 
 /// `12.0 ±3 %`.
-fn describe_value(metric: &GroupMetric, value: &GroupValue) -> String {
+fn describe_value(metric: &Metric, value: &GroupValue) -> String {
     let (Some(typical), Some([low, high])) = (value.typical, value.range()) else {
         return "–".into();
     };
@@ -24,7 +26,7 @@ fn describe_value(metric: &GroupMetric, value: &GroupValue) -> String {
     } else {
         String::new()
     };
-    format!("{mark}{}{spread}", metric.format_number(typical))
+    format!("{mark}{}{spread}", format_number(metric, typical))
 }
 
 fn join(cells: &[GroupCell], describe: impl Fn(&GroupCell) -> String) -> String {
@@ -32,39 +34,47 @@ fn join(cells: &[GroupCell], describe: impl Fn(&GroupCell) -> String) -> String 
 }
 
 /// The values of these groups, and the change of the last one.
-fn metric_cell(table: &GroupTable, cells: &[GroupCell], index: usize) -> TableCell {
+pub(super) fn group_cell(table: &GroupTable, cells: &[GroupCell], index: usize) -> TableCell {
     let metric = &table.metrics[index];
     let each = join(cells, |cell| {
-        Vec::from_iter(cell.metrics[index].values.iter().map(|value| metric.format_number(*value)))
+        Vec::from_iter(cell.metrics[index].values.iter().map(|value| format_number(metric, *value)))
             .join(", ")
     });
+    let last = cells.last();
     let cell = TableCell {
-        tooltip: Some(format!("Each run: {each}")),
+        tooltip: cells
+            .iter()
+            .any(|cell| cell.metrics[index].values.len() > 1)
+            .then(|| format!("Each run: {each}")),
+        value: last.and_then(|cell| cell.metrics[index].typical),
         ..join(cells, |cell| describe_value(metric, &cell.metrics[index])).into()
     };
-    let Some(change) = cells.last().and_then(|cell| cell.metrics[index].change.as_ref()) else {
-        return cell;
-    };
-    let (tone, verdict) = match (change.significant, change.p) {
-        _ if !change.comparable => {
-            return TableCell { change: Some((ColorTone::Warn, "not comparable".into())), ..cell };
-        }
-        (true, _) if (change.ratio > 1.0) == metric.is_latency() => (ColorTone::Bad, "worse ●"),
-        (true, _) => (ColorTone::Good, "better ●"),
-        _ if change.interval.is_some_and(|[low, high]| low > 1.0 || high < 1.0) => {
-            (ColorTone::Plain, "◐")
-        }
-        (_, Some(_)) => (ColorTone::Plain, "○"),
-        _ => (ColorTone::Plain, ""),
-    };
-    TableCell {
-        change: Some((
-            tone,
-            format!("{} {verdict}", format_ratio_short(change.ratio)).trim_end().into(),
-        )),
-        interval: change.interval.map(|[low, high]| format_ratio_range(low, high)),
-        ..cell
+    match last.and_then(|cell| cell.judged(metric)) {
+        Some(judged) => ChangeDescription::new(judged).add_to(cell),
+        None => cell,
     }
+}
+
+/// The indexes of the main table's metrics: those of all operations, and those of these findings.
+pub(super) fn shown_metrics(table: &GroupTable, findings: &[JudgedMetric]) -> Vec<usize> {
+    // Of two tails, the last one has enough samples for a verdict.
+    let tail = table.metrics.iter().rfind(|metric| metric.is_tail() && metric.scope == Scope::All);
+    let is_shown = |metric: &Metric| {
+        let is_main = !metric.is_tail()
+            || metric.statistic == table.metrics[0].statistic
+            || Some(metric) == tail;
+        is_main && metric.operation().is_none()
+            || findings.iter().any(|finding| finding.estimate.metric == *metric)
+    };
+    let mut shown =
+        Vec::from_iter((0..table.metrics.len()).filter(|index| is_shown(&table.metrics[*index])));
+    shown.sort_by_key(|index| !table.metrics[*index].is_latency());
+    shown
+}
+
+pub(super) fn metric_column(metric: &Metric) -> ColumnHeader {
+    let unit = if metric.is_latency() { ", ms" } else { "/s" };
+    number_column(&format!("{}{unit}", metric.name))
 }
 
 /// The row, groups and label of each line. Two groups of a sweep share a line.
@@ -94,36 +104,30 @@ fn pair_heading(table: &GroupTable, otherwise: &str) -> String {
     }
 }
 
-pub(super) fn main_table(table: &GroupTable) -> Block {
+pub(super) fn main_table(table: &GroupTable, findings: &[JudgedMetric]) -> Block {
     let (grouping, has_rows) = (table.grouping, table.cells.len() > 1);
-    let metrics = Vec::from_iter(
-        table.metrics.iter().enumerate().filter(|(_, metric)| metric.operation().is_none()),
-    );
+    let metrics = shown_metrics(table, findings);
     let has_errors = table.cells.iter().flatten().any(|cell| cell.error_share > Some(0.0));
     let mut headers = vec![text_column(&if has_rows {
         pair_heading(table, grouping.across.as_deref().unwrap_or("group"))
     } else {
         "group".into()
     })];
-    headers.extend(metrics.iter().map(|(_, metric)| {
-        number_column(&format!(
-            "{}{}",
-            metric.name,
-            if metric.is_latency() { ", ms" } else { "/s" }
-        ))
-        .with_hide_priority(u8::from(metric.kind == MetricKind::TailLatency))
+    headers.extend(metrics.iter().map(|index| {
+        let metric = &table.metrics[*index];
+        let is_named = findings.iter().any(|finding| finding.estimate.metric == *metric);
+        metric_column(metric)
+            .with_hide_priority(u8::from(*index > 0 && metric.is_tail() && !is_named))
     }));
     headers.extend(has_errors.then(|| number_column("errors")));
     headers.push(number_column("runs"));
     let rows = lines(table, has_rows).into_iter().map(|(row, groups, label)| {
         let (cells, runs) = (&table.cells[row][groups.clone()], &grouping.rows[row].runs[groups]);
         let mut line = vec![TableCell { opens_row: has_rows.then_some(row), ..label.into() }];
-        line.extend(metrics.iter().map(|(index, _)| metric_cell(table, cells, *index)));
-        let tone = if cells.iter().any(|cell| cell.error_share > Some(0.0)) {
-            ColorTone::Bad
-        } else {
-            ColorTone::Plain
-        };
+        line.extend(metrics.iter().map(|index| group_cell(table, cells, *index)));
+        let errors = Metric::new(Statistic::Share(ResponseClass::Errors), Scope::All);
+        let judged = cells.last().and_then(|cell| cell.judged(&errors));
+        let tone = judged.map(|judged| ChangeDescription::new(judged).tone).unwrap_or_default();
         line.extend(has_errors.then(|| {
             TableCell::with_tone(
                 join(cells, |cell| cell.error_share.map_or("–".into(), format_percent)),
@@ -153,7 +157,7 @@ pub(super) fn operations_table(table: &GroupTable) -> Block {
                 [TableCell::from(&metric.name)]
                     .into_iter()
                     .chain(lines.iter().map(|(row, groups, _)| {
-                        metric_cell(table, &table.cells[*row][groups.clone()], index)
+                        group_cell(table, &table.cells[*row][groups.clone()], index)
                     }))
                     .collect()
             },

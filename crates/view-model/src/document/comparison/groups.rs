@@ -1,27 +1,26 @@
 //! The document of repeats and sweeps.
 
-use fwit_analysis::run::view::{Percentile, RunEndReason, RunView};
-use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
+use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::{Conclusion, Metric};
+use fwit_analysis::run::view::{Percentile, RunView};
 
 use super::group_tables::{main_table, operations_table};
 use super::{
-    ComparisonInput, distribution_charts, list_warnings, problem_sections, tables,
+    ComparisonInput, answer_blocks, distribution_charts, problem_sections, tables,
     time_charts_block,
 };
 use crate::charts::groups::ChartedGroups;
+use crate::comparison::caveats::side_effects;
+use crate::comparison::change::CERTAINTY_LEGEND;
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, RunStyle};
 use crate::comparison::differences::{RunDifference, describe_leaders, join_values, list_problems};
-use crate::comparison::groups::{GroupTable, MetricKind, groups_headline, list_findings};
-use crate::document::Selector;
 use crate::document::{
-    Block, ChartSync, CheckStatus, Document, MAIN_CHART_HEIGHT, PageControl, TextStyle,
-    charts_block, hint_block, new_section, note_block,
+    Block, ChartSync, Document, MAIN_CHART_HEIGHT, PageControl, Selector, charts_block, hint_block,
+    new_section,
 };
-use crate::number_format::format_count_with_noun;
-use crate::page::view_state::{ResultTab, percentile_label};
-use crate::run::selection::selection_label;
+use crate::page::view_state::ResultTab;
 use crate::tone::ColorTone;
-use fwit_analysis::grouping::{Dimension, Grouping};
 
 const MAX_LISTED_DIFFERENCES: usize = 4;
 const DOT_ROW_HEIGHT: f64 = 32.0;
@@ -40,44 +39,22 @@ pub(super) fn groups_document(input: ComparisonInput, grouping: &Grouping) -> Do
         percentile: missing.map_or(input.percentile, |_| Percentile::P50),
         ..input
     };
-    let table = GroupTable::new(grouping, runs, comparison.measure, input.percentile);
-    let mut headline = groups_headline(&table);
-    for RunDifference { label, text, tone } in list_side_effects(grouping) {
-        if tone == ColorTone::Warn {
-            headline +=
-                &format!(" The groups also differ in {label} ({text}), which affects the results.");
-        }
-    }
-    if let Some(missing) = missing {
-        headline += &format!(" These runs have no {}.", percentile_label(missing));
-    }
-    if !selection.is_whole_run() && !is_of_capacities {
-        headline += &format!(" ({})", selection_label(selection));
-    }
-    if let count @ 1.. = whole_runs
-        .iter()
-        .filter(|run| run.file.checks.iter().any(|check| check.status == CheckStatus::Failed))
-        .count()
-    {
-        headline += &format!(" A check failed in {}.", format_count_with_noun(count as u64, "run"));
-    }
-    let mut lead = vec![
-        Block::Text(TextStyle::Verdict, headline),
-        Block::Differences(list_differences(input, grouping)),
-    ];
-    lead.extend(caveats_note(input, &table));
-    lead.push(Block::Control(PageControl::Grouping));
+    let table = GroupTable::new(grouping, runs, comparison.measure, input.percentile, None);
+    let differences = list_differences(input, grouping);
+    let (mut lead, findings) =
+        answer_blocks(ComparisonInput { runs, ..input }, &table, differences, missing);
     lead.extend((!is_of_capacities).then_some(Block::Control(PageControl::Filter)));
     let mut charts = dashboard_charts(input, &table);
     charts.insert(charts.len().min(1), group_charts_block(&table, runs));
     charts.retain(|block| !block.is_empty());
     let mut charts = charts.into_iter();
     lead.extend(charts.next());
-    let legend = match is_of_capacities {
-true => "Capacities are estimates. ● beyond noise · ◐ ○ not proven · no mark: not known. Changes have their 95 % confidence interval.".into(),
-false => format!("Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. ● beyond the noise between runs, corrected for the rows and metrics of this view · ◐ possible, but not proven after that correction · ○ within noise · no mark: fewer than {MIN_REPEATS_FOR_INTERVAL} repeats · – no run, or too few requests") };
+    let legend = format!(
+        "Typical value ± largest deviation of a repeat; change with its 95 % confidence interval. \
+         Corrected for all rows and metrics: {CERTAINTY_LEGEND}"
+    );
     lead.extend([
-        main_table(&table),
+        main_table(&table, &findings),
         hint_block(input.ignored_nodes_note()),
         hint_block(if grouping.names.len() > 1 { &legend } else { "" }),
     ]);
@@ -170,18 +147,21 @@ pub fn group_charts_block(table: &GroupTable, runs: &[&RunView]) -> Block {
 
 fn facet_charts(charted: ChartedGroups, runs: &[&RunView]) -> Block {
     let ChartedGroups { table, rows, groups } = charted;
-    let find = |matches: fn(&MetricKind) -> bool| {
-        Vec::from_iter(
-            (0..table.metrics.len()).filter(|metric| matches(&table.metrics[*metric].kind)),
-        )
+    let find = |matches: &dyn Fn(&Metric) -> bool| {
+        let is_match = |metric: &Metric| metric.operation().is_none() && matches(metric);
+        Vec::from_iter((0..table.metrics.len()).filter(|metric| is_match(&table.metrics[*metric])))
     };
-    let [latency, tail, rate] = &[
-        find(|kind| matches!(kind, MetricKind::Latency | MetricKind::LatencyOfKind(_))),
-        find(|kind| *kind == MetricKind::TailLatency),
-        find(|kind| matches!(kind, MetricKind::Throughput | MetricKind::Capacity)),
-    ];
-    let has_tail_finding =
-        list_findings(table).iter().any(|finding| table.concerns_only_tail(finding));
+    let chosen = table.metrics[0].statistic;
+    let latency = &find(&|metric| metric.is_latency() && metric.statistic == chosen);
+    let rate = &find(&|metric| !metric.is_latency());
+    // Of two tails, the last one has enough samples for a verdict.
+    let tails = find(&|metric| metric.is_latency() && metric.statistic != chosen);
+    let tail = &Vec::from_iter(tails.last().copied());
+    let has_tail_finding = (1..table.grouping.names.len()).any(|group| {
+        let mut findings = Conclusion::new(&table.judgements_of(group)).findings();
+        findings
+            .any(|finding| tail.iter().any(|tail| table.metrics[*tail] == finding.estimate.metric))
+    });
     let (main, block) = (
         [latency, rate]
             .into_iter()
@@ -216,46 +196,13 @@ fn facet_charts(charted: ChartedGroups, runs: &[&RunView]) -> Block {
     Block::Alternatives(Selector::Buttons("Kind of chart"), views)
 }
 
-/// What else differs between the compared groups.
-fn list_side_effects(grouping: &Grouping) -> Vec<RunDifference> {
-    const MAX_VALUES_CHARS: usize = 70;
-    let groups = Vec::from_iter(
-        grouping
-            .rows
-            .iter()
-            .map(|row| Vec::from_iter(row.runs.iter().filter_map(|group| group.first()))),
-    );
-    let side_effect = |dimension: &Dimension| {
-        let values = groups
-            .iter()
-            .map(|runs| Vec::from_iter(runs.iter().map(|run| dimension.values[**run].clone())))
-            .find(|values| values.iter().any(|value| *value != values[0]))?;
-        let text = Some(join_values(&values))
-            .filter(|text| text.len() <= MAX_VALUES_CHARS)
-            .unwrap_or("differs".into());
-        Some(RunDifference {
-            label: dimension.name.clone(),
-            text,
-            tone: if ["clients", "rate", "tool", "path"].contains(&dimension.name.as_str()) {
-                ColorTone::Warn
-            } else {
-                ColorTone::Plain
-            },
-        })
-    };
-    Vec::from_iter(
-        grouping
-            .dimensions
-            .iter()
-            .flat_map(Dimension::members)
-            .filter(|dimension| dimension.name != grouping.by)
-            .filter_map(side_effect),
-    )
-}
-
 /// The side effects, and what went wrong in single runs.
 fn list_differences(input: ComparisonInput, grouping: &Grouping) -> Vec<RunDifference> {
-    let settings = list_side_effects(grouping);
+    let settings = Vec::from_iter(side_effects(grouping).map(|(label, text)| RunDifference {
+        label: label.into(),
+        text,
+        tone: ColorTone::Plain,
+    }));
     let mut problems = list_problems(input.whole_runs, &input.names());
     problems.retain(|_| input.whole_runs.iter().any(|run| run.file.capacity.is_none()));
     let leaders = Vec::from_iter(input.whole_runs.iter().map(|run| describe_leaders(run)));
@@ -278,68 +225,4 @@ fn list_differences(input: ComparisonInput, grouping: &Grouping) -> Vec<RunDiffe
         list
     };
     [(settings, "Other changed settings"), (problems, "Other problems")].map(shorten).concat()
-}
-
-fn caveats_note(input: ComparisonInput, table: &GroupTable) -> Option<Block> {
-    let mut caveats = list_warnings(input);
-    caveats.extend(table.describe_disturbed_cells().take(MAX_LISTED_DIFFERENCES));
-    if let copies @ 1.. = table.grouping.copies {
-        caveats
-            .push(format!("{} left out", format_count_with_noun(copies as u64, "duplicate run")));
-    }
-    let is_behind = |RunView { file, total, .. }: &RunView| {
-        let sent = total.rate_per_s / (1.0 - total.error_share());
-        file.capacity.is_none()
-            && file.plan.load.stages.is_empty()
-            && file
-                .plan
-                .load
-                .rate_per_s
-                .is_some_and(|rate| sent < 0.8 * rate && rate * file.window.measured_s > 200.0)
-    };
-    caveats.extend(
-        input.quoted_names_where(is_behind).map(|names| format!("{names} fell behind the rate")),
-    );
-    caveats.extend(
-        input
-            .quoted_names_where(|run| {
-                run.file.ended != RunEndReason::Completed && run.file.capacity.is_none()
-            })
-            .map(|names| format!("{names} ended early")),
-    );
-    caveats.extend(
-        input
-            .quoted_names_where(|run| run.inconclusive_reason.is_some())
-            .map(|names| format!("nearly all responses to an operation were useless in {names}")),
-    );
-    let lengths = || {
-        input
-            .whole_runs
-            .iter()
-            .filter(|run| run.file.source.is_some())
-            .map(|run| run.file.window.measured_s)
-    };
-    let (shortest, longest) = (lengths().fold(f64::MAX, f64::min), lengths().fold(0.0, f64::max));
-    let tone = if caveats.is_empty() { ColorTone::Plain } else { ColorTone::Warn };
-    caveats.extend(
-        (longest > 1.5 * shortest)
-            .then(|| format!("the runs last from {shortest:.1} to {longest:.1} s")),
-    );
-    caveats.extend(
-        input
-            .whole_runs
-            .iter()
-            .all(|run| run.is_simulated())
-            .then(|| "the runs are simulated".into()),
-    );
-    caveats.extend(input.whole_runs.iter().find(|run| !run.file.left_out.is_empty()).map(|run| {
-        if run.seconds.is_empty() {
-            "the link leaves out the details per second"
-        } else {
-            "the link has less detail than the files"
-        }
-        .into()
-    }));
-    (!caveats.is_empty())
-        .then(|| note_block(tone, format!("Caveats: {}.", caveats.join("; ")), Vec::new()))
 }

@@ -5,41 +5,37 @@ mod groups;
 mod tables;
 #[cfg(test)]
 mod tests;
-mod tiles;
+pub(super) mod tiles;
 
+use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::JudgedMetric;
+use fwit_analysis::judgement::caveat::Cause;
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::compare::{
-    MetricAcrossRuns, RealOrSimulated, RunComparison, have_different_clocks,
-};
-use fwit_analysis::run::intervals::{
-    ComparisonIntervals, MIN_SECONDS_FOR_INTERVAL, have_same_settings,
-};
+use fwit_analysis::run::compare::{MetricAcrossRuns, RunComparison};
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
-use fwit_analysis::run::view::{HealthVerdict, Measure, Percentile, RunView};
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
 use super::{
     Block, ChartSync, Document, MAIN_CHART_HEIGHT, PageControl, Section, TextStyle,
-    annotated_charts_block, chart_block, hint_block, latency_groups, new_section, note_block,
-    text_block,
+    annotated_charts_block, caveats_block, chart_block, headline_blocks, hint_block,
+    latency_groups, new_section, text_block,
 };
 use crate::charts::distributions::{comparison_client_chart, comparison_histogram};
 use crate::charts::over_time::{ChartedRun, latency_over_time, throughput_over_time};
 use crate::charts::{self, shift};
+use crate::comparison::caveats::list_caveats;
 use crate::comparison::change::CERTAINTY_LEGEND;
 use crate::comparison::compared_runs::RunStyle;
-use crate::comparison::differences::list_differences;
-use crate::comparison::headline::comparison_headline;
-use crate::comparison::headline::latency_groups_headline;
-use crate::page::share_link_messages::omitted_data_message;
+use crate::comparison::differences::{RunDifference, list_differences};
+use crate::comparison::headline::{HeadlineInput, comparison_answer};
 use crate::page::view_state::{ResultTab, percentile_label};
 use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
-use crate::tone::ColorTone;
-use fwit_analysis::grouping::Grouping;
-use fwit_run_file::import_source::{ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES};
 
 pub use self::groups::group_charts_block;
 
@@ -66,18 +62,6 @@ pub struct ComparisonInput<'a> {
 impl ComparisonInput<'_> {
     fn names(&self) -> Vec<String> {
         self.styles.iter().map(|style| style.name.clone()).collect()
-    }
-
-    /// The names of the whole runs that match, in quotes; `None` if there are none.
-    fn quoted_names_where(&self, matches: impl Fn(&RunView) -> bool) -> Option<String> {
-        let matching = self.whole_runs.iter().zip(self.styles).filter(|(run, _)| matches(run));
-        let names: Vec<String> = matching.map(|(_, style)| format!("“{}”", style.name)).collect();
-        match names.len() {
-            0 => None,
-            count @ 3.. if count == self.styles.len() => Some(format!("all {count} runs")),
-            count @ 5.. => Some(format!("{count} of {} runs", self.styles.len())),
-            _ => Some(names.join(", ")),
-        }
     }
 
     /// Says so if the tables and distributions can't follow the node filter.
@@ -110,186 +94,91 @@ pub fn time_charts_block(
     annotated_charts_block(MAIN_CHART_HEIGHT, ChartSync::Time, charts)
 }
 
-/// The document up to its charts over time, without sections.
-fn comparison_first_screen(input: ComparisonInput) -> Document {
-    let ComparisonInput { comparison, runs, whole_runs, styles, percentile, .. } = input;
-    let names = input.names();
-    let charts = time_charts_block(runs, whole_runs, styles, comparison.measure, percentile);
-    let is_unfiltered = input.selection.is_whole_run()
-        && percentile == Percentile::P50
-        && (comparison.measure == Measure::Cluster || have_different_clocks(runs));
-    let (headline, cause) = latency_groups_headline(comparison, whole_runs)
-        .filter(|_| is_unfiltered)
-        .unwrap_or_else(|| {
-            (
-                comparison_headline(comparison, runs, whole_runs, input.selection, percentile),
-                String::new(),
-            )
-        });
-    let lead = vec![
-        Block::Text(TextStyle::Verdict, headline),
-        Block::Text(TextStyle::Lead, cause),
-        tiles::before_and_after_tiles(input),
-        Block::Differences(list_differences(whole_runs, &names)),
-        caveats_note(input),
-        Block::Control(PageControl::Grouping),
-        Block::Control(PageControl::Filter),
-        if charts.is_empty() { hint_block("These files have no data over time.") } else { charts },
-    ];
-    let facts = [
-        format!("baseline: {}", names.first().map_or("", String::as_str)),
-        format!(
-            "{} {} latency",
-            crate::comparison::claims::latency_metric(comparison, None, percentile)
-                .filter(|metric| metric.id == StatColumn::Mean.id())
-                .map_or(percentile_label(percentile), |_| "mean".into()),
-            comparison.measure.name()
-        ),
-        selection_label(input.selection),
-    ];
-    let facts = facts.into_iter().filter(|fact| !fact.is_empty()).collect();
-    Document::new(&names.join(" vs. "), facts, "", lead).with_time_range(input.selection.seconds)
-}
-
 pub fn comparison_document(input: ComparisonInput) -> Document {
-    let mut document = match input.grouping.filter(|grouping| !grouping.is_by_single_run) {
+    match input.grouping.filter(|grouping| !grouping.is_by_single_run) {
         Some(grouping) => groups::groups_document(input, grouping),
         None => single_runs_document(input),
-    };
-    document.lead.splice(..0, super::lead::browser_limit_blocks(input.whole_runs));
-    document.lead.splice(..0, unplanned_load_note(input));
-    document
+    }
 }
 
-/// The first run whose load was not sent or went elsewhere. Its figures answer another question.
-fn unplanned_load_note(input: ComparisonInput) -> Option<Block> {
-    let names = input.names();
-    let mut lines = names.iter().zip(input.whole_runs).filter_map(|(name, run)| {
-        let unsent = run
-            .file
-            .describe_unsent_load()
-            .map(|unsent| format!("In “{name}”, {unsent}: {}.", run.file.traffic.unsent_cause));
-        unsent.or_else(|| fwit_run_file::traffic::describe_redirects(name, &[&run.file]))
-    });
-    Some(super::note_block(
-        super::ColorTone::Warn,
-        lines.next()?,
-        lines.map(super::text_block).collect(),
-    ))
+/// The blocks above the filters, and the findings that the headline names. `missing` is a
+/// percentile that was chosen, and that no run has.
+fn answer_blocks(
+    input: ComparisonInput,
+    table: &GroupTable,
+    differences: Vec<RunDifference>,
+    missing: Option<Percentile>,
+) -> (Vec<Block>, Vec<JudgedMetric>) {
+    let ComparisonInput { runs, whole_runs, selection, .. } = input;
+    let measure = input.comparison.measure;
+    let headline_input = HeadlineInput { table, runs, whole_runs, names: &input.names(), measure };
+    let mut caveats = list_caveats(headline_input);
+    let line = missing.map(|missing| format!("These runs have no {}.", percentile_label(missing)));
+    caveats.add(Cause::MissingValues, line);
+    let lighter_load =
+        caveats.line(Cause::Browser).map(|_| Block::Control(PageControl::LighterLoad));
+    let mut answer = comparison_answer(headline_input, &mut caveats);
+    // People quote headlines, so they name the filter.
+    if !selection.is_whole_run() && !table.is_of_capacities() {
+        answer.headline.text.pop();
+        answer.headline.text += &format!(" ({}).", selection_label(selection));
+    }
+    let tiled = match &table.cells[..] {
+        _ if answer.is_of_step => answer.findings.iter().collect(),
+        [cells] if cells.len() == 2 && !table.is_of_capacities() => {
+            let judgement = &cells[1].judgement;
+            Vec::from_iter(judgement.metrics.iter().chain(&judgement.responses).filter(|judged| {
+                tiles::is_key_metric(judged, input.percentile.quantile())
+                    || answer.findings.contains(judged)
+            }))
+        }
+        _ => Vec::new(),
+    };
+    let tiles = tiled.into_iter().map(tiles::change_tile).chain(tiles::leader_share_tile(input));
+    let mut blocks = headline_blocks(answer.headline);
+    blocks.extend([Block::Tiles(tiles.collect()), Block::Differences(differences)]);
+    blocks.extend(caveats_block(&caveats).into_iter().chain(lighter_load));
+    blocks.push(Block::Control(PageControl::Grouping));
+    (blocks, answer.findings)
 }
 
 fn single_runs_document(input: ComparisonInput) -> Document {
-    let mut document = comparison_first_screen(input);
+    let ComparisonInput { comparison, runs, whole_runs, styles, percentile, .. } = input;
+    let names = input.names();
+    let grouping = Grouping::of_single_runs(names.clone());
+    let table = GroupTable::new(&grouping, runs, comparison.measure, percentile, Some(comparison));
+    let (mut lead, _) = answer_blocks(input, &table, list_differences(whole_runs, &names), None);
+    let charts = time_charts_block(runs, whole_runs, styles, comparison.measure, percentile);
+    lead.extend([
+        Block::Control(PageControl::Filter),
+        if charts.is_empty() { hint_block("These files have no data over time.") } else { charts },
+    ]);
+    let statistic = table.metrics[0].column().unwrap_or(StatColumn::Rate);
+    let facts = [
+        format!("baseline: {}", names.first().map_or("", String::as_str)),
+        format!("{} {} latency", statistic.id(), comparison.measure.name()),
+        selection_label(input.selection),
+    ];
+    let facts = facts.into_iter().filter(|fact| !fact.is_empty()).collect();
+    let mut document = Document::new(&names.join(" vs. "), facts, "", lead)
+        .with_time_range(input.selection.seconds);
     let has_many_runs = input.runs.len() > 2;
     let ops: Vec<_> = input.runs.iter().map(|run| run.op_names()).collect();
     let has_unpaired = !unmatched_operations(&ops).is_empty();
     document.lead.push(if has_many_runs {
-        tables::runs_table(input)
+        tables::runs_table(input, &table)
     } else {
         super::traffic::traffic_block(input.runs, input.whole_runs, input.styles, input.selection)
     });
     document.lead.extend([
         distribution_charts(input, false),
-        tables::operations_table(input),
+        tables::operations_table(input, statistic),
         hint_block(input.ignored_nodes_note()),
         hint_block(CERTAINTY_LEGEND),
         hint_block(if has_unpaired { UNPAIRED_OPERATIONS_HINT } else { "" }),
         Block::Control(PageControl::PairOperations),
     ]);
     document.with_sections(detail_sections(input))
-}
-
-fn list_warnings(input: ComparisonInput) -> Vec<String> {
-    let ComparisonInput { comparison, whole_runs, .. } = input;
-    let is_overloaded = |run: &RunView| {
-        !run.is_simulated()
-            && matches!(
-                run.file.health.verdict,
-                HealthVerdict::Doubtful | HealthVerdict::ClientLimited
-            )
-    };
-    let tool = |run: &RunView| run.file.source.as_ref().map(|source| source.tool.clone());
-    let has_other_tool = whole_runs.windows(2).any(|pair| tool(pair[0]) != tool(pair[1]));
-    let test = |run: &usize| whole_runs[*run].file.environment.get("test");
-    let has_two_tests = |runs: Vec<usize>| {
-        !Vec::from_iter(runs.iter().filter_map(test)).is_sorted_by(|a, b| a == b)
-    };
-    let has_other_test = match input.grouping.filter(|grouping| !grouping.is_by_single_run) {
-        Some(grouping) => grouping.rows.iter().any(|row| has_two_tests(row.runs.concat())),
-        None => has_two_tests((0..whole_runs.len()).collect()),
-    };
-    let kinds = comparison.real_or_simulated();
-    let warnings = [
-        (kinds == RealOrSimulated::Both)
-            .then(|| "simulated runs are compared with real ones".to_string()),
-        have_different_clocks(input.runs).then(|| {
-            "the browser timed the runs differently, so the changes are those of response times"
-                .into()
-        }),
-        has_other_tool.then(|| "different tools made these runs".into()),
-        has_other_test.then(|| "different tests are compared, which do different work".into()),
-        input
-            .quoted_names_where(is_overloaded)
-            .map(|names| format!("timing may be inaccurate in {names}")),
-        input
-            .quoted_names_where(RunView::latencies_include_failures)
-            .map(|names| format!("latencies include failed requests in {names}")),
-        input
-            .quoted_names_where(|run| run.file.environment.contains_key(ASSUMED_DURATION))
-            .map(|names| format!("the count and the duration are assumed in {names}")),
-        input
-            .quoted_names_where(|run| run.file.environment.contains_key(LATENCY_STEP_US))
-            .map(|names| format!("latencies are coarsely rounded in {names}")),
-    ];
-    let uncounted_kinds = std::collections::BTreeSet::from_iter(
-        whole_runs.iter().filter_map(|run| run.file.environment.get(UNCOUNTED_FAILURES)),
-    );
-    let uncounted = uncounted_kinds.into_iter().filter_map(|kind| {
-        let names = input
-            .quoted_names_where(|run| run.file.environment.get(UNCOUNTED_FAILURES) == Some(kind))?;
-        Some(format!("{kind} are not counted as errors in {names}"))
-    });
-    warnings.into_iter().flatten().chain(uncounted).collect()
-}
-
-/// All caveats on one line, which names the most important one.
-fn caveats_note(input: ComparisonInput) -> Block {
-    let ComparisonInput { comparison, whole_runs, .. } = input;
-    let (warnings, kinds) = (list_warnings(input), comparison.real_or_simulated());
-    let is_short =
-        |run: &RunView| run.file.window.measured_s + 0.5 < MIN_SECONDS_FOR_INTERVAL as f64;
-    let is_repeated = |(i, run): (usize, &&RunView)| {
-        whole_runs[..i].iter().any(|other| have_same_settings(&other.file.plan, &run.file.plan))
-    };
-    let has_repeat = whole_runs.iter().enumerate().any(is_repeated);
-    let remarks = [
-        Some(match kinds {
-            RealOrSimulated::Simulated => "the runs are simulated".to_string(),
-            _ if has_repeat => "a change is real only if it exceeds that between repeats".into(),
-            _ => "one run each, so repeat to confirm".into(),
-        }),
-        whole_runs
-            .iter()
-            .any(|run| is_short(run))
-            .then(|| format!("confidence intervals need runs of {MIN_SECONDS_FOR_INTERVAL} s")),
-        whole_runs
-            .iter()
-            .any(|run| !run.file.left_out.is_empty())
-            .then(|| "the link has less detail than the files".into()),
-    ];
-    let tone = if warnings.is_empty() { ColorTone::Plain } else { ColorTone::Warn };
-    let caveats: Vec<String> = warnings.into_iter().chain(remarks.into_iter().flatten()).collect();
-    let mut reasons: Vec<Block> = comparison.notes.iter().map(text_block).collect();
-    for (run, style) in
-        whole_runs.iter().zip(input.styles).filter(|(run, _)| !run.file.left_out.is_empty())
-    {
-        reasons.push(hint_block(format!(
-            "“{}” is from a link. {}",
-            style.name,
-            omitted_data_message(&run.file.left_out)
-        )));
-    }
-    note_block(tone, format!("Caveats: {}.", caveats.join("; ")), reasons)
 }
 
 /// The distribution of requests, next to that of clients or, without clients, the percentiles.
@@ -302,12 +191,11 @@ fn distribution_charts(input: ComparisonInput, has_repeats: bool) -> Block {
         (comparison.measure != Measure::Cluster)
             .then(|| "This chart shows the cluster latency.".into()),
     );
-    let lacks_histogram = |run: &RunView| run.histograms.is_empty() && run.total.successes() > 0;
-    notes.extend(
-        input
-            .quoted_names_where(lacks_histogram)
-            .map(|names| format!("There is no distribution for {names}.")),
-    );
+    let lacking =
+        whole_runs.iter().filter(|run| run.histograms.is_empty() && run.total.successes() > 0);
+    if let count @ 1.. = lacking.count() {
+        notes.push(format!("There is no distribution for {count} of the runs."));
+    }
     let histogram = (comparison_histogram(runs, styles), notes.join(" ").trim().to_string());
     let percentiles = || {
         // Percentile curves can't be merged.
@@ -424,15 +312,14 @@ fn findings_blocks(
             "There are none for single nodes, because files have no distribution by node and second.",
         )];
     }
-    // A run of another tool can't be repeated.
-    let repeat = c.runs.first().filter(|run| !run.foreign && c.control.is_none()).map(|run| {
-        let again = if run.simulated { "with another seed" } else { "once more" };
-        hint_block(format!(
-            "To see how much results vary without a change, run the plan of “{}” {again}.",
-            run.label
-        ))
-    });
-    c.findings.iter().chain(&c.control_findings).map(text_block).chain(repeat).collect()
+    let is_main = |metric: &MetricAcrossRuns| {
+        metric.op.is_none()
+            && ["throughput", "p50", "p99"].contains(&metric.id.as_str())
+            && metric.changes.iter().flatten().any(|change| change.interval.is_some())
+    };
+    let table = tables::metrics_table(c, "Changes with 95 % confidence intervals", is_main);
+    let lines = c.interval_problems.iter().chain(&c.control_findings).map(text_block);
+    [table].into_iter().chain(lines).collect()
 }
 
 fn problem_sections(input: ComparisonInput) -> [Section; 2] {

@@ -1,16 +1,16 @@
 //! The tables of a comparison.
 
+use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::{MetricAcrossRuns, PlanDifference, RunComparison};
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_quantities::units::Micros;
 
 use super::ComparisonInput;
-use crate::comparison::change::{ChangeDescription, uncertain_latency_change};
-use crate::comparison::claims::{find_metric, latencies_by_kind_us, latency_metric};
+use super::group_tables::{group_cell, metric_column, shown_metrics};
+use crate::comparison::change::ChangeDescription;
 use crate::comparison::differences::describe_leaders;
 use crate::document::table::table_row;
 use crate::document::{Block, ColumnHeader, DocumentTable, TableCell, number_column, text_column};
-use crate::number_format::format_ms;
 use crate::page::view_state::percentile_label;
 use crate::run::table_cells::{
     StatColumn, collapsed_and_visible_differences, format_compared_metric,
@@ -31,17 +31,12 @@ fn sortable_column(text: &str) -> ColumnHeader {
 /// The metrics of the main tables for an operation, or for all: the selected percentile, a high
 /// one, throughput and errors, each with its heading.
 fn main_metrics<'a>(
-    input: ComparisonInput<'a>,
+    comparison: &'a RunComparison,
+    latency: StatColumn,
     op: Option<&str>,
 ) -> Vec<(String, Option<&'a MetricAcrossRuns>)> {
-    let ComparisonInput { comparison, percentile, .. } = input;
-    let column = |column| find_metric(comparison, op, column);
-    let mean =
-        latency_metric(comparison, None, percentile).filter(|m| m.id == StatColumn::Mean.id());
-    let mut metrics = vec![match mean {
-        Some(_) => ("mean".into(), column(StatColumn::Mean)),
-        None => (percentile_label(percentile), column(StatColumn::Percentile(percentile))),
-    }];
+    let column = |column| comparison.metric(op, column);
+    let mut metrics = vec![(latency.id(), column(latency))];
     // Short runs have too few requests for the p99 of single operations.
     let is_known = |p: &Percentile| {
         let rows = comparison
@@ -52,7 +47,7 @@ fn main_metrics<'a>(
         known > 0 && 2 * known >= rows.count()
     };
     let tail = [Percentile::P99, Percentile::P95, Percentile::P90].into_iter().find(is_known);
-    if let Some(tail) = tail.filter(|tail| *tail != percentile) {
+    if let Some(tail) = tail.filter(|tail| StatColumn::Percentile(*tail) != latency) {
         metrics.push((percentile_label(tail), column(StatColumn::Percentile(tail))));
     }
     metrics.extend([
@@ -64,11 +59,13 @@ fn main_metrics<'a>(
 
 /// One row per operation. Two runs have their values and the change in separate columns. More runs
 /// have a column each, for the selected percentile and for throughput.
-pub(super) fn operations_table(input: ComparisonInput) -> Block {
+pub(super) fn operations_table(input: ComparisonInput, latency: StatColumn) -> Block {
     let has_errors = input.runs.iter().any(|run| run.total.errors() > 0);
     let columns = |op: Option<&str>| -> Vec<(ColumnHeader, TableCell)> {
         let mut columns = Vec::new();
-        for (index, (name, metric)) in main_metrics(input, op).into_iter().enumerate() {
+        for (index, (name, metric)) in
+            main_metrics(input.comparison, latency, op).into_iter().enumerate()
+        {
             if let [_, _] = input.runs {
                 let is_essential = index == 0 || (name == "errors" && has_errors);
                 let values = sortable_column(&name).with_hide_priority(u8::from(!is_essential));
@@ -124,7 +121,7 @@ fn value_pair_cell(metric: &MetricAcrossRuns) -> TableCell {
         .get(1)
         .and_then(Option::as_ref)
         .filter(|_| metric.id == StatColumn::Errors.id());
-    let tone = change.map(|change| ChangeDescription::new(metric, change).tone);
+    let tone = change.map(|change| ChangeDescription::new(&change.judged).tone);
     TableCell { value, ..TableCell::with_tone(text, tone.unwrap_or_default()) }
 }
 
@@ -133,7 +130,7 @@ fn change_cell(metric: &MetricAcrossRuns) -> TableCell {
         let tooltip = Some("A run lacks this value, or has too few requests for it.".into());
         return TableCell { tooltip, .."–".into() };
     };
-    let ChangeDescription { text, tone, tooltip, .. } = ChangeDescription::new(metric, change);
+    let ChangeDescription { text, tone, tooltip, .. } = ChangeDescription::new(&change.judged);
     TableCell { value: change.ratio, tooltip: Some(tooltip), ..TableCell::with_tone(text, tone) }
 }
 
@@ -142,18 +139,11 @@ fn metric_cell(metric: &MetricAcrossRuns, run: usize) -> TableCell {
     let value = metric.values.get(run).copied().flatten();
     let cell = TableCell { value, ..format_compared_metric(metric, run).into() };
     let Some(Some(change)) = metric.changes.get(run) else { return cell };
-    let ChangeDescription { text, tone, tooltip, confidence_interval } =
-        ChangeDescription::new(metric, change);
-    TableCell {
-        change: Some((tone, text)),
-        interval: confidence_interval,
-        tooltip: Some(tooltip),
-        ..cell
-    }
+    ChangeDescription::new(&change.judged).add_to(cell)
 }
 
 /// One row per run, with the settings that differ and the main metrics.
-pub(super) fn runs_table(input: ComparisonInput) -> Block {
+pub(super) fn runs_table(input: ComparisonInput, table: &GroupTable) -> Block {
     let settings =
         differing_settings(input.whole_runs).into_iter().filter(|s| s.has_short_values());
     let mut settings: Vec<(String, Vec<String>)> =
@@ -162,17 +152,15 @@ pub(super) fn runs_table(input: ComparisonInput) -> Block {
     if leaders.windows(2).any(|pair| pair[0] != pair[1]) {
         settings.push(("leader".into(), leaders));
     }
-    let metrics = main_metrics(input, None);
+    let metrics = shown_metrics(table, &[]);
+    let errors = input.comparison.metric(None, StatColumn::Errors);
     let mut headers = vec![text_column("run")];
     headers.extend(settings.iter().map(|(label, _)| text_column(label).with_hide_priority(2)));
-    let by_kind = latencies_by_kind_us(input.runs, input.comparison.measure, input.percentile);
-    let percentile = percentile_label(input.percentile);
-    headers.extend(
-        by_kind.iter().map(|(kind, _)| {
-            sortable_column(&format!("{kind}, {percentile}")).with_hide_priority(1)
-        }),
-    );
-    headers.extend(metrics.iter().map(|(name, _)| sortable_column(name)));
+    headers.extend(metrics.iter().map(|metric| ColumnHeader {
+        is_sortable: true,
+        ..metric_column(&table.metrics[*metric])
+    }));
+    headers.push(sortable_column("errors"));
     let rows = input.styles.iter().enumerate().map(|(run, style)| {
         let name = if run == 0 { format!("{} (baseline)", style.name) } else { style.name.clone() };
         let mut row = vec![TableCell {
@@ -182,21 +170,10 @@ pub(super) fn runs_table(input: ComparisonInput) -> Block {
         row.extend(
             settings.iter().map(|(_, values)| values.get(run).map_or("–".into(), TableCell::from)),
         );
-        row.extend(by_kind.iter().map(|(_, us)| {
-            TableCell {
-                value: Some(us[run]),
-                change: (run > 0 && input.comparison.work_differences[run] == Default::default())
-                    .then(|| uncertain_latency_change(us[run] / us[0])),
-                ..format!(
-                    "{}{} ms",
-                    if input.runs[run].total.cluster.is_approximate { "≈" } else { "" },
-                    format_ms(us[run])
-                )
-                .into()
-            }
-        }));
-        let cell = |metric| TableCell { interval: None, ..metric_cell(metric, run) };
-        row.extend(metrics.iter().map(|(_, metric)| metric.map_or("–".into(), cell)));
+        let cells = &table.cells[0][run..=run];
+        let changes = metrics.iter().map(|metric| group_cell(table, cells, *metric));
+        let changes = changes.chain([errors.map_or("–".into(), |errors| metric_cell(errors, run))]);
+        row.extend(changes.map(|cell| TableCell { interval: None, ..cell }));
         row
     });
     DocumentTable::new("By run", headers, rows.collect()).into_block()

@@ -13,6 +13,7 @@ use fwit_analysis::run::view::{
 
 use super::*;
 use fwit_analysis::grouping::run_names::distinguishing_names;
+use fwit_run_file::import_source::LATENCY_STEP_US;
 
 /// A run with 20 + `more_per_s` requests per second, of which half are writes.
 fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFile {
@@ -49,7 +50,11 @@ fn compare(files: &[RunFile], selection: &RunSelection) -> Document {
 }
 
 fn headline(document: &Document) -> &str {
-    let Block::Text(TextStyle::Verdict, text) = &document.lead[0] else { panic!("no headline") };
+    document.headline().unwrap()
+}
+
+fn reason(document: &Document) -> &str {
+    let Block::Text(TextStyle::Lead, text) = &document.lead[1] else { panic!("no second line") };
     text
 }
 
@@ -79,7 +84,7 @@ fn headline_covers_latency_and_throughput_and_follows_the_filter() {
     let all = compare(&files, &RunSelection::default());
     assert_eq!(
         headline(&all),
-        "Not sticky: read latency −78 %, write latency +63 %, throughput −20 %"
+        "Not sticky: reads 4.5× faster, but writes 63 % slower (unconfirmed)."
     );
     assert_eq!(differences(&all)[0], ("Leader-sticky".into(), "yes → no".into()));
 
@@ -91,7 +96,10 @@ fn headline_covers_latency_and_throughput_and_follows_the_filter() {
 
     let writes = RunSelection { kind: Some(OperationKind::Write), ..RunSelection::default() };
     let writes = compare(&files, &writes);
-    assert_eq!(headline(&writes), "Not sticky: latency +63 %, throughput −20 % (writes)");
+    assert_eq!(
+        headline(&writes),
+        "Not sticky is 63 % slower, throughput 20 % lower (unconfirmed) (writes)."
+    );
     assert!(
         chart_texts(&writes)[1].contains("not sticky: typically 16"),
         "{:?}",
@@ -121,11 +129,7 @@ fn fault_outage_and_new_leader_are_in_the_text_and_in_both_charts() {
         description,
     }];
     let document = compare(&[run(true, 100, 100, 20), faulty], &RunSelection::default());
-    assert!(
-        headline(&document).ends_with(", and a write outage of 5.60 s"),
-        "{}",
-        headline(&document)
-    );
+    assert_eq!(headline(&document), "“with fault” had a write outage of 5.60 s.");
     let differences = format!("{:?}", differences(&document));
     for expected in ["n1, then n2", "pause n1", "5.60 s at 0:07"] {
         assert!(differences.contains(expected), "{differences}");
@@ -151,7 +155,7 @@ fn charts_say_where_they_can_not_follow_the_filter() {
     let missing = RunSelection { ops: vec!["delete".into()], ..RunSelection::default() };
     assert_eq!(
         headline(&compare(&files, &missing)),
-        "“sticky” has no requests to compare (delete)"
+        "“sticky” has no requests to compare (delete)."
     );
 }
 
@@ -164,15 +168,10 @@ fn headline_reports_failed_requests_and_checks() {
         (counts.unavailable, counts.issued) = (3 * counts.ok, 4 * counts.ok);
     }
     let both = compare(&[broken.clone(), broken.clone()], &RunSelection::default());
-    assert!(headline(&both).ends_with("Both runs have a failed check"));
+    assert_eq!(headline(&both), "Failed: the check “requests succeed”, 2 times.");
     let document = compare(&[run(true, 100, 100, 20), broken], &RunSelection::default());
     let text = headline(&document);
-    assert!(
-        text.contains("errors 0")
-            && text.contains("→ 75")
-            && text.ends_with(", and a failed check"),
-        "{text}"
-    );
+    assert!(text.starts_with("Not sticky: errors rose from 0\u{202f}% to 75.0"), "{text}");
 }
 
 #[test]
@@ -184,9 +183,13 @@ fn a_run_with_an_outage_is_not_ranked_first() {
         run(false, 22, 163, 12),
         RunFile { name: "broken".into(), ..broken },
     ];
-    let expected = "Of the 2 runs with the fewest faults and errors, fastest reads: “run same, not sticky” (−78 %). Fastest writes: “run same, sticky”. Highest throughput: \
-        “run same, sticky”. “broken” had an outage of at least 4 s";
-    assert_eq!(headline(&compare(&files, &RunSelection::default())), expected);
+    let document = compare(&files, &RunSelection::default());
+    assert_eq!(headline(&document), "“broken” had an outage of at least 4 s.");
+    assert!(
+        reason(&document).starts_with("Run same, not sticky: reads 4.5× faster, but"),
+        "{}",
+        reason(&document)
+    );
 }
 
 #[test]
@@ -195,20 +198,22 @@ fn runs_are_aligned_at_the_end_of_their_warmups() {
     late.window.warmup_s = 7.0;
     let selection = RunSelection { seconds: Some((5, 8)), ..RunSelection::default() };
     let text = headline(&compare(&[run(true, 10, 10, 20), late], &selection)).to_owned();
-    assert!(text.contains("read latency 3.0×"), "seconds 10 to 13 of the second run: {text}");
+    assert!(text.contains("reads 3.0× slower"), "seconds 10 to 13 of the second run: {text}");
 }
 
 #[test]
-fn repeats_win_together_or_not_at_all() {
-    let files = [
-        run(true, 100, 100, 20),
-        run(true, 110, 130, 18),
-        run(false, 20, 120, 12),
-        run(false, 25, 160, 13),
-    ];
-    let expected = "Fastest reads: “not sticky” (−80 % to −75 %). Fastest writes: unclear, because \
-        repeats overlap. Highest throughput: “sticky”";
-    assert_eq!(headline(&compare(&files, &RunSelection::default())), expected);
+fn the_best_variant_must_lead_by_more_than_the_margin() {
+    let headline_with = |rival_ms| {
+        let files = [("main", 100), ("cache", 50), ("pool", rival_ms)]
+            .map(|(name, ms)| RunFile { name: name.into(), ..run(true, ms, 100, 20) });
+        headline(&compare(&files, &RunSelection::default())).to_owned()
+    };
+    assert_eq!(headline_with(70), "cache is best: reads 2.0× faster (unconfirmed).");
+    assert_eq!(headline_with(51), "cache is among the best: reads 2.0× faster (unconfirmed).");
+    assert_eq!(
+        headline_with(150),
+        "cache is best: reads 2.0× faster; pool is worse (unconfirmed)."
+    );
 }
 
 #[test]
@@ -269,7 +274,7 @@ fn a_difference_within_the_rounding_of_a_file_is_no_change() {
     rounded.environment.insert(LATENCY_STEP_US.into(), "10000".into());
     let document = compare(&[run(true, 7, 10, 0), rounded], &RunSelection::default());
     assert!(
-        headline(&document).contains("read latency not comparable, write latency 3"),
+        headline(&document).ends_with(": writes 3.0× slower (unconfirmed)."),
         "{}",
         headline(&document)
     );
@@ -283,10 +288,10 @@ fn latency_groups_are_named_also_if_the_clocks_differ() {
     ]
     .map(|bytes| fwit_analysis::run::read_run_with_view(bytes).unwrap().0);
     let with_one_clock = compare(&files, &RunSelection::default());
-    assert!(headline(&with_one_clock).ends_with("(means)."), "{}", headline(&with_one_clock));
+    assert!(reason(&with_one_clock).contains("(means)."), "{}", reason(&with_one_clock));
     // As in WebKit, which does not time concurrent requests to one URL.
     files[0].time_sources.page_clock = files[0].time_sources.wire;
     let document = compare(&files, &RunSelection::default());
-    assert_eq!(headline(&document), headline(&with_one_clock));
-    assert!(format!("{:?}", document.lead).contains("the changes are those of response times"));
+    assert_eq!(reason(&document), reason(&with_one_clock));
+    assert!(format!("{:?}", document.lead).contains("response times are compared"));
 }

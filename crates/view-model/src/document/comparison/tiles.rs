@@ -1,54 +1,49 @@
-//! The key numbers of two runs, before and after.
+//! The key numbers of two runs or levels, before and after.
 
-use fwit_quantities::ratio::format_ratio_short;
-use fwit_quantities::units::format_three_significant_digits;
+use fwit_analysis::judgement::{JudgedMetric, Scope};
+use fwit_analysis::run::view::OperationKind;
 
 use super::ComparisonInput;
-use crate::comparison::change::Certainty;
-use crate::comparison::claims::{Claim, ClaimedMetric, LatencyScope, comparison_claims};
+use crate::comparison::change::{ChangeDescription, format_number, unit_label};
+use crate::document::MetricTile;
 use crate::document::traffic::{may_forward, share_served_by_leader};
-use crate::document::{Block, MetricTile};
-use crate::number_format::format_ms;
-use crate::page::view_state::percentile_label;
 use crate::tone::ColorTone;
 
-/// They follow the headline's claims, so what is not comparable has no tile.
-pub(super) fn before_and_after_tiles(input: ComparisonInput) -> Block {
-    let ComparisonInput { comparison, runs, whole_runs, selection, percentile, .. } = input;
-    let [before, after] = runs else { return Block::Tiles(Vec::new()) };
-    let mark = if runs.iter().any(|run| run.total.latency(comparison.measure).is_approximate) {
-        "≈"
-    } else {
-        ""
+pub(in crate::document) fn change_tile(judged: &JudgedMetric) -> MetricTile {
+    let metric = &judged.estimate.metric;
+    let (name, statistic) = match metric.scope {
+        _ if metric.counts_failures() => ("Responses", metric.name.as_str()),
+        _ if !metric.is_latency() => ("Throughput", ""),
+        Scope::Kind(OperationKind::Read) => ("Reads", metric.name.trim_start_matches("read ")),
+        Scope::Kind(_) => ("Writes", metric.name.trim_start_matches("write ")),
+        _ => ("Latency", metric.name.as_str()),
     };
-    let tile = |claim| {
-        let Claim::Change { metric, values, certainty } = claim else { return None };
-        let name = match metric {
-            ClaimedMetric::Latency(LatencyScope::Kind("reads")) => "Reads",
-            ClaimedMetric::Latency(LatencyScope::Kind(_)) => "Writes",
-            ClaimedMetric::Latency(LatencyScope::All) => "Latency",
-            ClaimedMetric::Throughput => "Throughput",
-            _ => return None,
-        };
-        let (texts, unit, statistic) = if metric.is_latency() {
-            (values.map(format_ms), "ms", percentile_label(percentile) + " ")
-        } else {
-            (values.map(format_three_significant_digits), "/s", String::new())
-        };
-        let note = format!(
-            "{statistic}{mark}{}{}",
-            format_ratio_short(values[1] / values[0]),
-            if certainty == Certainty::WithinNoise { ", within noise" } else { "" }
-        );
-        Some(MetricTile { name, value: texts.join(" → "), unit, note, tone: ColorTone::Plain })
-    };
-    let mut tiles = Vec::from_iter(
-        comparison_claims(comparison, runs, whole_runs, percentile).into_iter().filter_map(tile),
-    );
-    let shares = share_served_by_leader(before)
-        .zip(share_served_by_leader(after))
-        .filter(|_| selection.seconds.is_none() && selection.nodes.is_empty());
-    tiles.extend(shares.map(|(before, after)| MetricTile {
+    let change = ChangeDescription::new(judged);
+    MetricTile {
+        name,
+        value: judged.estimate.values.map(|value| format_number(metric, value)).join(" → "),
+        unit: unit_label(metric),
+        note: format!("{statistic} {}", change.text).trim_start().into(),
+        tone: ColorTone::Plain,
+    }
+}
+
+/// Whether a metric has a tile even if the headline does not name it.
+pub(super) fn is_key_metric(judged: &JudgedMetric, chosen_quantile: f64) -> bool {
+    use fwit_analysis::judgement::Statistic::Percentile;
+    let metric = &judged.estimate.metric;
+    let is_other_tail = metric.is_tail() && metric.statistic != Percentile(chosen_quantile);
+    judged.verdict.is_comparable()
+        && metric.operation().is_none()
+        && !metric.counts_failures()
+        && !is_other_tail
+}
+
+pub(super) fn leader_share_tile(input: ComparisonInput) -> Option<MetricTile> {
+    let ComparisonInput { runs, whole_runs, selection, .. } = input;
+    let [before, after] = runs else { return None };
+    let [before, after] = [share_served_by_leader(before)?, share_served_by_leader(after)?];
+    (selection.seconds.is_none() && selection.nodes.is_empty()).then(|| MetricTile {
         name: if whole_runs.iter().any(|run| may_forward(run)) {
             "Sent to the leader"
         } else {
@@ -58,6 +53,5 @@ pub(super) fn before_and_after_tiles(input: ComparisonInput) -> Block {
         unit: "%",
         note: String::new(),
         tone: ColorTone::Plain,
-    }));
-    Block::Tiles(tiles)
+    })
 }

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use fwit_analysis::run::like_for_like::WorkDifference;
+use fwit_analysis::judgement::work::WorkDifference;
 use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::view::RunView;
 use fwit_e2e::gateway::TestGateway;

@@ -4,8 +4,12 @@ use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunFile, Run
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
-use super::*;
+use super::caveats::list_caveats;
+use super::headline::{HeadlineInput, comparison_answer};
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
+use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::sentence::Headline;
 
 fn run(clients: u32, [p50_ms, p99_ms, rate]: [f64; 3]) -> RunView {
     let mut view = RunView::new(RunFile::new(Default::default()));
@@ -108,11 +112,7 @@ fn any_names_and_choice_keep_each_run_once_and_never_pool_settings() {
             "{paths:?}"
         );
         assert_eq!(groups.concat().len(), count);
-        assert!(
-            groups_headline(&GroupTable::new(&grouping, &runs, Measure::Cluster, Percentile::P50))
-                .len()
-                > 1
-        );
+        assert!(answer(&grouping, &runs).0.text.ends_with('.'));
     }
 }
 
@@ -137,29 +137,35 @@ fn group(runs: &[RunView]) -> Grouping {
     Grouping::new(&Vec::from_iter(runs), &[], &GroupingChoice::default())
 }
 
+fn answer(grouping: &Grouping, runs: &[&RunView]) -> (Headline, Caveats) {
+    let (measure, names) = (Measure::Cluster, &grouping.run_names(runs));
+    let table = &GroupTable::new(grouping, runs, measure, Percentile::P50, None);
+    let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
+    let mut caveats = list_caveats(input);
+    (comparison_answer(input, &mut caveats).headline, caveats)
+}
+
 fn headline(grouping: &Grouping, runs: &[RunView]) -> String {
-    groups_headline(&GroupTable::new(
-        grouping,
-        &Vec::from_iter(runs),
-        Measure::Cluster,
-        Percentile::P50,
-    ))
-    .replace(char::is_whitespace, " ")
+    answer(grouping, &Vec::from_iter(runs)).0.text.replace(char::is_whitespace, " ")
+}
+
+fn caveat(runs: &[RunView], cause: Cause) -> String {
+    answer(&group(runs), &Vec::from_iter(runs)).1.line(cause).cloned().unwrap_or_default()
 }
 
 #[test]
 fn headlines_of_simulated_sweeps_are_rarely_wrong() {
     let grouping = group(&sweep(0, [0.0; 5], [1.0; 5]));
-    let count = |noise, factor, start: &str| {
-        (0..1000)
-            .filter(|seed| {
-                headline(&grouping, &sweep(*seed, noise, [factor; 5])).starts_with(start)
-            })
-            .count()
+    let count = |noise, factor, matches: fn(&str) -> bool| {
+        let headline_of = |seed| headline(&grouping, &sweep(seed, noise, [factor; 5]));
+        (0..1000).filter(|seed| matches(&headline_of(*seed))).count()
     };
-    let false_claims = [[0.03; 5], [0.01, 0.01, 0.01, 0.03, 0.15]]
-        .map(|noise| 1000 - count(noise, 1.0, "No difference"));
-    let found = count([0.03; 5], 1.2, "v2 is slower than v1 throughout");
+    let false_claims = [[0.03; 5], [0.01, 0.01, 0.01, 0.03, 0.15]].map(|noise| {
+        count(noise, 1.0, |text| !text.starts_with("No ") && !text.starts_with("Undecided"))
+    });
+    let found = count([0.03; 5], 1.2, |text| {
+        text.starts_with("v2 is up to ") && text.ends_with("slower throughout.")
+    });
     println!(
         "of 1,000: {false_claims:?} false claims with even and uneven noise, {found} changes found"
     );
@@ -168,17 +174,14 @@ fn headlines_of_simulated_sweeps_are_rarely_wrong() {
 
 #[test]
 fn headline_says_from_where_only_if_lower_rows_exclude_the_change() {
-    let mut runs = sweep(0, [0.0; 5], [1.0, 1.0, 1.0, 1.0, 1.5]);
-    assert_eq!(
-        headline(&group(&runs), &runs),
-        "v2 is slower than v1 from 32 clients on: p50 12.0 → 18.0 ms (+50 %), throughput −33 %. No difference was found below that."
-    );
+    let mut runs = sweep(0, [0.0; 5], [1.0, 1.0, 1.0, 1.3, 1.5]);
+    assert_eq!(headline(&group(&runs), &runs), "v2 is up to 50 % slower from 16 clients on.");
     runs[15].total.cluster.at_us[0] *= 2;
-    assert!(headline(&group(&runs), &runs).starts_with("v2 is slower than v1 at 32 clients"));
-    runs[16].total.outcomes[RequestOutcome::Unavailable.index()] = 30_000;
-    assert!(
-        headline(&group(&runs), &runs).starts_with("v2 has more errors at 4 clients: 0 % → 50.0 %")
-    );
+    assert_eq!(headline(&group(&runs), &runs), "v2 is up to 50 % slower in 2 of 5 rows.");
+    for run in [16, 21, 26] {
+        runs[run].total.outcomes[RequestOutcome::Unavailable.index()] = 10_000;
+    }
+    assert_eq!(headline(&group(&runs), &runs), "v2: errors rose from 0 % to 50.0 % at 4 clients.");
 }
 
 #[test]
@@ -187,11 +190,8 @@ fn one_disturbed_run_hides_no_change_in_another_row() {
     runs[0].total.cluster.at_us = runs[0].total.cluster.at_us.map(|us| 3 * us);
     runs[0].total.rate_per_s /= 3.0;
     let grouping = group(&runs);
-    assert!(headline(&grouping, &runs).starts_with("v2 is slower than v1 at 32 clients"));
-    let table =
-        GroupTable::new(&grouping, &Vec::from_iter(&runs), Measure::Cluster, Percentile::P50);
-    let named = Vec::from_iter(table.describe_disturbed_cells());
-    assert!(named.len() == 1 && named[0].contains("v1 at 2 clients"), "{named:?}");
+    assert!(headline(&grouping, &runs).ends_with("% slower at 32 clients."));
+    assert!(caveat(&runs, Cause::Outliers).contains("v1 at 2 clients"));
 }
 
 #[test]
@@ -199,23 +199,18 @@ fn headline_names_a_worse_tail_and_a_missing_cell() {
     let mut runs = sweep(0, [0.0; 5], [0.8; 5]);
     runs[15..].iter_mut().flat_map(|run| &mut run.total.cluster.at_us[1..]).for_each(|us| *us *= 4);
     let text = headline(&group(&runs), &runs);
-    assert!(
-        text.starts_with("v2 has a higher tail latency than v1 throughout, for example"),
-        "{text}"
-    );
+    assert_eq!(text, "v2: p99 up to 3.2× slower throughout, but p50 faster.");
     runs.retain(|run| run.file.plan.load.clients != 8 || run.file.plan.seed < 15);
-    assert!(headline(&group(&runs), &runs).ends_with("There is no run of v2 at 8 clients."));
+    assert_eq!(caveat(&runs, Cause::MissingValues), "There is no run of v2 at 8 clients.");
 }
 
 #[test]
 fn headline_of_one_curve_names_saturation_and_overload() {
     let runs = [(1, 100.0), (4, 395.0), (16, 400.0), (64, 250.0)]
         .map(|(clients, rate)| run(clients, [1.0, 1.0, rate]));
-    let text = headline(&group(&runs), &runs);
-    assert!(
-        text.ends_with("was already 395/s at 4 clients, and fell to 250/s at 64 clients."),
-        "{text}"
-    );
+    let (Headline { text, reason }, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+    assert_eq!(text, "Throughput peaks at 400/s at 16 clients, with p50 1.00 ms.");
+    assert_eq!(reason, "It is 250/s at 64 clients.");
 }
 
 #[test]
@@ -226,6 +221,86 @@ fn builds_without_a_common_load_stay_apart() {
             .map(|pattern| expand(&pattern.replace('|', &separator.to_string())))
             .concat();
         let grouping = Grouping::new(&Vec::from_iter(&runs), &paths, &GroupingChoice::default());
-        assert!(headline(&grouping, &runs).starts_with("No row has both old"), "{grouping:?}");
+        assert!(
+            headline(&grouping, &runs).starts_with("No row has values of both old"),
+            "{grouping:?}"
+        );
     }
+}
+
+#[test]
+fn a_series_of_runs_gets_its_step() {
+    let mut random = RandomStream::new(1, "nights", 0);
+    let runs = Vec::from_iter((1..=14).map(|night| {
+        let factor = random.lognormal(if night < 10 { 1.0 } else { 1.4 }, 0.002);
+        let mut view = run(8, [12.0 * factor, 40.0 * factor, 1e3]);
+        view.file.name = format!("night {night}");
+        view.file.started_at = format!("2026-01-{night:02}T02:00:00Z");
+        view
+    }));
+    assert_eq!(headline(&group(&runs), &runs), "Since “night 10”: p50 40 % slower.");
+}
+
+#[test]
+fn unequal_groups_give_few_false_claims() {
+    let mut random = RandomStream::new(1, "unequal", 0);
+    let claims = (0..200).filter(|_| {
+        let runs = Vec::from_iter((0..13).map(|index| {
+            let (build, noise) = if index < 10 { ("main", 0.02) } else { ("pr", 0.06) };
+            let mut view = run(8, [12.0, 40.0, 1e3].map(|value| random.lognormal(value, noise)));
+            view.file.id = index.to_string();
+            view.file.labels.tags = vec![format!("build={build}")];
+            view
+        }));
+        headline(&group(&runs), &runs).starts_with("pr")
+    });
+    let count = claims.count();
+    println!("{count} of 200");
+    assert!(count <= 20);
+}
+
+#[test]
+fn leftover_keys_explain_more_conflicts() {
+    let mut runs = [(1, 1_500), (2, 4_300)].map(|(minute, conflicts)| {
+        let mut view = run(8, [12.0 / f64::from(minute), 40.0, 1e3]);
+        view.file.started_at = format!("2026-01-01T02:0{minute}:00Z");
+        view.ops = vec![("put_new".into(), fwit_analysis::run::view::OperationKind::Write)];
+        view.total.outcomes[RequestOutcome::Ok.index()] -= conflicts;
+        view.total.outcomes[RequestOutcome::Conflict.index()] = conflicts;
+        view
+    });
+    let (headline, caveats) = answer(&group(&runs), &Vec::from_iter(&runs));
+    assert!(headline.text.starts_with("Not comparable: conflicts rose from 15.0"), "{headline:?}");
+    assert!(
+        headline.reason.ends_with("Use --cleanup.") && caveats.line(Cause::LeftoverKeys).is_none()
+    );
+    runs.iter_mut().for_each(|run| run.file.plan.cleanup = true);
+    assert_eq!(answer(&group(&runs), &Vec::from_iter(&runs)).0.reason, "");
+}
+
+#[test]
+fn each_difference_of_the_setup_is_one_caveat() {
+    use fwit_analysis::run::view::{HealthVerdict, TimeSourceCounts};
+    let causes = |change: fn(&mut RunFile)| {
+        let mut runs = [1.0, 2.0].map(|ms| run(8, [ms, 40.0, 1e3]));
+        for run in &mut runs {
+            run.file.window.measured_s = 10.0;
+            run.file.time_sources.wire = 10_000;
+        }
+        change(&mut runs[1].file);
+        let (_, caveats) = answer(&group(&runs), &Vec::from_iter(&runs));
+        Vec::from_iter(caveats.causes().filter(|cause| *cause != Cause::Unrepeated))
+    };
+    assert_eq!(causes(|_| ()), []);
+    assert_eq!(causes(|file| file.window.measured_s = 40.0), [Cause::Durations]);
+    assert_eq!(causes(|file| file.health.verdict = HealthVerdict::Doubtful), [Cause::Timing]);
+    assert_eq!(
+        causes(|file| file.time_sources = TimeSourceCounts { wire: 0, page_clock: 5 }),
+        [Cause::Clocks]
+    );
+    assert_eq!(
+        causes(|file| drop(file.environment.insert("client".into(), "native".into()))),
+        [Cause::OtherTools]
+    );
+    assert_eq!(causes(|file| file.plan.cluster.protocol = "sim".into()), [Cause::SimulatedAndReal]);
 }

@@ -6,7 +6,7 @@ use fwit_run_file::warning::WarningKind;
 use fwit_stats::repeats::geometric_mean;
 use serde::Serialize;
 
-use super::view::{LatencySummary, Percentile, RunView, StatsRow};
+use crate::run::view::{LatencySummary, Percentile, RunView, StatsRow};
 
 /// An operation is affected if its share of redirected requests differs by more than this.
 const MIN_REDIRECT_SHARE_DIFFERENCE: f64 = 0.1;
@@ -26,13 +26,6 @@ pub enum BrowserLimit {
 }
 
 impl BrowserLimit {
-    pub fn description(self) -> &'static str {
-        match self {
-            Self::Overloaded => "no verdict, because this browser was the limit",
-            Self::TooSmall => "the difference is too small for this browser to measure",
-        }
-    }
-
     /// `None` if the browser can't explain the difference between these two groups of repeats.
     pub fn between(groups: [&[&RunView]; 2]) -> Option<BrowserLimit> {
         let runs = groups.concat();

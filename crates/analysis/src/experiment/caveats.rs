@@ -1,0 +1,153 @@
+//! The caveats that concern all variants of an experiment.
+
+use fwit_run_file::count_format::{format_count_with_noun, format_integer, format_percent};
+use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
+
+use super::analyze::exclusion_reason;
+use super::compare::VariantComparisons;
+use super::format::{ExperimentFile, PeriodRecord, VariantSpec};
+use super::metrics::{PeriodMetricSelector, count_successes_and_errors, primary_metrics};
+use super::model::min_pairs_for_significance;
+use super::outlier_detection::{carryover_effect_note, outlier_period_note};
+use crate::judgement::caveat::{Cause, Caveats};
+
+pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons) -> Caveats {
+    let mut caveats = Caveats::default();
+    caveats.add(
+        Cause::EndedEarly,
+        file.problem
+            .as_ref()
+            .map(|reason| format!("It ended early: {}.", reason.trim_end_matches('.'))),
+    );
+    if file.benchmark.is_some() {
+        return caveats;
+    }
+    if compared.has_different_clocks {
+        let line = "The variants were not timed by the same clock, so response times are compared.";
+        caveats.add(Cause::Clocks, line.to_string());
+    }
+    if compared.judgements.iter().any(|judgement| judgement.work.mix_differs) {
+        caveats.add(Cause::Mix, "Only single operations are comparable.".to_string());
+    }
+    if compared.judgements.iter().any(|judgement| judgement.work.browser_limit.is_some()) {
+        caveats.add(Cause::Browser, "Use a lighter load, or “fwit serve --native”.".to_string());
+    }
+    caveats.add(Cause::FewPairs, describe_lack_of_pairs(file, compared));
+    if !file.extended.is_empty() || file.design.stop_when_decided.is_some() {
+        let line =
+            "Results were seen before the end, so verdicts use e-values, which need more pairs.";
+        caveats.add(Cause::AddedPairs, line.to_string());
+    }
+    caveats.add(Cause::Outliers, outlier_period_note(file, compared));
+    caveats.add(Cause::Carryover, carryover_effect_note(file, compared));
+    caveats.add(Cause::Errors, describe_errors(file));
+    caveats.add(Cause::LeaderChanges, describe_leader_changes(file));
+    caveats.add(Cause::Events, event_delivery_note(file));
+    caveats.add(Cause::MissingValues, describe_missing_metrics(file, compared));
+    let excluded =
+        file.periods.iter().filter_map(|period| exclusion_reason(file, compared, period));
+    if let count @ 1.. = excluded.count() {
+        let line =
+            format!("{count} of {} periods are excluded. Details lists why.", file.periods.len());
+        caveats.add(Cause::ExcludedPeriods, line);
+    }
+    if file.variants.windows(2).all(|pair| pair[0].changes == pair[1].changes) {
+        let line =
+            "All variants run the same plan: this shows how much results vary without a change.";
+        caveats.add(Cause::SamePlan, line.to_string());
+    }
+    caveats
+}
+
+fn describe_lack_of_pairs(file: &ExperimentFile, compared: &VariantComparisons) -> Option<String> {
+    let needed = min_pairs_for_significance(file.variants.len());
+    if compared.pairs.len() < needed as usize {
+        return file
+            .ended
+            .map(|_| format!("No difference can be proven with fewer than {needed} pairs."));
+    }
+    let uneven = compared.comparisons.iter().find(|comparison| {
+        comparison.orders.iter().any(|count| (*count as usize) < MIN_PAIRS_PER_ORDER)
+    })?;
+    let [ab, ba] = uneven.orders;
+    Some(format!(
+        "{} ran first in {ab} pairs and {} in {ba}, which can't separate a difference from a drift. Add pairs.",
+        uneven.a, uneven.b
+    ))
+}
+
+/// The primary metrics that a period lacks, or has only as a lower bound.
+fn describe_missing_metrics(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+) -> Option<String> {
+    let periods = || compared.pairs.iter().flatten().map(|index| &compared.period_metrics[*index]);
+    let names_where = |matches: &dyn Fn(&PeriodMetricSelector) -> bool| {
+        let matching = primary_metrics().into_iter().filter(matches);
+        let names = Vec::from_iter(matching.map(|metric| metric.to_metric(&file.margins).name));
+        (!names.is_empty()).then(|| names.join(", "))
+    };
+    let missing = names_where(&|metric| {
+        periods().any(|period| metric.applies_to(period))
+            && periods().any(|period| metric.value_in_period(period).is_none())
+    });
+    let bounded = names_where(&|metric| periods().any(|period| metric.is_lower_bound(period)));
+    let lines = [
+        missing.map(|names| format!("A period had too few successful requests for {names}.")),
+        bounded.map(|names| {
+            format!("Because of abandoned requests, {names} may be higher than shown.")
+        }),
+    ];
+    join_if_any(lines.into_iter().flatten(), " ")
+}
+
+fn join_if_any(parts: impl Iterator<Item = String>, separator: &str) -> Option<String> {
+    Some(Vec::from_iter(parts).join(separator)).filter(|text| !text.is_empty())
+}
+
+fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &PeriodRecord> {
+    file.periods.iter().filter(move |period| period.variant as usize == variant)
+}
+
+fn describe_errors(file: &ExperimentFile) -> Option<String> {
+    let shares = file.variants.iter().enumerate().filter_map(|(index, variant)| {
+        let (mut failed, mut all) = (0.0, 0.0);
+        for [successes, errors] in
+            periods_of(file, index).map(|p| count_successes_and_errors(&p.run))
+        {
+            failed += errors as f64;
+            all += successes as f64 + errors as f64;
+        }
+        (failed > 0.0).then(|| format!("{} with {}", format_percent(failed / all), variant.name))
+    });
+    Some(format!("Requests failed: {}.", join_if_any(shares, ", ")?))
+}
+
+fn describe_leader_changes(file: &ExperimentFile) -> Option<String> {
+    let has_changed =
+        |p: &&PeriodRecord| matches!(&p.leader, [Some(before), Some(after)] if before != after);
+    let counts = file.variants.iter().enumerate().filter_map(|(index, variant)| {
+        let count = periods_of(file, index).filter(has_changed).count() as u64;
+        (count > 0)
+            .then(|| format!("{} of {}", format_count_with_noun(count, "period"), variant.name))
+    });
+    Some(format!(
+        "The results include that the leader changed in {}.",
+        join_if_any(counts, " and ")?
+    ))
+}
+
+/// A note on the delivered and lost events of each variant, if there were subscribers.
+fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
+    let of_variant = |(index, variant): (usize, &VariantSpec)| {
+        let events = periods_of(file, index).map(|p| &p.run.subscribers);
+        let counts = events.filter(|e| e.published > 0 && !e.list.is_empty());
+        let (delivered, lost) = counts
+            .map(|events| (events.total_delivered(), events.total_lost()))
+            .reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))?;
+        let (delivered, lost) = (format_integer(delivered), format_integer(lost));
+        Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
+    };
+    let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();
+    (!parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
+}

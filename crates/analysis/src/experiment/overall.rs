@@ -1,0 +1,77 @@
+//! The one verdict of an experiment that scripts read, and of several experiments together.
+
+use fwit_run_file::RunFileError;
+use serde::Serialize;
+
+use super::analyze::analyze_among_others;
+use super::format::ExperimentFile;
+use super::view::{ExperimentView, MetricComparison, ReportedVerdict};
+use crate::checks::{Check, CheckKind, CheckStatus};
+
+/// Of several, the first in this order applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum OverallVerdict {
+    Mixed,
+    Worse,
+    NotChecked,
+    Inconclusive,
+    Better,
+    NoRelevantDifference,
+}
+
+impl OverallVerdict {
+    /// It follows from the verdicts of the metrics, and from the checks that are not waived.
+    pub fn of_experiment(view: &ExperimentView) -> OverallVerdict {
+        let metrics = || view.comparisons.iter().flat_map(|comparison| &comparison.primaries);
+        let counted = || view.checks.iter().filter(|check| check.waiver.is_none());
+        let has_failed = |check: &&Check| check.status == CheckStatus::Failed;
+        let fails_only_with_b = |check: &Check| {
+            let is_same = |other: &&Check| (other.kind, &other.name) == (check.kind, &check.name);
+            view.checks.iter().filter(is_same).filter(has_failed).count() == 1
+        };
+        let is_invalid = |check: &Check| {
+            matches!(check.kind, CheckKind::Fault | CheckKind::BenchmarkNumbers)
+                && check.is_failed_or_unchecked()
+        };
+        let is_better = metrics().any(|metric| metric.is_relevant_difference() && metric.improves);
+        let is_worse = metrics().any(|metric| metric.is_relevant_difference() && !metric.improves)
+            || counted().filter(has_failed).any(fails_only_with_b);
+        let is_open = |metric: &MetricComparison| metric.verdict == ReportedVerdict::Inconclusive;
+        match (is_better, is_worse) {
+            (true, true) => OverallVerdict::Mixed,
+            (false, true) => OverallVerdict::Worse,
+            _ if counted().any(is_invalid) => OverallVerdict::NotChecked,
+            (true, false) => OverallVerdict::Better,
+            _ if metrics().next().is_none() || metrics().any(is_open) => {
+                OverallVerdict::Inconclusive
+            }
+            _ => OverallVerdict::NoRelevantDifference,
+        }
+    }
+
+    pub fn of_several(verdicts: &[OverallVerdict]) -> OverallVerdict {
+        if verdicts.contains(&OverallVerdict::Worse) && verdicts.contains(&OverallVerdict::Better) {
+            return OverallVerdict::Mixed;
+        }
+        verdicts.iter().copied().min().unwrap_or(OverallVerdict::NotChecked)
+    }
+}
+
+/// The views of experiments that lead to one verdict, with p-values corrected for their number.
+///
+/// # Errors
+/// If a period's run is inconsistent.
+pub fn analyze_experiments_together(
+    files: &[ExperimentFile],
+) -> Result<Vec<ExperimentView>, RunFileError> {
+    let smallest_p = |file: &ExperimentFile| {
+        let comparisons = analyze_among_others(file, 0.0)?.comparisons;
+        let primaries = comparisons.iter().flat_map(|comparison| &comparison.primaries);
+        Ok(primaries.map(|metric| metric.p_corrected).fold(1.0, f64::min))
+    };
+    let smallest = files.iter().map(smallest_p).collect::<Result<Vec<f64>, RunFileError>>()?;
+    let corrected = fwit_stats::multiplicity::hochberg_adjust(&smallest)
+        .map_err(|error| super::compare::stats_error_to_file_error(&error))?;
+    files.iter().zip(corrected).map(|(file, p)| analyze_among_others(file, p)).collect()
+}

@@ -1,0 +1,227 @@
+//! Tests metrics pair by pair, and writes their verdicts in the fields of an experiment's file.
+
+use fwit_quantities::ratio::format_ratio_short;
+use fwit_stats::error::StatsError;
+use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
+use fwit_stats::randomization::{PairedComparison, RandomizationTest};
+use fwit_stats::repeats::geometric_mean;
+use fwit_stats::verdict::{
+    BetterDirection, ComparedMetric, InferenceDesign, MarginVerdict, MetricVerdict, VariantNames,
+    evaluate_metric_family,
+};
+
+use super::view::{AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict};
+use crate::checks::{Check, CheckKind, CheckStatus};
+use crate::judgement::{Basis, Certainty, Estimate, Metric, Outcome, Reason, Verdict};
+
+/// A metric that both variants have in every pair.
+#[derive(Clone, Debug)]
+pub(super) struct PairedValues {
+    /// Its identifier in JSON.
+    pub id: String,
+    pub metric: Metric,
+    pub unit: MetricUnit,
+    /// Of A and of B, one per pair.
+    pub values: [Vec<f64>; 2],
+}
+
+pub(super) struct TestedMetric {
+    pub paired: PairedValues,
+    pub estimate: Estimate,
+    comparison: PairedComparison,
+    result: MetricVerdict,
+}
+
+/// How the pairs of two variants are tested.
+pub(super) struct PairTests<'a> {
+    pub permutations: RandomizationTest,
+    pub design: InferenceDesign,
+    pub variants: VariantNames<'a>,
+    /// See [`Basis::Pairs`].
+    pub p_among_experiments: f64,
+}
+
+fn mean(values: &[f64]) -> f64 {
+    values.iter().sum::<f64>() / values.len().max(1) as f64
+}
+
+fn to_ratios(interval: LogRatioInterval) -> [f64; 2] {
+    [libm::exp(interval.low), libm::exp(interval.high)]
+}
+
+impl PairedValues {
+    /// If any value is zero, the test uses the differences divided by this scale instead of log
+    /// ratios. It is the larger of the two means, so that the margin is still a fraction of the
+    /// metric.
+    pub fn scale(&self) -> Option<f64> {
+        let [a, b] = &self.values;
+        let has_zero = a.contains(&0.0) || b.contains(&0.0);
+        has_zero.then(|| mean(a).max(mean(b)).max(f64::MIN_POSITIVE))
+    }
+
+    fn changes(&self) -> Result<Vec<f64>, StatsError> {
+        let [a, b] = &self.values;
+        match self.scale() {
+            Some(scale) => Ok(a.iter().zip(b).map(|(a, b)| (b - a) / scale).collect()),
+            None => paired_log_ratios(a, b),
+        }
+    }
+
+    fn to_compared_metric(&self) -> ComparedMetric {
+        let is_higher_better = self.metric.is_higher_better();
+        let better =
+            if is_higher_better { BetterDirection::Higher } else { BetterDirection::Lower };
+        ComparedMetric { name: self.metric.name.clone(), better, margin: self.metric.margin }
+    }
+}
+
+impl PairTests<'_> {
+    /// The p-values are corrected for the whole family.
+    pub fn test_family(&self, family: Vec<PairedValues>) -> Result<Vec<TestedMetric>, StatsError> {
+        let compare = |paired: &PairedValues| {
+            Ok((
+                paired.to_compared_metric(),
+                self.permutations.compare_variants(paired.changes()?)?,
+            ))
+        };
+        let compared = family.iter().map(compare).collect::<Result<Vec<_>, StatsError>>()?;
+        let each = Vec::from_iter(compared.iter().map(|(metric, comparison)| (metric, comparison)));
+        let results =
+            evaluate_metric_family(&self.permutations, &each, self.design, self.variants)?;
+        let tested = family.into_iter().zip(compared).zip(results);
+        Ok(Vec::from_iter(tested.map(|((paired, (_, comparison)), result)| TestedMetric {
+            estimate: self.estimate(&paired, &comparison, &result),
+            paired,
+            comparison,
+            result,
+        })))
+    }
+
+    fn estimate(
+        &self,
+        paired: &PairedValues,
+        comparison: &PairedComparison,
+        result: &MetricVerdict,
+    ) -> Estimate {
+        let has_ratios = paired.scale().is_none();
+        let values = paired.values.each_ref().map(|values| {
+            geometric_mean(values).filter(|_| has_ratios).unwrap_or_else(|| mean(values))
+        });
+        let basis = Basis::Pairs {
+            is_different: result.verdict.is_difference(),
+            p_among_experiments: self.p_among_experiments,
+            is_equivalent: matches!(
+                result.verdict,
+                MarginVerdict::Equivalent | MarginVerdict::SmallerThanMargin
+            ),
+            ci90: comparison
+                .ci90
+                .filter(|_| has_ratios && !self.design.is_sequential)
+                .map(to_ratios),
+        };
+        let estimate = Estimate::new(paired.metric.clone(), values);
+        Estimate {
+            ratio: if has_ratios { comparison.ratio() } else { estimate.ratio },
+            interval: result.interval.map(to_ratios),
+            basis,
+            ..estimate
+        }
+    }
+
+    pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> MetricComparison {
+        let TestedMetric { paired, estimate, comparison, result } = tested;
+        let [a, b] = estimate.values;
+        let difference = paired.scale().map(|scale| AbsoluteDifference {
+            mean: b - a,
+            ci95: result.interval.map(|ends| [ends.low * scale, ends.high * scale]),
+        });
+        let is_proven = verdict.certainty() == Certainty::BeyondNoise;
+        let reported = match verdict.outcome() {
+            Outcome::Better | Outcome::Worse if is_proven => match result.verdict {
+                MarginVerdict::MarginUndecided => ReportedVerdict::DifferentMarginOpen,
+                _ => ReportedVerdict::Different,
+            },
+            Outcome::Equivalent if is_proven => ReportedVerdict::SmallerThanMargin,
+            Outcome::Equivalent => ReportedVerdict::NoRelevantDifference,
+            _ => ReportedVerdict::Inconclusive,
+        };
+        let advice = result
+            .sample_size_advice
+            .filter(|_| verdict.is_comparable() && !estimate.metric.counts_failures());
+        let ci90 = if let Basis::Pairs { ci90, .. } = estimate.basis { ci90 } else { None };
+        MetricComparison {
+            id: paired.id.clone(),
+            name: paired.metric.name.clone(),
+            unit: paired.unit,
+            a,
+            b,
+            ratio: estimate.ratio,
+            difference,
+            masked_by_delay: matches!(
+                verdict.outcome(),
+                Outcome::NotComparable(Reason::GeneratorDelay | Reason::Browser(_))
+            ),
+            ci95: estimate.interval.filter(|_| difference.is_none()),
+            ci90: ci90.filter(|_| verdict.is_comparable()),
+            p: comparison.p,
+            p_corrected: result.p.max(self.p_among_experiments),
+            p_valid: !self.design.is_sequential,
+            p_equivalence: Some(result.p_equivalence),
+            e: result.log_e.map(libm::exp),
+            margin: paired.metric.margin,
+            verdict: reported,
+            more_pairs: advice.map(|advice| advice.additional.pairs),
+            more_pairs_at_most: advice.map(|advice| advice.additional.upper_bound),
+            planned_effect: advice.filter(|_| difference.is_none()).map(|advice| advice.effect),
+            text: self.describe(tested, verdict, difference),
+            pairs: comparison.log_ratios.len() as u32,
+            // The spread of a single pair is undefined.
+            sd: if comparison.sd.is_finite() { comparison.sd } else { 0.0 },
+            all_periods: None,
+            improves: estimate.looks_better(),
+            latency: !paired.metric.is_higher_better(),
+        }
+    }
+
+    fn describe(
+        &self,
+        TestedMetric { paired, estimate, result, .. }: &TestedMetric,
+        verdict: Verdict,
+        difference: Option<AbsoluteDifference>,
+    ) -> String {
+        let name = &paired.metric.name;
+        if let Outcome::NotComparable(reason) = verdict.outcome() {
+            return format!("{name}: not comparable, because {}", reason.describe());
+        }
+        if result.verdict.is_difference() && verdict.certainty() != Certainty::BeyondNoise {
+            let change = format_ratio_short(estimate.ratio);
+            return format!("{name}: {change} is significant alone, but not among all tests");
+        }
+        let Some(difference) = difference else { return result.text.clone() };
+        let [a, b] = estimate.values.map(|value| paired.unit.format(value));
+        format!(
+            "{name}: {b} with {} instead of {a} with {} (95 % confidence interval of the difference: {})",
+            self.variants.b,
+            self.variants.a,
+            difference.format_interval(paired.unit)
+        )
+    }
+
+    /// The check that B is not worse than A in a metric.
+    pub fn new_check(&self, metric: &str) -> Check {
+        let VariantNames { a, b } = self.variants;
+        Check::new(CheckKind::Comparison, format!("{metric} of {b} against {a}"))
+    }
+
+    pub fn check(&self, metric: &MetricComparison, verdict: Verdict, min_pairs: u32) -> Check {
+        let status =
+            if metric.pairs < min_pairs { CheckStatus::NotChecked } else { verdict.check_status() };
+        let detail = match (status, verdict.outcome()) {
+            (CheckStatus::Passed, Outcome::Undecided | Outcome::NotComparable(_)) => {
+                format!("not worse by more than the margin; {}", metric.text)
+            }
+            _ => metric.text.clone(),
+        };
+        self.new_check(&metric.name).with_result(status, detail)
+    }
+}

@@ -1,0 +1,136 @@
+//! What else the reader of a comparison should know: one title and one line for each cause.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::evidence::Reason;
+
+/// The most serious comes first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Cause {
+    EndedEarly,
+    UnsentLoad,
+    Redirects,
+    Browser,
+    SimulatedAndReal,
+    OtherTools,
+    OtherTests,
+    OtherLoad,
+    Mix,
+    LeftoverKeys,
+    OtherResponses,
+    UselessResponses,
+    Errors,
+    FailuresInLatency,
+    Timing,
+    Clocks,
+    AssumedDirection,
+    IncompleteFiles,
+    Outliers,
+    Carryover,
+    ExcludedPeriods,
+    MissingValues,
+    EarlierVersion,
+    // From here on, they are remarks instead of warnings.
+    FewPairs,
+    AddedPairs,
+    LeaderChanges,
+    Events,
+    SamePlan,
+    Duplicates,
+    Durations,
+    FirstNode,
+    Simulated,
+    Unrepeated,
+    Link,
+}
+
+impl Cause {
+    pub fn title(self) -> &'static str {
+        match self {
+            Cause::EndedEarly => "ended early",
+            Cause::UnsentLoad => "load was not sent",
+            Cause::Redirects => "requests were redirected",
+            Cause::Browser => "the browser was the limit",
+            Cause::SimulatedAndReal => "simulated and real runs",
+            Cause::OtherTools => "different tools",
+            Cause::OtherTests => "different tests",
+            Cause::OtherLoad => "different loads",
+            Cause::Mix => "another mix of operations",
+            Cause::LeftoverKeys => "test keys were not deleted",
+            Cause::OtherResponses => "different responses",
+            Cause::UselessResponses => "useless responses",
+            Cause::Errors => "latencies leave out errors",
+            Cause::FailuresInLatency => "latencies include errors",
+            Cause::Timing => "timing may be inaccurate",
+            Cause::Clocks => "different clocks",
+            Cause::AssumedDirection => "direction assumed",
+            Cause::IncompleteFiles => "imprecise files",
+            Cause::Outliers => "outliers",
+            Cause::Carryover => "periods affect each other",
+            Cause::ExcludedPeriods => "periods are excluded",
+            Cause::MissingValues => "values are missing",
+            Cause::EarlierVersion => "different versions of fwit",
+            Cause::FewPairs => "too few pairs",
+            Cause::AddedPairs => "stricter tests apply",
+            Cause::LeaderChanges => "the leader changed",
+            Cause::Events => "subscribers",
+            Cause::SamePlan => "one plan",
+            Cause::Duplicates => "duplicates are left out",
+            Cause::Durations => "different durations",
+            Cause::FirstNode => "counted by first node",
+            Cause::Simulated => "simulated",
+            Cause::Unrepeated => "too few repeats",
+            Cause::Link => "from a link",
+        }
+    }
+
+    pub fn is_warning(self) -> bool {
+        self < Cause::FewPairs
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Caveats(BTreeMap<Cause, String>);
+
+impl Caveats {
+    /// A cause keeps its first line.
+    pub fn add(&mut self, cause: Cause, line: impl Into<Option<String>>) {
+        if let Some(line) = line.into() {
+            self.0.entry(cause).or_insert(line);
+        }
+    }
+
+    pub fn extend(&mut self, other: Caveats) {
+        other.0.into_iter().for_each(|(cause, line)| self.add(cause, line));
+    }
+
+    pub fn line(&self, cause: Cause) -> Option<&String> {
+        self.0.get(&cause)
+    }
+
+    pub fn causes(&self) -> impl Iterator<Item = Cause> {
+        self.0.keys().copied()
+    }
+
+    pub fn lines(&self) -> Vec<String> {
+        self.0.values().cloned().collect()
+    }
+
+    /// Removes the line that explains why a comparison has no verdict.
+    pub fn take_explanation(&mut self, reason: Reason) -> Option<String> {
+        match reason {
+            Reason::Responses(_) => {
+                self.0.remove(&Cause::OtherResponses);
+                self.0.remove(&Cause::LeftoverKeys)
+            }
+            Reason::Mix => self.0.remove(&Cause::Mix),
+            Reason::UnsentLoad => self.0.remove(&Cause::UnsentLoad),
+            Reason::FailuresInLatency => self.0.remove(&Cause::FailuresInLatency),
+            Reason::Browser(_) => self.0.remove(&Cause::Browser),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,198 @@
+//! Chooses the findings that a headline names.
+
+use super::evidence::{Basis, Reason};
+use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
+use super::metric::{Scope, Statistic};
+
+/// A tail, one operation or the throughput leads only if it has changed clearly more than the
+/// medians, which usually move them along.
+const SECONDARY_WEIGHT: f64 = 0.75;
+/// Above the weight of any ratio.
+const FEWER_FAILURES_WEIGHT: f64 = 100.0;
+const MORE_FAILURES_WEIGHT: f64 = 1_000.0;
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Conclusion<'a> {
+    /// The most important finding, and its cost or gain, or else the next one.
+    Changed {
+        first: &'a JudgedMetric,
+        second: Option<&'a JudgedMetric>,
+    },
+    /// The finding is the share of responses that has changed, or a metric that is not comparable.
+    NotComparable(Reason, &'a JudgedMetric),
+    /// A large change that the noise could explain.
+    MayBeNoise(&'a JudgedMetric),
+    Equivalent,
+    Undecided,
+    NoValues,
+}
+
+impl JudgedMetric {
+    fn weight(&self) -> f64 {
+        let (estimate, metric) = (&self.estimate, &self.estimate.metric);
+        let is_broad = metric.operation().is_none();
+        if metric.counts_failures() {
+            let [before, after] = estimate.values;
+            let base = if after > before { MORE_FAILURES_WEIGHT } else { FEWER_FAILURES_WEIGHT };
+            return base + f64::from(is_broad) + (after - before).abs().min(1.0);
+        }
+        let narrowings = [!is_broad, metric.is_tail(), !metric.is_latency()];
+        let factor = |is_narrow| if is_narrow { SECONDARY_WEIGHT } else { 1.0 };
+        estimate.size().min(10.0) * narrowings.map(factor).iter().product::<f64>()
+    }
+
+    /// Whether naming both would say much the same twice.
+    fn overlaps(&self, other: &JudgedMetric) -> bool {
+        let [a, b] = [self, other].map(|judged| &judged.estimate.metric);
+        let are_disjoint = match (&a.scope, &b.scope) {
+            (Scope::Kind(a), Scope::Kind(b)) => a != b,
+            (Scope::Operation(a), Scope::Operation(b)) => a != b,
+            _ => false,
+        };
+        a == b
+            || a.counts_failures() && b.counts_failures()
+            || a.is_latency() && b.is_latency() && !are_disjoint
+    }
+
+    fn may_be_noise(&self) -> bool {
+        let is_share = matches!(self.estimate.metric.statistic, Statistic::Share(_));
+        self.verdict.outcome() == Outcome::Undecided
+            && self.verdict.certainty() == Certainty::WithinNoise
+            && (is_share || self.estimate.is_large() && self.estimate.metric.operation().is_none())
+    }
+}
+
+fn most_important<'a>(list: impl Iterator<Item = &'a JudgedMetric>) -> Option<&'a JudgedMetric> {
+    list.min_by(|a, b| b.weight().total_cmp(&a.weight()))
+}
+
+impl<'a> Conclusion<'a> {
+    /// Of one comparison, or of all rows of a sweep.
+    pub fn new(judgements: &[&'a Judgement]) -> Conclusion<'a> {
+        let all = || judgements.iter().flat_map(|judgement| judgement.all());
+        let costs = || all().filter(|judged| judged.verdict.outcome() == Outcome::Worse);
+        let gains = || {
+            let fair = judgements.iter().filter(|judgement| !judgement.work.has_rise());
+            fair.flat_map(|judgement| judgement.all())
+                .filter(|judged| judged.verdict.outcome() == Outcome::Better)
+        };
+        let Some(first) = most_important(costs().chain(gains())) else {
+            return Conclusion::without_change(judgements);
+        };
+        let is_new = |other: &&JudgedMetric| !first.overlaps(other);
+        let second = match first.verdict.outcome() {
+            Outcome::Better => most_important(costs())
+                .or_else(|| {
+                    let doubts = all().filter(|judged| judged.may_be_noise());
+                    most_important(doubts.filter(|judged| !judged.estimate.looks_better()))
+                })
+                .or_else(|| most_important(gains().filter(is_new))),
+            _ => most_important(gains()).or_else(|| most_important(costs().filter(is_new))),
+        };
+        Conclusion::Changed { first, second }
+    }
+
+    fn without_change(judgements: &[&'a Judgement]) -> Conclusion<'a> {
+        let all = || judgements.iter().flat_map(|judgement| judgement.all());
+        let is_decisive = |judged: &&JudgedMetric| {
+            judged.estimate.metric.operation().is_none()
+                && judged.estimate.basis != Basis::TooFewSamples
+        };
+        for judgement in judgements {
+            let mut decisive =
+                judgement.responses.iter().chain(judgement.metrics.iter().filter(is_decisive));
+            let objection = decisive.find_map(|judged| match judged.verdict.outcome() {
+                Outcome::NotComparable(reason) => Some((reason, judged)),
+                _ => None,
+            });
+            let Some((reason, judged)) = objection else { continue };
+            let is_cause = |share: &&JudgedMetric| matches!(share.estimate.metric.statistic, Statistic::Share(class) if reason == Reason::Responses(class));
+            let cause = judgement.responses.iter().find(is_cause);
+            return Conclusion::NotComparable(reason, cause.unwrap_or(judged));
+        }
+        if let Some(judged) = most_important(all().filter(|judged| judged.may_be_noise())) {
+            return Conclusion::MayBeNoise(judged);
+        }
+        if all().next().is_none() {
+            return Conclusion::NoValues;
+        }
+        let mut decisive = all().filter(is_decisive).peekable();
+        let is_equivalent = decisive.peek().is_some()
+            && decisive.all(|judged| judged.verdict.outcome() == Outcome::Equivalent);
+        if is_equivalent { Conclusion::Equivalent } else { Conclusion::Undecided }
+    }
+
+    /// The findings that it names.
+    pub fn findings(self) -> impl Iterator<Item = &'a JudgedMetric> {
+        let named = match self {
+            Conclusion::Changed { first, second } => [Some(first), second],
+            Conclusion::NotComparable(_, judged) | Conclusion::MayBeNoise(judged) => {
+                [Some(judged), None]
+            }
+            _ => [None, None],
+        };
+        named.into_iter().flatten()
+    }
+
+    pub fn has_cost(self) -> bool {
+        self.findings().any(|judged| judged.verdict.outcome() == Outcome::Worse)
+    }
+
+    /// For choosing among the conclusions of several variants or steps.
+    pub fn importance(self) -> f64 {
+        match self {
+            Conclusion::Changed { first, .. } => first.weight(),
+            Conclusion::NotComparable(..) => 0.0,
+            Conclusion::MayBeNoise(_) => -1.0,
+            Conclusion::Undecided => -2.0,
+            Conclusion::Equivalent => -3.0,
+            Conclusion::NoValues => -4.0,
+        }
+    }
+}
+
+/// Several variants against one baseline. The fields are indexes of variants.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Ranking {
+    /// The largest gain without a cost.
+    pub best: Option<usize>,
+    /// Whether the best is ahead of all others by more than the margin and the noise.
+    pub is_clear: bool,
+    /// The most important conclusion that has a cost, or else of all.
+    pub most_important: usize,
+}
+
+impl Ranking {
+    /// Each variant has the judgements of its rows.
+    pub fn new(variants: &[Vec<&Judgement>]) -> Ranking {
+        let conclusions = Vec::from_iter(variants.iter().map(|rows| Conclusion::new(rows)));
+        let most_important_where = |matches: fn(Conclusion) -> bool| {
+            (0..variants.len()).filter(|variant| matches(conclusions[*variant])).min_by(|a, b| {
+                conclusions[*b].importance().total_cmp(&conclusions[*a].importance())
+            })
+        };
+        let best = most_important_where(|conclusion| {
+            matches!(conclusion, Conclusion::Changed { .. }) && !conclusion.has_cost()
+        });
+        let is_clear = best.is_some_and(|best| {
+            let rivals = variants.iter().enumerate().filter(|(variant, _)| *variant != best);
+            let mut rivals = rivals.flat_map(|(_, rows)| rows).flat_map(|row| row.all());
+            let lead = conclusions[best].findings().next();
+            lead.is_some_and(|lead| rivals.all(|rival| !is_rival(lead, rival)))
+        });
+        let most_important = most_important_where(|conclusion| conclusion.has_cost())
+            .or(most_important_where(|_| true));
+        Ranking { best, is_clear, most_important: most_important.unwrap_or_default() }
+    }
+}
+
+/// Whether another variant's gain in the same metric may be as large.
+fn is_rival(lead: &JudgedMetric, other: &JudgedMetric) -> bool {
+    let (a, b) = (&lead.estimate, &other.estimate);
+    if a.metric != b.metric || !other.verdict.is_comparable() || !b.looks_better() {
+        return false;
+    }
+    let intervals_overlap =
+        a.interval.zip(b.interval).is_some_and(|(a, b)| a[0] <= b[1] && b[0] <= a[1]);
+    intervals_overlap || a.size() <= b.size() + libm::log1p(a.metric.margin)
+}

@@ -1,0 +1,389 @@
+//! Decides whether two sides have done the same work: the same mix of operations, with the same
+//! kinds of responses. Otherwise a lower latency does not mean a faster system.
+
+use std::collections::BTreeMap;
+
+use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::import_source::LATENCY_STEP_US;
+use fwit_stats::repeats::{geometric_mean, test_difference};
+use serde::{Deserialize, Serialize};
+
+use super::browser_limit::BrowserLimit;
+use super::evidence::{Estimate, Reason};
+use super::metric::Metric;
+use crate::run::view::{Measure, Percentile, RunFile, RunView};
+
+/// Two shares of counted requests differ from this many standard errors on. A comparison tests
+/// dozens of shares.
+const MIN_STANDARD_ERRORS: f64 = 3.0;
+/// The same for the variation between runs or periods, as a p-value.
+const MAX_P_BETWEEN_RUNS: f64 = 0.01;
+const MIN_ERROR_RISE: f64 = 0.01;
+/// See [`WorkDifference::has_more_errors`].
+const ERROR_SHARE_TOLERANCE: f64 = 0.001;
+/// Healthy runs differ in “not found” and conflicts too, for example with more clients.
+const MIN_MISS_RISE: f64 = 0.2;
+/// Mixes differ if at least this share of the requests has moved to other operations.
+const MIN_MIX_DIFFERENCE: f64 = 0.05;
+
+/// Responses that are usually cheaper than a success.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ResponseClass {
+    Errors,
+    NotFound,
+    Conflicts,
+}
+
+impl ResponseClass {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Errors => "errors",
+            Self::NotFound => "“not found”",
+            Self::Conflicts => "conflicts",
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ResponseCounts {
+    pub issued: u64,
+    pub ok: u64,
+    pub not_found: u64,
+    pub conflicts: u64,
+    pub errors: u64,
+}
+
+impl ResponseCounts {
+    fn new(issued: u64, outcomes: [u64; RequestOutcome::COUNT]) -> ResponseCounts {
+        let errors = RequestOutcome::ALL.into_iter().filter(|outcome| outcome.is_error());
+        ResponseCounts {
+            issued,
+            ok: outcomes[RequestOutcome::Ok.index()],
+            not_found: outcomes[RequestOutcome::NotFound.index()],
+            conflicts: outcomes[RequestOutcome::Conflict.index()],
+            errors: errors.map(|outcome| outcomes[outcome.index()]).fold(0, u64::saturating_add),
+        }
+    }
+
+    fn add(&mut self, other: &ResponseCounts) {
+        self.issued = self.issued.saturating_add(other.issued);
+        self.ok = self.ok.saturating_add(other.ok);
+        self.not_found = self.not_found.saturating_add(other.not_found);
+        self.conflicts = self.conflicts.saturating_add(other.conflicts);
+        self.errors = self.errors.saturating_add(other.errors);
+    }
+
+    /// The requests that were not aborted.
+    pub fn ended(&self) -> u64 {
+        [self.not_found, self.conflicts, self.errors].into_iter().fold(self.ok, u64::saturating_add)
+    }
+
+    fn count(&self, class: ResponseClass) -> u64 {
+        match class {
+            ResponseClass::Errors => self.errors,
+            ResponseClass::NotFound => self.not_found,
+            ResponseClass::Conflicts => self.conflicts,
+        }
+    }
+
+    pub fn share(&self, class: ResponseClass) -> f64 {
+        self.count(class) as f64 / self.ended().max(1) as f64
+    }
+}
+
+/// The responses of a run or a period. Operations without requests are left out.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunResponses {
+    pub total: ResponseCounts,
+    pub by_op: BTreeMap<String, ResponseCounts>,
+}
+
+impl RunResponses {
+    pub fn of_run(run: &RunView) -> RunResponses {
+        let rows = run.by_op.iter().filter(|row| row.issued > 0);
+        RunResponses {
+            total: ResponseCounts::new(run.total.issued, run.total.outcomes),
+            by_op: BTreeMap::from_iter(rows.filter_map(|row| {
+                Some((row.op.clone()?, ResponseCounts::new(row.issued, row.outcomes)))
+            })),
+        }
+    }
+
+    pub fn of_period(run: &RunFile) -> RunResponses {
+        let mut responses = RunResponses::default();
+        for (op, counts) in run.totals.iter().filter(|(_, counts)| counts.issued > 0) {
+            let counts = ResponseCounts::new(counts.issued, counts.counts_by_outcome());
+            responses.total.add(&counts);
+            responses.by_op.insert(op.clone(), counts);
+        }
+        responses
+    }
+
+    fn sum(runs: &[RunResponses]) -> RunResponses {
+        let mut sum = RunResponses::default();
+        for run in runs {
+            sum.total.add(&run.total);
+            for (op, counts) in &run.by_op {
+                sum.by_op.entry(op.clone()).or_default().add(counts);
+            }
+        }
+        sum
+    }
+
+    /// Of an operation, or of all.
+    pub fn of(&self, op: Option<&str>) -> Option<&ResponseCounts> {
+        op.map_or(Some(&self.total), |op| self.by_op.get(op))
+    }
+}
+
+/// How a shift compares with the smallest that matters, and with the noise between runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ShiftKind {
+    /// Large, and beyond that noise.
+    Repeated,
+    /// Large, in too few runs to know that noise.
+    Counted,
+    /// A large rise within that noise, as after one election.
+    Uneven,
+    /// A proven rise of errors that is not large.
+    Slight,
+}
+
+/// A change in the share of such responses that the counts of requests prove.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct OutcomeShift {
+    /// `None` for all operations together.
+    pub op: Option<String>,
+    pub class: ResponseClass,
+    /// In the baseline and in the other run, 0 to 1.
+    pub shares: [f64; 2],
+    #[serde(skip)]
+    pub kind: ShiftKind,
+    /// Whether the share of `ok` responses has fallen by more than half.
+    #[serde(skip)]
+    pub has_lost_most: bool,
+}
+
+impl OutcomeShift {
+    pub fn rise(&self) -> f64 {
+        self.shares[1] - self.shares[0]
+    }
+
+    /// `sums` are those of the runs of each side.
+    fn find(
+        class: ResponseClass,
+        op: Option<&str>,
+        sides: [&[RunResponses]; 2],
+        sums: &[RunResponses; 2],
+    ) -> Option<OutcomeShift> {
+        let counts = [sums[0].of(op)?, sums[1].of(op)?];
+        let (shares, standard_errors) =
+            compare_shares(counts.map(|side| side.count(class)), counts.map(ResponseCounts::ended));
+        if standard_errors.is_nan() || standard_errors <= MIN_STANDARD_ERRORS {
+            return None;
+        }
+        let rise = shares[1] - shares[0];
+        let is_errors = class == ResponseClass::Errors;
+        let is_large = rise.abs() > if is_errors { MIN_ERROR_RISE } else { MIN_MISS_RISE };
+        let [useful_before, useful_after] =
+            counts.map(|side| side.ok as f64 / side.issued.max(1) as f64);
+        let has_lost_most = is_large && rise > 0.0 && 2.0 * useful_after < useful_before;
+        let [a, b] = sides.map(|runs| {
+            Vec::from_iter(runs.iter().filter_map(|run| Some(run.of(op)?.share(class))))
+        });
+        let is_repeated = test_difference(&a, &b).map(|p| p <= MAX_P_BETWEEN_RUNS);
+        let kind = match is_repeated {
+            Some(true) if is_large => ShiftKind::Repeated,
+            None if is_large => ShiftKind::Counted,
+            _ if has_lost_most => ShiftKind::Counted,
+            _ if rise < 0.0 => return None,
+            Some(false) if is_large => ShiftKind::Uneven,
+            Some(true) | None if is_errors => ShiftKind::Slight,
+            _ => return None,
+        };
+        Some(OutcomeShift { op: op.map(String::from), class, shares, kind, has_lost_most })
+    }
+}
+
+/// In which ways B has done other work than A.
+#[derive(Clone, Debug, Default, PartialEq, Serialize)]
+pub struct WorkDifference {
+    /// The large shifts. Rises come first, then those of all operations, then the largest.
+    pub shifts: Vec<OutcomeShift>,
+    /// The uneven and the slight rises, in the same order.
+    #[serde(skip)]
+    pub lesser_rises: Vec<OutcomeShift>,
+    #[serde(skip)]
+    pub(crate) ops_with_more_errors: Vec<Option<String>>,
+    pub mix_differs: bool,
+    /// Whether a file's latencies include a material share of failed requests.
+    pub latencies_include_failures: bool,
+    /// For A and for B: whether a material share of the scheduled requests was never sent.
+    #[serde(skip)]
+    pub has_unsent_load: [bool; 2],
+    /// Set if the browser's own delay could explain the difference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub browser_limit: Option<BrowserLimit>,
+}
+
+impl WorkDifference {
+    pub fn between(baseline: &RunView, other: &RunView) -> WorkDifference {
+        WorkDifference::between_groups([&[baseline], &[other]])
+    }
+
+    pub fn between_groups(groups: [&[&RunView]; 2]) -> WorkDifference {
+        let [a, b] =
+            groups.map(|runs| Vec::from_iter(runs.iter().map(|run| RunResponses::of_run(run))));
+        WorkDifference {
+            latencies_include_failures: groups.into_iter().flatten().any(|run| {
+                run.latencies_include_failures() && run.total.error_share() > MIN_ERROR_RISE
+            }),
+            has_unsent_load: groups.map(|runs| mostly_unsent(runs.iter().map(|run| &run.file))),
+            browser_limit: BrowserLimit::between(groups),
+            ..WorkDifference::between_responses([&a, &b])
+        }
+    }
+
+    /// Each side has the responses of its runs or periods.
+    pub fn between_responses(sides: [&[RunResponses]; 2]) -> WorkDifference {
+        let sums = sides.map(RunResponses::sum);
+        let [a, b] = [&sums[0].by_op, &sums[1].by_op];
+        let shared = Vec::from_iter(a.keys().filter(|op| b.contains_key(*op)));
+        // A tool's summary has one operation, under any name, for all requests.
+        let is_summary = shared.is_empty() && a.len().min(b.len()) <= 1;
+        let mix_differs = !is_summary && (shared.is_empty() || mixes_differ([a, b]));
+        let mut all = Vec::new();
+        for class in [ResponseClass::Errors, ResponseClass::NotFound, ResponseClass::Conflicts] {
+            let total = (class == ResponseClass::Errors || !mix_differs).then_some(None);
+            let scopes = total.into_iter().chain(shared.iter().map(|op| Some(op.as_str())));
+            all.extend(scopes.filter_map(|op| OutcomeShift::find(class, op, sides, &sums)));
+        }
+        let rank = |shift: &OutcomeShift| (shift.rise() < 0.0, shift.op.is_some());
+        all.sort_by(|a, b| rank(a).cmp(&rank(b)).then(b.rise().abs().total_cmp(&a.rise().abs())));
+        let (shifts, lesser_rises) = all
+            .into_iter()
+            .partition(|shift| matches!(shift.kind, ShiftKind::Repeated | ShiftKind::Counted));
+        let has_more_errors = |op: &Option<String>| {
+            let [a, b] =
+                sums.each_ref().map(|sum| sum.of(op.as_deref()).copied().unwrap_or_default());
+            b.share(ResponseClass::Errors) > a.share(ResponseClass::Errors) + ERROR_SHARE_TOLERANCE
+        };
+        let ops = [None].into_iter().chain(shared.into_iter().cloned().map(Some));
+        WorkDifference {
+            shifts,
+            lesser_rises,
+            ops_with_more_errors: ops.filter(has_more_errors).collect(),
+            mix_differs,
+            ..WorkDifference::default()
+        }
+    }
+
+    /// Whether the share of errors is noticeably higher among a metric's requests, even by chance.
+    /// A rate depends on all requests.
+    pub fn has_more_errors(&self, metric: &Metric) -> bool {
+        let applies = |op: &Option<String>| {
+            op.as_deref() == metric.operation() || op.is_none() && !metric.is_latency()
+        };
+        self.ops_with_more_errors.iter().any(applies)
+    }
+
+    /// Rises come first.
+    pub fn all_shifts(&self) -> impl Iterator<Item = &OutcomeShift> {
+        let (rises, falls) = self.shifts.split_at(self.shifts.partition_point(|s| s.rise() > 0.0));
+        rises.iter().chain(&self.lesser_rises).chain(falls)
+    }
+
+    /// The large shifts that affect an operation, or all together.
+    pub fn shifts_of(&self, op: Option<&str>) -> impl Iterator<Item = &OutcomeShift> {
+        self.shifts.iter().filter(move |shift| op.is_none() || shift.op.as_deref() == op)
+    }
+
+    pub fn lesser_rise(&self, op: Option<&str>) -> Option<&OutcomeShift> {
+        self.lesser_rises.iter().find(|shift| op.is_none() || shift.op.as_deref() == op)
+    }
+
+    pub fn has_rise(&self) -> bool {
+        self.all_shifts().any(|shift| shift.rise() > 0.0)
+    }
+}
+
+/// Whether most of these runs or periods have left load unsent. One stall does not count.
+pub(crate) fn mostly_unsent<'a>(runs: impl ExactSizeIterator<Item = &'a RunFile>) -> bool {
+    let count = runs.len();
+    2 * runs.filter(|run| run.describe_unsent_load().is_some()).count() > count
+}
+
+/// What is wrong with the change of a latency between two groups of runs, if anything.
+pub(crate) fn find_flaw(
+    estimate: &Estimate,
+    groups: [&[&RunView]; 2],
+    measure: Measure,
+) -> Option<Reason> {
+    if !estimate.metric.is_latency() {
+        return None;
+    }
+    if is_within_rounding(estimate.values, &groups.concat()) {
+        return Some(Reason::Rounding);
+    }
+    let is_common_percentile = estimate.metric.operation().is_none();
+    (is_common_percentile && is_beyond_each_operation(estimate.ratio, groups, measure))
+        .then_some(Reason::Mix)
+}
+
+/// Whether a latency of several operations together has changed by a `ratio` that no percentile of
+/// any operation comes near. A slight change of the mix does that, if it moves a percentile across
+/// the gap between a fast and a slow operation.
+fn is_beyond_each_operation(ratio: f64, groups: [&[&RunView]; 2], measure: Measure) -> bool {
+    const TOLERANCE: f64 = 1.25;
+    let ops = groups[0].first().map(|run| run.op_names()).unwrap_or_default();
+    let typical = |runs: &[&RunView], op: &str, percentile: Percentile| {
+        let rows = runs.iter().flat_map(|run| &run.by_op);
+        let values = rows
+            .filter(|row| row.op.as_deref() == Some(op))
+            .filter_map(|row| row.latency(measure).percentile_us_if_enough_samples(percentile));
+        geometric_mean(&Vec::from_iter(values.map(|us| us.max(1) as f64)))
+    };
+    let ratios_of = |op: &&str| {
+        Vec::from_iter(Percentile::ALL.into_iter().filter_map(|percentile| {
+            Some(typical(groups[1], op, percentile)? / typical(groups[0], op, percentile)?)
+        }))
+    };
+    let by_op = Vec::from_iter(ops.iter().map(ratios_of).filter(|ratios| !ratios.is_empty()));
+    let mut ratios = by_op.iter().flatten();
+    by_op.len() > 1
+        && (ratios.clone().all(|part| ratio > part * TOLERANCE)
+            || ratios.all(|part| ratio < part / TOLERANCE))
+}
+
+/// The two shares, and their difference in standard errors.
+fn compare_shares(counts: [u64; 2], totals: [u64; 2]) -> ([f64; 2], f64) {
+    let ([a, b], [m, n]) = (counts.map(|count| count as f64), totals.map(|total| total as f64));
+    let pooled = (a + b) / (m + n);
+    ([a / m, b / n], (b / n - a / m).abs() / (pooled * (1.0 - pooled) * (1.0 / m + 1.0 / n)).sqrt())
+}
+
+fn mixes_differ(sides: [&BTreeMap<String, ResponseCounts>; 2]) -> bool {
+    let totals = sides.map(|ops| ops.values().map(|op| op.issued).fold(0, u64::saturating_add));
+    let only_in_b = sides[1].keys().filter(|op| !sides[0].contains_key(*op));
+    let mut moved = 0.0;
+    for op in sides[0].keys().chain(only_in_b) {
+        let counts = sides.map(|ops| ops.get(op).map_or(0, |op| op.issued));
+        let ([before, after], standard_errors) = compare_shares(counts, totals);
+        // Equal plans must practically never count as different.
+        if standard_errors > MIN_STANDARD_ERRORS + 1.0 {
+            // Even a rare operation can make up the slowest percent.
+            let is_new_or_gone = counts.contains(&0) && before.max(after) > 0.005;
+            moved += if is_new_or_gone { 1.0 } else { (after - before).abs() / 2.0 };
+        }
+    }
+    moved >= MIN_MIX_DIFFERENCE
+}
+
+/// Whether the rounding in one of these runs' files could explain the difference of two latencies.
+fn is_within_rounding([a_us, b_us]: [f64; 2], runs: &[&RunView]) -> bool {
+    let steps = runs
+        .iter()
+        .filter_map(|run| run.file.environment.get(LATENCY_STEP_US)?.parse::<f64>().ok());
+    steps.reduce(f64::max).is_some_and(|step| a_us != b_us && (a_us - b_us).abs() <= step)
+}

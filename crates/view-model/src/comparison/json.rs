@@ -1,0 +1,48 @@
+//! The JSON of `fwit compare --json` and `window.fwit.compare`. docs/automation.md describes it.
+
+use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::run::compare::RunComparison;
+use fwit_analysis::run::view::{Percentile, RunView};
+use serde::Serialize;
+
+use super::caveats::list_caveats;
+use super::headline::{HeadlineInput, comparison_answer};
+
+#[derive(Serialize)]
+struct ComparisonJson<'a> {
+    answer: &'a str,
+    #[serde(flatten)]
+    comparison: &'a RunComparison,
+    notes: Vec<String>,
+    findings: Vec<&'a String>,
+    groups: &'a GroupTable<'a>,
+}
+
+pub fn comparison_json(
+    comparison: &RunComparison,
+    runs: &[&RunView],
+    grouping: &Grouping,
+) -> String {
+    let measure = comparison.measure;
+    let names = &grouping.run_names(runs);
+    let table_of =
+        |grouping| GroupTable::new(grouping, runs, measure, Percentile::P50, Some(comparison));
+    let groups = &table_of(grouping);
+    // Headlines call single runs by their own names.
+    let single_runs = Grouping::of_single_runs(names.clone());
+    let renamed = grouping.is_by_single_run.then(|| table_of(&single_runs));
+    let table = renamed.as_ref().unwrap_or(groups);
+    let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
+    let mut caveats = list_caveats(input);
+    let notes = caveats.lines();
+    let answer = &comparison_answer(input, &mut caveats).headline.text;
+    let findings = [answer].into_iter().chain(&comparison.interval_problems).collect();
+    fwit_plan::json::to_compact_string(&ComparisonJson {
+        answer,
+        comparison,
+        notes,
+        findings,
+        groups,
+    })
+}
