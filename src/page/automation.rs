@@ -5,8 +5,6 @@ use super::state::read_data_file;
 use std::rc::Rc;
 
 use fwit_analysis::grouping::GroupingChoice;
-use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::run::view::Percentile;
 use js_sys::{Array, Error, Function, JSON, Object, Promise, Reflect};
 use leptos::prelude::WithUntracked;
 use leptos::prelude::*;

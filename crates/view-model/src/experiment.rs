@@ -137,8 +137,7 @@ pub fn verdict_label(m: &MetricComparison) -> String {
         (ReportedVerdict::Different, false) => "worse".into(),
         (ReportedVerdict::DifferentMarginOpen, true) => "better, by an uncertain amount".into(),
         (ReportedVerdict::DifferentMarginOpen, false) => "worse, by an uncertain amount".into(),
-        (ReportedVerdict::SmallerThanMargin, true) => "better, by less than the margin".into(),
-        (ReportedVerdict::SmallerThanMargin, false) => "worse, by less than the margin".into(),
+        (ReportedVerdict::SmallerThanMargin, _) => "within the margin".into(),
         (verdict, _) => verdict.label().into(),
     }
 }

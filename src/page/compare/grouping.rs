@@ -118,8 +118,7 @@ pub(super) fn open_row(
     )?;
     let mut runs = compared.with_only(&row.runs.concat());
     let present = Vec::from_iter(
-        grouping
-            .styles()
+        fwit_view_model::comparison::compared_runs::RunStyle::for_names(&grouping.names)
             .into_iter()
             .zip(&row.runs)
             .filter(|(_, group)| !group.is_empty())

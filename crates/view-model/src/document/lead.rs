@@ -42,7 +42,7 @@ pub(super) fn split_warnings(blocks: Vec<Block>) -> (Option<Block>, Vec<Block>) 
 /// One line each for problems, checks, subscriber events and the health of the measurement.
 pub(super) fn status_notes(run: &RunView) -> Vec<Block> {
     // The verdict of a run with a fault already reports its outage.
-    let has_fault_verdict = crate::run::verdict::fault_headline(run).is_some();
+    let has_fault_verdict = crate::run::verdict::describe_faults(run).is_some();
     let is_repeated = |line: &String| {
         has_fault_verdict && run.outages.iter().any(|outage| outage.to_warning() == *line)
     };

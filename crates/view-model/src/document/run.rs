@@ -189,7 +189,7 @@ pub fn run_headline(run: &RunView) -> String {
 /// The verdict of a rolling fault names the failed check itself.
 fn failed_check_headline(run: &RunView) -> Option<String> {
     checks::failed_check_headline(&run.file.checks)
-        .filter(|_| rolling::rolling_headline(run).is_none())
+        .filter(|_| rolling::describe_rolling_fault(run).is_none())
 }
 
 fn first_screen_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {

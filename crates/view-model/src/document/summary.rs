@@ -34,7 +34,7 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     let health = &run.file.health;
     let (label, reason) = messages::run_health_label_and_reason(run);
     let is_distorted = health.verdict != HealthVerdict::Healthy || run.is_simulated();
-    let has_fault_verdict = crate::run::verdict::fault_headline(run).is_some();
+    let has_fault_verdict = crate::run::verdict::describe_faults(run).is_some();
     let is_repeated = |line: &&String| {
         has_fault_verdict && run.outages.iter().any(|outage| outage.to_warning() == **line)
     };

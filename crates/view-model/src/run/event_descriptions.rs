@@ -14,7 +14,7 @@ const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
 
 /// Describes the effect of the worst fault in the measured window. If the run injected no faults,
 /// elections count as faults.
-pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
+pub(crate) fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
     let of_kind = |kind| {
         let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.file.window.warmup_s);
         measured.filter(|e| e.kind == kind).collect::<Vec<_>>()
@@ -50,19 +50,14 @@ pub(crate) fn describe_worst_fault(run: &RunView) -> Option<String> {
         }
         ThroughputRecovery::Never => Some("throughput did not recover by the end".into()),
     };
-    let effects: Vec<String> = writes.into_iter().chain(throughput).collect();
-    let others = match faults.len() {
-        1 => String::new(),
-        n => format!(" This was the worst of {n} faults."),
-    };
-    (!effects.is_empty()).then(|| {
-        format!(
-            "After “{}” at {}, {}.{others}",
-            worst.description,
-            format_elapsed(worst.at_s),
-            effects.join(", and ")
-        )
-    })
+    let mut effects = writes.into_iter().chain(throughput);
+    let (fault, time) = (&worst.description, format_elapsed(worst.at_s));
+    let mut sentences = vec![format!("After “{fault}” at {time}, {}.", effects.next()?)];
+    sentences.extend(effects.map(|effect| fwit_quantities::units::capitalize(&effect) + "."));
+    sentences.extend(
+        (faults.len() > 1).then(|| format!("This was the worst of {} faults.", faults.len())),
+    );
+    Some(sentences)
 }
 
 /// The leaders, and the effects of elections; one sentence each.

@@ -20,8 +20,8 @@ fn steps(run: &RunView) -> impl Iterator<Item = &RollingStep> {
         .flat_map(|rolling| &rolling.steps)
 }
 
-/// One verdict for the whole run: it passes only if all its checks do.
-pub(crate) fn rolling_headline(run: &RunView) -> Option<String> {
+/// One verdict for the whole run, followed by the effects. It passes only if all its checks do.
+pub(crate) fn describe_rolling_fault(run: &RunView) -> Option<Vec<String>> {
     let fault = run.file.faults.iter().find(|fault| fault.rolling.is_some())?;
     let checks = &run.file.checks;
     let own =
@@ -38,13 +38,11 @@ pub(crate) fn rolling_headline(run: &RunView) -> Option<String> {
         _ => own.detail.clone(),
     };
     let errors = format_count_with_noun(steps(run).map(|step| step.errors).sum(), "request");
-    let effects = match steps(run).filter_map(|step| step.outage_us).max() {
-        Some(outage) => {
-            format!(" The longest write outage was {}, and {errors} failed.", Micros(outage))
-        }
-        None => String::new(),
-    };
-    Some(format!("“{action}” {verdict}: {}.{effects}", reason.trim_end_matches('.')))
+    let effects = steps(run).filter_map(|step| step.outage_us).max().map(|outage| {
+        format!("The longest write outage was {}, and {errors} failed.", Micros(outage))
+    });
+    let headline = format!("“{action}” {verdict}: {}.", reason.trim_end_matches('.'));
+    Some([headline].into_iter().chain(effects).collect())
 }
 
 /// Two nodes that are down at once may explain an outage that one would not cause.

@@ -6,6 +6,7 @@ use fwit_analysis::run::view::{
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 
+use super::event_descriptions::{describe_election_outcome, describe_worst_fault};
 use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
 use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
 use super::{capacity, rolling};
@@ -31,10 +32,11 @@ pub const NEAR_READS_BUTTON_LABEL: &str = "Try reading from followers";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
-    /// The effect of a fault, or else the failing nodes and the median latencies. Empty if no
-    /// request succeeded.
+    /// One sentence: the effect of a fault, or else the failing nodes, or the median latencies.
+    /// Empty if no request succeeded.
     pub headline: String,
-    /// The largest latency component, if it is large enough to mention. After a fault, the medians.
+    /// The second line: what else is most important, such as the groups of clients or the largest
+    /// latency component.
     pub cause: Option<String>,
     /// Whether reads might be faster at nodes other than the leader, which an experiment can test.
     pub suggests_near_reads: bool,
@@ -42,84 +44,75 @@ pub struct RunVerdict {
     pub states_only_medians: bool,
 }
 
+impl RunVerdict {
+    /// The most important sentence comes first.
+    fn from_sentences(sentences: impl IntoIterator<Item = String>) -> RunVerdict {
+        const MAX_SENTENCES_OF_CAUSE: usize = 2;
+        let mut sentences = sentences.into_iter();
+        RunVerdict {
+            headline: sentences.next().unwrap_or_default(),
+            cause: sentences.take(MAX_SENTENCES_OF_CAUSE).reduce(|line, next| line + " " + &next),
+            ..RunVerdict::default()
+        }
+    }
+}
+
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
-    if let Some(headline) = rolling::rolling_headline(run) {
-        return RunVerdict {
-            headline,
-            cause: rolling::describe_overlapping_faults(run),
-            ..RunVerdict::default()
-        };
+    if let Some(sentences) = rolling::describe_rolling_fault(run).and(describe_faults(run)) {
+        return RunVerdict::from_sentences(sentences);
     }
+    let failing_nodes = describe_failing_nodes(run);
     if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.file.capacity.is_none() {
         // The latency of the few successful requests is not representative.
         let headline =
             format!("{} of the requests failed.", format_percent(run.total.error_share()));
-        return RunVerdict {
-            headline,
-            cause: describe_failing_nodes(run),
-            ..RunVerdict::default()
-        };
+        return RunVerdict::from_sentences([headline].into_iter().chain(failing_nodes));
     }
     if let Some(reason) = &run.inconclusive_reason {
-        return RunVerdict {
-            headline: format!("Inconclusive: {reason}."),
-            ..RunVerdict::default()
-        };
+        return RunVerdict::from_sentences([format!("Inconclusive: {reason}.")]);
     }
     if run.total.successes() == 0 {
         return RunVerdict::default();
     }
     if let Some(found) = &run.file.capacity {
-        let (headline, cause) =
-            (capacity::capacity_headline(found), Some(capacity::capacity_reason(found)));
-        return RunVerdict { headline, cause, ..RunVerdict::default() };
+        return RunVerdict::from_sentences([
+            capacity::capacity_headline(found),
+            capacity::capacity_reason(found),
+        ]);
     }
     let shifted = describe_latency_shift_after_event(run);
-    // The final leader does not explain the latency before an event.
-    let leader = || describe_latency_cause(run).filter(|_| shifted.is_none());
-    let slow_node = run
-        .file
-        .nodes
-        .iter()
-        .filter(|node| node.leads != Some(true))
-        .find_map(|node| describe_slow_node(run, node));
-    let (cause, near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
-    let states_only_medians = shifted.is_none() && describe_failing_nodes(run).is_none();
+    let has_shifted = shifted.is_some();
     let speed = shifted
         .or_else(|| describe_median_latencies(run))
         .unwrap_or_else(|| crate::run::messages::describe_run_totals(run));
-    let headline =
-        describe_failing_nodes(run).into_iter().chain([speed]).collect::<Vec<_>>().join(" ");
-    if let Some(fault) = fault_headline(run) {
+    if let Some(mut sentences) = describe_faults(run) {
         // A new leader explains why the medians before and after differ.
         let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
-        let last = elections.last().map(|last| {
-            format!(" {}.", crate::run::event_descriptions::describe_election_outcome(&last))
-        });
-        return RunVerdict {
-            headline: fault,
-            cause: Some(headline + &last.unwrap_or_default()),
-            ..RunVerdict::default()
-        };
+        sentences.extend(elections.last().map(|last| describe_election_outcome(&last) + "."));
+        return RunVerdict::from_sentences(
+            sentences.into_iter().chain(failing_nodes).chain([speed]),
+        );
     }
-    if let Some(kind) = dividing_kind(run).filter(|_| describe_failing_nodes(run).is_none())
-        && let Some(groups) = describe_client_groups(run, kind)
+    // The final leader does not explain the latency before an event.
+    let leader = || describe_latency_cause(run).filter(|_| !has_shifted);
+    let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
+    let slow_node = followers.find_map(|node| describe_slow_node(run, node));
+    let (cause, suggests_near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
+    let states_only_medians = !has_shifted && failing_nodes.is_none();
+    let kind = dividing_kind(run).filter(|_| failing_nodes.is_none());
+    if let Some((kind, groups)) =
+        kind.and_then(|kind| Some((kind, describe_client_groups(run, kind)?)))
     {
-        let cause =
-            Vec::from_iter([headline].into_iter().chain(describe_cause(run, kind).or(cause)))
-                .join(" ");
-        return RunVerdict {
-            headline: format!("{groups} (means)."),
-            cause: Some(cause),
-            ..RunVerdict::default()
-        };
+        let sentences = [speed, format!("{groups} (means).")]
+            .into_iter()
+            .chain(describe_cause(run, kind).or(cause));
+        return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
     }
     RunVerdict {
-        headline,
-        cause,
-        suggests_near_reads: near_reads.unwrap_or_default(),
+        suggests_near_reads: suggests_near_reads.unwrap_or_default(),
         states_only_medians,
+        ..RunVerdict::from_sentences(failing_nodes.into_iter().chain([speed]).chain(cause))
     }
 }
 
@@ -139,15 +132,17 @@ fn describe_latency_shift_after_event(run: &RunView) -> Option<String> {
     })
 }
 
-/// The effect of the worst fault. If a fault was not injected, its apparent effect is coincidence.
-pub(crate) fn fault_headline(run: &RunView) -> Option<String> {
+/// The effects of the worst fault, the most important first. If a fault was not injected, its
+/// apparent effect is coincidence.
+pub(crate) fn describe_faults(run: &RunView) -> Option<Vec<String>> {
     let is_injected = run.file.faults.iter().all(|fault| fault.failed == 0);
-    let effect = rolling::rolling_headline(run).or_else(|| {
-        crate::run::event_descriptions::describe_worst_fault(run).filter(|_| is_injected)
-    });
-    let sentences: Vec<String> =
-        effect.into_iter().chain(rolling::describe_overlapping_faults(run)).collect();
-    (!sentences.is_empty()).then(|| sentences.join(" "))
+    let mut sentences = rolling::describe_rolling_fault(run)
+        .or_else(|| describe_worst_fault(run).filter(|_| is_injected))
+        .unwrap_or_default();
+    if let Some(overlap) = rolling::describe_overlapping_faults(run) {
+        sentences.insert(sentences.len().min(1), overlap);
+    }
+    (!sentences.is_empty()).then_some(sentences)
 }
 
 fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
@@ -356,7 +351,8 @@ mod tests {
     fn headline_starts_with_failing_node() {
         let mut run = run_with_distant_leader();
         run.file.nodes[2] = node_with_rtt("n3", None, false);
-        assert!(run_verdict(&run).headline.starts_with("n3 did not respond. Reads take"));
+        assert_eq!(run_verdict(&run).headline, "n3 did not respond.");
+        assert!(run_verdict(&run).cause.unwrap().starts_with("Reads take"));
         run.file.nodes[2] = node_with_rtt("n3", Some(4_000), false);
         let mut outcomes = [0; RequestOutcome::COUNT];
         outcomes[RequestOutcome::Unavailable.index()] = 90;
@@ -452,10 +448,11 @@ mod tests {
             WriteGap { from_s: 19.0, until_s: 21.0 },
         ];
         run.file.leadership = Some(LeadershipHistory { gaps, ..LeadershipHistory::default() });
+        let RunVerdict { headline, cause, .. } = run_verdict(&run);
+        assert_eq!(headline, "After “kill n1” at 0:12, no write was acknowledged for 1.20 s.");
         assert_eq!(
-            run_verdict(&run).headline,
-            "After “kill n1” at 0:12, no write was acknowledged for 1.20 s, and throughput \
-             recovered in about 3 s. This was the worst of 2 faults."
+            cause.unwrap(),
+            "Throughput recovered in about 3 s. This was the worst of 2 faults."
         );
     }
 }
