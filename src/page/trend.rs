@@ -185,7 +185,7 @@ fn render_steps(trend: &RunTrend) -> impl IntoView + use<> {
         Some(view! {
             <li>
                 <span class=class>{verdict}</span>
-                {format!(" {} ", describe_step(step, &after.label()))}
+                {format!(" {} ", describe_step(step, &after.label(), trend.steps.last() == Some(step)))}
                 <a href=href>"Compare before and after"</a>
             </li>
         })

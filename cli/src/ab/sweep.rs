@@ -12,12 +12,12 @@ use fwit_analysis::sweep::{
     short_name_of_path,
 };
 use fwit_plan::plan::Plan;
-use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_quantities::ratio::format_ratio_range;
 use fwit_quantities::units::Micros;
 use fwit_view_model::document::{
     Block, Document, DocumentTable, TableCell, TextStyle, number_column, text_block, text_column,
 };
-use fwit_view_model::experiment::experiment_headline;
+use fwit_view_model::experiment::{experiment_headline, format_metric_change, verdict_tone};
 use fwit_view_model::run::checks::describe_check;
 use fwit_view_model::run::messages::format_planned_duration;
 use serde_json::json;
@@ -235,20 +235,9 @@ fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
             names.push(&metric.name);
         }
     }
-    let cell = |metric: &MetricComparison| {
-        let direction = match (metric.is_relevant_difference(), metric.improves) {
-            (false, _) => "",
-            (_, true) => " better",
-            _ => " worse",
-        };
-        let change = metric.difference.map_or_else(
-            || format_ratio_short(metric.ratio),
-            |difference| metric.unit.format_signed(difference.mean),
-        );
-        TableCell {
-            interval: metric.ci95.map(|[low, high]| format_ratio_range(low, high)),
-            ..(change + direction).into()
-        }
+    let cell = |metric: &MetricComparison| TableCell {
+        interval: metric.ci95.map(|[low, high]| format_ratio_range(low, high)),
+        ..TableCell::with_tone(format_metric_change(metric), verdict_tone(metric))
     };
     let rows = labels.iter().zip(views).map(|(label, view)| {
         [label.into()]

@@ -23,7 +23,7 @@ use fwit_chart::paired::{PairedPeriodsChart, PeriodPoint};
 use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
 use fwit_chart::scale::ScaleKind;
 use fwit_chart::scene::MarkerShape;
-use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
 use fwit_quantities::units::format_three_significant_digits;
 
 /// A value of a metric with its unit.
@@ -42,6 +42,15 @@ fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
 /// A ratio as a change: `+4.2 %`, `2.00 times`.
 pub fn format_ratio_change(ratio: f64) -> String {
     format_ratio_short(ratio)
+}
+
+/// In words if it is proven and matters.
+pub fn format_metric_change(m: &MetricComparison) -> String {
+    match m.difference {
+        Some(difference) => m.unit.format_signed(difference.mean),
+        None if m.is_relevant_difference() => describe_ratio(m.ratio, m.unit.ratio_wording()),
+        None => format_ratio_change(m.ratio),
+    }
 }
 
 /// Formats a confidence interval of ratios as changes; a dash if there is none.

@@ -1,6 +1,6 @@
 //! Tests metrics pair by pair, and writes their verdicts in the fields of an experiment's file.
 
-use fwit_quantities::ratio::format_ratio_short;
+use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_stats::error::StatsError;
 use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
@@ -197,13 +197,17 @@ impl PairTests<'_> {
             let change = format_ratio_short(estimate.ratio);
             return format!("{name}: {change} is significant alone, but not among all tests");
         }
-        let Some(difference) = difference else { return result.text.clone() };
+        // The test's own text calls a lower value faster.
+        let has_words = paired.metric.is_latency() || paired.metric.is_higher_better();
+        let interval = match (difference, estimate.interval) {
+            (Some(difference), _) => difference.format_interval(paired.unit),
+            (None, Some([low, high])) if !has_words => format_ratio_range(low, high),
+            _ => return result.text.clone(),
+        };
         let [a, b] = estimate.values.map(|value| paired.unit.format(value));
         format!(
-            "{name}: {b} with {} instead of {a} with {} (95 % confidence interval of the difference: {})",
-            self.variants.b,
-            self.variants.a,
-            difference.format_interval(paired.unit)
+            "{name}: {b} with {} instead of {a} with {} (95 % confidence interval of the change: {interval})",
+            self.variants.b, self.variants.a
         )
     }
 

@@ -62,6 +62,8 @@ pub struct Estimate {
     pub flaw: Option<Reason>,
     /// Whether a value comes from the coarse data of a link.
     pub is_approximate: bool,
+    /// Whether the larger value is only a lower bound, so that the change is at least this large.
+    pub is_lower_bound: bool,
 }
 
 impl Estimate {
@@ -76,6 +78,7 @@ impl Estimate {
             basis: Basis::SingleRuns,
             flaw: None,
             is_approximate: false,
+            is_lower_bound: false,
         }
     }
 

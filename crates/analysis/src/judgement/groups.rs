@@ -182,8 +182,7 @@ impl<'a> GroupTable<'a> {
             cell.is_disturbed = is_disturbed;
             cell.judgement = judge(evidence, Policy::Report);
             for (index, metric) in metrics.iter().enumerate() {
-                let has_ratio =
-                    |judged: &&JudgedMetric| judged.estimate.flaw != Some(Reason::LowerBound);
+                let has_ratio = |judged: &&JudgedMetric| !judged.estimate.is_lower_bound;
                 cell.metrics[index].change =
                     cell.judged(metric).filter(has_ratio).map(GroupChange::new);
             }
@@ -245,15 +244,23 @@ impl Estimator<'_> {
             let [before, after] = cells.map(|cell| &cell.metrics[index]);
             let mut estimate = Estimate::new(metric.clone(), [before.typical?, after.typical?]);
             estimate.is_approximate = before.is_approximate || after.is_approximate;
-            if before.is_lower_bound || after.is_lower_bound {
-                return Some(Estimate { flaw: Some(Reason::LowerBound), ..estimate });
+            let (smaller, larger) =
+                if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
+            estimate.is_lower_bound = larger.is_lower_bound;
+            if smaller.is_lower_bound || larger.is_lower_bound && !estimate.is_large() {
+                return Some(Estimate {
+                    is_lower_bound: true,
+                    flaw: Some(Reason::LowerBound),
+                    ..estimate
+                });
             }
             let limits = sides.map(|runs| runs[0].file.capacity.as_ref().map(|found| &found.limit));
             estimate.flaw = (limits[0] != limits[1])
                 .then_some(Reason::OtherLimit)
                 .or_else(|| find_flaw(&estimate, sides, self.measure));
-            let test =
-                self.variances[index].test_ratio(&before.values, &after.values).or_else(|| {
+            let test = self.variances[index]
+                .test_ratio(before.exact_values(), after.exact_values())
+                .or_else(|| {
                     test_capacities(sides).filter(|_| metric.statistic == Statistic::Capacity)
                 });
             let needs_samples = metric.is_tail() || test.is_none();

@@ -6,7 +6,7 @@ use fwit_stats::verdict::SIGNIFICANCE_LEVEL;
 use super::browser_limit::BrowserLimit;
 use super::evidence::{Basis, Estimate, Evidence, Reason};
 use super::metric::{Metric, Scope, Statistic};
-use super::work::{OutcomeShift, ResponseClass, ShiftKind, WorkDifference};
+use super::work::{MIN_ERROR_RISE, OutcomeShift, ResponseClass, ShiftKind, WorkDifference};
 
 /// Without an interval, a value must change by this share, and a tail by this factor.
 const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
@@ -125,10 +125,8 @@ pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) 
     let objection = match measured {
         Outcome::Equivalent => hidden_by.or(browser),
         Outcome::Worse if policy == Policy::Gate => estimate.flaw.or(browser),
-        Outcome::Better => what_could_explain(estimate, work).or_else(|| {
-            let rise = work.lesser_rise(judged_operation(&estimate.metric))?;
-            Some(Reason::Responses(rise.class))
-        }),
+        Outcome::Better => what_could_explain(estimate, work)
+            .or_else(|| what_prevents_better(&estimate.metric, certainty, work)),
         _ => what_could_explain(estimate, work),
     };
     let is_not_worse = match measured {
@@ -225,10 +223,10 @@ fn what_distorts(metric: &Metric, work: &WorkDifference) -> Option<Reason> {
 fn what_could_explain(estimate: &Estimate, work: &WorkDifference) -> Option<Reason> {
     let Estimate { metric, flaw, .. } = estimate;
     let looks_better = estimate.looks_better();
-    // Failed requests are not part of the throughput, so fewer of them can't lower it.
+    // Failed requests are in neither latency nor throughput, so fewer of them excuse nothing.
     let shift = work.shifts_of(judged_operation(metric)).find(|shift| {
         (shift.rise() > 0.0) == looks_better
-            && (looks_better || metric.is_latency() || shift.class != ResponseClass::Errors)
+            && (looks_better || shift.class != ResponseClass::Errors)
     });
     let has_less_load = metric.is_latency() && work.has_unsent_load[usize::from(looks_better)];
     (shift.map(|shift| Reason::Responses(shift.class)))
@@ -236,6 +234,18 @@ fn what_could_explain(estimate: &Estimate, work: &WorkDifference) -> Option<Reas
         .or(what_distorts(metric, work))
         .or(has_less_load.then_some(Reason::UnsentLoad))
         .or(*flaw)
+}
+
+fn what_prevents_better(
+    metric: &Metric,
+    certainty: Certainty,
+    work: &WorkDifference,
+) -> Option<Reason> {
+    // Few requests prove neither the gain nor the errors.
+    let is_doubtful =
+        certainty == Certainty::Unconfirmed && work.error_rise(metric) > MIN_ERROR_RISE;
+    let class = work.lesser_rise(judged_operation(metric)).map(|rise| rise.class);
+    class.or(is_doubtful.then_some(ResponseClass::Errors)).map(Reason::Responses)
 }
 
 fn what_could_hide_a_regression(metric: &Metric, work: &WorkDifference) -> Option<Reason> {

@@ -76,7 +76,11 @@ impl Metric {
 impl Estimate {
     /// `48 % slower`.
     pub fn describe_size(&self) -> String {
-        let mark = if self.is_approximate { "≈" } else { "" };
+        let mark = match self {
+            Estimate { is_lower_bound: true, .. } => ">",
+            Estimate { is_approximate: true, .. } => "≈",
+            _ => "",
+        };
         format!("{mark}{}", describe_ratio(self.ratio, self.metric.unit.ratio_wording()))
     }
 

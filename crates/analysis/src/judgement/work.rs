@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::browser_limit::BrowserLimit;
 use super::evidence::{Estimate, Reason};
-use super::metric::Metric;
+use super::metric::{Metric, Scope};
 use crate::run::view::{Measure, Percentile, RunFile, RunView};
 
 /// Two shares of counted requests differ from this many standard errors on. A comparison tests
@@ -18,9 +18,7 @@ use crate::run::view::{Measure, Percentile, RunFile, RunView};
 const MIN_STANDARD_ERRORS: f64 = 3.0;
 /// The same for the variation between runs or periods, as a p-value.
 const MAX_P_BETWEEN_RUNS: f64 = 0.01;
-const MIN_ERROR_RISE: f64 = 0.01;
-/// See [`WorkDifference::has_more_errors`].
-const ERROR_SHARE_TOLERANCE: f64 = 0.001;
+pub(super) const MIN_ERROR_RISE: f64 = 0.01;
 /// Healthy runs differ in “not found” and conflicts too, for example with more clients.
 const MIN_MISS_RISE: f64 = 0.2;
 /// Mixes differ if at least this share of the requests has moved to other operations.
@@ -214,8 +212,9 @@ pub struct WorkDifference {
     /// The uneven and the slight rises, in the same order.
     #[serde(skip)]
     pub lesser_rises: Vec<OutcomeShift>,
+    /// Each rise of the share of errors, proven or not, in all requests or in an operation.
     #[serde(skip)]
-    pub(crate) ops_with_more_errors: Vec<Option<String>>,
+    pub(crate) error_rises: Vec<(Option<String>, f64)>,
     pub mix_differs: bool,
     /// Whether a file's latencies include a material share of failed requests.
     pub latencies_include_failures: bool,
@@ -264,28 +263,37 @@ impl WorkDifference {
         let (shifts, lesser_rises) = all
             .into_iter()
             .partition(|shift| matches!(shift.kind, ShiftKind::Repeated | ShiftKind::Counted));
-        let has_more_errors = |op: &Option<String>| {
+        let error_rise = |op: Option<String>| {
             let [a, b] =
                 sums.each_ref().map(|sum| sum.of(op.as_deref()).copied().unwrap_or_default());
-            b.share(ResponseClass::Errors) > a.share(ResponseClass::Errors) + ERROR_SHARE_TOLERANCE
+            let rise = b.share(ResponseClass::Errors) - a.share(ResponseClass::Errors);
+            (rise > 0.0).then_some((op, rise))
         };
         let ops = [None].into_iter().chain(shared.into_iter().cloned().map(Some));
         WorkDifference {
             shifts,
             lesser_rises,
-            ops_with_more_errors: ops.filter(has_more_errors).collect(),
+            error_rises: ops.filter_map(error_rise).collect(),
             mix_differs,
             ..WorkDifference::default()
         }
     }
 
-    /// Whether the share of errors is noticeably higher among a metric's requests, even by chance.
-    /// A rate depends on all requests.
+    /// How much the share of errors has risen among a metric's requests, even by chance. A rate
+    /// depends on all requests. For reads or writes, it is the largest rise of any operation.
+    pub(super) fn error_rise(&self, metric: &Metric) -> f64 {
+        let rises = self.error_rises.iter().filter(|(op, _)| {
+            op.as_deref() == metric.operation()
+                || op.is_none() && !metric.is_latency()
+                || matches!(metric.scope, Scope::Kind(_))
+        });
+        rises.map(|(_, rise)| *rise).fold(0.0, f64::max)
+    }
+
+    /// Whether that rise is noticeable at all.
     pub fn has_more_errors(&self, metric: &Metric) -> bool {
-        let applies = |op: &Option<String>| {
-            op.as_deref() == metric.operation() || op.is_none() && !metric.is_latency()
-        };
-        self.ops_with_more_errors.iter().any(applies)
+        const TOLERANCE: f64 = 0.001;
+        self.error_rise(metric) > TOLERANCE
     }
 
     /// Rises come first.

@@ -264,6 +264,17 @@ fn headlines_begin_with_what_makes_runs_unequal() {
             &[&healthy, &run(&[(0, 4, 200)]), &run(&[(0, 1, 503), (0, 1, 200), (0, 1, 200)])],
             "B is best: p50 2.0× faster; C is worse (unconfirmed).",
         ),
+        (
+            &[&run(&[(0, 8, 200), (0, 8, 200), (0, 1, 503)]), &run(&[(0, 40, 200)])],
+            "B: errors fell from 33.3 % to 0 %, but p50 5.0× slower",
+        ),
+        (
+            &[
+                &run(&[(0, 8, 200), (0, 8, 200), (0, 1, 503)]),
+                &run(&[(0, 4, 200), (0, 4, 200), (0, 800, 0)]),
+            ],
+            "B: p99 >100× slower, but p50 2.0× faster",
+        ),
         (&[&healthy, &faster], "Failed: the check “p95 < 1ms” with B."),
         (
             &[&run(&[(2, 8, 200), (2, 8, 409)]), &run(&[(2, 4, 200), (2, 4, 409), (2, 4, 409)])],

@@ -277,7 +277,9 @@ fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: Headl
             } else {
                 format!("{name} at {}", row.label)
             };
-            if let Some([low, high]) = cell.metrics[0].range().filter(|_| cell.is_disturbed) {
+            if let Some([low, high]) =
+                cell.metrics[0].range().filter(|[low, high]| cell.is_disturbed || *high > 2.0 * low)
+            {
                 let metric = &table.metrics[0];
                 let range =
                     format!("{} to {}", format_number(metric, low), format_value(metric, high));
@@ -303,8 +305,19 @@ fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: Headl
             format!("{} left out.", format_count_with_noun(*copies as u64, "duplicate run")),
         );
     }
-    let mut judged = table.cells.iter().flatten().flat_map(|cell| &cell.judgement.metrics);
-    if judged.any(|judged| judged.estimate.basis == Basis::SingleRuns) {
+    let cells = || table.cells.iter().flatten();
+    let main = &table.metrics[0];
+    if cells()
+        .filter_map(|cell| cell.judged(main))
+        .any(|judged| judged.estimate.basis == Basis::TooFewSamples)
+    {
+        caveats.add(
+            Cause::MissingValues,
+            format!("There are too few requests for a verdict on {}.", main.name),
+        );
+    }
+    let mut sizes = rows.iter().flat_map(|row| &row.runs).map(Vec::len);
+    if names.len() > 1 && sizes.any(|size| (1..MIN_REPEATS_FOR_INTERVAL).contains(&size)) {
         // Rows that are named by bare numbers may be repeats.
         let numbered = table.grouping.across.as_ref().filter(|across| {
             rows.iter().all(|row| row.label.parse::<u32>().is_ok())

@@ -208,8 +208,20 @@ fn curve_headline(table: &GroupTable) -> Headline {
     headline.below(errors)
 }
 
-/// `Since “night 10”: p50 40 % slower.`
-pub fn describe_step(step: &JudgedStep, run_name: &str) -> String {
+/// The main step, and the most important other one. `name_of` names a run of the series.
+pub fn steps_headline(steps: &[JudgedStep], name_of: impl Fn(usize) -> String) -> Option<Headline> {
+    let main = main_step(steps)?;
+    let others = steps.iter().filter(|step| step.run_after != main.run_after);
+    let other =
+        others.max_by(|a, b| a.conclusion().importance().total_cmp(&b.conclusion().importance()));
+    let describe = |step: &JudgedStep| {
+        describe_step(step, &name_of(step.run_after), steps.last() == Some(step))
+    };
+    Some(Headline { text: describe(main), reason: other.map(describe).unwrap_or_default() })
+}
+
+/// `Since “night 10”: p50 40 % slower.` Only the last step's level lasts to the end.
+pub fn describe_step(step: &JudgedStep, run_name: &str, is_last: bool) -> String {
     let changes = match step.conclusion() {
         Conclusion::NotComparable(reason, judged) if !judged.estimate.metric.counts_failures() => {
             reason.describe()
@@ -219,7 +231,7 @@ pub fn describe_step(step: &JudgedStep, run_name: &str) -> String {
                 .join(", ")
         }
     };
-    format!("Since “{run_name}”: {changes}.")
+    format!("{} “{run_name}”: {changes}.", if is_last { "Since" } else { "At" })
 }
 
 /// For single runs with equal settings, if they step to a new level in the order of their times.
@@ -240,7 +252,7 @@ fn step_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
     let steps = judge_steps(&Vec::from_iter(&figures));
     let step = main_step(&steps)?;
     Some(ComparisonAnswer {
-        headline: Headline::new(describe_step(step, &names[order[step.run_after]])),
+        headline: steps_headline(&steps, |run| names[order[run]].clone())?,
         findings: step.conclusion().findings().cloned().collect(),
         is_of_step: true,
     })

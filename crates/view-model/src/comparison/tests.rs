@@ -230,15 +230,23 @@ fn builds_without_a_common_load_stay_apart() {
 
 #[test]
 fn a_series_of_runs_gets_its_step() {
-    let mut random = RandomStream::new(1, "nights", 0);
-    let runs = Vec::from_iter((1..=14).map(|night| {
-        let factor = random.lognormal(if night < 10 { 1.0 } else { 1.4 }, 0.002);
-        let mut view = run(8, [12.0 * factor, 40.0 * factor, 1e3]);
-        view.file.name = format!("night {night}");
-        view.file.started_at = format!("2026-01-{night:02}T02:00:00Z");
-        view
-    }));
-    assert_eq!(headline(&group(&runs), &runs), "Since “night 10”: p50 40 % slower.");
+    let answer_with = |levels: [f64; 3]| {
+        let mut random = RandomStream::new(1, "nights", 0);
+        let runs = Vec::from_iter((1..=14).map(|night| {
+            let factor = random.lognormal(levels[night / 5], 0.001);
+            let mut view = run(8, [12.0 * factor, 40.0 * factor, 1e3]);
+            view.file.name = format!("night {night}");
+            view.file.started_at = format!("2026-01-{night:02}T02:00:00Z");
+            view
+        }));
+        let (Headline { text, reason }, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+        format!("{text} {reason}")
+    };
+    assert_eq!(answer_with([1.0, 1.0, 1.4]), "Since “night 10”: p50 40 % slower. ");
+    assert_eq!(
+        answer_with([1.0, 3.0, 2.4]),
+        "At “night 5”: p50 3.0× slower. Since “night 10”: p50 20 % faster."
+    );
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
 use fwit_analysis::run::view::RunEndReason;
-use fwit_quantities::ratio::describe_ratio;
 
 use super::table::table_row;
 use super::{
@@ -13,8 +12,8 @@ use super::{
 };
 use crate::document::Selector;
 use crate::experiment::{
-    self as experiment_text, format_metric_value, format_p_value, format_ratio_change,
-    format_ratio_interval,
+    self as experiment_text, format_metric_change, format_metric_value, format_p_value,
+    format_ratio_change, format_ratio_interval,
 };
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::ResultTab;
@@ -157,14 +156,6 @@ fn primary_effect_blocks(c: &VariantComparison) -> Vec<Block> {
                 .map(hint_block),
         )
         .collect()
-}
-
-fn format_metric_change(m: &MetricComparison) -> String {
-    match m.difference {
-        Some(difference) => m.unit.format_signed(difference.mean),
-        None if m.is_relevant_difference() => describe_ratio(m.ratio, m.unit.ratio_wording()),
-        None => format_ratio_change(m.ratio),
-    }
 }
 
 fn format_metric_interval(m: &MetricComparison) -> String {

@@ -6,18 +6,14 @@ use fwit_quantities::units::format_three_significant_digits;
 use super::{
     Block, ChartSync, Document, DocumentTable, MAIN_CHART_HEIGHT, TextStyle, charts_block,
 };
-use crate::comparison::headline::describe_step;
+use crate::comparison::headline::steps_headline;
 use crate::library::trend::{RunTrend, TrendRun};
 use crate::number_format::{format_count_with_noun, format_ms, format_percent};
 
 pub fn trend_headline(trend: &RunTrend) -> String {
-    match main_step(&trend.steps) {
-        Some(step) => describe_step(step, &trend.runs[step.run_after].label()),
-        None => format!(
-            "No step to a new level was found in {}.",
-            format_count_with_noun(trend.runs.len() as u64, "run")
-        ),
-    }
+    let runs = format_count_with_noun(trend.runs.len() as u64, "run");
+    steps_headline(&trend.steps, |run| trend.runs[run].label())
+        .map_or(format!("No step to a new level was found in {runs}."), |headline| headline.text)
 }
 
 pub fn trend_document(trend: &RunTrend) -> Document {

@@ -60,7 +60,7 @@ fn errors_are_worse_only_beyond_a_point_and_the_noise_between_runs() {
         assert_eq!((verdict.outcome, verdict.check_status()), (outcome, status), "{errors:?}");
         assert_eq!(judgement.metrics[0].verdict.outcome, MORE_ERRORS);
     }
-    assert_eq!(work_with_errors(&[1, 0, 2, 0]), WorkDifference::default());
+    assert!(!work_with_errors(&[1, 0, 2, 0]).has_rise());
 }
 
 #[test]

@@ -133,7 +133,8 @@ fn run_with_more_errors_is_not_reported_as_better() {
     let back = build_run_comparison(&[&b, &a], &[], Measure::Cluster);
     assert_eq!(
         find_metric(&back, None, "p50").changes[1].as_ref().unwrap().assessment,
-        ChangeAssessment::Neutral
+        ChangeAssessment::Worse,
+        "fewer errors excuse no slowdown"
     );
 }
 

@@ -19,9 +19,14 @@ pub(in crate::document) fn change_tile(judged: &JudgedMetric) -> MetricTile {
         _ => ("Latency", metric.name.as_str()),
     };
     let change = ChangeDescription::new(judged);
+    let [before, after] = judged.estimate.values;
+    let describe = |value: f64| {
+        let is_bound = judged.estimate.is_lower_bound && value == before.max(after);
+        format!("{}{}", if is_bound { ">" } else { "" }, format_number(metric, value))
+    };
     MetricTile {
         name,
-        value: judged.estimate.values.map(|value| format_number(metric, value)).join(" → "),
+        value: format!("{} → {}", describe(before), describe(after)),
         unit: unit_label(metric),
         note: format!("{statistic} {}", change.text).trim_start().into(),
         tone: ColorTone::Plain,
