@@ -1,6 +1,8 @@
 //! The capacity of a cluster: the highest rate at which a limit is still met.
 
-use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_threshold};
+use fwit_plan::plan::threshold::{
+    ComparisonOperator, LatencyStatistic, ThresholdMetric, parse_threshold,
+};
 use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
 
@@ -85,6 +87,7 @@ impl CapacityResult {
                 ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => {
                     step.late <= 1.0 - p
                 }
+                _ if limit.operator == ComparisonOperator::Less => step.late < limit.limit,
                 _ => step.late <= limit.limit,
             })
     }

@@ -224,8 +224,10 @@ pub fn key_metric_tiles(run: &RunView) -> Block {
 /// The key metrics at capacity. The totals of the whole search would mix all rates.
 pub(super) fn capacity_metric_tiles(search: &CapacityResult) -> Option<Block> {
     let step = capacity::step_near_capacity(search)?;
-    let caption =
-        format!("in the step with {} requests/s", format_three_significant_digits(step.rate_per_s));
+    let caption = match search.sustained_step() {
+        Some(_) => "in the sustained step".into(),
+        None => format!("at {} requests/s", capacity::format_rate(step.rate_per_s)),
+    };
     Some(Block::Tiles(vec![
         plain_tile(
             "Throughput",
