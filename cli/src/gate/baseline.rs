@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
-use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, have_same_settings};
+use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, settings_hash};
 use fwit_quantities::units::Micros;
 use fwit_view_model::run::messages;
 
@@ -79,9 +79,11 @@ impl BaselineRules {
 
     /// Adds a warning for each baseline whose plan differs from the run's.
     pub fn warn_about_plan_mismatch(&self, run: &LoadedRun, sheet: &mut TerminalTextBuilder) {
-        for baseline in
-            self.runs.iter().filter(|b| !have_same_settings(&b.view.file.plan, &run.view.file.plan))
-        {
+        // The plans of other tools are not known.
+        let differs = |baseline: &&LoadedRun| {
+            settings_hash(&baseline.view.file.plan) != settings_hash(&run.view.file.plan)
+        };
+        for baseline in self.runs.iter().filter(differs) {
             let name = &baseline.source_name;
             let text = format!("{name} used a different plan, which may explain the difference.");
             sheet.add_list_item("!", TerminalTone::Warn, &text);
