@@ -2,7 +2,6 @@
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::view::{CapacityResult, HealthVerdict, Measure, RunView};
-use fwit_quantities::units::format_three_significant_digits;
 
 use super::{Block, MetricTile, PageControl, StatusNote, hint_block, note_block, text_block};
 use crate::number_format::{self, format_integer, format_percent};
