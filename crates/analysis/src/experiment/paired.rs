@@ -197,8 +197,9 @@ impl PairTests<'_> {
             let change = format_ratio_short(estimate.ratio);
             return format!("{name}: {change} is significant alone, but not among all tests");
         }
-        // The test's own text calls a lower value faster.
-        let has_words = paired.metric.is_latency() || paired.metric.is_higher_better();
+        // The test's own text calls a lower value faster, and knows only its own result.
+        let has_words = (paired.metric.is_latency() || paired.metric.is_higher_better())
+            && result.verdict.is_difference() == (verdict.certainty() == Certainty::BeyondNoise);
         let interval = match (difference, estimate.interval) {
             (Some(difference), _) => difference.format_interval(paired.unit),
             (None, Some([low, high])) if !has_words => format_ratio_range(low, high),

@@ -145,8 +145,9 @@ impl Estimate {
     pub fn certainty(&self) -> Certainty {
         let is_beyond_noise = match (self.basis, self.interval) {
             (Basis::Step, _) => true,
+            (Basis::Pairs { .. }, _) if self.is_surely_large() => true,
             (Basis::Pairs { is_different: true, p_among_experiments, .. }, _) => {
-                p_among_experiments <= SIGNIFICANCE_LEVEL || self.is_surely_large()
+                p_among_experiments <= SIGNIFICANCE_LEVEL
             }
             (Basis::TooFewSamples, _) | (_, None) => return Certainty::Unconfirmed,
             (Basis::Pairs { .. }, _) => false,
@@ -161,8 +162,8 @@ impl Estimate {
         self.basis != Basis::TooFewSamples && self.is_large_ratio(self.ratio)
     }
 
-    /// Few pairs can't give the small p-value that many experiments together need. That must not
-    /// let such a change pass.
+    /// Few pairs can't give the small p-value that many tests together need. That must not let
+    /// such a change pass.
     fn is_surely_large(&self) -> bool {
         self.interval.is_some_and(|[low, high]| {
             (low > 1.0) == (high > 1.0) && self.is_large_ratio(low) && self.is_large_ratio(high)
@@ -185,8 +186,11 @@ impl Estimate {
             _ => self.interval.is_some_and(|[low, high]| low >= 1.0 / limit && high <= limit),
         };
         let has_changed = match (self.certainty(), self.basis) {
-            // The noise within runs does not cover drift between them.
-            (Certainty::BeyondNoise, Basis::SingleRuns) => self.size() >= libm::log(limit),
+            // The noise within runs does not cover drift between them, and a series is searched
+            // for steps in many metrics.
+            (Certainty::BeyondNoise, Basis::SingleRuns | Basis::Step) => {
+                self.size() >= libm::log(limit)
+            }
             (Certainty::BeyondNoise, _) => true,
             (Certainty::WithinNoise, _) => false,
             (Certainty::Unconfirmed, _) => self.is_large(),

@@ -148,9 +148,12 @@ pub fn judge_steps(runs: &[&RunFigures]) -> Vec<JudgedStep> {
     steps.filter(|step| step.conclusion().importance() >= 0.0).collect()
 }
 
-/// The latest step, unless it is less than half as important as another.
+/// The most important step. A regression comes before a gain of about its size, such as its fix.
 pub fn main_step(steps: &[JudgedStep]) -> Option<&JudgedStep> {
-    let importance = |step: &JudgedStep| step.conclusion().importance().min(1.0);
-    let largest = steps.iter().map(importance).fold(0.0, f64::max);
-    steps.iter().rfind(|step| importance(step) >= largest / 2.0)
+    const COST_WEIGHT: f64 = 1.5;
+    let weight = |step: &JudgedStep| {
+        let conclusion = step.conclusion();
+        conclusion.importance() * if conclusion.has_cost() { COST_WEIGHT } else { 1.0 }
+    };
+    steps.iter().max_by(|a, b| weight(a).total_cmp(&weight(b)))
 }

@@ -190,7 +190,11 @@ impl OutcomeShift {
         let [a, b] = sides.map(|runs| {
             Vec::from_iter(runs.iter().filter_map(|run| Some(run.of(op)?.share(class))))
         });
-        let is_repeated = test_difference(&a, &b).map(|p| p <= MAX_P_BETWEEN_RUNS);
+        let is_repeated = match test_difference(&a, &b) {
+            Some(p) => Some(p <= MAX_P_BETWEEN_RUNS),
+            // Two repeats prove nothing, but each must show the shift.
+            None => a.iter().any(|a| b.iter().any(|b| (b - a) * rise <= 0.0)).then_some(false),
+        };
         let kind = match is_repeated {
             Some(true) if is_large => ShiftKind::Repeated,
             None if is_large => ShiftKind::Counted,

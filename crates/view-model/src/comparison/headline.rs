@@ -208,12 +208,10 @@ fn curve_headline(table: &GroupTable) -> Headline {
     headline.below(errors)
 }
 
-/// The main step, and the most important other one. `name_of` names a run of the series.
+/// The main step, and the latest other one. `name_of` names a run of the series.
 pub fn steps_headline(steps: &[JudgedStep], name_of: impl Fn(usize) -> String) -> Option<Headline> {
     let main = main_step(steps)?;
-    let others = steps.iter().filter(|step| step.run_after != main.run_after);
-    let other =
-        others.max_by(|a, b| a.conclusion().importance().total_cmp(&b.conclusion().importance()));
+    let other = steps.iter().rfind(|step| step.run_after != main.run_after);
     let describe = |step: &JudgedStep| {
         describe_step(step, &name_of(step.run_after), steps.last() == Some(step))
     };
