@@ -39,17 +39,12 @@ fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
     }
 }
 
-/// A ratio as a change: `+4.2 %`, `2.00 times`.
-pub fn format_ratio_change(ratio: f64) -> String {
-    format_ratio_short(ratio)
-}
-
 /// In words if it is proven and matters.
 pub fn format_metric_change(m: &MetricComparison) -> String {
     match m.difference {
         Some(difference) => m.unit.format_signed(difference.mean),
         None if m.is_relevant_difference() => describe_ratio(m.ratio, m.unit.ratio_wording()),
-        None => format_ratio_change(m.ratio),
+        None => format_ratio_short(m.ratio),
     }
 }
 
@@ -575,7 +570,7 @@ mod tests {
     fn formats_changes_verdicts_and_design() {
         let m = sample_latency_metric("read p50", 0.9, ReportedVerdict::Different);
         assert_eq!(
-            (format_ratio_change(1.042).as_str(), format_ratio_change(2.0).as_str()),
+            (format_ratio_short(1.042).as_str(), format_ratio_short(2.0).as_str()),
             ("+4.2 %", "2.0×")
         );
         assert_eq!(format_ratio_interval(None), "–");

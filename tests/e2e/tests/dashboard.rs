@@ -148,8 +148,10 @@ fn filters_apply_to_every_chart_and_table_and_survive_a_reload() {
     wait(&browser, "!location.hash.includes('node=')");
     assert_eq!(
         changed(&content_with(&browser, "percentile=p90")),
-        [true, true, false, false, false, false, false, true]
+        [false, true, false, false, false, false, false, true]
     );
+    // An outage has the headline.
+    assert!(text_of(&browser, ".outcome").contains("p90"));
 
     fill_field(&browser, "filter-from", "30");
     let zoomed = content_with(&browser, "at=30-62");
@@ -192,7 +194,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     let own = content_with(&browser, "kind=reads");
     // Throughput is exact in every link.
     assert_eq!((content.len(), &content[2]), (own.len(), &own[2]));
-    assert_eq!(content[0].split("throughput").nth(1), own[0].split("throughput").nth(1));
+    assert_eq!(content[0], own[0]);
     assert_eq!(wait(&other, "document.getElementById('filter-to').value"), "3");
     assert_eq!(other.take_console_errors().unwrap(), Vec::<String>::new());
 
@@ -262,7 +264,7 @@ fn trend_marks_a_step_and_links_to_the_runs_around_it() {
     );
     wait(
         &browser,
-        "document.querySelector('.chart-sentence').textContent.includes('throughput −20 %')",
+        "document.querySelector('.chart-sentence').textContent.includes('throughput 20 % lower')",
     );
     browser.eval("document.querySelector('.trend-steps a').click();", &[]).unwrap();
     wait(&browser, &format!("location.hash === '#/compare/night-4,night-5' && {IS_READY_JS}"));

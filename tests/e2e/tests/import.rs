@@ -180,7 +180,7 @@ fn imports_zip_archive_pasted_text_and_links() {
         location.hash = `#/compare/${of('oha')},${of('hey')}`;";
     wait_for_run_names(&browser, 6);
     browser.eval(script, &[]).unwrap();
-    let shows_text = "document.body.textContent.includes('These runs come from different tools')";
+    let shows_text = "document.body.textContent.includes('The runs come from different tools')";
     browser.wait_for(shows_text, WAIT_TIMEOUT).unwrap();
     assert_eq!(unexpected_console_errors(&browser), Vec::<String>::new());
 }
@@ -260,10 +260,9 @@ fn pasting_two_terminal_outputs_compares_their_groups() {
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     let output = std::fs::read_to_string(fixture_path("../benchmarks/pgbench-count.txt")).unwrap();
-    for (heading, rate, expected) in [
-        ("before", 79, "3 runs"),
-        ("after", 39, "after has a lower throughput than before: throughput −5"),
-    ] {
+    for (heading, rate, expected) in
+        [("before", 79, "3 runs"), ("after", 39, "after: throughput 5")]
+    {
         let repeats = (1..=3).map(|n| output.replace("tps = 7969", &format!("tps = {rate}{n}0")));
         let script = "const data = new DataTransfer();
             data.setData('text/plain', args[0]);

@@ -107,6 +107,10 @@ impl Caveats {
         other.0.into_iter().for_each(|(cause, line)| self.add(cause, line));
     }
 
+    pub fn remove(&mut self, cause: Cause) {
+        self.0.remove(&cause);
+    }
+
     pub fn line(&self, cause: Cause) -> Option<&String> {
         self.0.get(&cause)
     }

@@ -144,7 +144,7 @@ fn add_differences_of_setup(caveats: &mut Caveats, input: HeadlineInput) {
     add_if(
         input.differ_in(|run| source(run).map(|source| source.corrected)),
         Cause::OtherTools,
-        "Only some of the tools correct for coordinated omission, so their tails can't be compared.",
+        "The runs come from different tools, of which only some correct for coordinated omission.",
     );
     add_if(
         input.differ_in(|run| Some(source(run).map(|source| (source.tool, source.form)))),

@@ -2,7 +2,7 @@
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::grouping::run_names::has_injected_fault;
-use fwit_analysis::judgement::caveat::Caveats;
+use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{
     Headline, describe_conclusion, describe_variant, describe_variants, sentence_end,
@@ -44,6 +44,10 @@ pub struct ComparisonAnswer {
 /// A caveat that explains why there is no verdict becomes the second line.
 pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
     let mut answer = step_answer(input).unwrap_or_else(|| table_answer(input, caveats));
+    if answer.is_of_step {
+        // The runs of each level are its repeats.
+        caveats.remove(Cause::Unrepeated);
+    }
     let problem =
         describe_empty_run(input).or_else(|| describe_failed_check(input, &answer.findings));
     answer.headline = answer.headline.below(problem.or_else(|| describe_outage(input)));

@@ -3,6 +3,7 @@
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
 use fwit_analysis::run::view::RunEndReason;
+use fwit_quantities::ratio::format_ratio_short;
 
 use super::table::table_row;
 use super::{
@@ -13,7 +14,7 @@ use super::{
 use crate::document::Selector;
 use crate::experiment::{
     self as experiment_text, format_metric_change, format_metric_value, format_p_value,
-    format_ratio_change, format_ratio_interval,
+    format_ratio_interval,
 };
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::view_state::ResultTab;
@@ -295,7 +296,7 @@ fn drift_block(view: &ExperimentView) -> Block {
     let facts = view.drift.iter().map(|drift| {
         let size = drift
             .drifts
-            .then(|| format!("{} per minute", format_ratio_change(1.0 + drift.per_minute)));
+            .then(|| format!("{} per minute", format_ratio_short(1.0 + drift.per_minute)));
         (drift.name.clone(), size.unwrap_or_else(|| "none".into()))
     });
     Block::Facts(facts.collect())

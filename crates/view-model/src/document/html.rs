@@ -14,8 +14,6 @@ use crate::number_format::format_percent;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
 use crate::run::node_status::NodeStatusRow;
 
-/// A longer headline gets a smaller font.
-const LONG_HEADLINE_BYTES: usize = 200;
 /// Cell text longer than this many bytes may wrap.
 const CELL_WRAP_THRESHOLD: usize = 32;
 
@@ -89,9 +87,6 @@ pub fn render_leaf_block(block: &Block) -> Markup {
 
 fn render_text(style: TextStyle, text: &str) -> Markup {
     match style {
-        TextStyle::Verdict if text.len() > LONG_HEADLINE_BYTES => {
-            render_paragraph(Some("answer answer-long"), text)
-        }
         TextStyle::Verdict => render_paragraph(Some("answer"), text),
         TextStyle::Lead => render_paragraph(Some("outcome"), text),
         TextStyle::Plain => render_paragraph(None, text),

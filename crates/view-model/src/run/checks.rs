@@ -67,15 +67,11 @@ pub fn check_headline(checks: &[Check]) -> Option<String> {
     Some(format!("{status}: the check “{}”{place}.", display_name(worst)))
 }
 
-/// The headline of a result if a check matters more than the latency: a fault that was not
+/// The headline of a run if a check matters more than the latency: a fault that was not
 /// injected, or incorrect data.
 pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
-    let in_variant = |check: &Check, message: &str| match &check.variant {
-        Some(variant) => format!("With {variant}, {message}."),
-        None => format!("{}.", capitalize(message)),
-    };
     if let Some(fault) = checks.iter().find(|c| c.is_failed_fault_injection()) {
-        return Some(in_variant(fault, &format!("“{}”: {}", fault.name, fault.detail)));
+        return Some(format!("“{}”: {}.", fault.name, fault.detail));
     }
     let failures = [
         (CheckKind::WritesKept, "the cluster loses acknowledged writes"),
@@ -90,11 +86,10 @@ pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
         (CheckKind::ReadsAreFresh, "the cluster returns stale values"),
         (CheckKind::EventsDelivered, "the cluster loses events"),
     ];
-    failures.into_iter().find_map(|(kind, message)| {
-        // The last variant comes first, because a failure of the baseline does not count.
-        let failed = checks.iter().rfind(|c| c.kind == kind && c.status == CheckStatus::Failed)?;
-        Some(in_variant(failed, message))
-    })
+    let has_failed =
+        |kind| checks.iter().any(|c| c.kind == kind && c.status == CheckStatus::Failed);
+    let (_, message) = failures.into_iter().find(|(kind, _)| has_failed(*kind))?;
+    Some(capitalize(message) + ".")
 }
 
 #[cfg(test)]
