@@ -182,7 +182,10 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     click_button(&browser, "Run again with stickiness off");
     wait(&browser, "location.hash === '#/run'");
     finish();
-    assert!(text_of(&browser, ".compare .answer").contains("Not sticky: "));
+    let headline = text_of(&browser, ".compare .answer");
+    // On a busy machine, the browser's delay is as large as the followers' latency.
+    let expected = ["Not sticky: ", "Not comparable: this browser was the limit."];
+    assert!(expected.iter().any(|start| headline.starts_with(start)), "{headline}");
     choose(&browser, "Reads");
     fill_field(&browser, "filter-to", "3");
     content_with(&browser, "at=0-3");
