@@ -57,8 +57,8 @@ fn simulated_examples_run_without_contacting_a_node() {
     browser.wait_for("document.querySelector('#correctness .chart-plot')", RUN_TIMEOUT).unwrap();
     wait_for_text(&browser, ".answer", "The cluster rolls values back");
     for (question, headline) in [
-        ("What does a distant leader cost?", "Distant leader: read latency"),
-        ("Should clients stick to the leader?", "Sticky: "),
+        ("What does a distant leader cost?", "Distant leader: reads "),
+        ("Should clients stick to the leader?", "Not sticky: "),
         ("How much load does a cluster sustain?", "The cluster sustains"),
     ] {
         browser.open(&page.url("#/")).unwrap();

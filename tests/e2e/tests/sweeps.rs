@@ -92,7 +92,11 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
     let link = shared_link(&browser);
     let recipient = open(&page, &link[link.find('#').unwrap()..]);
     assert_eq!(content_with(&recipient, "kind=writes"), writes);
-    assert!(text_of(&recipient, ".verdict").contains("details per second"));
+    assert!(text_of(&recipient, ".verdict").contains("from a link"));
+    wait(
+        &recipient,
+        "document.querySelector('.verdict').textContent.includes('details per second')",
+    );
     click_button(&browser, "Close");
 
     choose(&browser, "Latency against throughput");
