@@ -22,8 +22,6 @@ pub struct DocumentInteraction {
     /// Shared by the charts over time.
     pub cursor: Option<RwSignal<Option<f64>>>,
     pub time_range: Option<RwSignal<Option<[f64; 2]>>>,
-    /// Called with the client that the user selected in a chart.
-    pub on_client: Option<Callback<usize>>,
 }
 
 /// Creates a memo for a value without `PartialEq`. It notifies on every recomputation.
@@ -171,13 +169,12 @@ fn render_charts(panels: Memo<Vec<ChartPanel>>, interaction: DocumentInteraction
         let make = move || panels.with(|list| list.get(i).map_or(Ok(None), |p| p.chart.clone()));
         let DocumentInteraction { cursor, time_range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
-        let on_pick = interaction.on_client.filter(|_| link == ChartSync::Clients);
         let note = move || {
             panels.with(|list| Some(list.get(i)?.note.clone()).filter(|note| !note.is_empty()))
         };
         view! {
             <div>
-                <ChartOrPlaceholder make height cursor time_range on_pick />
+                <ChartOrPlaceholder make height cursor time_range />
                 {move || note().map(|note| view! { <p class="hint chart-note">{note}</p> })}
             </div>
         }

@@ -34,9 +34,7 @@ pub fn DocumentView(
     interaction: DocumentInteraction,
 ) -> impl IntoView {
     let tabs = Memo::new(move |_| {
-        let has = |tab: &ResultTab| {
-            *tab == ResultTab::All || document.read().sections.iter().any(|s| s.tab == *tab)
-        };
+        let has = |tab: &ResultTab| document.read().sections.iter().any(|s| s.tab == *tab);
         ResultTab::ALL.into_iter().filter(has).collect::<Vec<_>>()
     });
     let open = Memo::new(move |_| {
@@ -55,14 +53,12 @@ pub fn DocumentView(
     StoredValue::new_local(EventListener::on_window("beforeprint", move |_| was_printed.set(true)));
     let built = Memo::new(move |before: Option<&Vec<ResultTab>>| {
         let mut built = before.cloned().unwrap_or_default();
-        let needed = if was_printed.get() { Some(ResultTab::All) } else { open.get() };
-        built.extend(needed.filter(|tab| !built.contains(tab)));
+        built.extend(open.get().filter(|tab| !built.contains(tab)));
         built
     });
     let outline = move || {
         let (built, document) = (built.read(), document.read());
-        let is_built =
-            |section: &&Section| built.contains(&section.tab) || built.contains(&ResultTab::All);
+        let is_built = |section: &&Section| was_printed.get() || built.contains(&section.tab);
         let empty = |section: &Section| Section { blocks: Vec::new(), ..*section };
         document.sections.iter().filter(is_built).map(empty).collect::<Vec<_>>()
     };
@@ -73,7 +69,7 @@ pub fn DocumentView(
             section.map(|section| section.blocks.clone()).unwrap_or_default()
         };
         view! {
-            <div class:tab-off=move || ![Some(tab), Some(ResultTab::All)].contains(&open.get())>
+            <div class:tab-off=move || open.get() != Some(tab)>
                 <section class="panel" class:of-run=ignores_selection id=id>
                     <h2>{heading} {method.map(|method| view! { <StatisticalMethodLink method /> })}</h2>
                     {render_blocks(Arc::new(content), interaction)}

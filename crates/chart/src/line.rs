@@ -70,7 +70,6 @@ pub struct LineChart {
     x_start: Option<f64>,
     /// End of the period that the last value represents.
     x_end: Option<f64>,
-    min_y_range: Option<[f64; 2]>,
     /// For each series, the index of its marker style. If empty, markers follow from the colours.
     style_indices: Vec<usize>,
     /// Indices of the series that are dashed.
@@ -104,7 +103,6 @@ impl LineChart {
             y_from_zero: false,
             x_start: None,
             x_end: None,
-            min_y_range: None,
             style_indices: Vec::new(),
             secondary_series: Vec::new(),
             breaks: Vec::new(),
@@ -211,20 +209,6 @@ impl LineChart {
         self
     }
 
-    /// Extends the y axis to include these values, so that several charts have the same scale.
-    pub fn with_y_range_including(mut self, span: Option<[f64; 2]>) -> Self {
-        self.min_y_range = span;
-        self
-    }
-
-    /// The smallest and the largest value of all series. `None` if there are none.
-    pub fn y_range(&self) -> Option<[f64; 2]> {
-        let all = self.series.iter().flat_map(|s| s.y.iter().copied());
-        let drawn =
-            all.filter(|v| v.is_finite() && (self.y_axis.kind != ScaleKind::Log || *v > 0.0));
-        drawn.map(|v| [v, v]).reduce(|[lo, hi], [v, _]| [lo.min(v), hi.max(v)])
-    }
-
     /// Sets the marker style index of each series, instead of deriving it from the colour. This
     /// gives a run the same marker in several charts.
     pub fn with_style_indices(mut self, style_indices: Vec<usize>) -> Self {
@@ -318,7 +302,7 @@ impl LineChart {
 
     fn y_domain(&self, view: &Viewport, x: [f64; 2], height: f64) -> [f64; 2] {
         let log = self.y_axis.kind == ScaleKind::Log;
-        let mut d = self.min_y_range;
+        let mut d: Option<[f64; 2]> = None;
         for (_, s) in self.visible_series(view) {
             for y in std::iter::once(&s.y).chain(s.band.iter().flatten()) {
                 if let Some([a, b]) = decimate::y_extent(&self.x, y, x, log) {

@@ -52,8 +52,6 @@ pub struct StripChart {
     groups: Vec<StripClientGroup>,
     clients: Vec<StripClient>,
     strips: Vec<StripRow>,
-    /// Clients that are highlighted.
-    highlighted: Vec<usize>,
     /// What a dot stands for.
     dot_noun: &'static str,
 }
@@ -85,30 +83,12 @@ impl StripChart {
             });
         }
         let title = title.to_owned();
-        Ok(Self {
-            title,
-            x_axis: axis,
-            groups,
-            clients,
-            strips,
-            highlighted: Vec::new(),
-            dot_noun: "client",
-        })
+        Ok(Self { title, x_axis: axis, groups, clients, strips, dot_noun: "client" })
     }
 
     #[must_use]
     pub fn with_dot_noun(self, dot_noun: &'static str) -> Self {
         Self { dot_noun, ..self }
-    }
-
-    /// Highlights these clients, given by their indices.
-    pub fn with_highlighted(mut self, client_indices: Vec<usize>) -> Self {
-        self.highlighted = client_indices;
-        self
-    }
-
-    fn is_highlighted(&self, client: usize) -> bool {
-        self.highlighted.is_empty() || self.highlighted.contains(&client)
     }
 
     /// Whether a value can be shown on the axis.
@@ -262,10 +242,6 @@ impl Chart for StripChart {
         self.groups.iter().enumerate().map(entry).collect()
     }
 
-    fn item_index_at_cursor(&self, view: &Viewport, frame: &PlotFrame) -> Option<usize> {
-        self.dot_at_cursor(view, frame).map(|hit| hit.client)
-    }
-
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let names: Vec<&str> = self.strips.iter().map(|s| s.label.as_str()).collect();
         let rows = axis::layout_rows(
@@ -282,25 +258,20 @@ impl Chart for StripChart {
         for row in 0..self.strips.len() {
             let (dots, radius) = self.layout_dots(row, view, &frame);
             for (g, group) in self.groups.iter().enumerate() {
-                for (highlighted, alpha) in [(false, 0.15), (true, 0.85)] {
-                    let matching = dots.iter().zip(&self.clients).enumerate();
-                    let matching = matching.filter(|(i, (p, e))| {
-                        e.group == g && p.is_drawable() && self.is_highlighted(*i) == highlighted
-                    });
-                    let points: Vec<PixelPoint> = matching.map(|(_, (p, _))| *p).collect();
-                    if !points.is_empty() {
-                        let (shape, fill) =
-                            (MarkerShape::for_series(g), Fill::translucent(group.color, alpha));
-                        let radius = radius * 0.88;
-                        data.push(SceneItem::Markers {
-                            points,
-                            shape,
-                            radius,
-                            fill,
-                            hollow: false,
-                        });
-                    }
+                let points: Vec<PixelPoint> = (dots.iter().zip(&self.clients))
+                    .filter(|(dot, client)| client.group == g && dot.is_drawable())
+                    .map(|(dot, _)| *dot)
+                    .collect();
+                if points.is_empty() {
+                    continue;
                 }
+                data.push(SceneItem::Markers {
+                    points,
+                    shape: MarkerShape::for_series(g),
+                    radius: radius * 0.88,
+                    fill: Fill::translucent(group.color, 0.85),
+                    hollow: false,
+                });
             }
         }
         let mut scene = Scene::new(size);

@@ -51,9 +51,6 @@ pub fn ChartFigure(
     /// Called with the index of the element that the user clicked or pressed Enter on.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
-    /// Set for small multiples, which share one legend, table and export outside the figure.
-    #[prop(default = false)]
-    small: bool,
 ) -> impl IntoView {
     let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
     let viewport = RwSignal::new(Viewport::default());
@@ -251,7 +248,6 @@ pub fn ChartFigure(
     view! {
         <figure
             class="chart"
-            class:chart-small=small
             role="figure"
             aria-labelledby=format!("chart-{id}-title")
             aria-describedby=format!("chart-{id}-text")
@@ -273,13 +269,11 @@ pub fn ChartFigure(
                             "Reset zoom"
                         </button>
                     </Show>
-                    {(!small).then(|| view! {
-                        <DropdownMenu label="Chart options" is_compact=true>
-                            <MenuItem label="Save as SVG" on_click=move |_| export(CanvasPlot::save_svg) />
-                            <MenuItem label="Save as PNG" on_click=move |_| export(CanvasPlot::save_png) />
-                            <MenuItem label="Show or hide data" on_click=move |_| shows_data.update(|shows| *shows = !*shows) />
-                        </DropdownMenu>
-                    })}
+                    <DropdownMenu label="Chart options" is_compact=true>
+                        <MenuItem label="Save as SVG" on_click=move |_| export(CanvasPlot::save_svg) />
+                        <MenuItem label="Save as PNG" on_click=move |_| export(CanvasPlot::save_png) />
+                        <MenuItem label="Show or hide data" on_click=move |_| shows_data.update(|shows| *shows = !*shows) />
+                    </DropdownMenu>
                 </div>
             </div>
             <p class="chart-sentence" id=format!("chart-{id}-text")>{description}</p>
@@ -305,11 +299,7 @@ pub fn ChartFigure(
                 <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>
                 {tooltip}
             </div>
-            {(!small)
-                .then(|| {
-                    let on_input = Callback::new(apply);
-                    view! { <ChartLegend entries view on_input /> }
-                })}
+            <ChartLegend entries view on_input=Callback::new(apply) />
             <p class="chart-spoken" role="status" aria-live="polite">{announcement}</p>
             <Show when=move || failure.get().is_some()>
                 <p class="chart-failure" role="alert">{move || failure.get()}</p>

@@ -15,6 +15,4 @@ mod plot;
 mod table;
 
 pub use chart_or_placeholder::ChartOrPlaceholder;
-pub use figure::ChartFigure;
 pub use hidden_series::HiddenSeries;
-pub use table::ChartDataTable;

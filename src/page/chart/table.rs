@@ -7,20 +7,6 @@ use fwit_chart::figure::Chart;
 
 const ROWS_PER_PAGE: usize = 50;
 
-/// "Show data": a disclosure with a paged table.
-#[component]
-pub fn ChartDataTable(#[prop(into)] chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
-    let open = RwSignal::new(false);
-    view! {
-        <details class="chart-data" on:toggle=move |_| open.update(|o| *o = !*o)>
-            <summary>"Show data"</summary>
-            <Show when=move || open.get()>
-                <PaginatedTable chart=chart />
-            </Show>
-        </details>
-    }
-}
-
 #[component]
 pub(super) fn PaginatedTable(chart: Signal<Arc<dyn Chart>>) -> impl IntoView {
     let requested_start = RwSignal::new(0usize);

@@ -115,7 +115,6 @@ pub(super) fn ComparisonBody(
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
         time_range: Some(filters.time_range),
-        on_client: None,
     };
     let open_row = move |event: &web_sys::Event| {
         untrack(|| open_row(event, &route.compared_runs(), &grouping.read()));

@@ -4,9 +4,7 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::clients::SelectedClientsPanel;
 use super::header::sticky_experiment_click_handler;
-use super::small_multiples::SmallMultiplesPanel;
 use crate::browser::{files, prefs};
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, ManualLink};
@@ -68,8 +66,6 @@ pub fn render_control(
             };
             view! { <p class="hint pointed">{text}</p> }.into_any()
         }
-        PageControl::Clients => view! { <SelectedClientsPanel run filters /> }.into_any(),
-        PageControl::SmallMultiples => view! { <SmallMultiplesPanel run filters /> }.into_any(),
         PageControl::TraceViewer => {
             view! { <TraceViewerField viewer=trace_viewer_url /> }.into_any()
         }

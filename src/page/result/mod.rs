@@ -4,12 +4,10 @@
 //! as one made in this page. The calculations are in `fwit_analysis::run::view` and
 //! `fwit_view_model`, with their tests. The view is tested in tests/e2e.
 
-mod clients;
 mod controls;
 mod export;
 mod header;
 mod linked;
-mod small_multiples;
 
 use std::sync::Arc;
 
@@ -24,7 +22,6 @@ use super::sections::DocumentView;
 use super::state::{NoticeQueue, ResultFilters, RunLibrary};
 use fwit_view_model::document::RunFilters;
 use fwit_view_model::document::run::run_document;
-use fwit_view_model::run::client_selection::toggle_clients;
 use fwit_worker_protocol::OpenedRun;
 
 /// Opens a saved run by its id and shows it.
@@ -98,28 +95,22 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
             }
         });
     let document = memo_without_eq(move || {
-        let (part, clients, viewer) =
-            (filters.selection_metrics.get(), filters.clients.get(), viewer.get());
+        let (part, viewer) = (filters.selection_metrics.get(), viewer.get());
         let measure = Some(filters.measure.get());
         let run_filters = RunFilters {
             measure,
             selection: part.as_deref(),
             percentile: Some(filters.percentile.get()),
-            clients: &clients,
             trace_viewer: &viewer,
         };
         run.with_value(|run| run_document(&run.view, run_filters))
     });
     let control =
         move |control| controls::render_control(control, run.get_value(), filters, viewer);
-    let select = move |client: usize| {
-        filters.clients.update(|list| *list = toggle_clients(list, &[client as u32]));
-    };
     let interaction = DocumentInteraction {
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
         time_range: Some(filters.time_range),
-        on_client: Some(Callback::new(select)),
     };
     view! {
         <article class="result" class:is-part=move || filters.selection_metrics.with(Option::is_some)>

@@ -38,8 +38,6 @@ pub struct ResultFilters {
     pub ops: RwSignal<Vec<String>>,
     /// Selected nodes; empty for all.
     pub nodes: RwSignal<Vec<String>>,
-    /// Selected clients, by index in the run's list. Empty for all. Not in the URL.
-    pub clients: RwSignal<Vec<u32>>,
     /// Hidden series: their names, by the title of their chart.
     pub hidden: RwSignal<BTreeMap<String, Vec<String>>>,
 }
@@ -67,7 +65,6 @@ impl ResultFilters {
             cursor: RwSignal::new(None),
             ops: RwSignal::new(Vec::new()),
             nodes: RwSignal::new(Vec::new()),
-            clients: RwSignal::new(Vec::new()),
 
             hidden: RwSignal::new(BTreeMap::new()),
         };

@@ -5,7 +5,7 @@ use fwit_e2e::{Browser, PageServer};
 use fwit_plan::plan::{preset_plan, serialization};
 use serde_json::{Value, json};
 
-use crate::clicks::{click_button, fill_field};
+use crate::clicks::{click_button, fill_field, show_all_tabs};
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
 
 /// Runs a simulated minute with this number of clients, and returns the run's id.
@@ -107,7 +107,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
                  document.querySelector('#numbers table thead').innerText.includes('forty')";
     browser.wait_for(ready, RUN_TIMEOUT).unwrap();
     browser.wait_for(&address, RUN_TIMEOUT).unwrap();
-    click_button(&browser, "All");
+    show_all_tabs(&browser);
     let legends = "[...document.querySelectorAll('.compare .chart-legend')]
         .filter((l) => l.innerText.includes('forty') && l.innerHTML.includes('--series-7')).length";
     browser.wait_for(&format!("{legends} >= 4"), RUN_TIMEOUT).unwrap();

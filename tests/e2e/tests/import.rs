@@ -167,7 +167,7 @@ fn imports_zip_archive_pasted_text_and_links() {
         n.innerText.includes('none.json') && n.innerText.includes('404'))";
     browser.wait_for(shows_notice, WAIT_TIMEOUT).unwrap();
     // The result names the tool, and lists what the file does not contain.
-    crate::clicks::click_button(&browser, "All");
+    crate::clicks::show_all_tabs(&browser);
     let page_text = "document.querySelector('article.result').textContent";
     for expected in ["oha", "What this file can't show", "Where the time goes"] {
         let shows_text = format!("{page_text}.includes(\"{expected}\")");

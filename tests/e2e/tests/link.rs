@@ -32,7 +32,7 @@ fn shared_link_reproduces_result_and_selection() {
 
     // The address changes without a new history entry, and a reload shows the same selection.
     let before = browser.eval("return history.length;", &[]).unwrap();
-    click_button(&browser, "All");
+    click_button(&browser, "Details");
     fill_field(&browser, "filter-op", op);
     fill_field(&browser, "filter-measure", "response");
     let change_selection = "await new Promise(requestAnimationFrame);
@@ -62,7 +62,7 @@ fn shared_link_reproduces_result_and_selection() {
         browser.wait_for("document.querySelector('.share-link')?.value", RUN_TIMEOUT).unwrap();
     let link = link.as_str().unwrap().to_string();
     assert!(
-        link.len() < 16_000 && link.starts_with(&page.url("#/link?show=all&measure=")),
+        link.len() < 16_000 && link.starts_with(&page.url("#/link?show=details&measure=")),
         "{link}"
     );
     let dialog_text =
@@ -70,6 +70,7 @@ fn shared_link_reproduces_result_and_selection() {
     assert!(dialog_text.as_str().unwrap().contains("no API key"), "{dialog_text}");
     browser.eval("document.querySelector('.share').close();", &[]).unwrap();
     // A worker computes the numbers of the selected operation.
+    click_button(&browser, "Operations");
     let selected = format!("{OPERATION_ROWS_JS}.length === 2 && {OPERATION_ROWS_JS}");
     let table = browser.wait_for(&selected, RUN_TIMEOUT).unwrap();
 
@@ -77,6 +78,8 @@ fn shared_link_reproduces_result_and_selection() {
     let other = Browser::from_pool().unwrap();
     other.open(&link).unwrap();
     other.wait_for("document.querySelector('.from-link')", RUN_TIMEOUT).unwrap();
+    other.wait_for("document.querySelector('#plan')", RUN_TIMEOUT).unwrap();
+    click_button(&other, "Operations");
     assert_eq!(other.wait_for(&selected, RUN_TIMEOUT).unwrap(), table);
     other.wait_for(&format!("{SELECTED_OPERATIONS_JS} === '{op}'"), RUN_TIMEOUT).unwrap();
     assert_eq!(

@@ -8,7 +8,7 @@ use std::time::Duration;
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::Value;
 
-use crate::clicks::{click_button, fill_field};
+use crate::clicks::{click_button, fill_field, show_all_tabs};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 /// The same delays as in the demo (xtask/src/demo.rs).
@@ -89,7 +89,7 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     browser.eval("location.hash = '#/';", &[]).unwrap();
     let period_s = std::env::var("FWIT_NEWCOMER_PERIOD_S").unwrap_or_else(|_| "10".into());
     run_stickiness_experiment(&browser, "8", &period_s, "2");
-    click_button(&browser, "All");
+    show_all_tabs(&browser);
     let page = element_text(&browser, "article.experiment");
     println!("{}", page.lines().take(12).collect::<Vec<_>>().join("\n"));
     assert!(page.contains("8 of 8 pairs valid"), "{page}");

@@ -2,7 +2,6 @@
 //!
 //! More tests are in crates/runner/tests/.
 
-pub mod client_selection;
 pub mod columns;
 pub mod compare;
 pub mod event_impact;

@@ -336,6 +336,12 @@ pub struct VirtualClientView {
     pub errors: u64,
 }
 
+impl VirtualClientView {
+    pub fn sticky_or_home_node(&self) -> &String {
+        self.sticky_node.as_ref().unwrap_or(&self.home)
+    }
+}
+
 /// One client's numbers for one operation.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ClientOpStats {

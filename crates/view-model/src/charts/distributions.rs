@@ -13,7 +13,6 @@ use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
 use super::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::OPERATION_KINDS;
-use crate::run::client_selection::sticky_or_home_node;
 
 /// The share of each run's requests by cluster latency.
 pub fn comparison_histogram(
@@ -71,7 +70,7 @@ pub fn comparison_client_chart(
     selection: &RunSelection,
 ) -> (Result<OptionalChart, ChartError>, usize) {
     let is_selected =
-        |client: &&VirtualClientView| selection.includes_node(sticky_or_home_node(client));
+        |client: &&VirtualClientView| selection.includes_node(client.sticky_or_home_node());
     let groups = distinct_styles(styles);
     let clients: Vec<(usize, &RunView, &VirtualClientView)> = styles
         .iter()
@@ -116,7 +115,7 @@ pub fn comparison_client_chart(
         .iter()
         .map(|style| StripClientGroup { label: style.name.clone(), color: style.color() });
     let clients = clients.iter().map(|(index, _, client)| StripClient {
-        label: format!("{} on {}", client.name, sticky_or_home_node(client)),
+        label: format!("{} on {}", client.name, client.sticky_or_home_node()),
         group: *index,
     });
     let axis = ChartAxis::log("mean latency", AxisQuantity::Micros);

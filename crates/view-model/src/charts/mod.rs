@@ -7,14 +7,13 @@ pub mod distributions;
 pub mod groups;
 pub mod over_time;
 pub mod shift;
-pub mod small_multiples;
 pub(crate) mod strip_chart;
 pub(crate) mod time_series;
 
 use std::sync::Arc;
 
 use self::shift::confidence_band;
-pub use self::strip_chart::{client_strip_chart, client_strip_chart_with_selection};
+pub use self::strip_chart::client_strip_chart;
 pub use self::time_series::{
     TimelineMarks, concurrency_chart, littles_law_chart, live_latency_chart, live_throughput_chart,
     p50_by_operation_chart, planned_rate_chart, time_series_measure, without_partial_last_second,

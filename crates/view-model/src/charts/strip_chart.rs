@@ -10,7 +10,6 @@ use fwit_chart::number::AxisQuantity;
 use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
 
 use crate::charts::{OptionalChart, some_chart};
-use crate::run::client_selection::sticky_or_home_node;
 
 /// The dots of more nodes than this cannot be told apart.
 const MAX_DISTINCT_NODES: usize = 8;
@@ -21,14 +20,6 @@ const SLOWEST_NODES_SHOWN: usize = 5;
 /// One dot per client and operation, at its mean latency. The marker shows the client's latency
 /// group or, if there is only one group, its node.
 pub fn client_strip_chart(run: &RunView) -> Result<OptionalChart, ChartError> {
-    client_strip_chart_with_selection(run, &[])
-}
-
-/// Like [`client_strip_chart`], with the clients at the `selected` indices highlighted.
-pub fn client_strip_chart_with_selection(
-    run: &RunView,
-    selected: &[u32],
-) -> Result<OptionalChart, ChartError> {
     let latency_groups = &run.latency_groups;
     let (labels, group_of_client): (Vec<String>, Vec<usize>) =
         if latency_groups.has_multiple_groups() {
@@ -90,29 +81,30 @@ pub fn client_strip_chart_with_selection(
         "Clients’ means, by the node they are at"
     };
     let chart = StripChart::new(title, axis, groups, clients, strips)?;
-    Ok(some_chart(chart.with_highlighted(selected.iter().map(|e| *e as usize).collect())))
+    Ok(some_chart(chart))
 }
 
 /// Returns a label for each node, and the index of each client's node.
 fn group_clients_by_node(run: &RunView) -> (Vec<String>, Vec<usize>) {
     let mut nodes: Vec<&String> = run.file.nodes.iter().map(|n| &n.name).collect();
     for client in &run.clients {
-        if !nodes.contains(&sticky_or_home_node(client)) {
-            nodes.push(sticky_or_home_node(client));
+        if !nodes.contains(&client.sticky_or_home_node()) {
+            nodes.push(client.sticky_or_home_node());
         }
     }
-    nodes.retain(|node| run.clients.iter().any(|e| sticky_or_home_node(e) == *node));
+    nodes.retain(|node| run.clients.iter().any(|e| e.sticky_or_home_node() == *node));
     let many = nodes.len() > MAX_DISTINCT_NODES;
     if many {
         let slowest = |node: &String| {
-            let clients = run.clients.iter().filter(|e| sticky_or_home_node(e) == node);
+            let clients = run.clients.iter().filter(|e| e.sticky_or_home_node() == node);
             clients.flat_map(|e| &e.ops).map(|o| o.mean_us).fold(0.0, f64::max)
         };
         nodes.sort_by(|a, b| slowest(b).total_cmp(&slowest(a)));
         nodes.truncate(SLOWEST_NODES_SHOWN);
     }
-    let node_of =
-        |e: &view::VirtualClientView| nodes.iter().position(|node| *node == sticky_or_home_node(e));
+    let node_of = |e: &view::VirtualClientView| {
+        nodes.iter().position(|node| *node == e.sticky_or_home_node())
+    };
     let node_of_client = run.clients.iter().map(|e| node_of(e).unwrap_or(nodes.len())).collect();
     let label = |node: &&String| match node.as_str() {
         "" => "node not known".to_string(),

@@ -85,7 +85,7 @@ pub fn live_document(
         groups => requests::error_messages_table(&groups),
     };
     let mut charts = vec![hint_block("One point per second.")];
-    if matches!(open_tab, ResultTab::Charts | ResultTab::All) {
+    if open_tab == ResultTab::Charts {
         let list = [charts::concurrency_chart, request_errors::errors_by_kind_chart];
         charts.push(charts_block(
             220.0,

@@ -268,8 +268,6 @@ pub enum ChartSync {
     None,
     /// The cursor and the selected seconds.
     Time,
-    /// The selected clients.
-    Clients,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -286,11 +284,9 @@ pub enum PageControl {
     Filter,
     /// Describes the slowest request of the second at the cursor.
     SlowestAtCursor,
-    Clients,
     TraceViewer,
     /// Saves the contradiction with this index.
     Contradiction(usize),
-    SmallMultiples,
     MorePairs,
     /// Pairs operations that have different names in the compared runs.
     PairOperations,
@@ -406,7 +402,6 @@ pub struct RunFilters<'a> {
     pub selection: Option<&'a SelectionView>,
     /// `None` for p50.
     pub percentile: Option<Percentile>,
-    pub clients: &'a [u32],
     /// The address of a trace viewer, with `{trace_id}`.
     pub trace_viewer: &'a str,
 }

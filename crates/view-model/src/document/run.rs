@@ -14,7 +14,6 @@ use super::{
 use super::{MAIN_CHART_HEIGHT, annotated_charts_block};
 use crate::charts::distributions::comparison_client_chart;
 use crate::charts::over_time::{ChartedRun, latency_over_time, throughput_over_time};
-use crate::charts::small_multiples;
 use crate::charts::{self, CurveGrouping, TimelineMarks};
 use crate::comparison::compared_runs::RunStyle;
 use crate::document::Selector;
@@ -36,10 +35,6 @@ const UNLIMITED_CONNECTIONS: u32 = 1_000_000;
 pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let measure = filters.measure.unwrap_or(Measure::Cluster);
     let part = filters.selection.map_or(run, |part| &part.run);
-    let has_multiples = [CurveGrouping::Operation, CurveGrouping::Node]
-        .into_iter()
-        .any(|by| small_multiples::has_small_multiples(run, by));
-    let multiples = has_multiples.then_some(Block::Control(PageControl::SmallMultiples));
     let facts =
         simulated::relevant_health_facts(run).into_iter().chain(run.file.environment.clone());
     let facts =
@@ -114,7 +109,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         )
         .with_method(statistical_methods::GROUPS)
         .ignoring_selection(),
-        new_section(ResultTab::Clients, "entities", "Clients", client_blocks(run, filters))
+        new_section(ResultTab::Clients, "entities", "Clients", client_blocks(run))
             .ignoring_selection(),
         new_section(ResultTab::Errors, "errors", "Errors", requests::error_blocks(run, filters))
             .with_shown_in_text_reports(!run.file.errors.is_empty()),
@@ -140,12 +135,6 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         ),
         new_section(ResultTab::Charts, "time", "By second", vec![time_series_block(run, measure)])
             .ignoring_selection(),
-        new_section(
-            ResultTab::Charts,
-            "multiples",
-            "Side by side",
-            multiples.into_iter().collect(),
-        ),
         new_section(ResultTab::Details, "source", "About this file", import_source_blocks(run))
             .with_shown_in_text_reports(true),
         new_section(ResultTab::Details, "missing", "What this file can't show", vec![missing]),
@@ -315,7 +304,7 @@ fn server_metrics_block(run: &RunView) -> Block {
     charts_block(200.0, ChartSync::Time, charts.collect())
 }
 
-fn client_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
+fn client_blocks(run: &RunView) -> Vec<Block> {
     if run.clients.is_empty() {
         return Vec::new();
     }
@@ -324,12 +313,7 @@ fn client_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
         hint_block(format!(
             "A dot is one client’s mean for an operation. Its colour shows its {color}."
         )),
-        charts_block(
-            480.0,
-            ChartSync::Clients,
-            vec![charts::client_strip_chart_with_selection(run, filters.clients)],
-        ),
-        Block::Control(PageControl::Clients),
+        charts_block(480.0, ChartSync::None, vec![charts::client_strip_chart(run)]),
     ]
 }
 

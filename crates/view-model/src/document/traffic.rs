@@ -11,7 +11,6 @@ use super::{Block, ChartSync, annotated_charts_block};
 use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::{format_count_with_noun, format_percent};
-use crate::run::client_selection::sticky_or_home_node;
 use crate::run::node_status::is_unresponsive;
 use crate::run::stickiness::nothing_redirects;
 
@@ -202,7 +201,7 @@ pub(super) fn traffic_block(
                 whole
                     .clients
                     .iter()
-                    .filter(|client| *sticky_or_home_node(client) == node.name)
+                    .filter(|client| *client.sticky_or_home_node() == node.name)
                     .count(),
                 facts.into_iter().flatten().collect(),
             )

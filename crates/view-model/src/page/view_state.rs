@@ -34,13 +34,11 @@ pub enum ResultTab {
     Statistics,
     /// Browser, machine and plan.
     Details,
-    /// All tabs, one below the other.
-    All,
 }
 
 impl ResultTab {
     /// In the order of the page.
-    pub const ALL: [ResultTab; 9] = [
+    pub const ALL: [ResultTab; 8] = [
         ResultTab::Operations,
         ResultTab::Nodes,
         ResultTab::Clients,
@@ -49,7 +47,6 @@ impl ResultTab {
         ResultTab::Charts,
         ResultTab::Statistics,
         ResultTab::Details,
-        ResultTab::All,
     ];
 
     /// Existing links use these names, so they must not change.
@@ -63,7 +60,6 @@ impl ResultTab {
             ResultTab::Charts => "charts",
             ResultTab::Statistics => "statistics",
             ResultTab::Details => "details",
-            ResultTab::All => "all",
         }
     }
 
@@ -78,7 +74,6 @@ impl ResultTab {
             ResultTab::Charts => "Charts",
             ResultTab::Statistics => "Statistics",
             ResultTab::Details => "Details",
-            ResultTab::All => "All",
         }
     }
 }
@@ -239,6 +234,12 @@ mod tests {
             let state = ResultViewState::from_fragment(&format!("#/run/a{query}"));
             assert_eq!(state, ResultViewState::default(), "{query}");
         }
+    }
+
+    #[test]
+    fn old_link_to_all_tabs_opens_the_first_and_keeps_its_filters() {
+        let state = ResultViewState::from_fragment("#/run/a?show=all&op=get");
+        assert_eq!((state.tab, state.selection.ops), (ResultTab::ALL[0], vec!["get".to_string()]));
     }
 
     #[test]

@@ -5,7 +5,6 @@ pub mod browser_overhead;
 pub mod browser_table;
 pub mod capacity;
 pub mod checks;
-pub mod client_selection;
 pub mod contradiction;
 pub mod event_descriptions;
 pub mod import_source;
