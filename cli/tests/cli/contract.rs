@@ -283,7 +283,7 @@ const ADDRESSES: &[&str] = &[
 
 /// Each released parameter of a result's view, with its values except the default.
 const VIEW_PARAMETERS: &[(&str, &[&str])] = &[
-    ("show", &["nodes", "clients", "errors", "events", "charts", "statistics", "details", "all"]),
+    ("show", &["nodes", "clients", "errors", "events", "charts", "statistics", "details"]),
     ("measure", &["service", "wait", "response", "first_byte"]),
     ("percentile", &["p90", "p95", "p99", "p99.9"]),
     ("kind", &["reads", "writes"]),
@@ -292,6 +292,12 @@ const VIEW_PARAMETERS: &[(&str, &[&str])] = &[
     ("node", &["n1"]),
     ("hide", &["p99%40Latency"]),
 ];
+
+#[test]
+fn a_link_to_all_tabs_opens_the_first_tab_with_its_filters() {
+    let state = ResultViewState::from_fragment("#/run/a?show=all&op=get");
+    assert_eq!(state.apply_to_fragment("#/run/a"), "#/run/a?op=get");
+}
 
 /// A parameter that the page ignored would be missing from the address that it writes.
 #[test]

@@ -237,12 +237,6 @@ mod tests {
     }
 
     #[test]
-    fn old_link_to_all_tabs_opens_the_first_and_keeps_its_filters() {
-        let state = ResultViewState::from_fragment("#/run/a?show=all&op=get");
-        assert_eq!((state.tab, state.selection.ops), (ResultTab::ALL[0], vec!["get".to_string()]));
-    }
-
-    #[test]
     fn percentile_and_kind_of_operations_round_trip() {
         let hash = "#/compare/a,b?percentile=p99.9&kind=writes&names=x,y";
         let state = ResultViewState::from_fragment(hash);
