@@ -63,3 +63,10 @@ pub use systems::{EtcdCluster, WebdisCluster};
 pub fn fwit_binary_path() -> anyhow::Result<std::path::PathBuf> {
     test_env::path_from_env("FWIT_BIN")
 }
+
+/// Builds and shows the content of all tabs of a result, as printing does.
+pub const SHOW_ALL_TABS_JS: &str = "dispatchEvent(new Event('beforeprint'));
+    const sheet = new CSSStyleSheet();
+    sheet.replaceSync('.tab-off { position: static; height: auto; visibility: visible; }');
+    document.adoptedStyleSheets = [sheet];
+    await new Promise(requestAnimationFrame);";

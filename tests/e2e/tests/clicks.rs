@@ -14,15 +14,9 @@ pub fn click_button(browser: &Browser, label: &str) {
     browser.eval(&format!("{button}.click();"), &[]).unwrap();
 }
 
-/// Builds and shows the content of all tabs, as printing does.
 pub fn show_all_tabs(browser: &Browser) {
     browser.wait_for("document.querySelector('.tab')", RUN_TIMEOUT).unwrap();
-    let script = "dispatchEvent(new Event('beforeprint'));
-        const sheet = new CSSStyleSheet();
-        sheet.replaceSync('.tab-off { position: static; height: auto; visibility: visible; }');
-        document.adoptedStyleSheets = [sheet];
-        await new Promise(requestAnimationFrame);";
-    browser.eval(script, &[]).unwrap();
+    browser.eval(fwit_e2e::SHOW_ALL_TABS_JS, &[]).unwrap();
 }
 
 /// Fills in a field, or selects an option.

@@ -4,6 +4,7 @@ use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::StateWalker;
+use crate::SHOW_ALL_TABS_JS;
 
 /// The id of the sticky run, which is created first.
 pub(super) const STICKY_RUN_ID: &str = "run-1";
@@ -43,14 +44,15 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.capture_when_text("one-camp", "By operation")?;
     walker.import_files_into_library(&[non_sticky_run])?;
     walker.capture_when("two-camps", "states.says('not sticky') && states.says('By operation')")?;
-    walker.run_user_script("click('All'); choose('Kind of latency', 'response');", &[])?;
+    walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
+    walker.run_user_script("choose('Kind of latency', 'response');", &[])?;
     walker.capture_when("response", "states.field('Kind of latency').value === 'response'")?;
     walker.run_user_script("click('p99', document.querySelector('[aria-label=\"Latency by operation\"]')); click('By operation and node');", &[])?;
     walker.capture_when("sorted", "states.all('[aria-sort=descending]').length")?;
     walker.run_user_script(" choose('Operation', 'get');", &[])?;
     walker.capture_when("one-operation", "states.field('Operation').value === 'get'")?;
     walker.run_user_script(
-        "for (const item of all('.chart-tools li:last-child button, .chart-data summary')) item.click();",
+        "for (const item of all('.chart-tools li:last-child button')) item.click();",
         &[],
     )?;
     walker.capture_when(
@@ -61,7 +63,7 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.capture_when("later-rows", "true")?;
     // Close the tables again: they are long, and the next states do not need them.
     walker.run_user_script(
-        "for (const item of all('.chart-tools li:last-child button, .chart-data summary')) item.click();",
+        "for (const item of all('.chart-tools li:last-child button')) item.click();",
         &[],
     )?;
     walker.run_user_script("all('.chart-legend button')[0].click();
@@ -77,7 +79,7 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     walker
         .capture_when("renamed", "document.querySelector('h1')?.textContent === 'another name'")?;
     walker.import_files_into_library(&[errors])?;
-    walker.run_user_script("click('All');", &[])?;
+    walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
     walker.run_user_script("for (const d of all('details')) d.open = true;", &[])?;
     walker.capture_when_text("errors-thresholds-read-back", "Correctness")?;
     let open_id = parse_file_id(&open)?;
@@ -177,13 +179,13 @@ pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.load_with_empty_storage("#/runs")?;
     walker.import_files_into_library(&[done])?;
     walker.capture_when_text("result", "period by period")?;
-    walker.run_user_script("click('All');", &[])?;
-    walker.run_user_script("for (const d of all('details:not(.chart-data)')) d.open = true; choose('Metric', 'read p99');
+    walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
+    walker.run_user_script("for (const d of all('details')) d.open = true; choose('Metric', 'read p99');
         const of = field('Operations'); of.selectedIndex = 1; of.dispatchEvent(new Event('change', { bubbles: true }));", &[])?;
     walker
         .capture_when("result-opened", "states.all('details').filter((d) => d.open).length > 2")?;
     walker.run_user_script(
-        "for (const item of all('.chart-tools li:last-child button, .chart-data summary')) item.click();",
+        "for (const item of all('.chart-tools li:last-child button')) item.click();",
         &[],
     )?;
     walker.capture_when(
