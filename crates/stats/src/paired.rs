@@ -31,11 +31,6 @@ impl LogRatioInterval {
     pub(crate) fn excludes_zero(&self) -> bool {
         self.low > 0.0 || self.high < 0.0
     }
-
-    /// Whether the whole interval is strictly between `-margin` and `margin`.
-    pub fn is_within_margin(&self, margin: f64) -> bool {
-        self.low > -margin && self.high < margin
-    }
 }
 
 /// ln(b / a) per pair.
