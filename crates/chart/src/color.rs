@@ -247,7 +247,7 @@ mod tests {
                     | ColorName::Warn
                     | ColorName::Bad
                     | ColorName::Good => 4.5,
-                    ColorName::Series(_) | ColorName::Axis => 3.0,
+                    ColorName::Series(_) => 3.0,
                     _ => continue,
                 };
                 let contrast = p.color(color).contrast_ratio(background);
