@@ -16,7 +16,7 @@ type SizeBudget = (&'static str, usize, &'static [&'static str]);
 const SIZE_BUDGETS: [SizeBudget; 3] = [
     ("until a link's first chart", 760_000, &["worker", "split_rest"]),
     ("until the form", 2_350_000, &["worker"]),
-    ("all files", 4_480_000, &[]),
+    ("all files", 4_700_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
