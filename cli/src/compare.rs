@@ -19,8 +19,8 @@ use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::comparison::json::comparison_json;
-use fwit_view_model::document::Document;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
+use fwit_view_model::document::{BuiltTabs, Document};
 
 use crate::file_groups::{FileGroup, report_skipped_file};
 use crate::files::{self, LoadedRun};
@@ -101,6 +101,7 @@ pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {
         selection: &RunSelection::default(),
         percentile: Percentile::P50,
         grouping: Some(grouping),
+        tabs: BuiltTabs::All,
     })
 }
 

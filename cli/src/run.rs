@@ -125,11 +125,11 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.apply_gate_to_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;
-    let list = fwit_view_model::document::lead::checks_summary_note(&run.view.file.checks)
+    let list = fwit_view_model::document::run::status::checks_summary_note(&run.view.file.checks)
         .context(
-            "there is nothing to check: the run's plan has no thresholds, faults or correctness \
+        "there is nothing to check: the run's plan has no thresholds, faults or correctness \
              check, and no --fail-on is given",
-        )?;
+    )?;
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::document::write_blocks(&mut sheet, &[list]);
     baselines.warn_about_plan_mismatch(&run, &mut sheet);

@@ -198,14 +198,14 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let (mut document, grouping) = match compare_runs(&runs) {
         Some((document, grouping)) => (document, Some(grouping)),
-        None => (Document::new(&plan.name, Vec::new(), "", Vec::new()), None),
+        None => (Document::new(&plan.name, Vec::new(), ""), None),
     };
     let mut checks = Vec::from_iter(incomplete_check(runs.len(), planned.len(), error.as_ref()));
     let early_end = checks.first().map(describe_check);
     document
-        .lead
+        .notes
         .extend(checks.iter().map(|check| Block::Check(check.status, describe_check(check))));
-    document.lead.extend(unfinished_file.iter().map(|path| {
+    document.notes.extend(unfinished_file.iter().map(|path| {
         text_block(format!("The last run is not compared. It is saved as {}.", path.display()))
     }));
     let names = grouping.iter().flat_map(|grouping| grouping.run_names(&views));
@@ -236,7 +236,8 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         let table = grouping.as_ref().map(|grouping| {
             GroupTable::new(grouping, &views, Measure::Cluster, Percentile::P50, None)
         });
-        let answer = document.headline().map(String::from).or(early_end);
+        let answer =
+            Some(document.headline.text.clone()).filter(|text| !text.is_empty()).or(early_end);
         let runs = Vec::from_iter(
             views.iter().zip(&files).map(|(run, file)| gate::run_json_fields(run, file.as_deref())),
         );

@@ -125,7 +125,11 @@ impl CanvasPainter {
     }
 
     fn css_font(&self, size: TextSize) -> String {
-        format!("{}px {}", size.font_size_px(), self.font_family.borrow())
+        format!("{} {}px {}", size.font_weight(), size.font_size_px(), self.font_family.borrow())
+    }
+
+    pub fn font_family(&self) -> String {
+        self.font_family.borrow().clone()
     }
 
     /// Returns the width of a text in CSS pixels.

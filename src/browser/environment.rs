@@ -45,22 +45,6 @@ pub fn format_local_date_time(rfc3339: &str) -> String {
     )
 }
 
-/// Like [`format_local_date_time`], followed by the user's UTC offset at that time, such as
-/// `UTC+1`.
-pub fn format_date_time_with_offset(rfc3339: &str) -> String {
-    let minutes = -Date::new(&JsValue::from_str(rfc3339)).get_timezone_offset();
-    if !minutes.is_finite() {
-        return rfc3339.to_string();
-    }
-    let (sign, offset_minutes) = (if minutes < 0.0 { '−' } else { '+' }, minutes.abs() as u32);
-    let zone = match (offset_minutes / 60, offset_minutes % 60) {
-        (0, 0) => String::new(),
-        (hours, 0) => format!("{sign}{hours}"),
-        (hours, minutes) => format!("{sign}{hours}:{minutes:02}"),
-    };
-    format!("{} UTC{zone}", format_local_date_time(rfc3339))
-}
-
 /// Converts an RFC 3339 timestamp to seconds since 1970 in the user's time zone. Returns 0 if it
 /// cannot be parsed.
 pub fn local_epoch_seconds(rfc3339: &str) -> f64 {

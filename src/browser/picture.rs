@@ -1,109 +1,183 @@
-//! Draws a document's headline, warnings and main charts on one canvas.
+//! Draws the first screen of a result on one canvas: context, headline, reason, caveats and board.
 
 use fwit_chart::caption::append_legend;
 use fwit_chart::color::ColorName;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::viewport::Viewport;
-use fwit_view_model::document::{Block, ChartPanel, ChartSync, Document, TextStyle};
+use fwit_view_model::document::{BoardColumn, ChartSync, Document, MetricTile};
+use fwit_view_model::tone::ColorTone;
 use wasm_bindgen::{JsCast as _, JsValue};
-use web_sys::HtmlCanvasElement;
+use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
 
 use super::canvas::{CanvasPainter, CanvasSurface};
 
 /// Lengths are in CSS pixels.
-const WIDTH: f64 = 1100.0;
-const MARGIN: f64 = 24.0;
-const LINE_HEIGHT: f64 = 25.0;
+const WIDTH: f64 = 1280.0;
+const MARGIN: f64 = 40.0;
+const COLUMN_PADDING: f64 = 24.0;
+const TILES_HEIGHT: f64 = 92.0;
+const TILE_GAP: f64 = 48.0;
 const PIXEL_RATIO: f64 = 2.0;
-const HEADLINE_FONT: &str = "600 19px system-ui, sans-serif";
-const TEXT_FONT: &str = "14px system-ui, sans-serif";
 
-/// `chosen` has the labels of the alternatives that the page shows.
-fn main_charts<'a>(blocks: &'a [Block], chosen: &[String]) -> Option<&'a [ChartPanel]> {
-    blocks.iter().find_map(|block| match block {
-        Block::Charts(panels) => panels.chunks(2).next(),
-        Block::Alternatives(_, options) => main_charts(
-            &options.iter().find(|(name, _)| chosen.contains(name)).or(options.first())?.1,
-            chosen,
-        ),
-        _ => None,
-    })
+/// A weight and a size.
+type Font = (u16, f64);
+const HEADLINE: Font = (700, 30.0);
+const REASON: Font = (400, 16.0);
+const STRONG: Font = (600, 14.0);
+const PLAIN: Font = (400, 14.0);
+
+struct Pen<'a> {
+    painter: &'a CanvasPainter,
+    context: &'a CanvasRenderingContext2d,
+}
+
+impl Pen<'_> {
+    fn width(&self, (weight, size): Font, text: &str) -> f64 {
+        self.context.set_font(&format!("{weight} {size}px {}", self.painter.font_family()));
+        self.context.measure_text(text).map_or(0.0, |metrics| metrics.width())
+    }
+
+    /// Returns where the text ends.
+    fn write(
+        &self,
+        font: Font,
+        color: ColorName,
+        text: &str,
+        x: f64,
+        y: f64,
+    ) -> Result<f64, JsValue> {
+        let end = x + self.width(font, text);
+        self.context.set_fill_style_str(&self.painter.palette().color(color).to_css_hex());
+        self.context.fill_text(text, x, y).map(|()| end)
+    }
+
+    fn wrap(&self, font: Font, text: &str) -> Vec<String> {
+        let mut lines = Vec::<String>::new();
+        for word in text.split_inclusive(' ') {
+            match lines.last_mut() {
+                Some(line)
+                    if self.width(font, &format!("{line}{word}")) <= WIDTH - 2.0 * MARGIN =>
+                {
+                    *line += word
+                }
+                _ => lines.push(word.into()),
+            }
+        }
+        lines
+    }
+
+    /// Returns where the tile ends.
+    fn write_tile(&self, tile: &MetricTile, x: f64, top: f64) -> Result<f64, JsValue> {
+        let name_end = self.write(STRONG, ColorName::Text, &tile.name, x, top + 32.0)?;
+        let title_end =
+            self.write(PLAIN, ColorName::Muted, &tile.qualifier, name_end + 6.0, top + 32.0)?;
+        let (before, y) = (
+            tile.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default(),
+            top + 68.0,
+        );
+        let mut end = self.write((400, 20.0), ColorName::Muted, &before, x, y)?;
+        end = self.write(HEADLINE, color_of(tile.tone), &tile.value, end, y)?;
+        end = self.write(PLAIN, ColorName::Muted, &tile.unit, end + 4.0, y)?;
+        if let Some((tone, change)) = &tile.change {
+            end = self.write(STRONG, color_of(*tone), change, end + 12.0, y)?;
+        }
+        Ok(end.max(title_end))
+    }
+}
+
+fn color_of(tone: ColorTone) -> ColorName {
+    match tone {
+        ColorTone::Plain => ColorName::Text,
+        ColorTone::Faint => ColorName::Muted,
+        ColorTone::Good => ColorName::Good,
+        ColorTone::Warn => ColorName::Warn,
+        ColorTone::Bad => ColorName::Bad,
+    }
+}
+
+fn draw_chart(
+    document: &Document,
+    column: &BoardColumn,
+    width: f64,
+    painter: &CanvasPainter,
+) -> Option<Scene> {
+    let panel = column.chart.as_ref()?;
+    let chart = panel.chart.as_ref().ok()?.as_ref()?;
+    let view = Viewport {
+        x_range: document.time_range.filter(|_| panel.link == ChartSync::Time),
+        ..Viewport::default()
+    };
+    let measure = |text: &str, size| painter.measure_text_width(text, size);
+    let mut scene = chart.draw(&view, ChartSize::new(width, panel.height), &measure).scene;
+    if !chart.has_direct_labels() {
+        append_legend(&mut scene, chart.legend(), &measure);
+    }
+    Some(scene)
 }
 
 pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsValue> {
     let page = web_sys::window().and_then(|window| window.document()).ok_or("no document")?;
-    let painter =
-        CanvasPainter::new(&page.query_selector(".chart-plot")?.ok_or("there is no chart")?)?;
+    let painter = CanvasPainter::new(&page.query_selector(".board")?.ok_or("there is no result")?)?;
     let new_surface = || CanvasSurface::new(&page.create_element("canvas")?.unchecked_into());
     let (sheet, scratch) = (new_surface()?, new_surface()?);
-    let context = sheet.context();
+    let pen = Pen { painter: &painter, context: sheet.context() };
 
-    let paragraphs = document.lead.iter().filter_map(|block| match block {
-        Block::Text(TextStyle::Verdict, text) => Some((HEADLINE_FONT, text.clone())),
-        Block::Note(note) => Some((TEXT_FONT, format!("{} {}", note.prefix, note.line))),
-        _ => None,
-    });
-    let mut lines = Vec::new();
-    for (font, text) in [(TEXT_FONT, format!("{} · {}", document.title, document.byline()))]
-        .into_iter()
-        .chain(paragraphs)
-    {
-        context.set_font(font);
-        let mut line = String::new();
-        for word in text.trim().split_inclusive(' ') {
-            if context.measure_text(&format!("{line}{word}"))?.width() > WIDTH - 2.0 * MARGIN {
-                lines.push((font, std::mem::take(&mut line)));
-            }
-            line += word;
+    let caveats = Vec::from_iter(document.caveats.causes().map(|cause| cause.title())).join("; ");
+    let paragraphs = [
+        (PLAIN, ColorName::Muted, format!("{} · {}", document.title, document.byline())),
+        (HEADLINE, ColorName::Text, document.headline.text.clone()),
+        (REASON, ColorName::Muted, document.headline.reason.clone()),
+        (
+            PLAIN,
+            ColorName::Warn,
+            if caveats.is_empty() { caveats } else { format!("Caveats: {caveats}.") },
+        ),
+    ];
+    let (mut lines, mut y) = (Vec::new(), COLUMN_PADDING);
+    for (font, color, text) in paragraphs {
+        for line in pen.wrap(font, &text) {
+            y += font.1 + 12.0;
+            lines.push((font, color, line, y));
         }
-        lines.push((font, line));
     }
-
-    let chosen = Vec::from_iter(
-        [".first-screen .blocks > select > :checked", "[name=chart-kind]:checked + span"]
-            .iter()
-            .filter_map(|selector| page.query_selector(selector).ok()??.text_content()),
-    );
-    let panels = main_charts(&document.lead, &chosen)
-        .or_else(|| {
-            document.sections.iter().find_map(|section| main_charts(&section.blocks, &chosen))
-        })
-        .unwrap_or_default();
-    let (column_width, measure) = ((WIDTH - MARGIN) / panels.len() as f64, |text: &str, size| {
-        painter.measure_text_width(text, size)
+    let share = |column: &BoardColumn| if column.is_wide { 2.0 } else { 1.0 };
+    let unit = (WIDTH - 2.0 * MARGIN) / document.board.iter().map(share).sum::<f64>();
+    let scenes = document.board.iter().map(|column| {
+        draw_chart(document, column, unit * share(column) - 2.0 * COLUMN_PADDING, &painter)
     });
-    let charts = Vec::from_iter(panels.iter().filter_map(|panel| {
-        let chart = panel.chart.as_ref().ok()?.as_ref()?;
-        let view = Viewport {
-            x_range: document.time_range.filter(|_| panel.link == ChartSync::Time),
-            ..Viewport::default()
-        };
-        let mut scene =
-            chart.draw(&view, ChartSize::new(column_width - MARGIN, panel.height), &measure).scene;
-        append_legend(&mut scene, chart.legend(), &measure);
-        Some((chart.title(), scene))
-    }));
+    let scenes = Vec::from_iter(scenes);
+    let top = y + COLUMN_PADDING;
+    let board_height =
+        TILES_HEIGHT + scenes.iter().flatten().map(|scene| scene.height + 12.0).fold(0.0, f64::max);
 
-    let top = MARGIN + LINE_HEIGHT * (lines.len() as f64 + 1.5);
-    let height = top + charts.iter().map(|(_, scene)| scene.height).fold(0.0, f64::max) + MARGIN;
-    painter.paint_opaque(&sheet, &Scene::new(ChartSize::new(WIDTH, height)), PIXEL_RATIO);
-    context.set_fill_style_str(&painter.palette().color(ColorName::Text).to_css_hex());
-    for (index, (font, line)) in lines.iter().enumerate() {
-        context.set_font(font);
-        context.fill_text(line, MARGIN, MARGIN + LINE_HEIGHT * (index as f64 + 0.5))?;
+    painter.paint_opaque(
+        &sheet,
+        &Scene::new(ChartSize::new(WIDTH, top + board_height + MARGIN)),
+        PIXEL_RATIO,
+    );
+    for (font, color, line, y) in lines {
+        pen.write(font, color, &line, MARGIN, y)?;
     }
-    context.set_font(&format!("600 {TEXT_FONT}"));
-    for (index, (title, scene)) in charts.iter().enumerate() {
-        let x = MARGIN + column_width * index as f64;
-        context.fill_text(title, x, top - 8.0)?;
-        painter.paint(&scratch, scene, PIXEL_RATIO);
-        context.draw_image_with_html_canvas_element_and_dw_and_dh(
-            scratch.canvas(),
-            x,
-            top,
-            scene.width,
-            scene.height,
-        )?;
+    pen.context.set_stroke_style_str(&painter.palette().color(ColorName::Axis).to_css_hex());
+    let mut left = MARGIN;
+    for (column, scene) in document.board.iter().zip(scenes) {
+        pen.context.stroke_rect(left, top, unit * share(column), board_height);
+        let x = left + COLUMN_PADDING;
+        column
+            .tiles
+            .iter()
+            .try_fold(x, |x, tile| pen.write_tile(tile, x, top).map(|end| end + TILE_GAP))?;
+        if let Some(scene) = scene {
+            painter.paint(&scratch, &scene, PIXEL_RATIO);
+            pen.context.draw_image_with_html_canvas_element_and_dw_and_dh(
+                scratch.canvas(),
+                x,
+                top + TILES_HEIGHT,
+                scene.width,
+                scene.height,
+            )?;
+        }
+        left += unit * share(column);
     }
     Ok(sheet.canvas().clone())
 }

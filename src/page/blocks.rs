@@ -6,13 +6,12 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use fwit_view_model::document::Selector;
 use leptos::prelude::*;
 
-use super::chart::ChartOrPlaceholder;
-use super::components::RadioSwitch;
+use super::chart::ChartFigure;
 use fwit_view_model::document::{
-    Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, StatusNote, html,
+    Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, RowKind, StatusNote,
+    html,
 };
 
 /// The controls and shared chart state that a view adds to its document.
@@ -22,6 +21,8 @@ pub struct DocumentInteraction {
     /// Shared by the charts over time.
     pub cursor: Option<RwSignal<Option<f64>>>,
     pub time_range: Option<RwSignal<Option<[f64; 2]>>>,
+    /// Called with the index of a run whose point was clicked.
+    pub open_run: Option<Callback<usize>>,
 }
 
 /// Creates a memo for a value without `PartialEq`. It notifies on every recomputation.
@@ -81,8 +82,8 @@ fn render_block(block: Memo<Option<Block>>, interaction: DocumentInteraction) ->
         Some(Block::Charts(_)) => {
             render_charts(block_content!(block, Block::Charts(list) => list), interaction)
         }
-        Some(Block::Alternatives(selector, _)) => render_selectable_blocks(
-            selector,
+        Some(Block::Alternatives(label, _)) => render_selectable_blocks(
+            label,
             block_content!(block, Block::Alternatives(_, list) => list),
             interaction,
         ),
@@ -121,7 +122,7 @@ fn render_status_note(note: Memo<StatusNote>, interaction: DocumentInteraction) 
 }
 
 fn render_selectable_blocks(
-    selector: Selector,
+    label: &'static str,
     options: Memo<Vec<(String, Vec<Block>)>>,
     interaction: DocumentInteraction,
 ) -> AnyView {
@@ -132,18 +133,6 @@ fn render_selectable_blocks(
         let option = options.iter().find(|option| option.0 == *chosen.read()).or(options.first());
         option.map(|option| option.1.clone()).unwrap_or_default()
     };
-    let (Selector::Menu(label) | Selector::Buttons(label)) = selector;
-    if matches!(selector, Selector::Buttons(_)) {
-        let index = Signal::derive(move || {
-            names.read().iter().position(|name| *name == *chosen.read()).or(Some(0))
-        });
-        let on_choice = Callback::new(move |index: usize| {
-            chosen.set(names.read_untracked().get(index).cloned().unwrap_or_default());
-        });
-        let switch = move || view! { <RadioSwitch name="chart-kind" legend=label labels=names.get() chosen=index on_choice /> };
-        let charts = render_blocks(Arc::new(selected_blocks), interaction);
-        return view! { <div class="filter-bar">{switch}</div> {charts} }.into_any();
-    }
     let option = move |name: String| {
         let is_chosen = name == chosen.get_untracked();
         view! { <option value=name selected=is_chosen>{name.clone()}</option> }
@@ -163,24 +152,36 @@ fn render_selectable_blocks(
 }
 
 fn render_charts(panels: Memo<Vec<ChartPanel>>, interaction: DocumentInteraction) -> AnyView {
-    let shapes =
-        Memo::new(move |_| panels.read().iter().map(|p| (p.height, p.link)).collect::<Vec<_>>());
-    let slot = move |(i, (height, link)): (usize, (f64, ChartSync))| {
-        let make = move || panels.with(|list| list.get(i).map_or(Ok(None), |p| p.chart.clone()));
+    let slot = move |index: usize| {
+        render_chart_panel(memo_without_eq(move || panels.read().get(index).cloned()), interaction)
+    };
+    view! { <div class="charts"><For each=move || 0..panels.read().len() key=|index| *index children=slot /></div> }.into_any()
+}
+
+/// Without a chart, its note takes its place.
+pub fn render_chart_panel(
+    panel: Memo<Option<ChartPanel>>,
+    interaction: DocumentInteraction,
+) -> AnyView {
+    let chart = memo_without_eq(move || panel.read().as_ref()?.chart.clone().ok().flatten());
+    let shape = Memo::new(move |_| {
+        panel.read().as_ref().map(|panel| (panel.height, panel.link, chart.read().is_some()))
+    });
+    let note = move || {
+        panel.read().as_ref().map(|panel| panel.chart.clone().err().unwrap_or(panel.note.clone()))
+    };
+    let figure = move |(height, link, _): (f64, ChartSync, bool)| {
+        let Some(first) = chart.get_untracked() else {
+            return view! { <p class="no-chart" style:height=format!("{height}px")>{note}</p> }
+                .into_any();
+        };
+        let chart = Signal::derive(move || chart.get().unwrap_or_else(|| first.clone()));
         let DocumentInteraction { cursor, time_range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
-        let note = move || {
-            panels.with(|list| Some(list.get(i)?.note.clone()).filter(|note| !note.is_empty()))
-        };
-        view! {
-            <div>
-                <ChartOrPlaceholder make height cursor time_range />
-                {move || note().map(|note| view! { <p class="hint chart-note">{note}</p> })}
-            </div>
-        }
+        let on_pick = interaction.open_run.filter(|_| link == ChartSync::Runs);
+        view! { <div><ChartFigure chart height cursor time_range on_pick /> <p class="hint chart-note">{note}</p></div> }.into_any()
     };
-    let slots = move || shapes.get().into_iter().enumerate().map(slot).collect_view();
-    view! { <div class="charts">{slots}</div> }.into_any()
+    (move || shape.get().map(figure)).into_any()
 }
 
 /// Renders a sortable table. Clicking a column header sorts by it; the third click restores the
@@ -208,21 +209,43 @@ fn render_table(table: Memo<DocumentTable>) -> AnyView {
         }
         .into_any()
     };
-    let rows = move || {
+    // The rows that the reader has opened or closed stay so when their figures change.
+    let toggled = StoredValue::new(Vec::<(String, bool)>::new());
+    let remember = move |event: leptos::ev::MouseEvent| {
+        let summary =
+            event_target::<web_sys::Element>(&event).closest(".fold > summary").ok().flatten();
+        if let Some(summary) = summary {
+            let was_open = summary.parent_element().is_some_and(|fold| fold.has_attribute("open"));
+            toggled.write_value().push((summary.text_content().unwrap_or_default(), !was_open));
+        }
+    };
+    let bodies = move || {
         let mut table = table.get();
         if let Some((column, descending)) = order.get() {
             table.sort_by_column(column, descending);
         }
-        html::render_table_rows(&table, &table.rows).into_string()
+        for cell in table.rows.iter_mut().filter_map(|row| row.first_mut()) {
+            if let (RowKind::Parent { is_open }, Some(choice)) =
+                (&mut cell.row, toggled.read_value().iter().rfind(|(name, _)| *name == cell.text))
+            {
+                *is_open = choice.1;
+            }
+        }
+        let bodies = Vec::from_iter(
+            table.row_groups().map(|rows| html::render_table_rows(&table, rows).into_string()),
+        );
+        bodies.into_iter().map(|rows| view! { <tbody inner_html=rows></tbody> }).collect_view()
     };
+    let groups = Memo::new(move |_| table.with(html::render_column_groups).into_string());
     let label = move || table.read().label.clone();
     view! {
         <div class="table-scroll" tabindex="0" role="region" aria-label=label>
-            <table class="table">
+            <table class="table" on:click=remember>
                 <thead>
+                    <tr class="groups" hidden=move || groups.read().is_empty() inner_html=groups></tr>
                     <tr>{move || heads.get().into_iter().enumerate().map(heading).collect_view()}</tr>
                 </thead>
-                <tbody inner_html=rows></tbody>
+                {bodies}
                 <tfoot inner_html=move || table.with(|t| html::render_table_rows(t, t.total.as_slice())).into_string()></tfoot>
             </table>
         </div>

@@ -1,7 +1,8 @@
-//! The filter bar of results and comparisons: operations, percentile, node, time range and kind of
-//! latency.
+//! The filters of a result: operations and percentile, and behind a button the node, the time range
+//! and the kind of latency.
 
-use fwit_analysis::run::view::{Measure, Percentile};
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
+use fwit_quantities::units::capitalize;
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::view_state::percentile_label;
 use fwit_view_model::run::selection::{
@@ -9,120 +10,169 @@ use fwit_view_model::run::selection::{
 };
 use leptos::prelude::*;
 
-use super::components::RadioSwitch;
+use super::components::{Popover, RadioSwitch};
 use super::state::ResultFilters;
 
-/// The children are shown at its end.
+/// The children come first.
 #[component]
 pub fn FilterBar(
     filters: ResultFilters,
     options: FilterOptions,
+    #[prop(optional)] is_disabled: bool,
     children: Children,
 ) -> impl IntoView {
-    let FilterOptions { kinds, operations, nodes, measures, length_s } = options;
-    let kind_switch = (!kinds.is_empty()).then(|| {
-        let labels = ["all"].into_iter().chain(kinds.iter().map(|(_, name)| *name));
-        let labels = labels.map(fwit_quantities::units::capitalize).collect();
-        let kinds = StoredValue::new(
-            [None].into_iter().chain(kinds.iter().map(|(kind, _)| Some(*kind))).collect::<Vec<_>>(),
-        );
-        let chosen = Signal::derive(move || {
-            let index = kinds.read_value().iter().position(|kind| *kind == filters.kind.get());
-            index.filter(|_| filters.ops.read().is_empty())
-        });
-        let on_choice = Callback::new(move |index: usize| {
-            filters.kind.set(kinds.read_value().get(index).copied().flatten());
-            filters.ops.set(Vec::new());
-        });
-        view! { <RadioSwitch name="kind" legend="Operations" labels chosen on_choice /> }
+    let FilterOptions { kinds, operations, nodes, measures, length_s, warmup_s, percentiles } =
+        options;
+    let buttons = percentiles.clone();
+    let folded_count = Memo::new(move |_| {
+        let is_set = [
+            filters.percentile.get() != Percentile::P50
+                && !buttons.contains(&filters.percentile.get()),
+            !filters.nodes.read().is_empty(),
+            filters.time_range.read().is_some(),
+            filters.measure.get() != Measure::Cluster,
+        ];
+        is_set.into_iter().filter(|is_set| *is_set).count()
     });
-    let choose_operation = Callback::new(move |ops| {
-        filters.kind.set(None);
-        filters.ops.set(ops);
-    });
-    let choose_node = Callback::new(move |nodes| filters.nodes.set(nodes));
-    let is_filtered = Memo::new(move |_| !filters.selection().is_whole_run());
+    let count = move || (folded_count.get() > 0).then(|| format!(" ({})", folded_count.get()));
+    let summary = view! { <span><span class="wide-only">"More filters"</span><span class="narrow-only">"Filters"</span>{count}</span> };
+    let reset = move |_| {
+        filters.clear_selection();
+        filters.percentile.set(Percentile::P50);
+        filters.measure.set(Measure::Cluster);
+    };
     view! {
-        <div class="filter-bar" role="group" aria-label="Filter">
-            {kind_switch}
-            {name_menu("filter-op", "Operation", "Any operation", operations, filters.ops, choose_operation)}
-            <RadioSwitch
-                name="percentile"
-                legend="Percentile"
-                labels=Percentile::ALL.map(percentile_label).into()
-                chosen=Signal::derive(move || Some(filters.percentile.get() as usize))
-                on_choice=Callback::new(move |index: usize| filters.percentile.set(Percentile::ALL[index]))
-            />
-            {name_menu("filter-node", "Node", "All nodes", nodes, filters.nodes, choose_node)}
-            {(length_s > 0).then(|| time_range_fields(filters.time_range, length_s))}
-            {(!measures.is_empty()).then(|| measure_menu(filters.measure, measures))}
-            <button
-                type="button"
-                class="button-link"
-                aria-disabled=move || (!is_filtered.get()).to_string()
-                on:click=move |_| filters.clear_selection()
-            >
-                "Reset"
-            </button>
+        <div class="filter-bar" role="group" aria-label="Filter" inert=is_disabled>
             {children()}
+            {operation_menu(filters, kinds, operations)}
+            {percentile_switch(filters.percentile, percentiles)}
+            <Popover class="more-filters" summary=summary.into_any()>
+                {percentile_menu(filters.percentile)}
+                {node_menu(nodes, filters.nodes)}
+                {(length_s > 0).then(|| time_range_fields(filters.time_range, [warmup_s.min(length_s - 1), length_s]))}
+                {(!measures.is_empty()).then(|| measure_menu(filters.measure, measures))}
+                <button type="button" class="button" on:click=reset>"Reset"</button>
+            </Popover>
         </div>
     }
 }
 
-/// Selects one name, or none. A URL may select several, or an unknown one, which the menu then
-/// shows as an extra entry.
-fn name_menu(
-    id: &'static str,
-    label: &'static str,
-    none: &'static str,
-    names: Vec<String>,
-    chosen: RwSignal<Vec<String>>,
-    on_choice: Callback<Vec<String>>,
-) -> impl IntoView {
-    let names = StoredValue::new(names);
-    let text = Memo::new(move |_| chosen.read().join(", "));
-    let option = move |value: String, label: String| {
-        let own = value.clone();
-        view! { <option value=value prop:selected=move || *text.read() == own>{label}</option> }
-    };
-    let extra = move || {
-        let text = text.get();
-        (!text.is_empty() && !names.read_value().contains(&text))
-            .then(|| option(text.clone(), text))
-    };
-    let choose =
-        move |name: String| on_choice.run(Vec::from_iter((!name.is_empty()).then_some(name)));
-    view! {
-        <select
-            id=id
-            aria-label=label
-            class:is-set=move || !text.read().is_empty()
-            hidden=move || names.read_value().is_empty() && text.read().is_empty()
-            on:change:target=move |event| choose(event.target().value())
-        >
-            {option(String::new(), none.into())}
-            {names.get_value().into_iter().map(|name| option(name.clone(), name)).collect_view()}
-            {extra}
-        </select>
-    }
+/// Nothing unless there is a choice.
+pub fn percentile_switch(
+    percentile: RwSignal<Percentile>,
+    choices: Vec<Percentile>,
+) -> Option<AnyView> {
+    let labels = Vec::from_iter(choices.iter().copied().map(percentile_label));
+    let choices = StoredValue::new(choices);
+    let chosen = Signal::derive(move || {
+        choices.read_value().iter().position(|choice| *choice == percentile.get())
+    });
+    let on_choice = Callback::new(move |index: usize| percentile.set(choices.read_value()[index]));
+    (labels.len() > 1).then(|| {
+        view! { <RadioSwitch name="percentile" legend="Percentile" labels chosen on_choice /> }
+            .into_any()
+    })
 }
 
-/// The first and the last second. Dragging over a chart sets them too.
-fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, length_s: u32) -> impl IntoView {
+/// A menu of values with their labels. A URL may select another value, which is then an extra entry.
+pub fn select_menu(
+    id: String,
+    label: &'static str,
+    options: Signal<Vec<(String, String)>>,
+    chosen: Signal<String>,
+    choose: Callback<String>,
+) -> AnyView {
+    let all = Memo::new(move |_| {
+        let (mut all, chosen) = (options.get(), chosen.get());
+        if all.iter().all(|(value, _)| *value != chosen) {
+            all.push((chosen.clone(), chosen));
+        }
+        all
+    });
+    let option = move |(value, label): (String, String)| {
+        let own = value.clone();
+        view! { <option value=value prop:selected=move || *chosen.read() == own>{label}</option> }
+    };
+    view! {
+        <label hidden=move || all.read().len() < 2>
+            <span>{label}</span>
+            <select id=id on:change:target=move |event| choose.run(event.target().value())>
+                {move || all.get().into_iter().map(option).collect_view()}
+            </select>
+        </label>
+    }
+    .into_any()
+}
+
+/// The values of kinds end with a space, which no operation's name does.
+fn operation_menu(
+    filters: ResultFilters,
+    kinds: Vec<(OperationKind, &'static str)>,
+    operations: Vec<String>,
+) -> AnyView {
+    let kind_value = |kind: OperationKind| {
+        if kind == OperationKind::Read { "reads " } else { "writes " }.to_owned()
+    };
+    let mut options = vec![(String::new(), "All operations".to_owned())];
+    options.extend(kinds.iter().map(|(kind, name)| (kind_value(*kind), capitalize(name))));
+    options.extend(operations.into_iter().map(|name| (name.clone(), name)));
+    let chosen = Signal::derive(move || match filters.kind.get() {
+        Some(kind) if filters.ops.read().is_empty() => kind_value(kind),
+        _ => filters.ops.read().join(", "),
+    });
+    let choose = Callback::new(move |value: String| {
+        let kind = kinds.iter().map(|(kind, _)| *kind).find(|kind| kind_value(*kind) == value);
+        filters.kind.set(kind);
+        filters.ops.set(Vec::from_iter((kind.is_none() && !value.is_empty()).then_some(value)));
+    });
+    select_menu("filter-op".into(), "Operation", options.into(), chosen, choose)
+}
+
+fn percentile_menu(percentile: RwSignal<Percentile>) -> AnyView {
+    let options = Vec::from(
+        Percentile::ALL.map(|choice| (percentile_label(choice), percentile_label(choice))),
+    );
+    let choose = Callback::new(move |label: String| {
+        percentile.set(
+            Percentile::ALL
+                .into_iter()
+                .find(|choice| percentile_label(*choice) == label)
+                .unwrap_or(Percentile::P50),
+        );
+    });
+    let chosen = Signal::derive(move || percentile_label(percentile.get()));
+    select_menu("filter-percentile".into(), "Any percentile", options.into(), chosen, choose)
+}
+
+fn node_menu(names: Vec<String>, nodes: RwSignal<Vec<String>>) -> AnyView {
+    let options = [(String::new(), "All nodes".to_owned())]
+        .into_iter()
+        .chain(names.into_iter().map(|name| (name.clone(), name)));
+    let choose = Callback::new(move |name: String| {
+        nodes.set(Vec::from_iter((!name.is_empty()).then_some(name)))
+    });
+    let chosen = Signal::derive(move || nodes.read().join(", "));
+    select_menu("filter-node".into(), "Node", Vec::from_iter(options).into(), chosen, choose)
+}
+
+/// The first and the last second. Dragging over a chart sets them too. An earlier start than that
+/// of `measured` shows the warm-up.
+fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, measured: [u32; 2]) -> impl IntoView {
+    let [warmup_s, length_s] = measured;
     let ends =
-        Memo::new(move |_| range.get().map(round_out_to_seconds).map_or([0, length_s], Into::into));
+        Memo::new(move |_| range.get().map(round_out_to_seconds).map_or(measured, Into::into));
     let field = move |end: usize, id: &'static str, label: &'static str| {
         let set = move |text: String| {
             let [mut from, mut to] = ends.get_untracked();
             let typed = parse_seconds(&text);
             if end == 0 {
-                from = typed.map_or(0, |s| s as u32).min(length_s - 1);
+                from = typed.map_or(warmup_s, |s| s as u32).min(length_s - 1);
                 to = if to > from { to } else { length_s };
             } else {
                 to = typed.map_or(length_s, |s| s.ceil() as u32).clamp(1, length_s);
                 from = if from < to { from } else { 0 };
             }
-            range.set(([from, to] != [0, length_s]).then(|| [from, to].map(f64::from)));
+            range.set(([from, to] != measured).then(|| [from, to].map(f64::from)));
         };
         // Tracks the range itself, so that a rejected entry is replaced.
         let value = move || range.with(|_| format_second(ends.get()[end], length_s));
@@ -131,35 +181,31 @@ fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, length_s: u32) -> impl I
         }
     };
     view! {
-        <span class="filter-time" class:is-set=move || range.read().is_some() title="Time range. You can also drag over a chart.">
+        <div class="filter-time" title="You can also drag over a chart.">
+            <span>"Time"</span>
             {field(0, "filter-from", "From second")} "–" {field(1, "filter-to", "To second")} {(length_s <= MAX_LENGTH_IN_SECONDS).then_some("s")}
-        </span>
+        </div>
     }
 }
 
-fn measure_menu(measure: RwSignal<Measure>, measures: Vec<Measure>) -> impl IntoView {
-    let choose = move |name: String| {
-        measure
-            .set(Measure::ALL.into_iter().find(|m| m.name() == name).unwrap_or(Measure::Cluster));
-    };
-    let option = |m: Measure| {
-        let label = match m {
+fn measure_menu(measure: RwSignal<Measure>, measures: Vec<Measure>) -> AnyView {
+    let option = |measure: Measure| {
+        let label = match measure {
             Measure::Cluster => "Cluster latency",
             Measure::Service => "Final request only",
             Measure::Wait => "Time queued",
             Measure::Response => "Response time (end to end)",
             Measure::FirstByte => "Time to first byte",
         };
-        view! { <option value=m.name() prop:selected=move || measure.get() == m>{label}</option> }
+        (measure.name().to_owned(), label.to_owned())
     };
-    view! {
-        <select
-            id="filter-measure"
-            aria-label="Kind of latency"
-            title=move || measure.get().description()
-            on:change:target=move |event| choose(event.target().value())
-        >
-            {measures.into_iter().map(option).collect_view()}
-        </select>
-    }
+    let choose = Callback::new(move |name: String| {
+        measure
+            .set(Measure::ALL.into_iter().find(|m| m.name() == name).unwrap_or(Measure::Cluster));
+    });
+    let (options, chosen) = (
+        Vec::from_iter(measures.into_iter().map(option)),
+        Signal::derive(move || measure.get().name().into()),
+    );
+    select_menu("filter-measure".into(), "Kind of latency", options.into(), chosen, choose)
 }

@@ -1,4 +1,4 @@
-//! A run's tags and note: shown in the result header, and edited in a dialog.
+//! A run's tags and note: shown in the details of its result, and edited in a dialog.
 
 use leptos::prelude::*;
 

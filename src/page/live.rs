@@ -2,29 +2,27 @@
 
 use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::run::view::LiveSnapshot;
-use fwit_analysis::run::view::{Measure, Percentile};
-use fwit_view_model::document::comparison::group_charts_block;
-use fwit_view_model::document::{Block, TextStyle};
-use leptos::prelude::*;
-
-use super::actions::PageActions;
-use super::blocks::render_plain_blocks;
-use super::blocks::{DocumentInteraction, memo_without_eq};
-use super::compare::group_runs;
-use super::components::{Icon, render_error_list};
-use super::live_controls::LeaderFaultButton;
-use super::live_controls::LiveControls;
-use super::sections::DocumentView;
-use super::state::{EngineClient, EngineStatus, PlanFormState};
-use fwit_analysis::run::view::LiveRunPhase;
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, Percentile};
 use fwit_plan::plan::PlanDraft;
-use fwit_view_model::document::PageControl;
-use fwit_view_model::document::live::live_document;
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::Block;
+use fwit_view_model::document::comparison::sweep_charts_block;
+use fwit_view_model::document::live::{LiveInput, live_document};
 use fwit_view_model::number_format;
+use fwit_view_model::page::filter_options::{FilterOptions, MAIN_PERCENTILES};
 use fwit_view_model::page::view_state::ResultTab;
 use fwit_view_model::run::messages;
 use fwit_view_model::run::simulated::{self, SimulationProgress};
+use leptos::prelude::*;
+
+use super::actions::PageActions;
+use super::blocks::{DocumentInteraction, memo_without_eq};
+use super::compare::group_runs;
+use super::components::{Icon, render_error_list};
+use super::filter_bar::FilterBar;
+use super::frame::{FrameParts, render_frame};
+use super::live_controls::{LiveControls, ManualSteps};
+use super::state::{EngineClient, EngineStatus, PlanFormState, ResultFilters};
 
 /// The live view. Without a run, it shows what to do next.
 #[component]
@@ -122,7 +120,7 @@ fn RunFailedMessage(messages: Vec<String>) -> impl IntoView {
 
 /// Warns when the worker has stopped responding, and offers to terminate it.
 #[component]
-pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
+fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
     move || {
         engine.unresponsive_s.get().map(|s| {
             view! {
@@ -145,51 +143,71 @@ pub fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
 
 #[component]
 fn RunningView(engine: EngineClient) -> impl IntoView {
-    let name = move || engine.plan.with(|p| p.as_ref().map(|p| p.name.clone()).unwrap_or_default());
-    let description =
-        move || engine.plan.with(|p| p.as_ref().map(messages::describe_plan).unwrap_or_default());
-    let total_s = engine
-        .plan
-        .with_untracked(|p| p.as_ref().map_or(0.0, |p| p.load.total_duration().as_secs()));
-    let tab = RwSignal::new(ResultTab::default());
+    let actions = expect_context::<PageActions>();
+    let findings = memo_without_eq(move || sweep_progress_blocks(actions));
+    let style = Signal::derive(move || RunStyle::for_run(&engine.live.read().view));
+    render_live_frame(engine, style, findings, view! { <RunProgressBar engine /> }.into_any())
+}
+
+/// `findings` are those of a sweep or an experiment so far.
+pub fn render_live_frame(
+    engine: EngineClient,
+    style: Signal<RunStyle>,
+    findings: Memo<Vec<Block>>,
+    progress: AnyView,
+) -> AnyView {
+    let plan = engine.plan.get_untracked();
+    let is_alone = expect_context::<PageActions>().sweep.read_untracked().is_none()
+        && engine.experiment.read_untracked().is_none();
+    let is_cluster = plan.as_ref().is_some_and(|plan| plan.cluster.nodes.len() > 1);
+    let tab =
+        RwSignal::new(if is_alone && is_cluster { ResultTab::Nodes } else { ResultTab::Summary });
     let last_two = Memo::new(move |before: Option<&[LiveSnapshot; 2]>| {
         [before.map(|[_, last]| last.clone()).unwrap_or_default(), engine.live.get()]
     });
-    let document = memo_without_eq(move || {
+    let source = Callback::new(move |tabs| {
+        let [previous, live] = &*last_two.read();
+        let total_s =
+            engine.plan.read().as_ref().map_or(0.0, |plan| plan.load.total_duration().as_secs());
+        let (seconds, style, findings) = (engine.history.read(), style.get(), findings.read());
         live_document(
-            &engine.live.read(),
-            &last_two.read()[0],
-            &engine.history.read(),
-            total_s,
-            tab.get(),
+            LiveInput {
+                live,
+                previous,
+                seconds: &seconds,
+                total_s,
+                style: &style,
+                findings: &findings,
+            },
+            tabs,
         )
     });
-    let actions = expect_context::<PageActions>();
-    let can_change = !engine.is_simulated()
-        && actions.sweep.read_untracked().is_none()
-        && engine.experiment.with_untracked(Option::is_none);
-    let control = move |control| {
-        (can_change && control == PageControl::Load)
-            .then(|| view! { <LiveControls engine /> })
-            .into_any()
+    // The filters wait for the result, in the place that they will have there.
+    let options = FilterOptions {
+        operations: vec!["…".into()],
+        percentiles: MAIN_PERCENTILES.into(),
+        ..FilterOptions::default()
     };
-    let (control, cursor) = (Some(Callback::new(control)), Some(RwSignal::new(None)));
-    let interaction = DocumentInteraction { control, cursor, ..DocumentInteraction::default() };
+    let filters = view! {
+        <FilterBar filters=ResultFilters::unset() options is_disabled=true>""</FilterBar>
+        {(is_alone && !engine.is_simulated()).then(|| view! { <LiveControls engine /> })}
+    };
+    let interaction =
+        DocumentInteraction { cursor: Some(RwSignal::new(None)), ..DocumentInteraction::default() };
+    let parts = FrameParts { keys: None, actions: progress, filters: filters.into_any() };
     view! {
         <UnresponsiveWorkerWarning engine />
-        <div class="view-head">
-            <h1>{name}</h1>
-            <p class="lead">{description}</p>
-        </div>
-        <RunProgressBar engine can_change />
-        {render_plain_blocks(move || sweep_progress_blocks(actions))}
-        <DocumentView document tab interaction />
+        <ManualSteps engine />
+        <article class="frame live">{render_frame(source, tab, interaction, parts)}</article>
     }
+    .into_any()
 }
 
 /// The curves of the runs that a sweep has finished.
 fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
-    let Some(sweep) = actions.sweep.get() else { return Vec::new() };
+    let Some(sweep) = actions.sweep.get().filter(|sweep| sweep.finished_runs().len() > 1) else {
+        return Vec::new();
+    };
     let (runs, varied) =
         (sweep.finished_runs(), sweep.planned.first().map_or(&[][..], |run| &run.settings));
     let across = varied
@@ -206,27 +224,28 @@ fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
         group_runs(&runs, &GroupingChoice { by, across, ..GroupingChoice::default() }),
         Vec::from_iter(runs.iter().map(|run| &run.view)),
     );
-    let mut blocks = vec![Block::Text(
-        TextStyle::Lead,
-        format!("Run {} of {}. Stop keeps the finished runs.", runs.len() + 1, sweep.planned.len()),
-    )];
-    blocks.extend((runs.len() > 1).then(|| {
-        group_charts_block(
-            &GroupTable::new(&grouping, &views, Measure::Cluster, Percentile::P50, None),
-            &views,
-        )
-    }));
-    blocks
+    vec![sweep_charts_block(&GroupTable::new(
+        &grouping,
+        &views,
+        Measure::Cluster,
+        Percentile::P50,
+        None,
+    ))]
 }
 
 #[component]
-fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
+fn RunProgressBar(engine: EngineClient) -> impl IntoView {
     let stopping = Memo::new(move |_| engine.status.get() == EngineStatus::Stopping);
     let phase = Memo::new(move |_| engine.live.with(|l| l.phase));
-    let phase_label = move || match phase.get() {
-        _ if stopping.get() => "stopping",
-        phase => {
-            messages::phase_label(phase, engine.live.with_untracked(|l| l.view.file.plan.verify))
+    let actions = expect_context::<PageActions>();
+    let label = move || match (actions.sweep.read().as_ref(), phase.get()) {
+        _ if stopping.get() => "stopping".into(),
+        (Some(sweep), _) => {
+            format!("Run {} of {}", sweep.finished_runs().len() + 1, sweep.planned.len())
+        }
+        (None, LiveRunPhase::Warmup | LiveRunPhase::Measuring) => String::new(),
+        (None, phase) => {
+            messages::phase_label(phase, engine.live.read_untracked().view.file.plan.verify).into()
         }
     };
     let expected_duration = engine
@@ -265,26 +284,28 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
     });
     // For screen readers: a message that changes after each tenth of the run.
     let announcement = Memo::new(move |_| engine.live.with(messages::accessible_progress_message));
+    let label = view! { <span class="progress-phase" data-phase=move || phase_attribute(phase.get())>{label}</span> };
+    render_progress(engine, label.into_any(), progress_permille, time_left, announcement)
+}
+
+/// The progress bar and the Stop button. `announcement` is for screen readers.
+pub fn render_progress(
+    engine: EngineClient,
+    label: AnyView,
+    permille: Memo<u32>,
+    time_left: Memo<String>,
+    announcement: Memo<String>,
+) -> AnyView {
     view! {
         <div class="progress">
-            <progress
-                max="1000"
-                prop:value=move || progress_permille.get()
-                aria-label="Progress of the run"
-            ></progress>
-            <span
-                class="progress-phase"
-                data-phase=move || phase_attribute(phase.get())
-            >
-                {phase_label}
-            </span>
+            {label}
+            <progress max="1000" prop:value=permille aria-label="Progress"></progress>
             <span class="progress-left">{time_left}</span>
-            {can_change.then(|| view! { <LeaderFaultButton engine /> })}
             <button
                 type="button"
-                class="button button-stop"
-                disabled=move || stopping.get()
-                title="End the run now; what was measured counts (s)"
+                class="button button-main"
+                disabled=move || engine.status.get() == EngineStatus::Stopping
+                title="End it now; what is finished counts (s)"
                 on:click=move |_| engine.stop()
             >
                 <Icon name="stop" />
@@ -293,6 +314,7 @@ fn RunProgressBar(engine: EngineClient, can_change: bool) -> impl IntoView {
             <p class="visually-hidden" aria-live="polite">{announcement}</p>
         </div>
     }
+    .into_any()
 }
 
 /// The value of `data-phase`, by which styles and scripts select the phase.

@@ -3,7 +3,7 @@
 
 use leptos::prelude::*;
 
-use super::components::Icon;
+use super::components::{Icon, Popover};
 use super::state::EngineClient;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::{LoadModel, Plan};
@@ -14,43 +14,38 @@ use fwit_quantities::units::{format_three_significant_digits, parse_decimal};
 pub fn LiveControls(engine: EngineClient) -> impl IntoView {
     let plan = engine.plan.get_untracked();
     let lacks_faults = Memo::new(move |_| engine.live.read().lacks_faults);
-    let manual_steps = Memo::new(move |_| engine.live.with(|l| l.pending_user_actions.clone()));
     view! {
-        {move || {
-            manual_steps
-                .get()
-                .into_iter()
-                .map(|(index, instruction)| {
-                    view! {
-                        <div class="note note-warn" role="alert">
-                            <p>{format!("The plan asks you to do this now: {instruction}")}</p>
-                            <button
-                                type="button"
-                                class="button"
-                                on:click=move |_| engine.send_control(RunControl::ConfirmManualAction(index))
-                            >
-                                "Done now"
-                            </button>
-                        </div>
-                    }
-                })
-                .collect_view()
-        }}
-        <section aria-label="Change the running load">
-            <div class="live-controls">
-                {plan.map(|plan| view! {
-                    <LoadLevelControl engine open=matches!(plan.load.model, LoadModel::Open { .. }) />
-                    {move || view! { <FaultInjectionForm engine plan=plan.clone() lacks_faults=lacks_faults.get() /> }}
-                })}
-                <RunNoteForm engine />
-            </div>
-            </section>
+        <Popover class="live-controls" summary="Change load, inject a fault, add a marker".into_any()>
+            <LeaderFaultButton engine />
+            {plan.map(|plan| view! {
+                <LoadLevelControl engine open=matches!(plan.load.model, LoadModel::Open { .. }) />
+                {move || view! { <FaultInjectionForm engine plan=plan.clone() lacks_faults=lacks_faults.get() /> }}
+            })}
+            <RunNoteForm engine />
+        </Popover>
     }
+}
+
+/// What the plan asks the user to do now.
+#[component]
+pub fn ManualSteps(engine: EngineClient) -> impl IntoView {
+    let steps = Memo::new(move |_| engine.live.read().pending_user_actions.clone());
+    let step = move |(index, instruction): (u32, String)| {
+        view! {
+            <div class="note note-warn" role="alert">
+                <p>{format!("The plan asks you to do this now: {instruction}")}</p>
+                <button type="button" class="button" on:click=move |_| engine.send_control(RunControl::ConfirmManualAction(index))>
+                    "Done now"
+                </button>
+            </div>
+        }
+    };
+    move || steps.get().into_iter().map(step).collect_view()
 }
 
 /// A button that injects the protocol's first reversible fault into the leader for 5 seconds.
 #[component]
-pub fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
+fn LeaderFaultButton(engine: EngineClient) -> impl IntoView {
     let protocol = engine.plan.get_untracked()?.cluster.protocol;
     let fault = protocol.faults().iter().find(|fault| fault.has_undo() && !fault.at_leader);
     let name = &fault.filter(|_| protocol.supports_leader_discovery())?.name;

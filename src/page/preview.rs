@@ -2,65 +2,54 @@
 //! module is still loading.
 //!
 //! Everything it calls becomes part of the first download. So it uses no context, worker or store,
-//! and shows only the charts of a comparison or a filtered run. It reserves the space of the rest,
+//! and shows only the charts of a pair or a filtered run. It reserves the space of the rest,
 //! so that the charts stay in place when the full page replaces it.
 
-use std::sync::Arc;
-
 use fwit_analysis::run::link::decode_run_link;
+use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::summary::build_first_screen_view;
 use fwit_analysis::run::time_buckets::{CommonTimeAxis, bucket_width_s, build_time_buckets};
 use fwit_analysis::run::view::{RunFile, RunView};
-use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunSource};
-use fwit_view_model::document::comparison::time_charts_block;
+use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
+use fwit_view_model::document::comparison::preview_board;
 use fwit_view_model::document::run::first_screen_document;
-use fwit_view_model::document::{Block, PageControl, RunFilters};
+use fwit_view_model::document::{Document, Headline, MetricTile, RunFilters, frame_html};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;
 use leptos::prelude::*;
 
-use super::blocks::{DocumentInteraction, render_blocks};
-use super::sections::metadata_line;
+use super::blocks::{DocumentInteraction, memo_without_eq};
+use super::frame::{render_board, render_headline};
 use crate::browser::document;
 
-struct Preview {
-    class: &'static str,
-    title: String,
-    byline: String,
-    blocks: Vec<Block>,
-}
+const LOADING_HEADLINE: &str = "Loading…";
 
 /// Shows the runs that are encoded in the URL until the returned value is dropped. Errors are left
 /// to the full page.
 pub fn mount_link_preview() -> Option<impl Sized> {
     let hash = document::location_hash();
     let state = ResultViewState::from_fragment(&hash);
-    let Preview { class, title, byline, blocks } = match Route::parse(&hash) {
+    let preview = match Route::parse(&hash) {
         Route::Linked(link) => run_preview(&link, &state)?,
         Route::Compare(runs) => comparison_preview(&runs, &state)?,
         _ => return None,
     };
     let main = document::clear_element("#start main")?;
     Some(leptos::mount::mount_to(main, move || {
-        let control = |control| {
-            let placeholder = || view! { <div class="filter-bar hint">"Loading…"</div> };
-            (control == PageControl::Filter).then(placeholder).into_any()
-        };
         let range = state.selection.seconds.map(|(from, to)| [from, to].map(f64::from));
         let interaction = DocumentInteraction {
-            control: Some(Callback::new(control)),
             time_range: Some(RwSignal::new(range)),
             ..DocumentInteraction::default()
         };
+        let keys = frame_html::render_keys(&preview.keys).into_string();
+        let document = memo_without_eq(move || preview.clone());
         view! {
-            <article class=class>
-                <header class="view-head">
-                    <div class="view-head-row"><div class="name-line"><h1>{title}</h1></div></div>
-                    <div class="row byline"><p class="hint">{byline}</p></div>
-                </header>
-                <div class="dashboard first-screen">
-                    {render_blocks(Arc::new(move || blocks.clone()), interaction)}
-                </div>
+            <article class="frame preview">
+                <p class="keys" inner_html=keys></p>
+                {render_headline(document)}
+                <div class="acts"></div>
+                <div class="filter-row"></div>
+                {render_board(document, interaction)}
             </article>
         }
     }))
@@ -72,7 +61,8 @@ fn views_with_selected_buckets(files: &[RunFile], state: &ResultViewState) -> Ve
     let selection = |file| state.selection.shifted_by(axis.origin_s(file));
     let widths = files.iter().map(|file| bucket_width_s(file, selection(file).seconds));
     let width_s = widths.max().unwrap_or(1);
-    let mut views: Vec<RunView> = files.iter().map(build_first_screen_view).collect();
+    let mut views: Vec<RunView> =
+        files.iter().map(|file| build_first_screen_view(file, state.measure)).collect();
     for (view, file) in views.iter_mut().zip(files) {
         if !state.selection.is_whole_run() || view.buckets.width_s != width_s {
             view.buckets = build_time_buckets(file, &selection(file), width_s);
@@ -81,25 +71,33 @@ fn views_with_selected_buckets(files: &[RunFile], state: &ResultViewState) -> Ve
     views
 }
 
-fn run_preview(link: &str, state: &ResultViewState) -> Option<Preview> {
+fn run_preview(link: &str, state: &ResultViewState) -> Option<Document> {
     let view = views_with_selected_buckets(&[decode_run_link(link).ok()?], state).pop()?;
     let is_filtered = !state.selection.is_whole_run();
     if is_filtered && view.seconds.is_empty() {
         return None;
     }
     let (measure, percentile) = (Some(state.measure), Some(state.percentile));
-    let document =
-        first_screen_document(&view, RunFilters { measure, percentile, ..RunFilters::default() });
-    let (byline, mut blocks) = (metadata_line(&document), document.lead);
-    blocks.retain(|block| !(is_filtered && matches!(block, Block::Tiles(_))));
-    Some(Preview { class: "result preview", title: document.title, byline, blocks })
+    let part = is_filtered
+        .then(|| SelectionView { selection: state.selection.clone(), run: view.clone() });
+    let mut document = first_screen_document(
+        &view,
+        RunFilters { measure, percentile, selection: part.as_ref(), ..RunFilters::default() },
+    );
+    if is_filtered {
+        // Only the charts follow the filter.
+        document.headline = Headline::new(LOADING_HEADLINE);
+        for tile in document.board.iter_mut().flat_map(|column| &mut column.tiles) {
+            *tile = MetricTile::new(&tile.name, &tile.qualifier, "–".into(), "");
+        }
+    }
+    Some(document)
 }
 
 /// Expects the runs' names in the URL, where Share puts them.
-fn comparison_preview(compared: &ComparedRuns, state: &ResultViewState) -> Option<Preview> {
+fn comparison_preview(compared: &ComparedRuns, state: &ResultViewState) -> Option<Document> {
     let needs_pairs = !compared.pairs.is_empty() && state.selection.filters_operations();
-    if needs_pairs || !compared.grouping.by.is_empty() || compared.runs().len() > MAX_COMPARED_RUNS
-    {
+    if needs_pairs || !compared.grouping.by.is_empty() || compared.runs().len() != 2 {
         return None;
     }
     let decode = |source: &RunSource| match source {
@@ -109,14 +107,10 @@ fn comparison_preview(compared: &ComparedRuns, state: &ResultViewState) -> Optio
     let files: Vec<_> =
         compared.runs().iter().map(|run| decode(&run.source)).collect::<Option<_>>()?;
     let views = views_with_selected_buckets(&files, state);
-    let runs = Vec::from_iter(&views);
-    let charts =
-        time_charts_block(&runs, &runs, &compared.styles(), state.measure, state.percentile);
-    let blocks = vec![Block::Control(PageControl::Filter), charts];
-    Some(Preview {
-        class: "preview preview-comparison",
-        title: "Comparison".into(),
-        byline: String::new(),
-        blocks,
-    })
+    if views.iter().any(|view| view.seconds.is_empty() || view.file.capacity.is_some()) {
+        return None;
+    }
+    let keys = compared.styles();
+    let board = preview_board(&Vec::from_iter(&views), &keys, state);
+    Some(Document { keys, headline: Headline::new(LOADING_HEADLINE), board, ..Document::default() })
 }

@@ -6,10 +6,11 @@ use fwit_analysis::run::link::{LinkOptions, MAX_COMPARISON_LINK_CHARS};
 use fwit_analysis::run::operation_aliases::applicable_aliases;
 use fwit_analysis::run::time_buckets::CommonTimeAxis;
 use fwit_analysis::run::view::Measure;
+use fwit_export::ExportFormat;
 use fwit_plan::plan::BaseUrl;
 use fwit_run_file::relabel::set_opened_from_in_json;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
-use fwit_view_model::document::Document;
+use fwit_view_model::document::{BuiltTabs, Document};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::share_link_messages::{describe_link_contents, describe_link_length};
 use fwit_view_model::page::view_state::ResultViewState;
@@ -17,12 +18,13 @@ use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use super::actions::PageActions;
-use super::components::Icon;
+use super::components::{Icon, MenuItem};
+use super::frame::DocumentSource;
 use super::intervals::OpenedComparisonRuns;
 use super::state::file_path;
 use super::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, published_url};
 use crate::browser::picture;
-use crate::browser::{clipboard, document};
+use crate::browser::{clipboard, document, files};
 
 /// Firefox opens no longer URL.
 const MAX_SWEEP_LINK_CHARS: usize = 1_000_000;
@@ -50,12 +52,42 @@ fn with_file_path(run: &OpenedRun) -> String {
         .unwrap_or_else(|| run.json.clone())
 }
 
+fn whole_document(source: DocumentSource) -> Document {
+    untrack(|| source.run(BuiltTabs::All))
+}
+
+/// Menu items that download a document as an HTML report or as Markdown. `name` is the file name
+/// without its extension, and `files` returns the JSON files that the report contains.
+#[component]
+pub fn SaveDocumentItems(
+    source: DocumentSource,
+    name: &'static str,
+    files: Callback<(), Vec<String>>,
+) -> impl IntoView {
+    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let save_report =
+        move |_| actions.save_html_report(name, &whole_document(source), files.run(()));
+    let save_markdown = move |_| {
+        let text = fwit_export::render_markdown_summary(&whole_document(source));
+        let name = format!("{name}{}", ExportFormat::Markdown.file_suffix());
+        notices.ok_or_show_error(files::download_text_file(
+            &name,
+            ExportFormat::Markdown.mime_type(),
+            &text,
+        ));
+    };
+    view! {
+        <MenuItem label="Save report (HTML)" about="One file, which this page can open again" on_click=save_report />
+        <MenuItem label="Save Markdown" about="A summary for a pull request" on_click=save_markdown />
+    }
+}
+
 #[component]
 pub fn ShareButton(
     /// Experiments and trends are too large for a link.
     #[prop(optional)]
     link: Option<RunLink>,
-    document: Memo<Document>,
+    source: DocumentSource,
     /// The report's file name, without its extension.
     name: &'static str,
     /// Returns the JSON files that the report contains.
@@ -68,7 +100,7 @@ pub fn ShareButton(
     let contents = link
         .as_ref()
         .map(|link| describe_link_contents(&Vec::from_iter(link.runs.iter().map(|run| &run.view))));
-    let (has_link, dialog, source) =
+    let (has_link, dialog, linked) =
         (link.is_some(), NodeRef::<leptos::html::Dialog>::new(), StoredValue::new(link));
     let is_summary = RwSignal::new(false);
     let link = RwSignal::new(None::<Result<String, String>>);
@@ -78,7 +110,7 @@ pub fn ShareButton(
             // Fails only if the dialog is not in the page.
             let _ = dialog.show_modal();
         }
-        let Some(RunLink { runs, filters, measure, comparison }) = source.get_value() else {
+        let Some(RunLink { runs, filters, measure, comparison }) = linked.get_value() else {
             return;
         };
         let state = untrack(|| ResultViewState { measure: measure.get(), ..filters.view_state() });
@@ -144,16 +176,16 @@ pub fn ShareButton(
         link.get_untracked().into_iter().flatten().for_each(|link| copy_text("link", link));
     };
     let copy_markdown = move |_| {
-        copy_text("Markdown", document.with_untracked(fwit_export::render_markdown_summary));
+        copy_text("Markdown", fwit_export::render_markdown_summary(&whole_document(source)));
     };
     let copy_picture = move |_| {
-        let copied = clipboard::copy_canvas(document.with_untracked(picture::draw_first_screen));
+        let copied = clipboard::copy_canvas(picture::draw_first_screen(&whole_document(source)));
         leptos::task::spawn_local(async move { report_copy("picture", copied.await) });
     };
     let save = move |_| {
         actions.save_html_report(
             name,
-            &document.read_untracked(),
+            &whole_document(source),
             files.map(|files| files.run(())).unwrap_or_default(),
         );
         close();
@@ -163,7 +195,6 @@ pub fn ShareButton(
         BaseUrl::parse(&document::page_origin()).is_ok_and(|origin| origin.is_loopback());
     view! {
         <button type="button" class="button" class:button-main=is_primary on:click=open>
-            <Icon name="link" />
             "Share"
         </button>
         <dialog class="dialog share" aria-labelledby="share-title" node_ref=dialog>

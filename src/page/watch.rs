@@ -4,18 +4,12 @@
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
-use super::blocks::render_plain_blocks;
+use super::blocks::DocumentInteraction;
+use super::frame::{FrameParts, render_frame};
 use crate::browser::fetch::fetch_text;
 use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
-use fwit_view_model::charts::{self, TimelineMarks};
-use fwit_view_model::document::{
-    Block, ChartSync, DocumentTable, MetricTile, TableCell, charts_block, number_column,
-    text_column,
-};
-use fwit_view_model::page::watch::{
-    WATCH_HEADINGS, progress_cells, progress_label, watched_browser_rows,
-};
-use fwit_view_model::tone::ColorTone;
+use fwit_view_model::document::watch::watch_document;
+use fwit_view_model::page::view_state::ResultTab;
 
 /// The URL of the run's state, and the interval between requests for it.
 const STATE_URL: &str = "watch.json";
@@ -84,82 +78,18 @@ fn NoWatchedRunMessage(reason: String) -> impl IntoView {
 
 #[component]
 fn WatchedRunView(watched: Signal<RemoteProgressWithHistory>, is_over: bool) -> impl IntoView {
-    let text_of = move |text: fn(&RemoteProgressWithHistory) -> String| {
-        Signal::derive(move || watched.with(text))
+    let permille = move || {
+        let now = &watched.read().now;
+        (1_000 * now.elapsed.min(now.total).0).checked_div(now.total.0).unwrap_or(0) as u32
     };
-    let progress_permille = Memo::new(move |_| {
-        watched.with(|w| {
-            (1_000 * w.now.elapsed.min(w.now.total).0).checked_div(w.now.total.0).unwrap_or(0)
-        })
-    });
-    view! {
-        <div class="view-head">
-            <h1>{text_of(|w| w.name.clone())}</h1>
-            <p class="lead">
-                {text_of(|w| match w.now.browsers.len() {
-                    1 => "One browser runs it.".into(),
-                    n => format!("{n} browsers run it together."),
-                })}
-            </p>
-        </div>
-        {is_over
-            .then(|| {
-                view! {
-                    <p class="note" role="status">
-                        "fwit no longer sends updates: the run is over, or was ended. It is saved where \
-                         fwit was started; its file can be dropped here."
-                    </p>
-                }
-            })}
-        <div class="progress">
-            <progress
-                max="1000"
-                prop:value=move || progress_permille.get() as u32
-                aria-label="Progress of the run"
-            ></progress>
-            <span>{text_of(|w| progress_label(&w.now))}</span>
-        </div>
-        {render_plain_blocks(move || watched.with(watched_run_blocks))}
-    }
-}
-
-fn watched_run_blocks(watched: &RemoteProgressWithHistory) -> Vec<Block> {
-    let [answers, rate, errors, p50, p99, in_flight] = progress_cells(&watched.now.sum);
-    let tile = |name, value, unit| MetricTile {
-        name,
-        value,
-        unit,
-        note: String::new(),
-        tone: ColorTone::Plain,
-    };
-    let tiles = vec![
-        MetricTile {
-            note: format!("{answers} successful requests"),
-            ..tile("Throughput", rate, "/s")
-        },
-        tile("p50 latency", p50, "ms"),
-        tile("p99 latency", p99, "ms"),
-        tile("Errors", errors, ""),
-        tile("In flight", in_flight, ""),
-    ];
-    let (seconds, marks) = (&watched.seconds, TimelineMarks::default());
-    let charts = [
-        charts::live_throughput_chart(seconds, marks, 0.0),
-        charts::concurrency_chart(seconds, marks),
-    ];
-    let heads =
-        ["browser", "state"].map(text_column).into_iter().chain(WATCH_HEADINGS.map(number_column));
-    let rows = watched_browser_rows(&watched.now).into_iter().map(|browser| {
-        let state = TableCell::with_tone(
-            browser.status,
-            if browser.is_warning { ColorTone::Bad } else { ColorTone::Plain },
-        );
-        [browser.name.into(), state].into_iter().chain(browser.cells.map(TableCell::from)).collect()
-    });
-    let table = DocumentTable::new("Browsers", heads.collect(), rows.collect());
-    vec![
-        Block::Tiles(tiles),
-        charts_block(220.0, ChartSync::None, charts.into()),
-        table.into_block(),
-    ]
+    let source = Callback::new(move |tabs| watch_document(&watched.read(), is_over, tabs));
+    let actions = view! { <div class="progress"><progress max="1000" prop:value=permille aria-label="Progress"></progress></div> };
+    let parts = FrameParts { keys: None, actions: actions.into_any(), filters: ().into_any() };
+    let frame = render_frame(
+        source,
+        RwSignal::new(ResultTab::Summary),
+        DocumentInteraction::default(),
+        parts,
+    );
+    view! { <article class="frame">{frame}</article> }
 }

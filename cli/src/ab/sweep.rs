@@ -15,7 +15,7 @@ use fwit_plan::plan::Plan;
 use fwit_quantities::ratio::format_ratio_range;
 use fwit_quantities::units::Micros;
 use fwit_view_model::document::{
-    Block, Document, DocumentTable, TableCell, TextStyle, number_column, text_block, text_column,
+    Block, Document, DocumentTable, Headline, TableCell, number_column, text_block, text_column,
 };
 use fwit_view_model::experiment::{experiment_headline, format_metric_change, verdict_tone};
 use fwit_view_model::run::checks::describe_check;
@@ -159,20 +159,15 @@ impl AbSweep {
             rows.push(row);
         }
         let (verdict, answer) = overall_verdict(&labels, &views);
-        let lead = [
-            vec![Block::Text(TextStyle::Verdict, answer.clone()), changes_table(&labels, &views)],
-            notes,
-        ]
-        .concat();
-        let document = Document::new(
-            "B against A",
-            vec![
-                format!("{} pairs for each value", flags.pairs),
-                "changes with 95 % confidence intervals".into(),
-            ],
-            "",
-            lead,
-        );
+        let facts = vec![
+            format!("{} pairs for each value", flags.pairs),
+            "changes with 95 % confidence intervals".into(),
+        ];
+        let document = Document {
+            headline: Headline::new(&answer),
+            notes: [vec![changes_table(&labels, &views)], notes].concat(),
+            ..Document::new("B against A", facts, "")
+        };
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::document::write_document(&mut sheet, &document, |_| ());
         save::print_result(&flags.save, flags.json, sheet, Ok(self.folder.path))?;
@@ -235,20 +230,19 @@ fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
             names.push(&metric.name);
         }
     }
-    let cell = |metric: &MetricComparison| TableCell {
-        interval: metric.ci95.map(|[low, high]| format_ratio_range(low, high)),
-        ..TableCell::with_tone(format_metric_change(metric), verdict_tone(metric))
+    let cells = |metric: &MetricComparison| {
+        let interval =
+            metric.ci95.map_or("–".into(), |[low, high]| format_ratio_range(low, high));
+        [TableCell::with_tone(format_metric_change(metric), verdict_tone(metric)), interval.into()]
     };
     let rows = labels.iter().zip(views).map(|(label, view)| {
-        [label.into()]
-            .into_iter()
-            .chain(names.iter().map(|name| {
-                metrics(view).find(|metric| metric.name == **name).map_or("–".into(), cell)
-            }))
-            .collect()
+        let found = names.iter().map(|name| metrics(view).find(|metric| metric.name == **name));
+        let changes = found.flat_map(|metric| metric.map_or(["–".into(), "–".into()], cells));
+        [label.into()].into_iter().chain(changes).collect()
     });
-    let headers = [text_column("value")].into_iter().chain(
-        (0..).zip(&names).map(|(index, name)| number_column(name).with_hide_priority(index)),
-    );
+    let columns = (0..).zip(&names).flat_map(|(index, name)| {
+        [name, "95 % CI"].map(|text| number_column(text).with_hide_priority(index))
+    });
+    let headers = [text_column("value")].into_iter().chain(columns);
     DocumentTable::new("By value", headers.collect(), rows.collect()).into_block()
 }

@@ -15,10 +15,11 @@ use std::path::PathBuf;
 use anyhow::Result;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::RunView;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
-use fwit_view_model::document::Document;
+use fwit_view_model::document::{BuiltTabs, Document};
 use serde_json::{Value, json};
 
 pub use self::baseline::{BaselineRules, unusable_baseline_reason};
@@ -92,7 +93,11 @@ impl ExperimentGateFlags {
         write_document_reports(
             [&self.junit, &self.markdown],
             &view.name,
-            &fwit_view_model::document::experiment::experiment_document(view),
+            &fwit_view_model::document::experiment::experiment_document(
+                view,
+                Percentile::P50,
+                BuiltTabs::All,
+            ),
             &view.checks,
             self.policy,
         )

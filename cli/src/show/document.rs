@@ -19,9 +19,9 @@ pub fn write_document(
     sheet.add_paragraph(TerminalTone::Strong, &document.title);
     sheet.add_paragraph(TerminalTone::Faint, &document.byline());
     sheet.add_blank_line();
-    write_blocks(sheet, &document.lead);
+    write_blocks(sheet, &document.text_lead());
     chart(sheet);
-    for section in document.sections.iter().filter(|section| section.is_brief) {
+    for section in document.text_sections() {
         sheet.add_blank_line();
         sheet.add_paragraph(TerminalTone::Strong, section.heading);
         write_blocks(sheet, &section.blocks);
@@ -76,18 +76,18 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 write_blocks(sheet, &note.reasons);
                 sheet.add_blank_line();
             }
-            Block::Tiles(_)
-            | Block::Nodes(_)
-            | Block::Facts(_)
-            | Block::ChartText(_)
-            | Block::Differences(_) => {
+            Block::Tiles(_) | Block::Nodes(_) | Block::Facts(_) => {
                 sheet.add_blank_line();
                 for (name, text) in block.to_label_value_pairs() {
                     sheet.add_list_item(" ", TerminalTone::Plain, &format!("{name}: {text}"));
                 }
                 sheet.add_blank_line();
             }
-            Block::Table(content) => write_table(sheet, content),
+            Block::Table(content) => {
+                let (tables, omitted) = content.to_text_tables();
+                tables.iter().for_each(|table| write_table(sheet, table));
+                omitted.iter().for_each(|text| sheet.add_paragraph(TerminalTone::Faint, text));
+            }
             Block::Alternatives(_, options) => {
                 options.iter().take(1).for_each(|option| write_blocks(sheet, &option.1));
             }
@@ -100,7 +100,6 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
     }
 }
 
-/// A cell's change and interval are in lines below its value.
 fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTable) {
     let columns = content.headers.iter().map(|head| {
         if head.is_number {
@@ -112,28 +111,14 @@ fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTabl
         .with_hide_priority(head.hide_priority)
     });
     let mut table = TerminalTable::new(columns.collect());
-    let (rows, omitted) = content.truncated_rows_and_note();
-    for row in rows.iter().chain(&content.total) {
-        // The pairs of values in a sweep would not fit side by side.
-        let is_sweep = row.first().is_some_and(|cell| cell.opens_row.is_some());
-        let cells = Vec::from_iter(row.iter().map(|cell| {
-            Vec::from_iter(cell.text_lines().flat_map(|(tone, text)| {
-                let (before, after) =
-                    text.split_at(text.find(" → ").filter(|_| is_sweep).unwrap_or(text.len()));
-                [(tone, before)]
-                    .into_iter()
-                    .chain(after.strip_prefix(' ').map(|after| (tone, after)))
-            }))
-        }));
-        for line in 0..cells.iter().map(Vec::len).max().unwrap_or(0) {
-            let texts = cells.iter().map(|lines| lines.get(line).copied().unwrap_or_default());
-            table.add_row(
-                texts.map(|(tone, text)| TerminalCell::new(text, to_terminal_tone(tone))).collect(),
-            );
-        }
+    for row in content.rows.iter().chain(&content.total) {
+        table.add_row(
+            row.iter()
+                .map(|cell| TerminalCell::new(&cell.text, to_terminal_tone(cell.tone)))
+                .collect(),
+        );
     }
     sheet.add_blank_line();
     sheet.add_table(&table);
-    omitted.iter().for_each(|text| sheet.add_paragraph(TerminalTone::Faint, text));
     sheet.add_blank_line();
 }

@@ -5,9 +5,9 @@ mod histogram;
 
 use anyhow::Result;
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_view_model::document::summary::{RunSummary, run_summary};
-use fwit_view_model::document::{experiment, run};
+use fwit_view_model::document::{BuiltTabs, experiment, run};
 use fwit_view_model::run::messages;
 
 use crate::file_groups::FileGroup;
@@ -79,5 +79,9 @@ pub fn write_run_summary(sheet: &mut TerminalTextBuilder, view: &RunView) {
 }
 
 pub fn write_experiment(sheet: &mut TerminalTextBuilder, view: &ExperimentView) {
-    document::write_document(sheet, &experiment::experiment_document(view), |_| ());
+    document::write_document(
+        sheet,
+        &experiment::experiment_document(view, Percentile::P50, BuiltTabs::All),
+        |_| (),
+    );
 }

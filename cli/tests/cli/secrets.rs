@@ -9,9 +9,11 @@ use std::time::{Duration, Instant};
 
 use fwit_analysis::experiment::read_and_analyze_experiment;
 use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
+use fwit_analysis::run::view::Percentile;
 use fwit_export::{ExportFormat, pack_file_for_report, render_html_report};
 use fwit_plan::plan::{decode_plan_link, encode_plan_link, validate_plan};
 use fwit_test_support::rest_api::RestApi;
+use fwit_view_model::document::BuiltTabs;
 use fwit_view_model::document::experiment::experiment_document;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -181,7 +183,10 @@ fn outputs_of(folder: &Path, path: &Path) -> Vec<(String, String)> {
         ("embedded file".into(), unpack(&pack_file_for_report(&text))),
     ];
     if let Ok((_, view)) = read_and_analyze_experiment(text.as_bytes()) {
-        outputs.push(("report".into(), render_html_report(&experiment_document(&view))));
+        outputs.push((
+            "report".into(),
+            render_html_report(&experiment_document(&view, Percentile::P50, BuiltTabs::All)),
+        ));
         return outputs;
     }
     outputs

@@ -152,7 +152,7 @@ fn baseline_rule_fails_only_a_worse_run() {
         run_fwit(dir, &[&["compare", "before.fwit.json", "other.json"], extra_args].concat())
     };
     let unpaired = other(&[]).1;
-    assert!(unpaired.contains("--pair") && unpaired.contains("\nGET / "), "{unpaired}");
+    assert!(unpaired.contains("--pair") && unpaired.contains("· GET / "), "{unpaired}");
     let paired: Value =
         serde_json::from_str(&other(&["--json", "--pair", "GET /", "get"]).1).unwrap();
     assert_eq!(paired["metrics"], json["metrics"]);
@@ -248,7 +248,7 @@ fn runs_experiments_on_simulated_clusters() {
     fs::write(folder.path().join("e.json"), file.to_string()).unwrap();
     let (code, out, stderr) = run_fwit(folder.path(), &["experiment", "e.json", "-o", "done.json"]);
     assert_eq!(code, Some(0), "{stderr}");
-    assert!(out.contains("6 of 6 pairs") && out.contains("read p50"), "{out}");
+    assert!(out.contains("6 pairs · ") && out.contains("read p50"), "{out}");
     let (code, again, _) = run_fwit(folder.path(), &["show", "done.json"]);
     assert!(code == Some(0) && out.starts_with(again.trim_end()), "{again}");
 

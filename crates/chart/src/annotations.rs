@@ -1,17 +1,13 @@
-//! Annotations of charts over time: highlighted time ranges, and the lanes below the axis that show
-//! events and the leader.
+//! Annotations of charts over time: highlighted time ranges and moments, with their labels.
 
 use super::axis;
 use super::color::{ColorName, Fill};
 use super::number::AxisQuantity;
 use super::scale::PlotFrame;
 use super::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor,
-    TextBaseline, TextSize,
+    DashPattern, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
+    TextSize,
 };
-
-/// Height of one lane below the axis.
-const LANE_HEIGHT_PX: f64 = 16.0;
 
 /// The meaning of a highlighted time range.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,73 +36,17 @@ pub struct HighlightedRange {
     pub kind: HighlightKind,
 }
 
-/// A time range in the lane below the axis.
-#[derive(Clone, Debug, PartialEq)]
-pub struct LaneSegment {
-    /// Its start, in the unit of the x axis.
-    pub from: f64,
-    /// Its end.
-    pub to: f64,
-    pub label: String,
-    /// Its colour; `None` for an absence, such as a time without a leader.
-    pub color: Option<ColorName>,
-}
-
 /// The annotations of a chart over time.
 #[derive(Clone, Debug, Default)]
 pub struct TimeAnnotations {
     pub highlights: Vec<HighlightedRange>,
-    /// The lane's name and its segments. Without segments there is no lane.
-    pub lane: (String, Vec<LaneSegment>),
 }
 
 impl TimeAnnotations {
-    /// The size that remains for the plot and its axes above the lanes.
-    pub fn size_above_lanes(&self, size: ChartSize) -> ChartSize {
-        let has_events = self.highlights.iter().any(|r| r.kind == HighlightKind::Event);
-        let lanes = u8::from(has_events) + u8::from(!self.lane.1.is_empty());
-        ChartSize::new(size.width, size.height - LANE_HEIGHT_PX * f64::from(lanes))
-    }
-
-    /// Adds the lanes below the axis, where they hide no data.
-    fn draw_lanes(&self, frame: &PlotFrame, measure: MeasureText<'_>, items: &mut Vec<SceneItem>) {
-        let mut top = frame.plot.bottom() + axis::BOTTOM_MARGIN_PX;
-        let band =
-            |span: Rect, top| vec![Rect::new(span.x, top, span.w.max(2.0), LANE_HEIGHT_PX - 2.0)];
-        let events = self.highlights.iter().filter(|r| r.kind == HighlightKind::Event);
-        let events: Vec<_> =
-            events.filter_map(|r| Some((time_range_rect(frame, r.from, r.to)?, r))).collect();
-        for (i, (span, event)) in events.iter().enumerate() {
-            items.push(SceneItem::Rects {
-                rects: band(*span, top),
-                fill: Fill::solid(ColorName::Band),
-            });
-            // A label begins at its own event, and ends before the next one.
-            let later =
-                events.iter().enumerate().filter(|(j, (other, _))| (other.x, *j) > (span.x, i));
-            let right = later.map(|(_, (other, _))| other.x).fold(frame.plot.right(), f64::min);
-            items.extend(truncated_label(&event.label, span.x + 3.0, right, top + 1.0, measure));
-        }
-        top += if events.is_empty() { 0.0 } else { LANE_HEIGHT_PX };
-        let (name, segments) = &self.lane;
-        for s in segments {
-            let Some(span) = time_range_rect(frame, s.from, s.to) else { continue };
-            let rects = band(span, top);
-            items.push(match s.color {
-                Some(color) => SceneItem::Rects { rects, fill: Fill::translucent(color, 0.25) },
-                None => SceneItem::Hatch { rects, color: ColorName::Bad },
-            });
-            items.extend(truncated_label(&s.label, span.x + 3.0, span.right(), top + 1.0, measure));
-        }
-        if !segments.is_empty() && measure(name, TextSize::Small) < frame.plot.x - 2.0 {
-            items.extend(truncated_label(name, 0.0, frame.plot.x, top + 1.0, measure));
-        }
-    }
-
-    /// Returns the highlights to draw behind the data, and adds labels and lanes to
-    /// `out_unclipped`. If a raster fills the plot (`over_raster`), ranges are outlined instead,
-    /// and excluded ranges fade the raster.
-    pub fn draw_highlights_and_lanes(
+    /// Returns the highlights to draw behind the data, and adds their labels to `out_unclipped`. If
+    /// a raster fills the plot (`over_raster`), ranges are outlined instead, and excluded ranges
+    /// fade the raster.
+    pub fn draw_highlights(
         &self,
         frame: &PlotFrame,
         measure: MeasureText<'_>,
@@ -123,7 +63,7 @@ impl TimeAnnotations {
                     let rects = vec![Rect::new(rect.x, rect.y, rect.w.max(2.0), rect.h)];
                     items.push(SceneItem::Rects {
                         rects,
-                        fill: Fill::translucent(ColorName::Bad, 0.16),
+                        fill: Fill::translucent(ColorName::Bad, 0.1),
                     });
                     labels.push((rect.x, r.label.as_str(), ColorName::Bad));
                 }
@@ -153,29 +93,19 @@ impl TimeAnnotations {
                         stroke: Stroke::hairline(ColorName::Muted),
                     });
                 }
-                HighlightKind::Event => {
-                    let fill = Fill::translucent(ColorName::Band, 0.2);
-                    items.push(SceneItem::Rects { rects: vec![rect], fill });
-                }
-                HighlightKind::Excluded => {
-                    let fill = Fill::translucent(ColorName::Muted, 0.12);
-                    items.push(SceneItem::Rects { rects: vec![rect], fill });
+                HighlightKind::Event | HighlightKind::Excluded => {
+                    let rects = vec![Rect::new(rect.x, rect.y, rect.w.max(1.0), rect.h)];
+                    items.push(SceneItem::Rects {
+                        rects,
+                        fill: Fill::translucent(ColorName::Muted, 0.12),
+                    });
                 }
             }
-            if r.kind == HighlightKind::Excluded {
-                // On a raster, the label is readable only where the raster is faded.
-                let right = if over_raster { rect.right() } else { plot.right() };
-                out_unclipped.extend(truncated_label(
-                    &r.label,
-                    rect.x + 3.0,
-                    right,
-                    plot.y + 2.0,
-                    measure,
-                ));
+            if matches!(r.kind, HighlightKind::Event | HighlightKind::Excluded) {
+                labels.push((rect.x, r.label.as_str(), ColorName::Muted));
             }
         }
         out_unclipped.extend(stacked_labels(labels, plot, measure));
-        self.draw_lanes(frame, measure, out_unclipped);
         items
     }
 
@@ -194,15 +124,6 @@ impl TimeAnnotations {
                 r.label,
                 x.format_value(r.from),
                 x.format_value(r.to)
-            );
-        }
-        let (name, segments) = &self.lane;
-        for s in segments {
-            out += &format!(
-                " {name}: {} from {} to {}.",
-                s.label,
-                x.format_value(s.from),
-                x.format_value(s.to)
             );
         }
         out
@@ -243,20 +164,6 @@ pub(crate) fn stacked_labels(
 fn time_range_rect(frame: &PlotFrame, from: f64, to: f64) -> Option<Rect> {
     let plot = frame.plot;
     let [a, b] = [from, to].map(|v| frame.x.to_px(v).clamp(plot.x, plot.right()));
-    (b > a).then(|| Rect::from_corners(a, plot.y, b, plot.bottom()))
-}
-
-/// A small label, shortened to the available width.
-fn truncated_label(
-    text: &str,
-    x: f64,
-    right: f64,
-    top: f64,
-    measure: MeasureText<'_>,
-) -> Option<SceneItem> {
-    let text = axis::truncate_to_width(text, TextSize::Small, right - x, measure);
-    (!text.is_empty()).then(|| {
-        let at = PixelPoint::new(x, top);
-        axis::text_item(at, text, TextAnchor::Start, TextBaseline::Top, ColorName::Text)
-    })
+    (b > a || from < to && frame.x.contains(from))
+        .then(|| Rect::from_corners(a, plot.y, b, plot.bottom()))
 }

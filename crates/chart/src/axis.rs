@@ -1,16 +1,14 @@
-//! Lays out and draws the axes around a plot: label margins, grid, ticks, and titles with units.
+//! Lays out and draws the axes around a plot: label margins, grid, and labels. The last label has the unit.
 //! Also draws the cursor and the selection.
 
 use super::color::{ColorName, Fill};
 use super::number::AxisQuantity;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
-#[cfg(test)]
-use super::scene::estimate_text_width;
 use super::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize,
 };
-use super::ticks::{self, AxisOrientation, AxisTicks};
+use super::ticks::{self, AxisOrientation};
 use super::viewport::Viewport;
 
 /// What an axis shows.
@@ -37,14 +35,30 @@ impl ChartAxis {
         Self { kind: ScaleKind::Log, ..Self::linear(title, quantity) }
     }
 
-    /// The title with the unit: `latency, ms`.
-    fn title_with_unit(&self, unit: &str) -> String {
-        match (self.title.is_empty(), unit.is_empty()) {
-            (false, true) if self.kind == ScaleKind::Log => format!("{} (log scale)", self.title),
-            (_, true) => self.title.clone(),
-            (true, false) => unit.to_owned(),
-            (false, false) => format!("{}, {unit}", self.title),
+    /// What follows the number of the last tick: the unit, or the title of a count.
+    fn last_tick_suffix(&self, unit: &str) -> String {
+        match self.quantity {
+            AxisQuantity::Plain | AxisQuantity::Count => format!(" {}", self.title),
+            _ if unit.is_empty() || unit.starts_with('/') => unit.into(),
+            _ => format!(" {unit}"),
         }
+    }
+
+    /// The line below an x axis whose ticks are not evenly spaced.
+    fn caption(&self) -> Option<String> {
+        match self.kind {
+            ScaleKind::Log if self.ticks.is_empty() => Some(format!("{}, log scale", self.title)),
+            ScaleKind::Percentile => Some(self.title.clone()),
+            _ => None,
+        }
+    }
+
+    fn top_margin_px(&self) -> f64 {
+        TOP_MARGIN_PX + if self.kind == ScaleKind::Log { CAPTION_HEIGHT_PX } else { 0.0 }
+    }
+
+    fn bottom_margin_px(&self) -> f64 {
+        BOTTOM_MARGIN_PX + self.caption().map_or(0.0, |_| CAPTION_HEIGHT_PX)
     }
 
     /// The title as a table column header. It has no unit, because the cells include it.
@@ -57,7 +71,7 @@ impl ChartAxis {
     pub fn nice_domain(&self, domain: [f64; 2], height: f64) -> [f64; 2] {
         match self.kind {
             ScaleKind::Linear => {
-                ticks::nice_linear_domain(self.quantity, domain, (height / 45.0).clamp(2.0, 8.0))
+                ticks::nice_linear_domain(self.quantity, domain, (height / 50.0).clamp(2.0, 8.0))
             }
             ScaleKind::Log => ticks::nice_log_domain(domain),
             ScaleKind::Percentile => domain,
@@ -65,11 +79,11 @@ impl ChartAxis {
     }
 }
 
-const TOP_MARGIN_PX: f64 = 22.0;
-const UNTITLED_TOP_MARGIN_PX: f64 = 10.0;
-pub(crate) const BOTTOM_MARGIN_PX: f64 = 40.0;
-const RIGHT_MARGIN_PX: f64 = 14.0;
-const TICK_LENGTH_PX: f64 = 4.0;
+const TOP_MARGIN_PX: f64 = 8.0;
+const BOTTOM_MARGIN_PX: f64 = 24.0;
+const CAPTION_HEIGHT_PX: f64 = 16.0;
+const RIGHT_MARGIN_PX: f64 = 6.0;
+const LABEL_GAP_PX: f64 = 8.0;
 /// Left edge of a plot whose row names are above the rows. If names are beside the plot, it begins
 /// further right.
 const STACKED_LEFT_MARGIN_PX: f64 = 8.0;
@@ -109,13 +123,12 @@ pub fn truncate_to_width(
 
 /// Height of the plot that [`layout_xy_axes`] creates in a chart of this size. Needed to choose the
 /// y domain.
-pub fn plot_height(size: ChartSize, y: &ChartAxis) -> f64 {
-    let top = if y.title.is_empty() { UNTITLED_TOP_MARGIN_PX } else { TOP_MARGIN_PX };
-    (size.height - top - BOTTOM_MARGIN_PX).max(1.0)
+pub fn plot_height(size: ChartSize, x: &ChartAxis, y: &ChartAxis) -> f64 {
+    (size.height - y.top_margin_px() - x.bottom_margin_px()).max(1.0)
 }
 
 /// Lays out a plot with a y axis on the left and an x axis below. Returns its frame and the scene
-/// items of both axes (grid, ticks, labels, titles).
+/// items of both axes.
 pub fn layout_xy_axes(
     size: ChartSize,
     x: &ChartAxis,
@@ -124,109 +137,78 @@ pub fn layout_xy_axes(
     y_domain: [f64; 2],
     measure: MeasureText<'_>,
 ) -> (PlotFrame, Vec<SceneItem>) {
-    let top = if y.title.is_empty() { UNTITLED_TOP_MARGIN_PX } else { TOP_MARGIN_PX };
-    let bottom = top + plot_height(size, y);
-    let sy = AxisScale::new(y.kind, y_domain, [bottom, top]);
-    let yt = ticks::fit_ticks(
-        &sy,
-        y.quantity,
-        AxisOrientation::Vertical([top - 8.0, bottom + 8.0]),
-        measure,
-    );
-    let left = (yt.max_label_width + TICK_LENGTH_PX + 6.0).min(size.width * 0.5).ceil();
+    let top = y.top_margin_px();
+    let bottom = top + plot_height(size, x, y);
+    let y_scale = AxisScale::new(y.kind, y_domain, [bottom, top]);
+    let orientation = AxisOrientation::Vertical([top - 8.0, bottom + 8.0]);
+    let mut ticks = ticks::fit_ticks(&y_scale, y.quantity, orientation, measure);
+    if let Some(last) = ticks.major.last_mut() {
+        last.label += &y.last_tick_suffix(ticks.unit);
+    }
+    let widths = ticks.major.iter().map(|tick| measure(&tick.label, TextSize::Small));
+    let left = (widths.fold(0.0, f64::max) + LABEL_GAP_PX).min(size.width * 0.5).ceil();
     let plot = Rect::new(left, top, (size.width - left - RIGHT_MARGIN_PX).max(1.0), bottom - top);
-    let sx = AxisScale::new(x.kind, x_domain, [plot.x, plot.right()]);
-    let frame = PlotFrame { plot, x: sx, y: sy };
+    let x_scale = AxisScale::new(x.kind, x_domain, [plot.x, plot.right()]);
+    let frame = PlotFrame { plot, x: x_scale, y: y_scale };
+
     let mut items = Vec::new();
-    draw_y_axis(&frame, y, &yt, size, measure, &mut items);
-    draw_x_axis(&frame, x, size, measure, &mut items);
-    (frame, items)
-}
-
-/// Adds the axis below the plot: grid lines, ticks, labels, title.
-pub fn draw_x_axis(
-    frame: &PlotFrame,
-    axis: &ChartAxis,
-    size: ChartSize,
-    measure: MeasureText<'_>,
-    items: &mut Vec<SceneItem>,
-) {
-    let plot = frame.plot;
-    let orientation = AxisOrientation::Horizontal([0.0, size.width]);
-    let ticks = ticks::fit_given_ticks(&frame.x, axis.quantity, orientation, &axis.ticks, measure)
-        .unwrap_or_else(|| ticks::fit_ticks(&frame.x, axis.quantity, orientation, measure));
-    let (top, bottom) = (plot.y, plot.bottom());
-    let up = |px: f64, a: f64, b: f64| [PixelPoint::new(px, a), PixelPoint::new(px, b)];
-    draw_grid_lines(items, ticks.major.iter().map(|t| up(t.px, top, bottom)).collect());
-    let mut marks: Vec<_> =
-        ticks.major.iter().map(|t| up(t.px, bottom, bottom + TICK_LENGTH_PX)).collect();
-    marks.extend(ticks.minor.iter().map(|px| up(*px, bottom, bottom + 2.0)));
-    marks.push([PixelPoint::new(plot.x, bottom), PixelPoint::new(plot.right(), bottom)]);
-    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColorName::Axis) });
-    for t in &ticks.major {
-        let at = PixelPoint::new(t.label_px, bottom + TICK_LENGTH_PX + 3.0);
+    let across = |px| [PixelPoint::new(plot.x, px), PixelPoint::new(plot.right(), px)];
+    draw_grid_lines(&mut items, ticks.major.iter().map(|tick| across(tick.px)).collect());
+    for tick in ticks.major {
+        let at = PixelPoint::new(plot.x - LABEL_GAP_PX, tick.label_px);
         items.push(text_item(
             at,
-            t.label.clone(),
-            TextAnchor::Middle,
-            TextBaseline::Top,
-            ColorName::Muted,
-        ));
-    }
-    let title =
-        truncate_to_width(&axis.title_with_unit(ticks.unit), TextSize::Small, size.width, measure);
-    if !title.is_empty() && size.height > BOTTOM_MARGIN_PX {
-        let half = measure(&title, TextSize::Small) / 2.0;
-        let x = (plot.x + plot.w / 2.0).min(size.width - half).max(half);
-        let at = PixelPoint::new(x, bottom + TICK_LENGTH_PX + 19.0);
-        items.push(text_item(at, title, TextAnchor::Middle, TextBaseline::Top, ColorName::Muted));
-    }
-}
-
-fn draw_y_axis(
-    frame: &PlotFrame,
-    axis: &ChartAxis,
-    ticks: &AxisTicks,
-    size: ChartSize,
-    measure: MeasureText<'_>,
-    items: &mut Vec<SceneItem>,
-) {
-    let plot = frame.plot;
-    let across = |px: f64, a: f64, b: f64| [PixelPoint::new(a, px), PixelPoint::new(b, px)];
-    draw_grid_lines(
-        items,
-        ticks.major.iter().map(|t| across(t.px, plot.x, plot.right())).collect(),
-    );
-    let mut marks: Vec<_> =
-        ticks.major.iter().map(|t| across(t.px, plot.x - TICK_LENGTH_PX, plot.x)).collect();
-    marks.extend(ticks.minor.iter().map(|px| across(*px, plot.x - 2.0, plot.x)));
-    marks.push([PixelPoint::new(plot.x, plot.y), PixelPoint::new(plot.x, plot.bottom())]);
-    items.push(SceneItem::Segments { ends: marks, stroke: Stroke::hairline(ColorName::Axis) });
-    for t in &ticks.major {
-        let at = PixelPoint::new(plot.x - TICK_LENGTH_PX - 3.0, t.label_px);
-        items.push(text_item(
-            at,
-            t.label.clone(),
+            tick.label,
             TextAnchor::End,
             TextBaseline::Middle,
             ColorName::Muted,
         ));
     }
-    let title = truncate_to_width(
-        &axis.title_with_unit(ticks.unit),
-        TextSize::Small,
-        size.width - 2.0,
-        measure,
-    );
-    if !title.is_empty() {
-        items.push(text_item(
-            PixelPoint::new(1.0, 2.0),
-            title,
-            TextAnchor::Start,
-            TextBaseline::Top,
-            ColorName::Muted,
-        ));
+    if y.kind == ScaleKind::Log {
+        let (at, text) = (PixelPoint::new(0.0, 0.0), "log scale".into());
+        items.push(text_item(at, text, TextAnchor::Start, TextBaseline::Top, ColorName::Muted));
     }
+    draw_x_axis(&frame, x, size, measure, &mut items);
+    (frame, items)
+}
+
+/// Adds the axis below the plot. Returns the positions of its ticks, px.
+fn draw_x_axis(
+    frame: &PlotFrame,
+    axis: &ChartAxis,
+    size: ChartSize,
+    measure: MeasureText<'_>,
+    items: &mut Vec<SceneItem>,
+) -> Vec<f64> {
+    let (plot, bottom) = (frame.plot, frame.plot.bottom());
+    let orientation = AxisOrientation::Horizontal([0.0, size.width]);
+    let mut ticks =
+        ticks::fit_given_ticks(&frame.x, axis.quantity, orientation, &axis.ticks, measure)
+            .unwrap_or_else(|| ticks::fit_ticks(&frame.x, axis.quantity, orientation, measure));
+    let positions = ticks.major.iter().map(|tick| tick.px).collect();
+    let half_width = |label: &str| measure(label, TextSize::Small) / 2.0;
+    if let Some(mut last) = ticks.major.pop() {
+        last.label += &axis.last_tick_suffix(ticks.unit);
+        last.label = truncate_to_width(&last.label, TextSize::Small, size.width / 2.0, measure);
+        last.label_px = last.label_px.min(size.width - half_width(&last.label));
+        let last_start = last.label_px - half_width(&last.label) - LABEL_GAP_PX;
+        ticks.major.retain(|tick| tick.label_px + half_width(&tick.label) <= last_start);
+        ticks.major.push(last);
+    }
+    let ends = vec![[PixelPoint::new(plot.x, bottom), PixelPoint::new(plot.right(), bottom)]];
+    items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Axis) });
+    let mut add_text = |x, y, text| {
+        let at = PixelPoint::new(x, y);
+        items.push(text_item(at, text, TextAnchor::Middle, TextBaseline::Top, ColorName::Muted));
+    };
+    for tick in ticks.major {
+        add_text(tick.label_px, bottom + LABEL_GAP_PX, tick.label);
+    }
+    if let Some(caption) = axis.caption().filter(|_| size.height > axis.bottom_margin_px()) {
+        let caption = truncate_to_width(&caption, TextSize::Small, plot.w, measure);
+        add_text(plot.x + plot.w / 2.0, bottom + BOTTOM_MARGIN_PX, caption);
+    }
+    positions
 }
 
 fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint; 2]>) {
@@ -272,12 +254,12 @@ pub fn layout_rows(
     let widest = names.iter().map(|n| measure(n, TextSize::Normal)).fold(0.0, f64::max);
     let stacked = !allow_names_beside || widest + 16.0 > size.width * 0.3;
     let left = if stacked { STACKED_LEFT_MARGIN_PX } else { (widest + 14.0).ceil() };
-    let bottom = (size.height - BOTTOM_MARGIN_PX).max(UNTITLED_TOP_MARGIN_PX + 1.0);
+    let bottom = (size.height - x.bottom_margin_px()).max(TOP_MARGIN_PX + 1.0);
     let plot = Rect::new(
         left,
-        UNTITLED_TOP_MARGIN_PX,
+        TOP_MARGIN_PX,
         (size.width - left - RIGHT_MARGIN_PX - right_margin).max(1.0),
-        bottom - UNTITLED_TOP_MARGIN_PX,
+        bottom - TOP_MARGIN_PX,
     );
     let n = names.len().max(1) as f64;
     let frame = PlotFrame {
@@ -288,7 +270,9 @@ pub fn layout_rows(
     let pitch = plot.h / n;
     let (middle, available_px) = row_data_center_and_height(&frame);
     let mut items = Vec::new();
-    draw_x_axis(&frame, x, size, measure, &mut items);
+    let ticks = draw_x_axis(&frame, x, size, measure, &mut items);
+    let upright = |px| [PixelPoint::new(px, plot.y), PixelPoint::new(px, plot.bottom())];
+    draw_grid_lines(&mut items, ticks.into_iter().map(upright).collect());
     let lines = (1..names.len())
         .map(|i| frame.y.to_px(i as f64))
         .map(|y| {
@@ -394,25 +378,15 @@ pub fn draw_label_badge(
 
 /// Approximate bounds of a label in pixels: left, top, right, bottom. For the tests of all charts.
 #[cfg(test)]
-pub(crate) fn estimate_label_bounds(l: &TextLabel) -> [f64; 4] {
-    let w = estimate_text_width(&l.text, l.size);
-    let x = match l.anchor {
-        TextAnchor::Start => l.position.x,
-        TextAnchor::Middle => l.position.x - w / 2.0,
-        TextAnchor::End => l.position.x - w,
-    };
-    let h = l.size.font_size_px();
-    let y = match l.baseline {
-        TextBaseline::Top => l.position.y,
-        TextBaseline::Middle => l.position.y - h / 2.0,
-        TextBaseline::Bottom => l.position.y - h,
-    };
-    [x, y, x + w, y + h]
+pub(crate) fn estimate_label_bounds(label: &TextLabel) -> [f64; 4] {
+    let bounds = label.bounds(&super::scene::estimate_text_width);
+    [bounds.x, bounds.y, bounds.right(), bounds.bottom()]
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::scene::estimate_text_width;
 
     #[test]
     fn labels_stay_inside_the_chart_at_any_size() {
@@ -480,11 +454,10 @@ mod tests {
     }
 
     #[test]
-    fn axis_title_includes_unit() {
-        assert_eq!(
-            ChartAxis::linear("latency", AxisQuantity::Micros).title_with_unit("ms"),
-            "latency, ms"
-        );
-        assert_eq!(ChartAxis::linear("", AxisQuantity::Micros).title_with_unit("ms"), "ms");
+    fn last_tick_has_the_unit_or_names_what_is_counted() {
+        let suffix = |quantity, unit| ChartAxis::linear("clients", quantity).last_tick_suffix(unit);
+        assert_eq!(suffix(AxisQuantity::Micros, "ms"), " ms");
+        assert_eq!(suffix(AxisQuantity::PerSecond, "/s"), "/s");
+        assert_eq!(suffix(AxisQuantity::Plain, ""), " clients");
     }
 }

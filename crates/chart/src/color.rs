@@ -26,7 +26,7 @@ pub enum ColorName {
     Bad,
     /// A good outcome.
     Good,
-    /// A band behind the data: for faults and margins.
+    /// The mark of a caveat.
     Band,
     /// Hatching over excluded data.
     Hatch,
@@ -199,22 +199,20 @@ impl ColorPalette {
     }
 }
 
-/// Light: Okabe and Ito's eight colours and Tol's "muted" ones, darkened to a contrast of at least
-/// 3:1 on white.
+/// No series is green or red, because those colours are for verdicts.
 const LIGHT_COLORS: [u32; ColorName::ALL.len()] = [
-    0x0066b0, 0xc24d00, 0x007f5f, 0xb03a86, 0x8a6a00, 0x2b8cc4, 0x882255, 0x4a4a9e, 0x5b7f1c,
-    0xd1455b, 0x6b4b2a, 0x4f5b66, // series
-    0x6b7280, 0xe3e6ea, 0x1b1f24, 0x5c6470, 0xffffff, 0x1f5fd0, 0x9a5b00, 0xb42318, 0x187634,
-    0xf3c96b, 0x8a9099, // furniture
+    0x1c64d8, 0xb85a00, 0x8043c9, 0x0e7c94, 0xb03a9a, 0x86700a, 0x27408b, 0x6b4b2a, 0x4f5b66,
+    0x5e2370, 0x6a6fb0, 0x14181f, // series
+    0xc9cfd8, 0xeef0f3, 0x14181f, 0x5f6978, 0xffffff, 0x1c64d8, 0x8a6200, 0xbe1f48, 0x0b7545,
+    0xb98600, 0x8a9099, // axes, text and states
     0xdfecf5, 0x3f8fc4, 0x081d58, // ramp
 ];
 
-/// Dark: the same hues, lightened to a contrast of at least 3:1 on the dark surface.
 const DARK_COLORS: [u32; ColorName::ALL.len()] = [
-    0x4da6ff, 0xff934d, 0x2fc297, 0xf082c0, 0xe0bb3f, 0x7fcbf2, 0xb8607f, 0xa3a3f5, 0xa8cf5a,
-    0xff8594, 0xc9a27a, 0xb3bec9, // series
-    0x8b94a1, 0x2b313a, 0xe9ecf0, 0xa3abb8, 0x14181d, 0x6aa9ff, 0xf0b44a, 0xff7b72, 0x56d364,
-    0x7a5a12, 0x7d8692, // furniture
+    0x6aa9ff, 0xf5a54f, 0xb98cff, 0x4fd0e8, 0xf28ae0, 0xe3d25a, 0x5f86d6, 0xbb8f68, 0x9aa7b5,
+    0xc060d8, 0xc5c8ff, 0xeef1f5, // series
+    0x414a58, 0x232932, 0xeef1f5, 0x99a3b2, 0x161a21, 0x6aa9ff, 0xe5c257, 0xff8aa1, 0x58d39a,
+    0xe5c257, 0x7d8692, // axes, text and states
     0x1b2a3f, 0x2f8f9d, 0xfdf3a8, // ramp
 ];
 
@@ -246,8 +244,8 @@ mod tests {
                     | ColorName::Accent
                     | ColorName::Warn
                     | ColorName::Bad
-                    | ColorName::Good => 4.5,
-                    ColorName::Series(_) => 3.0,
+                    | ColorName::Good
+                    | ColorName::Series(_) => 4.5,
                     _ => continue,
                 };
                 let contrast = p.color(color).contrast_ratio(background);

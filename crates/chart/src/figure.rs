@@ -3,8 +3,8 @@
 
 use super::axis;
 use super::color::ColorName;
-use super::scale::PlotFrame;
-use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Scene};
+use super::scale::{AxisScale, PlotFrame, ScaleKind};
+use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Rect, Scene};
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// Why a chart can't be made from the data.
@@ -70,6 +70,14 @@ pub struct DrawnChart {
     pub scene: Scene,
     /// The plot and its scales.
     pub frame: PlotFrame,
+}
+
+impl DrawnChart {
+    /// A diagram, which takes no cursor and no zoom.
+    pub(crate) fn without_plot(scene: Scene) -> DrawnChart {
+        let scale = AxisScale::new(ScaleKind::Linear, [0.0, 1.0], [0.0, 1.0]);
+        DrawnChart { scene, frame: PlotFrame { plot: Rect::default(), x: scale, y: scale } }
+    }
 }
 
 /// The symbol of a series in a legend.
@@ -169,8 +177,14 @@ pub trait Chart: CursorNavigation + Send + Sync {
     /// A text summary of the chart, in one or two sentences.
     fn summary_text(&self) -> String;
 
-    /// The legend; empty if the chart labels everything directly.
-    fn legend(&self) -> Vec<LegendEntry>;
+    /// Its series, which can be hidden, and symbols that need an explanation.
+    fn legend(&self) -> Vec<LegendEntry> {
+        Vec::new()
+    }
+    /// Whether the drawing names its series, or has only one, so that the legend need not be shown.
+    fn has_direct_labels(&self) -> bool {
+        self.legend().len() <= 1
+    }
 
     /// The index of the item under the cursor, if the chart has items that can be selected.
     fn item_index_at_cursor(&self, _view: &Viewport, _frame: &PlotFrame) -> Option<usize> {
@@ -181,7 +195,9 @@ pub trait Chart: CursorNavigation + Send + Sync {
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart;
 
     /// The values at the cursor; empty if there is none.
-    fn readout(&self, view: &Viewport, frame: &PlotFrame) -> CursorReadout;
+    fn readout(&self, _view: &Viewport, _frame: &PlotFrame) -> CursorReadout {
+        CursorReadout::default()
+    }
 
     /// Draws the overlay: the cursor, its values and the selection. `frame` comes from the chart
     /// drawn underneath.

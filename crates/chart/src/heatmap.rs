@@ -344,7 +344,7 @@ impl Chart for Heatmap {
         let [low, high] = self.occupied_bins.unwrap_or([0, g.bins.saturating_sub(1)]);
         let y_domain = [g.bin_lower_edge(low), g.bin_lower_edge(high + 1)];
         let (frame, axis_items) = axis::layout_xy_axes(
-            self.annotations.size_above_lanes(size),
+            size,
             &self.x_axis,
             view.visible_domain(self.x_domain()),
             &self.y_axis,
@@ -374,8 +374,7 @@ impl Chart for Heatmap {
             scene.items.push(SceneItem::Clip { rect: frame.plot, items: self.line_items(&frame) });
         }
         let mut unclipped = Vec::new();
-        let items =
-            self.annotations.draw_highlights_and_lanes(&frame, measure, true, &mut unclipped);
+        let items = self.annotations.draw_highlights(&frame, measure, true, &mut unclipped);
         scene.items.push(SceneItem::Clip { rect: frame.plot, items });
         scene.items.extend(unclipped);
         DrawnChart { scene, frame }

@@ -87,7 +87,7 @@ impl HistogramChart {
         };
         let bin_centers = edges.windows(2).map(middle).collect();
         let y_axis = match height {
-            BarHeightMode::Count => ChartAxis::linear("requests per bin", AxisQuantity::Count),
+            BarHeightMode::Count => ChartAxis::linear("requests", AxisQuantity::Count),
             BarHeightMode::Fraction => {
                 ChartAxis::linear("share of requests", AxisQuantity::Fraction)
             }
@@ -216,8 +216,9 @@ impl Chart for HistogramChart {
             self.visible_series(view).map(|(i, s)| (i, s, self.bar_values(s))).collect();
         let max_value = tables.iter().flat_map(|t| &t.2[bins.clone()]).copied().fold(0.0, f64::max);
         let max_value = if max_value > 0.0 { max_value } else { 1.0 };
-        let y_domain =
-            self.y_axis.nice_domain([0.0, max_value], axis::plot_height(size, &self.y_axis));
+        let y_domain = self
+            .y_axis
+            .nice_domain([0.0, max_value], axis::plot_height(size, &self.x_axis, &self.y_axis));
         let (frame, axis_items) =
             axis::layout_xy_axes(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
         let is_single_series = self.series.len() == 1;

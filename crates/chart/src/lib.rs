@@ -22,13 +22,13 @@ pub mod number;
 pub mod scale;
 pub mod ticks;
 
+pub mod bars;
 pub mod figure;
 pub mod heatmap;
 pub mod histogram;
-pub mod interval;
 pub mod line;
 mod line_decorations;
-pub mod paired;
+mod line_labels;
 pub mod percentile;
 pub mod spans;
 pub mod strip;

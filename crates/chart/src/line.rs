@@ -14,17 +14,32 @@ use super::figure::{
 use super::line_decorations::{
     band_outline, error_bar_segments, isolated_points, spaced_marker_positions,
 };
+use super::line_labels::{DrawnLine, place_line_labels};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
-    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,
-    StrokeWidth,
+    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke,
+    StrokeWidth, TextAnchor, TextBaseline,
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// With more points than this, lines are one device pixel wide.
 const HAIRLINE_POINT_THRESHOLD: usize = 3000;
-/// With at most this many points, each gets a marker.
-const MAX_POINTS_WITH_MARKERS: usize = 60;
+/// With at most this many points that stand for separate runs, each gets a marker.
+const MAX_POINTS_WITH_MARKERS: usize = 30;
+/// More lines get a legend.
+const MAX_LABELLED_LINES: usize = 4;
+const END_LABEL_MARGIN_PX: f64 = 52.0;
+/// The factor by which the y axis extends above the highest of several lines, for its label.
+const LABEL_HEADROOM: f64 = 1.08;
+
+/// A horizontal reference line.
+#[derive(Clone, Debug)]
+pub struct Level {
+    pub value: f64,
+    pub label: String,
+    /// Whether the area below it is shaded instead.
+    pub is_band: bool,
+}
 
 /// One series: a value for each time of the chart, NaN if there is none.
 #[derive(Clone, Debug)]
@@ -82,6 +97,13 @@ pub struct LineChart {
     x_labels: Vec<String>,
     /// For each series, the indices into `x` that its line connects. If empty, all in order.
     paths: Vec<Vec<usize>>,
+    /// Indices of the series that have markers and no line.
+    scattered_series: Vec<usize>,
+    /// Values that the y axis includes besides those of the series.
+    y_extent: Option<[f64; 2]>,
+    level: Option<Level>,
+    /// Whether there is room for labels after the ends of the lines.
+    has_label_margin: bool,
 }
 
 impl LineChart {
@@ -109,6 +131,10 @@ impl LineChart {
             has_error_bars: false,
             x_labels: Vec::new(),
             paths: Vec::new(),
+            scattered_series: Vec::new(),
+            y_extent: None,
+            level: None,
+            has_label_margin: false,
         })
     }
 
@@ -162,12 +188,8 @@ impl LineChart {
             });
             chart.paths.push(path);
         }
-        // The margins keep the outer points off the frame.
-        if let (Some(first), Some(last)) = (x.first(), x.last()) {
-            (chart.x_start, chart.x_end) = (
-                Some(if chart.x_axis.kind == ScaleKind::Log { first * 0.92 } else { 0.0 }),
-                Some(last * 1.06),
-            );
+        if chart.x_axis.kind == ScaleKind::Linear && chart.x_axis.ticks.is_empty() {
+            chart.x_start = Some(0.0);
         }
         Ok(chart)
     }
@@ -224,6 +246,82 @@ impl LineChart {
         self
     }
 
+    /// Draws these series as markers without a line.
+    #[must_use]
+    pub fn with_scattered_series(self, scattered_series: Vec<usize>) -> Self {
+        Self { scattered_series, ..self }
+    }
+
+    /// Extends the y axis, so that it has the same scale as that of another chart.
+    #[must_use]
+    pub fn with_y_extent(self, y_extent: Option<[f64; 2]>) -> Self {
+        Self { y_extent, ..self }
+    }
+
+    #[must_use]
+    pub fn with_level(self, level: Option<Level>) -> Self {
+        Self { level, ..self }
+    }
+
+    /// Leaves room for short labels after the ends of the lines.
+    #[must_use]
+    pub fn with_label_margin(self, has_label_margin: bool) -> Self {
+        Self { has_label_margin, ..self }
+    }
+
+    /// A series without a label only guides the eye.
+    fn named_series(&self) -> impl Iterator<Item = (usize, &LineSeries)> {
+        self.series.iter().enumerate().filter(|(_, series)| !series.label.is_empty())
+    }
+
+    fn marker_positions(
+        &self,
+        series: usize,
+        points: &[PixelPoint],
+        frame: &PlotFrame,
+    ) -> Vec<PixelPoint> {
+        let mut drawable = points.iter().copied().filter(|point| point.is_drawable());
+        let is_of_runs = !self.x_labels.is_empty() && points.len() <= MAX_POINTS_WITH_MARKERS;
+        if self.series[series].label.is_empty() {
+            return Vec::new();
+        }
+        if is_of_runs || self.scattered_series.contains(&series) {
+            return drawable.collect();
+        }
+        let mut marked = isolated_points(points);
+        if !self.has_direct_labels() {
+            marked.extend(spaced_marker_positions(points, frame, series));
+        } else if !self.secondary_series.contains(&series) {
+            marked.extend(drawable.next_back());
+        }
+        marked
+    }
+
+    /// Adds the line or band to `behind_data`, and returns its label.
+    fn draw_level(&self, frame: &PlotFrame, behind_data: &mut Vec<SceneItem>) -> Option<SceneItem> {
+        let (Level { value, label, is_band }, plot) = (self.level.as_ref()?, frame.plot);
+        let y = frame.y.to_px(*value).clamp(plot.y, plot.bottom());
+        let label_y = if *is_band {
+            let rects = vec![Rect::from_corners(plot.x, y, plot.right(), plot.bottom())];
+            behind_data
+                .push(SceneItem::Rects { rects, fill: Fill::translucent(ColorName::Muted, 0.09) });
+            plot.bottom() - 18.0
+        } else {
+            let ends = vec![[PixelPoint::new(plot.x, y), PixelPoint::new(plot.right(), y)]];
+            let stroke = Stroke::solid(ColorName::Text, 1.0).with_dash(DashPattern::Dashed);
+            behind_data.push(SceneItem::Segments { ends, stroke });
+            if y - 17.0 < plot.y { y + 5.0 } else { y - 17.0 }
+        };
+        let at = PixelPoint::new(plot.x + 8.0, label_y);
+        Some(axis::text_item(
+            at,
+            label.clone(),
+            TextAnchor::Start,
+            TextBaseline::Top,
+            ColorName::Muted,
+        ))
+    }
+
     fn dash_pattern(&self, series: usize) -> DashPattern {
         if self.secondary_series.contains(&series) {
             DashPattern::Dashed
@@ -267,6 +365,9 @@ impl LineChart {
     }
 
     fn marker_shape(&self, series: usize) -> MarkerShape {
+        if self.scattered_series.contains(&series) && self.series[series].color == ColorName::Bad {
+            return MarkerShape::Cross;
+        }
         MarkerShape::for_series(
             self.style_indices
                 .get(series)
@@ -302,7 +403,7 @@ impl LineChart {
 
     fn y_domain(&self, view: &Viewport, x: [f64; 2], height: f64) -> [f64; 2] {
         let log = self.y_axis.kind == ScaleKind::Log;
-        let mut d: Option<[f64; 2]> = None;
+        let mut d = self.y_extent.or(self.level.as_ref().map(|level| [level.value; 2]));
         for (_, s) in self.visible_series(view) {
             for y in std::iter::once(&s.y).chain(s.band.iter().flatten()) {
                 if let Some([a, b]) = decimate::y_extent(&self.x, y, x, log) {
@@ -310,7 +411,11 @@ impl LineChart {
                 }
             }
         }
-        let [mut lo, hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
+        let [mut lo, mut hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
+        if (self.series.len() > 1 || self.y_extent.is_some()) && !self.has_label_margin && hi > 0.0
+        {
+            hi *= LABEL_HEADROOM;
+        }
         if self.y_from_zero && !log {
             lo = lo.min(0.0);
         }
@@ -331,7 +436,12 @@ impl CursorNavigation for LineChart {
                 )
                 .domain()
             }
-            _ => [0.0, 1.0],
+            _ => AxisScale::new(
+                self.x_axis.kind,
+                [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
+                [0.0, 1.0],
+            )
+            .domain(),
         }
     }
 
@@ -361,7 +471,7 @@ impl Chart for LineChart {
         let [a, b] = self.x_domain();
         let mut out =
             format!("{}, from {} to {}.", self.title, q.format_value(a), q.format_value(b));
-        for s in &self.series {
+        for (_, s) in self.named_series() {
             let mut v: Vec<f64> = s.y.iter().copied().filter(|v| v.is_finite()).collect();
             if v.is_empty() {
                 out += &format!(" {}: no values.", s.label);
@@ -392,9 +502,7 @@ impl Chart for LineChart {
                 LegendSymbol::Line(DashPattern::Solid)
             }
         };
-        self.series
-            .iter()
-            .enumerate()
+        self.named_series()
             .map(|(i, s)| LegendEntry {
                 label: s.label.clone(),
                 color: s.color,
@@ -404,6 +512,10 @@ impl Chart for LineChart {
             .collect()
     }
 
+    fn has_direct_labels(&self) -> bool {
+        self.named_series().count() <= MAX_LABELLED_LINES
+    }
+
     /// The index of the position on the x axis.
     fn item_index_at_cursor(&self, view: &Viewport, _: &PlotFrame) -> Option<usize> {
         decimate::nearest_index(&self.x, view.cursor?.x)
@@ -411,9 +523,11 @@ impl Chart for LineChart {
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let x_domain = view.visible_domain(self.x_domain());
-        let y_domain = self.y_domain(view, x_domain, axis::plot_height(size, &self.y_axis));
+        let y_domain =
+            self.y_domain(view, x_domain, axis::plot_height(size, &self.x_axis, &self.y_axis));
+        let label_margin = if self.has_label_margin { END_LABEL_MARGIN_PX } else { 0.0 };
         let (frame, axis_items) = axis::layout_xy_axes(
-            self.annotations.size_above_lanes(size),
+            ChartSize::new(size.width - label_margin, size.height),
             &self.x_axis,
             x_domain,
             &self.y_axis,
@@ -422,8 +536,8 @@ impl Chart for LineChart {
         );
         let mut scene = Scene::new(size);
         let mut unclipped = Vec::new();
-        let mut data =
-            self.annotations.draw_highlights_and_lanes(&frame, measure, false, &mut unclipped);
+        let mut data = self.annotations.draw_highlights(&frame, measure, false, &mut unclipped);
+        unclipped.extend(self.draw_level(&frame, &mut data));
         for (_, s) in self.visible_series(view) {
             match &s.band {
                 Some(band) if self.has_error_bars => {
@@ -435,51 +549,45 @@ impl Chart for LineChart {
                 }
                 Some(band) => {
                     let points = band_outline(&self.x, band, &frame);
-                    data.push(SceneItem::Area { points, fill: Fill::translucent(s.color, 0.18) });
+                    data.push(SceneItem::Area { points, fill: Fill::translucent(s.color, 0.12) });
                 }
                 None => {}
             }
         }
-        let mut lines: Vec<(usize, &LineSeries, Vec<PixelPoint>)> =
-            Vec::with_capacity(self.series.len());
-        let mut point_count = 0;
-        for (i, s) in self.visible_series(view) {
-            let points = match self.paths.get(i) {
+        let line = |(i, series): (usize, &'_ LineSeries)| DrawnLine {
+            label: series.label.clone(),
+            color: series.color,
+            points: match self.paths.get(i) {
                 Some(path) => {
-                    path.iter().map(|n| frame.to_pixel_point(self.x[*n], s.y[*n])).collect()
+                    path.iter().map(|n| frame.to_pixel_point(self.x[*n], series.y[*n])).collect()
                 }
-                None => self.series_points(s, &frame),
-            };
-            point_count += points.len();
-            lines.push((i, s, points));
-        }
-        let weight = if point_count > HAIRLINE_POINT_THRESHOLD {
-            StrokeWidth::Hairline
-        } else {
-            StrokeWidth::Px(1.5)
+                None => self.series_points(series, &frame),
+            },
         };
-        let is_multi_series = self.series.len() > 1;
-        for (i, s, points) in lines {
-            let mut marked = if points.len() <= MAX_POINTS_WITH_MARKERS {
-                points.iter().copied().filter(|p| p.is_drawable()).collect()
-            } else if is_multi_series {
-                spaced_marker_positions(&points, &frame, i)
-            } else {
-                Vec::new()
+        let lines = Vec::from_iter(self.visible_series(view).map(line));
+        if self.has_direct_labels() && self.named_series().count() > 1 {
+            let labels = place_line_labels(&lines, frame.plot, size, &unclipped, measure);
+            unclipped.extend(labels);
+        }
+        let is_dense =
+            lines.iter().map(|line| line.points.len()).sum::<usize>() > HAIRLINE_POINT_THRESHOLD;
+        for ((i, _), DrawnLine { color, points, .. }) in self.visible_series(view).zip(lines) {
+            let marked = self.marker_positions(i, &points, &frame);
+            let width = match self.dash_pattern(i) {
+                _ if is_dense => StrokeWidth::Hairline,
+                DashPattern::Solid => StrokeWidth::Px(2.0),
+                _ => StrokeWidth::Px(1.5),
             };
-            if points.len() > MAX_POINTS_WITH_MARKERS {
-                marked.extend(isolated_points(&points));
+            if !self.scattered_series.contains(&i) {
+                let stroke =
+                    Stroke { width, ..Stroke::hairline(color) }.with_dash(self.dash_pattern(i));
+                data.push(SceneItem::Path { points, stroke });
             }
-            data.push(SceneItem::Path {
-                points,
-                stroke: Stroke { width: weight, ..Stroke::hairline(s.color) }
-                    .with_dash(self.dash_pattern(i)),
-            });
-            let (shape, fill) = (self.marker_shape(i), Fill::solid(s.color));
+            let (shape, fill) = (self.marker_shape(i), Fill::solid(color));
             data.push(SceneItem::Markers {
                 points: marked,
                 shape,
-                radius: 2.75,
+                radius: 3.3,
                 fill,
                 hollow: false,
             });
@@ -542,7 +650,7 @@ impl Chart for LineChart {
         };
         let mut values: Vec<ReadoutValue> = self
             .visible_series(view)
-            .filter(|(_, s)| self.paths.is_empty() || s.y[i].is_finite())
+            .filter(|(_, s)| !s.label.is_empty() && (self.paths.is_empty() || s.y[i].is_finite()))
             .map(|(n, s)| ReadoutValue { series: Some(n), label: s.label.clone(), value: value(s) })
             .collect();
         values.extend(self.annotations.labels_between(self.x[i], self.period_end(i)).map(
@@ -553,7 +661,7 @@ impl Chart for LineChart {
 
     fn data_table(&self) -> ChartTable<'_> {
         let mut headers = vec![self.x_axis.column_header().to_owned()];
-        for s in &self.series {
+        for (_, s) in self.named_series() {
             headers.push(s.label.clone());
             if s.band.is_some() {
                 headers.extend([format!("{}, low", s.label), format!("{}, high", s.label)]);
@@ -562,7 +670,7 @@ impl Chart for LineChart {
         let q = self.y_axis.quantity;
         ChartTable::new(headers, self.x.len(), move |i| {
             let mut row = vec![self.x_label(i)];
-            for s in &self.series {
+            for (_, s) in self.named_series() {
                 row.push(q.format_value(s.y[i]));
                 row.extend(s.band.iter().flatten().map(|edge| q.format_value(edge[i])));
             }

@@ -177,7 +177,7 @@ pub struct TickFormat {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum LabelStyle {
-    /// Numbers. The title has the unit.
+    /// Numbers. The last one is followed by the unit.
     Number,
     /// Minutes and seconds, or with hours.
     Clock { hours: bool },
@@ -206,8 +206,9 @@ impl TickFormat {
         }
         match quantity {
             AxisQuantity::Micros => (n.divisor, n.unit) = latency_divisor_and_unit(max_abs),
+            AxisQuantity::PerSecond if max_abs < 10_000.0 => n.unit = "/s",
             AxisQuantity::PerSecond => {
-                n.unit = "per second";
+                n.unit = "/s";
                 (n.divisor, n.suffix) = si_divisor_and_prefix(max_abs);
             }
             AxisQuantity::Count if max_abs >= 10_000.0 => {
@@ -216,9 +217,7 @@ impl TickFormat {
             AxisQuantity::Fraction | AxisQuantity::Change => (n.divisor, n.unit) = (0.01, "%"),
             AxisQuantity::Rank => (n.divisor, n.suffix) = (0.01, "%"),
             AxisQuantity::Elapsed if max_abs > 60.0 => {
-                let hours = max_abs >= 3600.0;
-                n.style = LabelStyle::Clock { hours };
-                n.unit = if hours { "h:min:s" } else { "min:s" };
+                n.style = LabelStyle::Clock { hours: max_abs >= 3600.0 };
             }
             AxisQuantity::Elapsed => n.unit = "s",
             AxisQuantity::Date => {
@@ -231,7 +230,7 @@ impl TickFormat {
         n
     }
 
-    /// The unit for the axis title. Empty if the labels have it, or if there is none.
+    /// The unit for the last label. Empty if the labels have it, or if there is none.
     pub fn unit(&self) -> &'static str {
         self.unit
     }
@@ -336,9 +335,9 @@ mod tests {
         );
         let n =
             TickFormat::new(AxisQuantity::PerSecond, ScaleKind::Linear, [0.0, 40_000.0], 10_000.0);
-        assert_eq!((n.format_tick(20_000.0), n.unit()), ("20k".into(), "per second"));
+        assert_eq!((n.format_tick(20_000.0), n.unit()), ("20k".into(), "/s"));
         let n = TickFormat::new(AxisQuantity::Elapsed, ScaleKind::Linear, [0.0, 600.0], 30.0);
-        assert_eq!((n.format_tick(90.0), n.unit()), ("1:30".into(), "min:s"));
+        assert_eq!((n.format_tick(90.0), n.unit()), ("1:30".into(), ""));
         let n = TickFormat::new(AxisQuantity::Elapsed, ScaleKind::Linear, [61.0, 62.0], 0.5);
         assert_eq!(n.format_tick(61.5), "1:01.5");
         let n = TickFormat::new(AxisQuantity::Count, ScaleKind::Linear, [0.0, 3.0], 0.25);

@@ -238,7 +238,8 @@ impl Chart for PercentileChart {
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let x_domain = view.visible_domain(self.x_domain());
-        let y_domain = self.y_domain(view, x_domain, axis::plot_height(size, &self.y_axis));
+        let y_domain =
+            self.y_domain(view, x_domain, axis::plot_height(size, &self.x_axis, &self.y_axis));
         let (frame, axis_items) =
             axis::layout_xy_axes(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
         let mut data = Vec::new();

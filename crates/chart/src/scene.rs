@@ -60,6 +60,13 @@ impl Rect {
         self.y + self.h
     }
 
+    pub fn overlaps(self, other: Rect) -> bool {
+        self.x < other.right()
+            && other.x < self.right()
+            && self.y < other.bottom()
+            && other.y < self.bottom()
+    }
+
     /// Whether the point is inside, including the edges.
     pub fn contains(self, p: PixelPoint) -> bool {
         p.x >= self.x && p.x <= self.right() && p.y >= self.y && p.y <= self.bottom()
@@ -110,7 +117,7 @@ impl DashPattern {
     pub const fn dash_array(self) -> &'static [f64] {
         match self {
             Self::Solid => &[],
-            Self::Dashed => &[7.0, 4.0],
+            Self::Dashed => &[4.0, 4.0],
             Self::Dotted => &[2.0, 3.0],
             Self::DashDot => &[8.0, 3.0, 2.0, 3.0],
         }
@@ -119,7 +126,6 @@ impl DashPattern {
     /// The pattern of the n-th series, from 0. There are four, which repeat.
     pub const fn for_series(n: usize) -> Self {
         match n % 4 {
-            // With two runs, dashes stand for reads.
             _ if n == 1 => Self::Solid,
             0 => Self::Solid,
             1 => Self::Dashed,
@@ -222,17 +228,26 @@ impl MarkerShape {
 pub enum TextSize {
     /// Tick labels.
     Small,
-    /// Axis titles and row names.
+    /// Row names.
     Normal,
+    /// Direct labels, in bold.
+    Strong,
+    /// A key figure, in bold.
+    Large,
 }
 
 impl TextSize {
     /// Font size in CSS pixels.
     pub const fn font_size_px(self) -> f64 {
         match self {
-            Self::Small => 11.0,
-            Self::Normal => 12.0,
+            Self::Small => 12.0,
+            Self::Normal | Self::Strong => 13.0,
+            Self::Large => 20.0,
         }
+    }
+
+    pub const fn font_weight(self) -> u16 {
+        if matches!(self, Self::Strong | Self::Large) { 600 } else { 400 }
     }
 }
 
@@ -269,6 +284,23 @@ pub struct TextLabel {
     pub baseline: TextBaseline,
     pub size: TextSize,
     pub color: ColorName,
+}
+
+impl TextLabel {
+    pub fn bounds(&self, measure: MeasureText<'_>) -> Rect {
+        let (width, height) = (measure(&self.text, self.size), self.size.font_size_px());
+        let left = match self.anchor {
+            TextAnchor::Start => 0.0,
+            TextAnchor::Middle => width / 2.0,
+            TextAnchor::End => width,
+        };
+        let above = match self.baseline {
+            TextBaseline::Top => 0.0,
+            TextBaseline::Middle => height / 2.0,
+            TextBaseline::Bottom => height,
+        };
+        Rect::new(self.position.x - left, self.position.y - above, width, height)
+    }
 }
 
 /// A small image with a colour level for each cell. It is coloured with the ramp of the palette.

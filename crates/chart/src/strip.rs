@@ -52,8 +52,6 @@ pub struct StripChart {
     groups: Vec<StripClientGroup>,
     clients: Vec<StripClient>,
     strips: Vec<StripRow>,
-    /// What a dot stands for.
-    dot_noun: &'static str,
 }
 
 /// Largest distance between the pointer and the centre of a dot that selects it, pixels.
@@ -83,12 +81,7 @@ impl StripChart {
             });
         }
         let title = title.to_owned();
-        Ok(Self { title, x_axis: axis, groups, clients, strips, dot_noun: "client" })
-    }
-
-    #[must_use]
-    pub fn with_dot_noun(self, dot_noun: &'static str) -> Self {
-        Self { dot_noun, ..self }
+        Ok(Self { title, x_axis: axis, groups, clients, strips })
     }
 
     /// Whether a value can be shown on the axis.
@@ -214,12 +207,8 @@ impl Chart for StripChart {
     }
 
     fn summary_text(&self) -> String {
-        let mut out = format!(
-            "{}: one dot for each of {} {}s.",
-            self.title,
-            self.clients.len(),
-            self.dot_noun
-        );
+        let mut out =
+            format!("{}: one dot for each of {} clients.", self.title, self.clients.len());
         let q = self.x_axis.quantity;
         for (row, s) in self.strips.iter().enumerate() {
             let v = self.clients_sorted_by_value(row, &Viewport::default());
@@ -360,7 +349,7 @@ impl Chart for StripChart {
     }
 
     fn data_table(&self) -> ChartTable<'_> {
-        let mut headers = vec![self.dot_noun.to_owned(), "group".to_owned()];
+        let mut headers = vec!["client".to_owned(), "group".to_owned()];
         headers.extend(self.strips.iter().map(|s| s.label.clone()));
         ChartTable::new(headers, self.clients.len(), |i| {
             let e = &self.clients[i];

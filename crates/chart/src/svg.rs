@@ -269,9 +269,10 @@ impl SvgWriter<'_> {
             format_coord(l.position.y + baseline_offset),
             format_coord(TextSize::font_size_px(l.size)),
         );
+        let weight = if l.size.font_weight() > 400 { " font-weight=\"600\"" } else { "" };
         let (color, text) = (self.css_color(l.color), escape_xml(&l.text));
         self.push_str(&format!(
-            "<text x=\"{x}\" y=\"{y}\" font-size=\"{size}\" text-anchor=\"{anchor}\" \
+            "<text x=\"{x}\" y=\"{y}\" font-size=\"{size}\"{weight} text-anchor=\"{anchor}\" \
              fill=\"{color}\">{text}</text>\n"
         ));
     }

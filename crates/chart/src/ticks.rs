@@ -22,12 +22,8 @@ pub struct Tick {
 pub struct AxisTicks {
     /// Ticks with labels, in ascending order. The labels do not overlap, and are within the bounds.
     pub major: Vec<Tick>,
-    /// Positions of ticks without labels, px.
-    pub minor: Vec<f64>,
-    /// Unit for the axis title. Empty if the labels have it.
+    /// Unit for the last label. Empty if all labels have it.
     pub unit: &'static str,
-    /// Width of the widest label in CSS pixels.
-    pub max_label_width: f64,
 }
 
 /// The direction of an axis, and the range in pixels within which its labels must be.
@@ -173,8 +169,6 @@ fn candidate_tick_sets(
 
 struct TickLayout {
     ticks: Vec<Tick>,
-    /// Width of the widest label, px.
-    widest: f64,
     /// Whether no labels overlap.
     fits: bool,
 }
@@ -186,13 +180,12 @@ fn layout_ticks(
     notation: &TickFormat,
     measure: MeasureText<'_>,
 ) -> TickLayout {
-    let (mut widest, mut fits) = (0f64, true);
+    let mut fits = true;
     let mut end: Option<f64> = None;
     let mut ticks = Vec::with_capacity(values.len());
     for &value in values {
         let (px, label) = (scale.to_px(value), notation.format_tick(value));
         let width = measure(&label, TextSize::Small);
-        widest = widest.max(width);
         let (extent, gap, bounds) = match orientation {
             AxisOrientation::Horizontal(b) => (width, HORIZONTAL_LABEL_GAP_PX, b),
             AxisOrientation::Vertical(b) => (TEXT_HEIGHT_PX, VERTICAL_LABEL_GAP_PX, b),
@@ -210,7 +203,7 @@ fn layout_ticks(
         end = Some(far);
         ticks.push(Tick { value, px, label, label_px });
     }
-    TickLayout { ticks, widest, fits }
+    TickLayout { ticks, fits }
 }
 
 /// The ticks of a scale: the finest set whose labels fit without touching each other.
@@ -220,14 +213,9 @@ pub fn fit_ticks(
     orientation: AxisOrientation,
     measure: MeasureText<'_>,
 ) -> AxisTicks {
-    let pitch = if matches!(orientation, AxisOrientation::Horizontal(_)) { 56.0 } else { 34.0 };
+    let pitch = if matches!(orientation, AxisOrientation::Horizontal(_)) { 56.0 } else { 36.0 };
     let max_ticks = ((scale.length_px() / pitch).floor().clamp(1.0, 12.0)) as usize;
-    let mut ticks = AxisTicks {
-        major: Vec::new(),
-        minor: minor_tick_positions(scale),
-        unit: "",
-        max_label_width: 0.0,
-    };
+    let mut ticks = AxisTicks { major: Vec::new(), unit: "" };
     let found = candidate_tick_sets(scale, quantity, max_ticks);
     for (i, (values, step)) in found.iter().enumerate() {
         // Percentile axes with even steps cover a small range, so they use the format of linear
@@ -235,9 +223,10 @@ pub fn fit_ticks(
         let even = *step > 0.0 && scale.kind() == ScaleKind::Percentile;
         let kind = if even { ScaleKind::Linear } else { scale.kind() };
         let notation = TickFormat::new(quantity, kind, scale.domain(), *step);
-        let TickLayout { ticks: major, widest, fits } =
+        let TickLayout { ticks: major, fits } =
             layout_ticks(scale, orientation, values, &notation, measure);
-        let too_many = major.len() > 2 * max_ticks + 2;
+        let is_vertical = matches!(orientation, AxisOrientation::Vertical(_));
+        let too_many = major.len() > if is_vertical { max_ticks + 2 } else { 2 * max_ticks + 2 };
         let last = i + 1 == found.len();
         if (fits && !too_many) || last {
             ticks.unit = notation.unit();
@@ -246,7 +235,6 @@ pub fn fit_ticks(
             } else {
                 thin_until_labels_fit(major, scale, orientation, &notation, measure)
             };
-            ticks.max_label_width = widest;
             break;
         }
     }
@@ -268,14 +256,9 @@ pub fn fit_given_ticks(
         return None;
     }
     let notation = TickFormat::new(quantity, ScaleKind::Linear, scale.domain(), 1.0);
-    let TickLayout { ticks: major, widest, fits } =
+    let TickLayout { ticks: major, fits } =
         layout_ticks(scale, orientation, values, &notation, measure);
-    fits.then(|| AxisTicks {
-        major,
-        minor: Vec::new(),
-        unit: notation.unit(),
-        max_label_width: widest,
-    })
+    fits.then(|| AxisTicks { major, unit: notation.unit() })
 }
 
 /// Removes every second tick until the labels fit. Empty if not even one fits.
@@ -298,18 +281,6 @@ fn thin_until_labels_fit(
     let TickLayout { ticks, fits, .. } =
         layout_ticks(scale, orientation, &values, notation, measure);
     if fits { ticks } else { Vec::new() }
-}
-
-/// Ticks between the decades of a log scale, if there is enough room.
-fn minor_tick_positions(scale: &AxisScale) -> Vec<f64> {
-    let d = scale.domain();
-    if scale.kind() != ScaleKind::Log || (d[1] / d[0]).log10() * 30.0 > scale.length_px() {
-        return Vec::new();
-    }
-    log_tick_values(d, &[2.0, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 9.0], 1)
-        .into_iter()
-        .map(|v| scale.to_px(v))
-        .collect()
 }
 
 #[cfg(test)]
@@ -342,10 +313,9 @@ mod tests {
     }
 
     #[test]
-    fn log_axis_has_units_and_minor_ticks() {
+    fn log_axis_has_units() {
         let t = horizontal_ticks(ScaleKind::Log, AxisQuantity::Micros, [100.0, 1e6], 300.0);
         assert_eq!(tick_labels(&t), ["100 µs", "1 ms", "10 ms", "100 ms", "1 s"]);
-        assert_eq!(t.minor.len(), 32);
     }
 
     #[test]

@@ -1,28 +1,38 @@
-//! A flow diagram: clients on the left, nodes on the right, and bands as wide as their request
-//! rates. Redirects lead from one node's row to another's.
+//! A flow diagram: clients on the left, the nodes that they contact first in the middle, and the
+//! nodes that serve them on the right. A band is as wide as its rate, and grey if it is redirected.
 
-use super::axis::{text_item, truncate_to_width};
+use super::axis::truncate_to_width;
 use super::color::{ColorName, Fill};
-use super::figure::{Chart, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol};
+use super::figure::{Chart, ChartTable, DrawnChart};
 use super::number::AxisQuantity;
-use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
-    ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor, TextBaseline, TextSize,
+    ChartSize, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor,
+    TextBaseline, TextLabel, TextSize,
 };
-use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use super::viewport::{CursorNavigation, Viewport};
 
-const CLIENT_COLUMN_PX: f64 = 70.0;
-const MAX_NODE_COLUMN_PX: f64 = 230.0;
-const REDIRECT_COLOR: ColorName = ColorName::Muted;
+const HEADER_PX: f64 = 24.0;
+/// A row has room for two lines of text.
+const MIN_ROW_PX: f64 = 36.0;
+const ROW_GAP_PX: f64 = 10.0;
+const MAX_BANDS_PX: f64 = 200.0;
+/// Narrower diagrams have no dots for the clients, and no rates in the bands.
+const MIN_DETAILED_WIDTH_PX: f64 = 640.0;
+const MAX_CLIENT_DOTS: usize = 18;
+const DOTS_PER_ROW: usize = 6;
+const DOT_PITCH_PX: f64 = 11.0;
+const NODE_RADIUS_PX: f64 = 14.0;
 
 /// Rates are per second.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TrafficNode {
-    /// `9 clients`.
-    pub clients: String,
-    /// Two lines about the node.
-    pub labels: [String; 2],
+    pub name: String,
+    pub role: &'static str,
+    /// Its round-trip time, or its problem.
+    pub detail: String,
     pub has_problem: bool,
+    /// The clients that contact it first.
+    pub clients: usize,
     /// Of the requests that were sent to it first.
     pub first_rate: f64,
     /// Of those that ended at it.
@@ -42,54 +52,178 @@ impl TrafficNode {
 #[derive(Clone, Debug)]
 pub struct TrafficChart {
     pub title: String,
+    /// `Served`, or `Received` if nodes may pass requests on without a redirect.
+    pub last_heading: &'static str,
     pub color: ColorName,
     pub nodes: Vec<TrafficNode>,
-    /// The rate of a band that fills a row.
-    pub full_rate: f64,
 }
 
-/// From one upper corner to the other, in a smooth step.
-fn band(from: PixelPoint, to: PixelPoint, width: f64, fill: Fill) -> SceneItem {
-    let edge = |offset: f64| {
-        (0..=16).map(move |step| {
-            let t = f64::from(step) / 16.0;
-            PixelPoint::new(
-                from.x + t * (to.x - from.x),
-                from.y + t * t * (3.0 - 2.0 * t) * (to.y - from.y) + offset,
-            )
-        })
+fn format_rate(per_s: f64) -> String {
+    AxisQuantity::PerSecond.format_value(per_s)
+}
+
+/// The top of each band, if they are stacked around the middle of the diagram.
+fn stack(widths: &[f64], size: ChartSize) -> Vec<f64> {
+    let row_height = |width: f64| (width + ROW_GAP_PX).max(MIN_ROW_PX);
+    let used: f64 = widths.iter().map(|width| row_height(*width)).sum();
+    let spare = (size.height - HEADER_PX - used).max(0.0) / widths.len().max(1) as f64;
+    let mut y = HEADER_PX;
+    let top = |width: &f64| {
+        let height = row_height(*width) + spare;
+        y += height;
+        y - f64::midpoint(height, *width)
     };
-    SceneItem::Area { points: edge(0.0).chain(edge(width.max(1.0)).rev()).collect(), fill }
+    widths.iter().map(top).collect()
+}
+
+/// The items of a diagram, and where its columns are.
+struct Drawing<'a> {
+    scene: Scene,
+    measure: MeasureText<'a>,
+    is_detailed: bool,
+    /// Where the bands begin, fork and end.
+    left: f64,
+    fork: f64,
+    right: f64,
+}
+
+impl Drawing<'_> {
+    /// From one upper corner to the other, in a smooth step.
+    fn add_band(&mut self, from: PixelPoint, to: PixelPoint, width: f64, color: ColorName) {
+        let edge = |offset: f64| {
+            (0..=24).map(move |step| {
+                let t = f64::from(step) / 24.0;
+                let eased = t * t * (3.0 - 2.0 * t);
+                PixelPoint::new(
+                    from.x + t * (to.x - from.x),
+                    from.y + eased * (to.y - from.y) + offset,
+                )
+            })
+        };
+        if width > 0.0 {
+            let points = edge(0.0).chain(edge(width.max(1.0)).rev()).collect();
+            let opacity = if to.x > self.fork && color != ColorName::Muted { 0.38 } else { 0.24 };
+            self.scene
+                .items
+                .push(SceneItem::Area { points, fill: Fill::translucent(color, opacity) });
+        }
+    }
+
+    fn add_text(
+        &mut self,
+        [x, y]: [f64; 2],
+        anchor: TextAnchor,
+        text: &str,
+        size: TextSize,
+        color: ColorName,
+    ) {
+        let room =
+            if anchor == TextAnchor::Start { self.scene.width - x } else { self.scene.width };
+        let text = truncate_to_width(text, size, room, self.measure);
+        let (position, baseline) = (PixelPoint::new(x, y), TextBaseline::Middle);
+        self.scene.items.push(SceneItem::Text(TextLabel {
+            position,
+            text,
+            anchor,
+            baseline,
+            size,
+            color,
+        }));
+    }
+
+    /// At the right end of a band that is wide enough.
+    fn add_rate(&mut self, top: f64, width: f64, text: &str) {
+        if self.is_detailed && width >= TextSize::Normal.font_size_px() + 3.0 {
+            let at = [self.right - 10.0, top + width / 2.0];
+            self.add_text(at, TextAnchor::End, text, TextSize::Normal, ColorName::Text);
+        }
+    }
+
+    fn add_clients(&mut self, count: usize, y: f64, color: ColorName) {
+        if count == 0 {
+            return;
+        }
+        let dots = if self.is_detailed { count.min(MAX_CLIENT_DOTS) } else { 0 };
+        let dot = |index: usize| {
+            let row =
+                (index / DOTS_PER_ROW) as f64 - (dots.div_ceil(DOTS_PER_ROW) - 1) as f64 / 2.0;
+            let column = (index % DOTS_PER_ROW) as f64;
+            PixelPoint::new(self.left - 12.0 - DOT_PITCH_PX * column, y + DOT_PITCH_PX * row)
+        };
+        let (points, shape, fill) =
+            ((0..dots).map(dot).collect(), MarkerShape::Circle, Fill::solid(color));
+        self.scene.items.push(SceneItem::Markers {
+            points,
+            shape,
+            radius: 3.3,
+            fill,
+            hollow: false,
+        });
+        let text = format!("{count} {}", if count == 1 { "client" } else { "clients" });
+        self.add_text([0.0, y], TextAnchor::Start, &text, TextSize::Normal, ColorName::Text);
+    }
+
+    /// The name of the node that is contacted first, in a circle or on a plate.
+    fn add_name_plate(&mut self, name: &str, y: f64, color: ColorName) {
+        let name = truncate_to_width(name, TextSize::Strong, self.fork - self.left, self.measure);
+        let width = (self.measure)(&name, TextSize::Strong) + 12.0;
+        let rects = vec![Rect::new(self.fork - width / 2.0, y - 10.0, width, 20.0)];
+        let (points, shape) = (vec![PixelPoint::new(self.fork, y)], MarkerShape::Circle);
+        self.scene.items.push(if width <= 2.0 * NODE_RADIUS_PX + 4.0 {
+            SceneItem::Markers {
+                points,
+                shape,
+                radius: NODE_RADIUS_PX,
+                fill: Fill::solid(color),
+                hollow: true,
+            }
+        } else {
+            SceneItem::Rects { rects, fill: Fill::solid(ColorName::Surface) }
+        });
+        self.add_text([self.fork, y], TextAnchor::Middle, &name, TextSize::Strong, ColorName::Text);
+    }
+
+    fn add_server(&mut self, node: &TrafficNode, share: &str, y: f64) {
+        let (size, share_width) =
+            if self.is_detailed { (TextSize::Large, 74.0) } else { (TextSize::Strong, 44.0) };
+        let x = self.right + 16.0;
+        self.add_text([x, y], TextAnchor::Start, share, size, ColorName::Text);
+        let name = format!("{} {}", node.name, node.role);
+        let shift = if node.detail.is_empty() { 0.0 } else { 8.0 };
+        self.add_text(
+            [x + share_width, y - shift],
+            TextAnchor::Start,
+            &name,
+            TextSize::Normal,
+            ColorName::Text,
+        );
+        let color = if node.has_problem { ColorName::Bad } else { ColorName::Muted };
+        self.add_text(
+            [x + share_width, y + shift],
+            TextAnchor::Start,
+            &node.detail,
+            TextSize::Small,
+            color,
+        );
+    }
 }
 
 impl TrafficChart {
     /// In CSS pixels.
-    pub fn height(node_count: usize) -> f64 {
-        (36.0 * node_count as f64).max(200.0)
+    pub fn height(&self) -> f64 {
+        HEADER_PX + MAX_BANDS_PX + (MIN_ROW_PX * (self.nodes.len() as f64 - 1.0)).max(ROW_GAP_PX)
     }
 
-    fn describe_node(node: &TrafficNode) -> String {
-        let [first, redirected] = [node.first_rate, node.outflow()]
-            .map(|rate| AxisQuantity::PerSecond.format_value(rate));
-        format!(
-            "{}. It is contacted first at {first} and redirects {redirected}.",
-            Vec::from_iter(
-                node.labels.iter().chain([&node.clients]).filter(|text| !text.is_empty()).cloned()
-            )
-            .join(" · ")
-        )
+    fn total_rate(&self) -> f64 {
+        self.nodes.iter().map(|node| node.last_rate).sum::<f64>().max(f64::MIN_POSITIVE)
+    }
+
+    fn format_share(&self, node: &TrafficNode) -> String {
+        format!("{:.0}\u{202f}%", 100.0 * node.last_rate / self.total_rate())
     }
 }
 
-impl CursorNavigation for TrafficChart {
-    fn x_domain(&self) -> [f64; 2] {
-        [0.0, 1.0]
-    }
-
-    fn step_cursor(&self, _: &Viewport, _: &PlotFrame, _: CursorStep) -> Option<ChartCursor> {
-        None
-    }
-}
+impl CursorNavigation for TrafficChart {}
 
 impl Chart for TrafficChart {
     fn title(&self) -> &str {
@@ -97,131 +231,114 @@ impl Chart for TrafficChart {
     }
 
     fn summary_text(&self) -> String {
-        format!(
-            "{}. {}",
-            self.title,
-            Vec::from_iter(self.nodes.iter().map(Self::describe_node)).join(" ")
-        )
-    }
-
-    fn legend(&self) -> Vec<LegendEntry> {
-        let redirected: f64 = self.nodes.iter().map(TrafficNode::outflow).sum();
-        let redirects = (redirected > 0.0).then(|| {
-            (
-                format!("redirected: {}", AxisQuantity::PerSecond.format_value(redirected)),
-                REDIRECT_COLOR,
+        let describe = |node: &TrafficNode| {
+            let facts =
+                [&node.name, node.role, &node.detail].into_iter().filter(|fact| !fact.is_empty());
+            format!(
+                " {}: {} {}. It is contacted first at {} and redirects {}.",
+                Vec::from_iter(facts).join(", "),
+                self.last_heading.to_lowercase(),
+                self.format_share(node),
+                format_rate(node.first_rate),
+                format_rate(node.outflow()),
             )
-        });
-        [("requests".into(), self.color)]
-            .into_iter()
-            .chain(redirects)
-            .map(|(label, color)| LegendEntry {
-                label,
-                color,
-                symbol: LegendSymbol::Patch,
-                series: None,
-            })
-            .collect()
+        };
+        format!("{}.{}", self.title, String::from_iter(self.nodes.iter().map(describe)))
     }
 
     fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
+        let is_detailed = size.width >= MIN_DETAILED_WIDTH_PX;
         let (left, right) =
-            (CLIENT_COLUMN_PX, size.width - MAX_NODE_COLUMN_PX.min(0.52 * size.width));
-        let (fork, row_height) =
-            (left + 0.3 * (right - left), size.height / self.nodes.len().max(1) as f64);
-        let px = |rate: f64| 0.85 * row_height * rate / self.full_rate.max(f64::MIN_POSITIVE);
-        let middle = |row: usize| row_height * (row as f64 + 0.5);
-        let top = |row: usize| {
-            middle(row) - px(self.nodes[row].first_rate.max(self.nodes[row].last_rate)) / 2.0
+            if is_detailed { (160.0, size.width - 240.0) } else { (68.0, size.width - 170.0) };
+        let fork = f64::midpoint(left, right);
+        let mut drawing =
+            Drawing { scene: Scene::new(size), measure, is_detailed, left, fork, right };
+        let px = |rate: f64| (MAX_BANDS_PX - ROW_GAP_PX) * rate / self.total_rate();
+        let first_tops =
+            stack(&Vec::from_iter(self.nodes.iter().map(|node| px(node.first_rate))), size);
+        let last_tops =
+            stack(&Vec::from_iter(self.nodes.iter().map(|node| px(node.last_rate))), size);
+        let all_inflow: f64 = self.nodes.iter().map(TrafficNode::inflow).sum();
+        let redirected = |from: &TrafficNode, to: &TrafficNode| {
+            if all_inflow > 0.0 { from.outflow() * to.inflow() / all_inflow } else { 0.0 }
         };
-        let mut next_inflow_y = Vec::from_iter(
-            self.nodes.iter().enumerate().map(|(row, node)| top(row) + px(node.first_rate)),
-        );
-        let (mut scene, inflow) =
-            (Scene::new(size), self.nodes.iter().map(TrafficNode::inflow).sum::<f64>());
-        for (row, node) in self.nodes.iter().enumerate() {
-            let kept = node.first_rate.min(node.last_rate);
-            for (from, to, rate, opacity) in [
-                (left, fork, node.first_rate, 0.6),
-                (fork, right, kept, 0.6),
-                (right, right + 5.0, node.last_rate, 1.0),
-            ]
-            .into_iter()
-            .filter(|part| part.2 > 0.0)
-            {
-                scene.items.push(SceneItem::Rects {
-                    rects: vec![Rect::new(from, top(row), to - from, px(rate).max(1.0))],
-                    fill: Fill::translucent(self.color, opacity),
-                });
-            }
-            let mut y = top(row) + px(kept);
-            for (target, target_y) in self
-                .nodes
-                .iter()
-                .zip(&mut next_inflow_y)
-                .filter(|(target, _)| node.outflow() * target.inflow() > 0.0)
-            {
-                let width = px(node.outflow() * target.inflow() / inflow);
-                scene.items.push(band(
-                    PixelPoint::new(fork, y),
-                    PixelPoint::new(right, *target_y),
-                    width,
-                    Fill::translucent(REDIRECT_COLOR, 0.6),
-                ));
-                (y, *target_y) = (y + width, *target_y + width);
-            }
-            let rate = if node.first_rate > 0.0 {
-                AxisQuantity::PerSecond.format_value(node.first_rate)
-            } else {
-                String::new()
-            };
-            for (clients, label, offset, color) in [
-                (&node.clients, &node.labels[0], -7.0, ColorName::Text),
-                (&rate, &node.labels[1], 7.0, ColorName::Muted),
-            ] {
-                let at = |x| PixelPoint::new(x, middle(row) + offset);
-                scene.items.push(text_item(
-                    at(left - 5.0),
-                    truncate_to_width(clients, TextSize::Small, left - 5.0, measure),
-                    TextAnchor::End,
-                    TextBaseline::Middle,
-                    color,
-                ));
-                scene.items.push(text_item(
-                    at(right + 10.0),
-                    truncate_to_width(label, TextSize::Small, size.width - right - 10.0, measure),
-                    TextAnchor::Start,
-                    TextBaseline::Middle,
-                    if node.has_problem { ColorName::Bad } else { color },
-                ));
-            }
-        }
-        // An empty plot takes no cursor and no zoom.
-        let scale = || AxisScale::new(ScaleKind::Linear, [0.0, 1.0], [0.0, 1.0]);
-        DrawnChart {
-            scene,
-            frame: PlotFrame { plot: Rect::new(0.0, 0.0, 0.0, 0.0), x: scale(), y: scale() },
-        }
-    }
 
-    fn readout(&self, _: &Viewport, _: &PlotFrame) -> CursorReadout {
-        CursorReadout::default()
+        // Bands leave and arrive in the order of the nodes, so that they cross as little as possible.
+        let mut arrivals = last_tops.clone();
+        for (row, node) in self.nodes.iter().enumerate() {
+            let (mut departure, width) = (first_tops[row], px(node.first_rate));
+            drawing.add_band(
+                PixelPoint::new(left, departure),
+                PixelPoint::new(fork, departure),
+                width,
+                self.color,
+            );
+            for (target_row, (target, arrival)) in self.nodes.iter().zip(&mut arrivals).enumerate()
+            {
+                let (rate, color, label) = match target_row == row {
+                    true => (node.first_rate.min(node.last_rate), self.color, ""),
+                    false => (redirected(node, target), ColorName::Muted, "redirected "),
+                };
+                drawing.add_band(
+                    PixelPoint::new(fork, departure),
+                    PixelPoint::new(right, *arrival),
+                    px(rate),
+                    color,
+                );
+                drawing.add_rate(*arrival, px(rate), &format!("{label}{}", format_rate(rate)));
+                departure += px(rate);
+                *arrival += px(rate);
+            }
+        }
+        for (row, node) in self.nodes.iter().enumerate() {
+            let first = Rect::new(fork - 1.5, first_tops[row], 3.0, px(node.first_rate));
+            let last = Rect::new(right, last_tops[row], 7.0, px(node.last_rate).max(1.0));
+            drawing
+                .scene
+                .items
+                .push(SceneItem::Rects { rects: vec![first, last], fill: Fill::solid(self.color) });
+            let middle = first.y + first.h / 2.0;
+            drawing.add_clients(node.clients, middle, self.color);
+            if is_detailed && node.first_rate > 0.0 {
+                let rate = format_rate(node.first_rate);
+                drawing.add_text(
+                    [left + 10.0, middle],
+                    TextAnchor::Start,
+                    &rate,
+                    TextSize::Normal,
+                    ColorName::Text,
+                );
+            }
+            drawing.add_name_plate(&node.name, middle, self.color);
+            drawing.add_server(node, &self.format_share(node), last.y + last.h / 2.0);
+        }
+        drawing.add_text(
+            [fork, 8.0],
+            TextAnchor::Middle,
+            "Contacted first",
+            TextSize::Normal,
+            ColorName::Muted,
+        );
+        drawing.add_text(
+            [right + 16.0, 8.0],
+            TextAnchor::Start,
+            self.last_heading,
+            TextSize::Normal,
+            ColorName::Muted,
+        );
+        DrawnChart::without_plot(drawing.scene)
     }
 
     fn data_table(&self) -> ChartTable<'_> {
-        ChartTable::new(
-            ["node", "clients", "contacted first", "ended here"].map(Into::into).into(),
-            self.nodes.len(),
-            |row| {
-                let node = &self.nodes[row];
-                [node.labels.join(" · "), node.clients.clone()]
-                    .into_iter()
-                    .chain(
-                        [node.first_rate, node.last_rate]
-                            .map(|rate| AxisQuantity::PerSecond.format_value(rate)),
-                    )
-                    .collect()
-            },
-        )
+        let headers = ["node", "clients", "contacted first", "ended here"].map(Into::into);
+        ChartTable::new(headers.into(), self.nodes.len(), |row| {
+            let TrafficNode { name, clients, first_rate, last_rate, .. } = &self.nodes[row];
+            vec![
+                name.clone(),
+                clients.to_string(),
+                format_rate(*first_rate),
+                format_rate(*last_rate),
+            ]
+        })
     }
 }

@@ -150,16 +150,20 @@ pub enum CursorStep {
 /// How the cursor moves through a chart's values.
 pub trait CursorNavigation {
     /// The full range of the x axis.
-    fn x_domain(&self) -> [f64; 2];
+    fn x_domain(&self) -> [f64; 2] {
+        [0.0, 1.0]
+    }
 
     /// The next position of the cursor. Without a cursor, it starts at the first visible value.
     /// `None` if there are no values.
     fn step_cursor(
         &self,
-        view: &Viewport,
-        frame: &PlotFrame,
-        step: CursorStep,
-    ) -> Option<ChartCursor>;
+        _view: &Viewport,
+        _frame: &PlotFrame,
+        _step: CursorStep,
+    ) -> Option<ChartCursor> {
+        None
+    }
 
     /// Extends a range of x values to the end of the period that its last value represents.
     fn extend_to_period_end(&self, range: [f64; 2]) -> [f64; 2] {

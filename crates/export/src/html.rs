@@ -10,8 +10,11 @@ use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
 use fwit_plan::secret::redact_secrets_in_json_text;
 use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
-use fwit_view_model::document::{Block, ChartPanel, Document, DocumentTable};
-use fwit_view_model::page::view_state::ResultViewState;
+use fwit_view_model::document::{
+    Block, BoardColumn, ChartPanel, ChartSync, Document, DocumentTable, Legend, Section,
+    SectionLayout, frame_html,
+};
+use fwit_view_model::page::view_state::{ResultTab, ResultViewState};
 use maud::{Markup, PreEscaped, html};
 use std::io::Write as _;
 
@@ -22,11 +25,14 @@ const REPORT_CSS: &str = concat!(
     include_str!("../../../style/base.css"),
     include_str!("../../../style/table.css"),
     include_str!("../../../style/document.css"),
+    include_str!("../../../style/frame.css"),
     include_str!("report.css"),
 );
 
 /// Width of a chart that has a row to itself.
-const FULL_CHART_WIDTH_PX: f64 = 1_240.0;
+const FULL_CHART_WIDTH_PX: f64 = 1_200.0;
+/// Left and right of a chart in the board together.
+const BOARD_PADDING_PX: f64 = 48.0;
 
 /// Allows only the report's inline styles and embedded images.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
@@ -73,35 +79,31 @@ pub fn embed_files_in_report(report: &str, packed_files: &[String]) -> String {
 
 pub fn render_html_report(document: &Document) -> String {
     let mut renderer = HtmlRenderer { time_range: document.time_range, ..HtmlRenderer::default() };
-    let lead = renderer.render_blocks(&document.lead);
-    let sections: Vec<_> = document
-        .sections
-        .iter()
-        .map(|section| (section, renderer.render_blocks(&section.blocks)))
-        .filter(|(_, body)| !body.0.is_empty())
-        .collect();
+    let Document { headline, caveats, .. } = document;
     // The line feeds keep the file readable as text.
     let report = html! {
         (PreEscaped("<!doctype html>\n"))
         html lang="en" { "\n"
             (render_head(&document.title)) "\n"
             body { "\n"
-                main { "\n"
-                    header.view-head {
-                        h1 { (UntrustedText(&document.title)) }
-                        (render_paragraph(Some("hint"), &document.byline()))
-                    } "\n"
-                    div.blocks.first-screen { "\n" (lead) } "\n"
-                    nav.row aria-label="Contents" { "\n"
-                        @for (section, _) in &sections {
-                            a href={ "#" (section.id) } { (section.heading) } "\n"
-                        }
-                    } "\n"
-                    @for (section, body) in &sections {
-                        section id=(section.id) class="panel blocks" { "\n"
-                            h2 { (section.heading) } "\n"
-                            (body)
+                main.frame { "\n"
+                    p.keys { (frame_html::render_keys_or_title(&document.keys, &document.title)) } "\n"
+                    p.context { (UntrustedText(&document.byline())) } "\n"
+                    h1 class=(frame_html::headline_css_class(headline)) { (frame_html::render_headline_text(headline)) } "\n"
+                    p class=(frame_html::reason_css_class(headline)) { (UntrustedText(&headline.reason)) } "\n"
+                    @if let Some(label) = frame_html::caveats_label(caveats) {
+                        details.caveats {
+                            summary { (label) }
+                            ul { @for (cause, line) in caveats.iter() { li { (frame_html::render_caveat(cause, line)) } } }
                         } "\n"
+                    }
+                    (renderer.render_board(&document.board)) "\n"
+                    @for sections in document.sections.chunk_by(|a, b| a.tab == b.tab) {
+                        div.tabs {
+                            h2 { (sections[0].tab.label()) }
+                            @if sections[0].tab == ResultTab::Summary && document.legend != Legend::None { span { (document.legend.text()) } }
+                        } "\n"
+                        div.tab-part { @for section in sections { (renderer.render_section(section)) "\n" } } "\n"
                     }
                     footer.hint { "Written by fwit " (VERSION) "." } "\n"
                 } "\n"
@@ -131,9 +133,41 @@ struct HtmlRenderer {
     /// The number of charts so far. It keeps the IDs inside each chart unique in the file.
     chart_count: usize,
     time_range: Option<[f64; 2]>,
+    /// Of the section that is being rendered, CSS pixels.
+    width: f64,
 }
 
 impl HtmlRenderer {
+    fn render_board(&mut self, board: &[BoardColumn]) -> Markup {
+        let share = |column: &BoardColumn| if column.is_wide { 2.0 } else { 1.0 };
+        let unit = FULL_CHART_WIDTH_PX / board.iter().map(share).sum::<f64>();
+        html! {
+            @if !board.is_empty() {
+                div.board { "\n"
+                    @for column in board {
+                        div.is-wide[column.is_wide].has-chart[column.chart.is_some()] {
+                            (block_html::render_tiles(&column.tiles)) "\n"
+                            @if let Some(panel) = &column.chart { (self.render_figure(panel, unit * share(column) - BOARD_PADDING_PX)) }
+                        } "\n"
+                    }
+                }
+            }
+        }
+    }
+
+    fn render_section(&mut self, Section { id, heading, layout, blocks, .. }: &Section) -> Markup {
+        self.width = FULL_CHART_WIDTH_PX / if *layout == SectionLayout::Aside { 3.4 } else { 1.0 };
+        let body = self.render_blocks(blocks);
+        html! {
+            @if body.0.is_empty() {
+            } @else if *layout == SectionLayout::Folded {
+                details id=(id) class=(layout.css_class()) { summary { h3 { (heading) } } "\n" div.blocks { (body) } }
+            } @else {
+                section id=(id) class=(layout.css_class()) { h3 { (heading) } "\n" div.blocks { (body) } }
+            }
+        }
+    }
+
     fn render_blocks(&mut self, blocks: &[Block]) -> Markup {
         html! {
             @for block in blocks.iter().filter(|block| !block.is_empty()) {
@@ -175,8 +209,7 @@ impl HtmlRenderer {
                 html! { (first) (render_details(&summary, &others)) }
             }
             Block::Charts(panels) => {
-                let width =
-                    if panels.len() > 1 { FULL_CHART_WIDTH_PX / 2.0 } else { FULL_CHART_WIDTH_PX };
+                let width = self.width / panels.len().min(3) as f64;
                 html! {
                     div.charts { "\n"
                         @for panel in panels { (self.render_figure(panel, width)) }
@@ -191,13 +224,12 @@ impl HtmlRenderer {
     fn render_figure(&mut self, panel: &ChartPanel, width: f64) -> Markup {
         let chart = match &panel.chart {
             Ok(Some(chart)) => chart,
-            Ok(None) => return Markup::default(),
+            Ok(None) => return render_paragraph(Some("hint"), &panel.note),
             Err(error) => return render_paragraph(Some("wrong"), error),
         };
         self.chart_count += 1;
         let size = ChartSize::new(width, panel.height);
-        let x_range =
-            self.time_range.filter(|_| panel.link == fwit_view_model::document::ChartSync::Time);
+        let x_range = self.time_range.filter(|_| panel.link == ChartSync::Time);
         let scene = chart
             .draw(&Viewport { x_range, ..Viewport::default() }, size, &estimate_text_width)
             .scene;
@@ -205,17 +237,19 @@ impl HtmlRenderer {
         let svg = svg::render_inline(&scene, &id_prefix, &chart.summary_text());
         html! {
             figure {
-                figcaption { (UntrustedText(chart.title())) } "\n"
-                (render_paragraph(Some("hint"), &panel.note))
+                figcaption.chart-title { (UntrustedText(chart.title())) } "\n"
                 div.scroll tabindex="0" { (PreEscaped(svg)) } "\n"
-                ul.parts-legend {
-                    @for key in chart.legend() {
-                        li {
-                            (PreEscaped(legend_symbol::render_symbol_svg(key.symbol, key.color)))
-                            " " (UntrustedText(&key.label))
+                @if !chart.has_direct_labels() {
+                    ul.parts-legend {
+                        @for key in chart.legend() {
+                            li {
+                                (PreEscaped(legend_symbol::render_symbol_svg(key.symbol, key.color)))
+                                " " (UntrustedText(&key.label))
+                            }
                         }
                     }
                 }
+                (render_paragraph(Some("hint"), &panel.note))
             } "\n"
         }
     }
@@ -238,6 +272,8 @@ fn render_table(table: &DocumentTable) -> Markup {
         div.table-scroll tabindex="0" role="region" aria-label=(UntrustedText(&table.label)) { "\n"
             table.table {
                 thead {
+                    @let groups = block_html::render_column_groups(table);
+                    @if !groups.0.is_empty() { tr.groups { (groups) } }
                     tr {
                         @for header in &table.headers {
                             th scope="col" class=(block_html::column_css_class(header)) {
@@ -246,7 +282,7 @@ fn render_table(table: &DocumentTable) -> Markup {
                         }
                     }
                 } "\n"
-                tbody { "\n" (block_html::render_table_rows(table, &table.rows)) } "\n"
+                @for rows in table.row_groups() { tbody { (block_html::render_table_rows(table, rows)) } }
                 tfoot { (block_html::render_table_rows(table, table.total.as_slice())) }
             }
         } "\n"

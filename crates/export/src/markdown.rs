@@ -9,12 +9,21 @@ use fwit_view_model::tone::ColorTone;
 /// Longer texts are truncated.
 const MAX_TEXT_CHARS: usize = 2_000;
 
-/// Renders a document's lead and its brief sections. All sections but the first are collapsed.
+/// Renders a document's lead and its brief sections. The sections are collapsed.
 pub fn render_markdown_summary(document: &Document) -> String {
-    let mut out =
-        format!("### {}\n\n{}", escape_markdown(&document.title), render_blocks(&document.lead));
-    for (i, section) in document.sections.iter().filter(|section| section.is_brief).enumerate() {
-        let (open, heading) = (if i == 0 { " open" } else { "" }, section.heading);
+    let mut out = format!(
+        "### {}\n\n{}",
+        escape_markdown(&document.title),
+        render_blocks(&document.text_lead())
+    );
+    for section in document.text_sections() {
+        // A run has its main table in a section.
+        let has_no_table =
+            !document.text_lead().iter().any(|block| matches!(block, Block::Table(_)));
+        let (open, heading) = (
+            if has_no_table && section.id == "operations" { " open" } else { "" },
+            section.heading,
+        );
         out += &format!(
             "<details{open}><summary>{heading}</summary>\n\n{}</details>\n\n",
             render_blocks(&section.blocks)
@@ -67,7 +76,10 @@ fn render_block(block: &Block) -> String {
         Block::Alternatives(_, options) => {
             options.iter().take(1).map(|option| render_blocks(&option.1)).collect()
         }
-        Block::Table(content) => render_table(content),
+        Block::Table(content) => {
+            let (tables, omitted) = content.to_text_tables();
+            String::from_iter(tables.iter().map(render_table)) + &omitted.unwrap_or_default()
+        }
         _ => {
             let item = |(name, text): &(String, String)| {
                 format!("- {}: {}\n", escape_markdown(name), escape_markdown(text))
@@ -79,9 +91,7 @@ fn render_block(block: &Block) -> String {
 
 fn render_table(table: &DocumentTable) -> String {
     let line = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
-    let cell = |cell: &TableCell| {
-        cell.text_lines().map(|(_, text)| escape_markdown(text)).collect::<Vec<_>>().join("<br>")
-    };
+    let cell = |cell: &TableCell| escape_markdown(&cell.text);
     let mut out = line(table.headers.iter().map(|head| escape_markdown(&head.text)).collect());
     out += &line(
         table
@@ -90,9 +100,10 @@ fn render_table(table: &DocumentTable) -> String {
             .map(|head| if head.is_number { "---:" } else { "---" }.into())
             .collect(),
     );
-    let (rows, omitted) = table.truncated_rows_and_note();
-    out.extend(rows.iter().chain(&table.total).map(|row| line(row.iter().map(cell).collect())));
-    out + "\n" + &omitted.unwrap_or_default()
+    out.extend(
+        table.rows.iter().chain(&table.total).map(|row| line(row.iter().map(cell).collect())),
+    );
+    out + "\n"
 }
 
 /// Escapes a text, so that nothing in it becomes markup, HTML, a link, a mention or another line.

@@ -153,6 +153,7 @@ fn hostile_names_are_escaped_in_every_format() {
         [0, 1].map(|i| RunStyle { name: HOSTILE_NAME.into(), ..RunStyle::default_for_index(i) }),
     );
     let document = comparison_document(ComparisonInput {
+        tabs: fwit_view_model::document::BuiltTabs::All,
         grouping: None,
         selection: &fwit_analysis::run::select::RunSelection::default(),
         percentile: fwit_analysis::run::view::Percentile::P50,

@@ -21,9 +21,11 @@ fn export_html_report(file: &fwit_run_file::format::RunFile) -> (String, RunView
 
 /// The section of a report with this ID.
 fn find_section<'t>(html: &'t str, id: &str) -> &'t str {
-    let from = html.find(&format!("<section id=\"{id}\"")).unwrap_or_else(|| panic!("no {id}"));
-    let rest = &html[from..];
-    &rest[..rest.find("</section>").unwrap()]
+    let rest = html
+        .split_once(&format!(" id=\"{id}\" class=\"section-"))
+        .unwrap_or_else(|| panic!("no {id}"))
+        .1;
+    rest.split(" class=\"section-").next().unwrap()
 }
 
 /// The rows of a section's tables: the texts of their cells.
@@ -31,8 +33,8 @@ fn table_rows(html: &str) -> Vec<Vec<String>> {
     let cells = |row: &str| {
         let mut out = Vec::new();
         for piece in row.split("<t").skip(1).filter(|p| p.starts_with(['h', 'd'])) {
-            let text = piece.split_once('>').unwrap().1;
-            out.push(text.split('<').next().unwrap().to_string());
+            let cell = piece.split("</t").next().unwrap();
+            out.push(cell.split('<').filter_map(|part| Some(part.split_once('>')?.1)).collect());
         }
         out
     };
@@ -109,23 +111,19 @@ fn verdicts_come_before_numbers() {
         .unwrap()
         .text;
     let tiles = html.find("<dl class=\"tiles\">").unwrap();
-    for expected_text in [
-        "Limited by the load generator.",
-        "Timers were late.",
-        "failed",
-        "p99 &lt; 5 ms: 9.00 ms",
-        "The counts do not add up.",
-    ] {
+    for expected_text in
+        ["Failed:", "Timers were late.", "p99 &lt; 5 ms", "The counts do not add up."]
+    {
         assert!(html.find(expected_text).is_some_and(|at| at < tiles), "{expected_text}");
     }
     let markdown =
         export_run(ExportFormat::Markdown, &file, &view, &ExportSelection::default()).unwrap().text;
-    let table = markdown.find("| operation | ").unwrap();
-    for expected_text in [
-        "**Limited by the load generator.** Timers were late.",
-        "- **failed**: p99 &lt; 5 ms: 9.00 ms",
-    ] {
-        assert!(markdown.find(expected_text).is_some_and(|at| at < table), "{expected_text}");
+    let table = markdown.find("- Throughput: ").unwrap();
+    for expected_text in ["**Failed: ", "p99 &lt; 5 ms", "Timers were late."] {
+        assert!(
+            markdown.find(expected_text).is_some_and(|at| at < table),
+            "{expected_text}: {markdown}"
+        );
     }
 }
 
@@ -133,7 +131,8 @@ fn verdicts_come_before_numbers() {
 fn report_has_every_section_of_page() {
     let (html, _) = export_html_report(&simulated::sample_run_file(20.0));
     for id in [
-        "camps",
+        "summary",
+        "traffic",
         "parts",
         "events",
         "correctness",
@@ -149,10 +148,9 @@ fn report_has_every_section_of_page() {
         "plan",
     ] {
         assert!(find_section(&html, id).len() > 100, "{id}");
-        assert!(html.contains(&format!("<a href=\"#{id}\">")), "{id} is in no table of contents");
     }
     let names = html.matches("role=\"img\" aria-label=\"").count();
-    assert!(names > 20 && !html.contains("role=\"img\" aria-label=\"\""), "{names}");
+    assert!(names >= 10 && !html.contains("role=\"img\" aria-label=\"\""), "{names}");
 }
 
 #[test]

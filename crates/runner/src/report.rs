@@ -237,9 +237,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         view.headlines.splice(..0, start_warning.clone());
         let new = self.finished_seconds(&recorder, from_second, now);
         let new = new.map(|second| self.record_for_second(&recorder, second));
-        view.seconds = new
-            .map(|cell| summary::build_second_view(&cell, &cell.sum_over_operations()))
-            .collect();
+        view.seconds = new.map(|cell| summary::build_live_second_view(&cell, &view.file)).collect();
         // The leader found by polling is more recent than what the nodes reported before the start.
         if let Some(leader) = shared.leadership.borrow().current_leader() {
             let nodes = view.file.nodes.iter_mut().enumerate();

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use super::charts::OptionalChart;
+use crate::comparison::compared_runs::RunStyle;
 use crate::run::checks::check_headline;
 use crate::tone::ColorTone;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver};
 use fwit_analysis::experiment::view::{
-    ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, ReportedVerdict,
+    ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, PeriodView, ReportedVerdict,
     VariantComparison,
 };
 use fwit_analysis::experiment::{Experiment, RequiredPairs, STICKINESS_PATHS};
@@ -16,13 +17,9 @@ use fwit_analysis::judgement::sentence::Headline;
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::interval::{ConfidenceIntervalChart, EstimateRow};
-use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::paired::{PairedPeriodsChart, PeriodPoint};
 use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
-use fwit_chart::scale::ScaleKind;
-use fwit_chart::scene::MarkerShape;
 use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
 use fwit_quantities::units::format_three_significant_digits;
 
@@ -31,7 +28,7 @@ pub fn format_metric_value(unit: MetricUnit, v: f64) -> String {
     quantity_for_unit(unit).format_value(v)
 }
 
-fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
+pub fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
     match unit {
         MetricUnit::PerSecond => AxisQuantity::PerSecond,
         MetricUnit::Micros => AxisQuantity::Micros,
@@ -129,8 +126,7 @@ pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
         (ReportedVerdict::Different | ReportedVerdict::DifferentMarginOpen, false) => {
             ColorTone::Bad
         }
-        (ReportedVerdict::Inconclusive, _) => ColorTone::Warn,
-        _ => ColorTone::Plain,
+        _ => ColorTone::Faint,
     }
 }
 
@@ -146,140 +142,46 @@ pub fn verdict_label(m: &MetricComparison) -> String {
     }
 }
 
-/// Colour and marker shape of a verdict in a chart.
-fn verdict_marker(m: &MetricComparison) -> (ColorName, MarkerShape) {
-    match verdict_tone(m) {
-        ColorTone::Good => (ColorName::Good, MarkerShape::TriangleUp),
-        ColorTone::Bad => (ColorName::Bad, MarkerShape::TriangleDown),
-        ColorTone::Warn => (ColorName::Warn, MarkerShape::Diamond),
-        _ => (ColorName::Text, MarkerShape::Square),
-    }
+pub fn variant_styles(view: &ExperimentView) -> Vec<RunStyle> {
+    RunStyle::for_names(&Vec::from_iter(view.variants.iter().map(|variant| variant.name.clone())))
 }
 
-/// The confidence intervals of the primary metrics, followed by those of the A/A control.
-pub fn confidence_interval_chart(c: &VariantComparison) -> Result<OptionalChart, ChartError> {
-    let row = |m: &MetricComparison, control: bool| {
-        let [low, high] = m.ci95?;
-        let (color, shape) =
-            if control { (ColorName::Muted, MarkerShape::Circle) } else { verdict_marker(m) };
-        Some(EstimateRow {
-            label: if control { format!("{}, A-A", m.name) } else { m.name.clone() },
-            value: m.ratio - 1.0,
-            // The interval must include the estimate.
-            interval: [low.min(m.ratio) - 1.0, high.max(m.ratio) - 1.0],
-            color,
-            shape,
-            verdict_label: if control {
-                "the same setting against itself".into()
-            } else {
-                verdict_label(m)
-            },
-        })
-    };
-    let primaries = c.primaries.iter().filter_map(|m| row(m, false));
-    let rows: Vec<EstimateRow> =
-        primaries.chain(c.control.iter().filter_map(|m| row(m, true))).collect();
-    if rows.is_empty() {
-        return Ok(None);
-    }
-    let title = format!("{} against {}, with 95 % confidence intervals", c.b, c.a);
-    let chart = ConfidenceIntervalChart::new(
-        &title,
-        ChartAxis::linear("change", AxisQuantity::Change),
-        rows,
-        0.0,
-        None,
-    )?;
-    Ok(Some(Arc::new(chart)))
-}
-
-/// The change of variant B at every percentile, with confidence bands; see
-/// [`describe_confidence_bands`].
-pub fn shift_function_chart(c: &VariantComparison) -> Result<OptionalChart, ChartError> {
-    let Some((_, first)) = c.shift.first() else { return Ok(None) };
-    let x: Arc<[f64]> = first.iter().map(|p| p.p).collect();
-    let axis = ChartAxis {
-        title: "percentile".into(),
-        quantity: AxisQuantity::Rank,
-        kind: ScaleKind::Percentile,
-        ticks: Vec::new(),
-    };
-    let title = format!("Shift function: {} against {}, percentile by percentile", c.b, c.a);
-    let mut chart =
-        LineChart::new(&title, axis, ChartAxis::linear("change", AxisQuantity::Change), x)?
-            .with_y_from_zero(true);
-    for (i, (name, points)) in c.shift.iter().enumerate() {
-        let edge = |side: usize| -> Arc<[f64]> {
-            let bound = |b: Option<[f64; 2]>| {
-                b.and_then(|b| b.get(side).map(|v| v - 1.0)).unwrap_or(f64::NAN)
-            };
-            let is_simultaneous = has_simultaneous_bands(c);
-            points.iter().map(|p| bound(if is_simultaneous { p.band } else { p.ci95 })).collect()
-        };
-        chart = chart.with_series(LineSeries {
-            label: name.clone(),
-            color: ColorName::for_series(i),
-            y: points.iter().map(|p| p.ratio.map_or(f64::NAN, |r| r - 1.0)).collect(),
-            band: Some([edge(0), edge(1)]),
-        })?;
-    }
-    Ok(Some(Arc::new(chart)))
-}
-
-/// Whether the bands are simultaneous: valid for all percentiles together. This needs 9 pairs.
-fn has_simultaneous_bands(c: &VariantComparison) -> bool {
-    let mut points = c.shift.iter().flat_map(|(_, points)| points);
-    points.all(|p| p.band.is_some() || p.ci95.is_none())
-}
-
-/// Explains the bands in [`shift_function_chart`].
-pub fn describe_confidence_bands(c: &VariantComparison) -> &'static str {
-    if has_simultaneous_bands(c) {
-        "the bands are valid for all percentiles together."
-    } else {
-        "each band is valid for its own percentile only. Bands for all percentiles at once need 9 \
-         pairs."
-    }
-}
-
-/// One primary metric in every period, in order of time. The periods of a pair are joined, and
-/// excluded ones are crossed out.
-pub fn paired_periods_chart(
+/// One line for each variant, with a point for each of its included periods.
+pub fn pairs_chart(
     view: &ExperimentView,
-    c: &VariantComparison,
-    metric_index: usize,
+    title: &str,
+    y_axis: ChartAxis,
+    y_extent: Option<[f64; 2]>,
+    value_of: &dyn Fn(&PeriodView) -> Option<f64>,
 ) -> Result<OptionalChart, ChartError> {
-    let Some((name, unit)) = view.metrics.get(metric_index) else { return Ok(None) };
-    let mut periods = Vec::new();
-    for p in &view.periods {
-        let variant = match p.variant {
-            0 => 0,
-            a if a == c.variant => 1,
-            _ => continue,
-        };
-        let value = p.values.get(metric_index).copied().flatten();
-        let none = || value.is_none().then(|| "too few successful requests".to_string());
-        periods.push(PeriodPoint {
-            variant,
-            // A repeated pair is drawn as a separate pair.
-            pair: (p.pair + 1_000 * p.attempt) as usize,
-            start: p.started_s,
-            value: value.unwrap_or(f64::NAN),
-            exclusion_reason: p.excluded.clone().or_else(none),
-        });
-    }
-    if periods.iter().all(|p| !p.value.is_finite()) {
+    let point = |period: &PeriodView| {
+        let (x, label) = (f64::from(period.pair + 1), format!("pair {}", period.pair + 1));
+        CurvePoint { x, y: value_of(period).unwrap_or(f64::NAN), range: None, label }
+    };
+    let curves = Vec::from_iter((0..).zip(variant_styles(view)).map(|(variant, style)| {
+        let periods = view
+            .periods
+            .iter()
+            .filter(|period| period.variant == variant && period.excluded.is_none());
+        let mut points = Vec::from_iter(periods.map(point));
+        points.sort_by(|a, b| a.x.total_cmp(&b.x));
+        Curve { color: style.color(), label: style.name, is_dashed: false, points }
+    }));
+    let mut ticks = Vec::from_iter(
+        curves
+            .iter()
+            .flat_map(|curve| &curve.points)
+            .filter(|point| point.y.is_finite())
+            .map(|point| point.x),
+    );
+    ticks.sort_by(f64::total_cmp);
+    ticks.dedup();
+    if ticks.is_empty() {
         return Ok(None);
     }
-    let axis = ChartAxis::linear(name, quantity_for_unit(*unit));
-    let variants =
-        [(c.a.clone(), ColorName::for_series(0)), (c.b.clone(), ColorName::for_series(1))];
-    Ok(Some(Arc::new(PairedPeriodsChart::new(
-        &format!("{name}, period by period"),
-        axis,
-        variants,
-        periods,
-    )?)))
+    let x_axis = ChartAxis { ticks, ..ChartAxis::linear("pairs", AxisQuantity::Count) };
+    let chart = LineChart::from_curves(&format!("{title}, pair by pair"), x_axis, y_axis, curves)?;
+    Ok(Some(Arc::new(chart.with_y_extent(y_extent))))
 }
 
 /// Latency by percentile, with one curve per variant: the centre of the percentiles of its periods,
@@ -300,7 +202,9 @@ pub fn variant_percentile_chart(
                     .variants
                     .get(c.variant as usize)
                     .map_or_else(String::new, |a| a.name.clone()),
-                color: ColorName::for_series(c.variant as usize),
+                color: variant_styles(view)
+                    .get(c.variant as usize)
+                    .map_or(ColorName::Text, RunStyle::color),
                 ranks: column(0),
                 values: column(1),
                 band: Some([column(2), column(3)])
@@ -520,50 +424,23 @@ mod tests {
     #[test]
     fn every_chart_builds_and_has_description() {
         let view = sample_experiment_view();
-        let c = &view.comparisons[0];
         let summary = |d: OptionalChart| d.unwrap().summary_text();
-        let intervals = summary(confidence_interval_chart(c).unwrap());
-        assert!(intervals.contains("read p50") && intervals.contains("A-A"), "{intervals}");
-        assert!(summary(shift_function_chart(c).unwrap()).contains("Shift function"));
-        assert!(
-            summary(paired_periods_chart(&view, c, 0).unwrap())
-                .contains("sticky below plain in 1 of 1 pairs")
-        );
-        assert!(summary(variant_percentile_chart(&view, "reads").unwrap()).contains("sticky"));
-        assert!(
-            variant_percentile_chart(&view, "writes").unwrap().is_none()
-                && paired_periods_chart(&view, c, 7).unwrap().is_none()
-        );
-    }
-
-    #[test]
-    fn caption_claims_simultaneous_bands_only_if_all_are() {
-        let mut c = sample_experiment_view().comparisons[0].clone();
-        let points = |c: &mut VariantComparison, band: Option<[f64; 2]>| {
-            c.shift[0].1.iter_mut().for_each(|p| {
-                p.ci95 = Some([0.9, 1.1]);
-                p.band = band;
-            });
+        let pairs = |value_of: &dyn Fn(&PeriodView) -> Option<f64>| {
+            pairs_chart(
+                &view,
+                "Latency",
+                ChartAxis::linear("", AxisQuantity::Plain),
+                None,
+                value_of,
+            )
+            .unwrap()
         };
-        points(&mut c, Some([0.8, 1.2]));
         assert!(
-            describe_confidence_bands(&c).contains("for all percentiles together"),
-            "{}",
-            describe_confidence_bands(&c)
+            summary(pairs(&|period| Some(period.variant.into()))).contains("sticky: typically 1")
         );
-        // With 7 pairs, each percentile has an interval, but there is no simultaneous band.
-        points(&mut c, None);
-        assert!(
-            describe_confidence_bands(&c).starts_with("each band is valid for its own percentile"),
-            "{}",
-            describe_confidence_bands(&c)
-        );
-        points(&mut c, Some([0.8, 1.2]));
-        c.shift[0].1[2].band = None;
-        assert!(
-            describe_confidence_bands(&c).starts_with("each band is"),
-            "one kind of band a chart"
-        );
+        assert!(pairs(&|_| None).is_none());
+        assert!(summary(variant_percentile_chart(&view, "reads").unwrap()).contains("sticky"));
+        assert!(variant_percentile_chart(&view, "writes").unwrap().is_none());
     }
 
     #[test]
@@ -596,7 +473,6 @@ mod tests {
             message.starts_with("read p50: about 4 more pairs would show a difference of 7.60 %"),
             "{message}"
         );
-        assert_ne!(verdict_marker(&m).1, verdict_marker(&worse).1, "not by colour only");
         assert_eq!(
             (verdict_tone(&m), format_p_value(0.0001).as_str()),
             (ColorTone::Good, "<0.001")

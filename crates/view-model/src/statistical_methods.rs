@@ -51,8 +51,6 @@ define_methods! {
     TOST "equivalence-tost" "Equivalence test (TOST)"
         "no relevant difference is said only where one as large as the margin is ruled out, for all \
          metrics together at 5 %."
-    SHIFT "shift-function" "Shift function"
-        "the ratio of the latencies at every percentile, with its confidence interval."
     CONTROL "a-a-control" "A-A control"
         "a run of the same setting shows how much results vary without a change."
     DRIFT "drift" "Mann-Kendall test"

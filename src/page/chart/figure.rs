@@ -217,6 +217,10 @@ pub fn ChartFigure(
             )));
         }
     };
+    // A link may hide a line, which only the legend can show again.
+    let needs_legend = Memo::new(move |_| {
+        !chart.read().has_direct_labels() || !view.read().hidden_series.is_empty()
+    });
     let shows_data = RwSignal::new(false);
     let zoomed = Memo::new(move |_| view.with(|v| v.x_range.is_some()));
     // A box beside the cursor, on the side with more space. Charts that only follow another chart's
@@ -299,7 +303,9 @@ pub fn ChartFigure(
                 <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>
                 {tooltip}
             </div>
-            <ChartLegend entries view on_input=Callback::new(apply) />
+            <Show when=move || needs_legend.get()>
+                <ChartLegend entries view on_input=Callback::new(apply) />
+            </Show>
             <p class="chart-spoken" role="status" aria-live="polite">{announcement}</p>
             <Show when=move || failure.get().is_some()>
                 <p class="chart-failure" role="alert">{move || failure.get()}</p>

@@ -7,12 +7,11 @@
 //!
 //! The reducer, scenes and texts are tested natively in `fwit_chart`, the components in a browser.
 
-mod chart_or_placeholder;
 mod figure;
 mod hidden_series;
 mod legend;
 mod plot;
 mod table;
 
-pub use chart_or_placeholder::ChartOrPlaceholder;
+pub use figure::ChartFigure;
 pub use hidden_series::HiddenSeries;

@@ -1,52 +1,57 @@
-//! The comparison of opened runs: its dashboard, tabs and actions.
+//! The comparison of opened runs: its document, filters and actions.
 
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
+use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::run::compare::build_run_comparison;
+use fwit_analysis::run::compare::{build_run_comparison, have_different_clocks};
 use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_plan::plan::validate_plan;
 use fwit_view_model::comparison::compared_runs::{RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
-use fwit_view_model::document::{Document, PageControl};
+use fwit_view_model::document::{Cause, PageControl};
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::run::table_cells::StatColumn;
 use leptos::prelude::*;
 
 use super::filtered_runs::FilteredRuns;
-use super::grouping::{group_runs, grouping_bar, open_row};
+use super::grouping::{group_runs, grouping_menu, open_row};
 use crate::browser::files;
 use crate::page::actions::PageActions;
-use crate::page::blocks::{DocumentInteraction, memo_without_eq};
+use crate::page::blocks::DocumentInteraction;
 use crate::page::components::{DropdownMenu, MenuItem};
 use crate::page::filter_bar::FilterBar;
+use crate::page::frame::{DocumentSource, FrameParts, render_frame};
 use crate::page::intervals::{
     ConfidenceIntervalComputation, IntervalComputationStatus, OpenedComparisonRuns,
 };
-use crate::page::sections::{DocumentView, SaveDocumentItems};
-use crate::page::share::ShareButton;
-use crate::page::share::{RunLink, with_file_paths};
+use crate::page::share::{RunLink, SaveDocumentItems, ShareButton, with_file_paths};
 use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, navigate_to};
 
-/// The comparison of these runs. The first one is the baseline.
+/// The comparison of these runs. The first one is the baseline, and `grouping` is their first one.
 #[component]
 pub(super) fn ComparisonBody(
     runs: OpenedComparisonRuns,
     styles: Memo<Vec<RunStyle>>,
+    grouping: Grouping,
     filters: ResultFilters,
 ) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     let whole = StoredValue::new(runs.clone());
     // Runs with times from different clocks have only one kind of latency in common.
-    let common = build_run_comparison(&run_views(&runs), &[], Measure::Cluster).measure;
+    let common =
+        if have_different_clocks(&run_views(&runs)) { Measure::Response } else { Measure::Cluster };
     let measure =
         Memo::new(move |_| if common == Measure::Cluster { filters.measure.get() } else { common });
     let names = Memo::new(move |_| {
         styles.read().iter().map(|style| style.name.clone()).collect::<Vec<_>>()
     });
     let choice = Memo::new(move |_| route.compared_runs().grouping);
-    let grouping = Memo::new(move |_| group_runs(&whole.read_value(), &choice.read()));
+    let grouping = Memo::new(move |before| {
+        let choice = choice.read();
+        if before.is_none() { grouping.clone() } else { group_runs(&whole.read_value(), &choice) }
+    });
     // While the runs change, the styles may already be those of the next ones.
     let styles = Memo::new(move |_| {
         Vec::from_iter((0..whole.read_value().len()).map(|run| {
@@ -55,8 +60,11 @@ pub(super) fn ComparisonBody(
     });
     let filtered = FilteredRuns::new(runs.clone(), filters);
     let base_comparison = Memo::new(move |_| {
+        // Groups are judged by their repeats, so their single runs need not be compared.
+        let runs = filtered.runs.read();
+        let count = if grouping.read().is_by_single_run { runs.len() } else { 1 };
         let mut comparison =
-            build_run_comparison(&run_views(&filtered.runs.read()), &names.read(), measure.get());
+            build_run_comparison(&run_views(&runs)[..count], &names.read(), measure.get());
         if filtered.selection.read().seconds.is_some() {
             // Run files do not record this metric per second.
             comparison.metrics.retain(|metric| metric.id != StatColumn::Redirected.id());
@@ -72,7 +80,7 @@ pub(super) fn ComparisonBody(
         measure,
         Memo::new(move |_| grouping.read().is_by_single_run),
     );
-    let document = memo_without_eq(move || {
+    let source = Callback::new(move |tabs| {
         let (mut comparison, selection) = (base_comparison.get(), filtered.selection.get());
         let control = intervals.resolve_control_run(comparison.control.clone());
         // Intervals come from the seconds, which are not split by node.
@@ -90,6 +98,7 @@ pub(super) fn ComparisonBody(
             selection: &selection,
             percentile: filters.percentile.get(),
             grouping: Some(&grouping.read()),
+            tabs,
         });
         document.name_scope(&choice.read().row);
         let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
@@ -99,14 +108,9 @@ pub(super) fn ComparisonBody(
     let control = move |control| {
         let runs = whole.get_value();
         match control {
-            PageControl::Filter => {
-                let options = FilterOptions::for_comparison(&run_views(&runs), common);
-                view! { <FilterBar filters options>{computation_status(filtered, intervals)}</FilterBar> }.into_any()
-            }
-            PageControl::LighterLoad => {
+            PageControl::Remedy(Cause::Browser) => {
                 crate::page::lighter_load::lighter_load_button(&run_views(&runs))
             }
-            PageControl::Grouping if runs.len() > 2 => grouping_bar(grouping),
             PageControl::PairOperations => super::operation_pairing::operation_pairing_menus(&runs),
             _ => ().into_any(),
         }
@@ -115,6 +119,7 @@ pub(super) fn ComparisonBody(
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
         time_range: Some(filters.time_range),
+        open_run: None,
     };
     let open_row = move |event: &web_sys::Event| {
         untrack(|| open_row(event, &route.compared_runs(), &grouping.read()));
@@ -131,13 +136,23 @@ pub(super) fn ComparisonBody(
             .map_err(|error| error.to_string())
         })
     });
+    let options = FilterOptions::for_comparison(&run_views(&runs), common);
+    let grouping_menu = (runs.len() > 2).then(|| grouping_menu(grouping));
     let link =
         RunLink { runs, filters, measure: measure.into(), comparison: Some((styles, grouping)) };
-    view! {
-        <ComparisonActions link document csv>
+    let actions = view! {
+        <ComparisonActions link source csv>
             {move || (!choice.read().row.is_empty() && crate::browser::document::can_go_back()).then(all_rows_button)}
             {move || repeat_as_experiment_button(&whole.read_value(), names).filter(|_| grouping.read().is_by_single_run)}
         </ComparisonActions>
+    };
+    let filter_bar = view! { <FilterBar filters options>{grouping_menu}</FilterBar> {computation_status(filtered, intervals)} };
+    let parts = FrameParts {
+        keys: Some(().into_any()),
+        actions: actions.into_any(),
+        filters: filter_bar.into_any(),
+    };
+    view! {
         <div
             class="dashboard"
             class:is-part=is_partial
@@ -145,7 +160,7 @@ pub(super) fn ComparisonBody(
             on:click=move |event| open_row(&event)
             on:keydown=move |event| if event.key() == "Enter" { open_row(&event) }
         >
-            <DocumentView document tab=filters.tab interaction />
+            {render_frame(source, filters.tab, interaction, parts)}
         </div>
     }
 }
@@ -153,7 +168,7 @@ pub(super) fn ComparisonBody(
 #[component]
 fn ComparisonActions(
     link: RunLink,
-    document: Memo<Document>,
+    source: DocumentSource,
     csv: Callback<(), Result<String, String>>,
     children: Children,
 ) -> impl IntoView {
@@ -175,11 +190,8 @@ fn ComparisonActions(
         navigate_to(&Route::Trend(TrendQuery { ids, ..TrendQuery::default() }));
     };
     view! {
-        <div class="row acts">
-            {children()}
-            <ShareButton link document name="comparison" files is_primary=true />
             <DropdownMenu label="More">
-                <SaveDocumentItems document name="comparison" files />
+                <SaveDocumentItems source name="comparison" files />
                 <MenuItem label="Save table (CSV)" about="With the dimensions of each group" on_click=save_csv />
                 {if has_embedded_run {
                     let keep = move |_| actions.save_compared_runs(stored.get_value());
@@ -187,8 +199,9 @@ fn ComparisonActions(
                 } else {
                     view! { <MenuItem label="Show trend" on_click=show_trend /> }.into_any()
                 }}
-            </DropdownMenu>
-        </div>
+        </DropdownMenu>
+        {children()}
+        <ShareButton link source name="comparison" files is_primary=true />
     }
 }
 
@@ -235,7 +248,7 @@ fn repeat_as_experiment_button(
         }
     };
     Some(view! {
-        <button type="button" class="button wide-only" title="An experiment that alternates between these settings" on:click=open>
+        <button type="button" class="button" title="An experiment that alternates between these settings" on:click=open>
             "Repeat to confirm"
         </button>
     })

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::future::join_all;
 use fwit_analysis::run::select::{ComparedPart, RunSelection};
 use leptos::prelude::*;
 
@@ -61,14 +62,15 @@ async fn extract_parts(
     whole_runs: &OpenedComparisonRuns,
     part: &ComparedPart,
 ) -> Result<OpenedComparisonRuns, String> {
-    let mut parts = whole_runs.to_vec();
-    for (index, run) in parts.iter_mut().enumerate() {
+    // With all requests sent at once, the worker computes a part while the page reads the last one.
+    let parts = whole_runs.iter().enumerate().map(async |(index, run)| {
         let mut part = part.clone();
         // The baseline keeps the names of its operations.
         part.aliases.retain(|_, _| index > 0);
-        if !part.is_whole(&run.view) {
-            *run = library.analysis_client().extract_compared_part(run, part).await?;
+        if part.is_whole(&run.view) {
+            return Ok(run.clone());
         }
-    }
-    Ok(Arc::new(parts))
+        library.analysis_client().extract_compared_part(run, part).await
+    });
+    join_all(parts).await.into_iter().collect::<Result<_, _>>().map(Arc::new)
 }

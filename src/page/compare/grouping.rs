@@ -10,6 +10,8 @@ use leptos::prelude::*;
 use wasm_bindgen::JsCast as _;
 
 use crate::browser::document;
+use crate::page::components::Popover;
+use crate::page::filter_bar::select_menu;
 use crate::page::state::{CurrentRoute, file_path, with_current_filters};
 
 pub fn group_runs(runs: &[Arc<OpenedRun>], choice: &GroupingChoice) -> Grouping {
@@ -29,27 +31,17 @@ fn menu(
 ) -> AnyView {
     let (route, content) =
         (expect_context::<CurrentRoute>(), Memo::new(move |_| grouping.with(content)));
-    let change = move |value| {
+    let change = Callback::new(move |value| {
         let mut runs = untrack(|| route.compared_runs());
         choose(&mut runs.grouping, value);
         route.replace_compared_runs(runs);
-    };
-    let option = move |(value, label): (String, String)| {
-        let own = value.clone();
-        view! { <option value=value prop:selected=move || content.read().0 == own>{label}</option> }
-    };
-    view! {
-        <label hidden=move || content.read().1.len() < 2>
-            {label} " "
-            <select id=format!("group-{}", label.to_lowercase()) on:change:target=move |event| change(event.target().value())>
-                {move || content.get().1.into_iter().map(option).collect_view()}
-            </select>
-        </label>
-    }
-    .into_any()
+    });
+    let (chosen, options) =
+        (Signal::derive(move || content.get().0), Signal::derive(move || content.get().1));
+    select_menu(format!("group-{}", label.to_lowercase()), label, options, chosen, change)
 }
 
-pub(super) fn grouping_bar(grouping: Memo<Grouping>) -> AnyView {
+pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
     let by = menu(
         "Compare",
         grouping,
@@ -93,11 +85,17 @@ pub(super) fn grouping_bar(grouping: Memo<Grouping>) -> AnyView {
     let repeats = menu("Repeats", grouping, repeats_options, |choice, repeats| {
         *choice = GroupingChoice { repeats, ..GroupingChoice::default() };
     });
+    let label = move || {
+        grouping.with(|grouping| match &grouping.across {
+            _ if grouping.is_by_single_run => "By run".into(),
+            across => format!("By {}", across.as_ref().unwrap_or(&grouping.by)),
+        })
+    };
     view! {
-        <div class="filter-bar" role="group" aria-label="Grouping">
+        <Popover class="grouping" summary=view! { <span>{label}</span> }.into_any()>
             {by} {across} {baseline} {repeats}
-            <span class="hint">{move || grouping.with(|grouping| grouping.problem.clone().unwrap_or_else(|| grouping.describe()))}</span>
-        </div>
+            <p class="hint">{move || grouping.read().problem.clone()}</p>
+        </Popover>
     }
     .into_any()
 }

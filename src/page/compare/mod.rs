@@ -10,9 +10,7 @@ mod run_list;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use fwit_chart::figure::LegendSymbol;
-use fwit_chart::legend_symbol::render_symbol_svg;
-use fwit_chart::scene::MarkerShape;
+use fwit_view_model::document::frame_html::render_keys;
 use leptos::prelude::*;
 
 use self::body::ComparisonBody;
@@ -20,10 +18,11 @@ pub use self::grouping::group_runs;
 use self::run_list::ComparedRunList;
 use super::actions::PageActions;
 use super::chart::HiddenSeries;
+use super::components::Popover;
 use super::intervals::OpenedComparisonRuns;
 use super::resource::run_to_completion_resource;
 use super::state::{CurrentRoute, ResultFilters};
-use fwit_view_model::comparison::compared_runs::{ComparedRuns, MAX_COMPARED_RUNS, RunStyle};
+use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunStyle};
 
 /// Opens the runs named in the URL and compares them.
 #[component]
@@ -111,47 +110,18 @@ fn ComparisonLayout(
             styles.get()
         } else {
             RunStyle::for_names(&grouping.read().names)
-                .into_iter()
-                .take(MAX_COMPARED_RUNS)
-                .collect()
         }
     });
-    view! {
-        <article class="compare" class:is-grouped=move || !grouping.read().is_by_single_run>
-            <ComparisonHeading styles=legend>
-                <ComparedRunList compared_runs runs styles />
-            </ComparisonHeading>
-            {move || view! { <ComparisonBody runs=runs.get() styles filters /> }}
-        </article>
-    }
-}
-
-/// The title and the runs' names. The children edit the runs, and are collapsed.
-#[component]
-fn ComparisonHeading(
-    #[prop(into)] styles: Signal<Vec<RunStyle>>,
-    children: Children,
-) -> impl IntoView {
-    let entry = move |(index, style): (usize, RunStyle)| {
-        let marker = LegendSymbol::Marker(MarkerShape::for_series(style.line_style));
-        view! {
-            <span>
-                <span class="run-sign" aria-hidden="true" inner_html=render_symbol_svg(marker, style.color())></span>
-                {style.name.clone()}
-                {(index == 0 && style.name != "baseline" && styles.read().len() > 1).then_some(" (baseline)")}
-            </span>
-        }
+    let summary = view! {
+        <span class="keys" inner_html=move || render_keys(&legend.read()).into_string()></span>
+        <span class="visually-hidden">"Edit runs"</span>
     };
     view! {
-        <div class="compare-head">
-            <h1>"Comparison"</h1>
-            <details>
-                <summary>
-                    {move || styles.get().into_iter().enumerate().map(entry).collect_view()}
-                    <span class="compare-edit">"Edit runs"</span>
-                </summary>
-                {children()}
-            </details>
-        </div>
+        <article class="frame compare" class:is-grouped=move || !grouping.read().is_by_single_run>
+            <Popover class="edit-runs" summary=summary.into_any()>
+                <ComparedRunList compared_runs runs styles />
+            </Popover>
+            {move || view! { <ComparisonBody runs=runs.get() styles grouping=grouping.get_untracked() filters /> }}
+        </article>
     }
 }

@@ -96,8 +96,9 @@ fn ComparedRunRow(
         route.replace_compared_runs(new);
     };
     let move_to = move |new_index: usize, focus: &str| {
-        let new = compared_runs
-            .with_untracked(|compared_runs| compared_runs.with_run_moved(position, new_index));
+        // The runs keep the colours that their names gave them.
+        let colored = compared_runs.get_untracked().with_colors_of(&styles.read_untracked());
+        let new = colored.with_run_moved(position, new_index);
         editing.set(None);
         route.replace_compared_runs(new);
         document::focus_when_rendered(&format!("{focus}-{new_index}"));

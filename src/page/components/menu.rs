@@ -1,9 +1,8 @@
-//! A drop-down menu.
+//! Buttons that open a menu or a panel.
 
 use leptos::prelude::*;
 
-/// The children are [`MenuItem`]s. Choosing an item or pressing Escape closes the menu and returns
-/// the focus to its button.
+/// The children are [`MenuItem`]s.
 #[component]
 pub fn DropdownMenu(
     label: &'static str,
@@ -12,6 +11,20 @@ pub fn DropdownMenu(
     is_compact: bool,
     children: Children,
 ) -> impl IntoView {
+    let summary = match is_compact {
+        true => view! { <span aria-hidden="true">"⋯"</span> <span class="visually-hidden">{label}</span> }.into_any(),
+        false => label.into_any(),
+    };
+    view! {
+        <Popover class=if is_compact { "menu-compact" } else { "" } summary>
+            <ul>{children()}</ul>
+        </Popover>
+    }
+}
+
+/// Choosing a [`MenuItem`] or pressing Escape closes the panel and returns the focus to its button.
+#[component]
+pub fn Popover(class: &'static str, summary: AnyView, children: Children) -> impl IntoView {
     let open = RwSignal::new(false);
     let button = NodeRef::<leptos::html::Summary>::new();
     let close = move || {
@@ -35,7 +48,7 @@ pub fn DropdownMenu(
     on_cleanup(move || outside.remove());
     view! {
         <details
-            class="menu"
+            class=format!("menu {class}")
             prop:open=move || open.get()
             on:toggle:target=move |event| open.set(event.target().open())
             on:keydown=move |event| {
@@ -44,14 +57,18 @@ pub fn DropdownMenu(
                 }
             }
         >
-            <summary class=if is_compact { "button-icon" } else { "button" } aria-label=label title=label node_ref=button>
-                {if is_compact { "⋯" } else { label }}
-            </summary>
-            <ul class="menu-list" on:click=move |_| close()>
+            <summary node_ref=button>{summary}</summary>
+            <div class="menu-list" on:click=move |event| if is_in_menu_item(&event) { close() }>
                 {children()}
-            </ul>
+            </div>
         </details>
     }
+}
+
+fn is_in_menu_item(event: &web_sys::Event) -> bool {
+    event_target::<web_sys::Element>(event)
+        .closest(".menu-item:not(select)")
+        .is_ok_and(|item| item.is_some())
 }
 
 #[component]

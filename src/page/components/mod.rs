@@ -14,6 +14,6 @@ pub use failures::render_error_list;
 pub use file_picker::FilePicker;
 pub use help_links::{ManualLink, StatisticalMethodLink};
 pub use icon::Icon;
-pub use menu::{DropdownMenu, MenuItem};
+pub use menu::{DropdownMenu, MenuItem, Popover};
 pub use radio_switch::RadioSwitch;
 pub use rename::RenameForm;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
-use crate::page::components::{Icon, StatisticalMethodLink};
+use crate::page::components::{Icon, Popover, StatisticalMethodLink};
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
 use fwit_analysis::experiment::view::ReportedVerdict;
 use fwit_quantities::units::parse_decimal;
@@ -45,19 +45,19 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
         Some(n) if n >= 1.0 && n.fract() == 0.0 && n < 1e6 => extend(n as u32),
         _ => notices.show_error("Pairs to add: give a whole number, 1 or more.".to_string()),
     };
-    if !is_inconclusive && !was_interrupted && !view.extendable {
+    let (is_extendable, has_no_pairs) = (view.extendable, view.pairs_used == 0);
+    if !is_inconclusive && !was_interrupted && !is_extendable {
         return None;
     }
     Some(view! {
-        <details id="more-pairs" open=was_interrupted>
-            <summary>"More pairs"</summary>
+        <Popover class="more-pairs" summary=if was_interrupted { "Resume" } else { "More pairs" }.into_any()>
             <div class="row">
                 {was_interrupted
                     .then(|| {
                         view! {
                             <button
                                 type="button"
-                                class=if view.pairs_used == 0 { "button" } else { "button button-main" }
+                                class=if has_no_pairs { "button" } else { "button button-main" }
                                 disabled=move || busy.get()
                                 on:click=move |_| extend(0)
                             >
@@ -69,8 +69,7 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
                             </button>
                         }
                     })}
-                {view
-                    .extendable
+                {is_extendable
                     .then(|| {
                         view! {
                             <div class="field field-small">
@@ -95,7 +94,7 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
                     })}
             </div>
             <p class="hint">
-                {if view.extendable {
+                {if is_extendable {
                     "The order of periods was random, so pairs can be added after you have seen \
                      the result. From then on the verdicts use e-values, and p-values are not \
                      valid."
@@ -105,6 +104,6 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
                 }}
                 <StatisticalMethodLink method=POWER />
             </p>
-        </details>
+        </Popover>
     })
 }

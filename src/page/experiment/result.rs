@@ -7,18 +7,18 @@ use leptos::prelude::*;
 use super::add_pairs::AddPairsPanel;
 use crate::browser::files;
 use crate::page::actions::PageActions;
-use crate::page::blocks::{DocumentInteraction, memo_without_eq};
-use crate::page::components::{DropdownMenu, Icon, MenuItem};
+use crate::page::blocks::DocumentInteraction;
+use crate::page::components::{DropdownMenu, MenuItem};
+use crate::page::filter_bar::percentile_switch;
+use crate::page::frame::{DocumentSource, FrameParts, render_frame};
 use crate::page::labels::TagsAndNoteLine;
 use crate::page::resource::run_to_completion_resource;
-use crate::page::sections::{DocumentView, SaveDocumentItems, render_document_metadata_line};
-use crate::page::share::ShareButton;
-use crate::page::state::{NoticeQueue, RunLibrary, navigate_to};
-use fwit_view_model::document::Document;
-use fwit_view_model::document::experiment::experiment_document;
+use crate::page::share::{SaveDocumentItems, ShareButton};
+use crate::page::state::{NoticeQueue, ResultFilters, RunLibrary, navigate_to};
+use fwit_view_model::document::PageControl;
+use fwit_view_model::document::experiment::{experiment_document, tested_percentiles};
 use fwit_view_model::library::{LibraryCard, run_file_name};
 use fwit_view_model::page::route::Route;
-use fwit_view_model::page::view_state::ResultTab;
 use fwit_worker_protocol::OpenedExperiment;
 
 /// Opens a saved experiment by its id and shows it.
@@ -47,35 +47,33 @@ pub fn ExperimentResultView(id: String) -> impl IntoView {
 
 #[component]
 fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
-    let (for_document, extended, id) = (opened.clone(), opened.clone(), opened.view.id.clone());
-    let document = memo_without_eq(move || experiment_document(&for_document.view));
-    let control =
-        Callback::new(move |_| view! { <AddPairsPanel opened=extended.clone() /> }.into_any());
+    let (filters, stored, id) =
+        (ResultFilters::synced_with_url(), opened.clone(), opened.view.id.clone());
+    let source = Callback::new(move |tabs| {
+        experiment_document(&stored.view, filters.percentile.get(), tabs)
+    });
+    let control = Callback::new(move |control| {
+        (control == PageControl::Labels)
+            .then(|| view! { <TagsAndNoteLine id=id.clone() /> })
+            .into_any()
+    });
     let interaction =
         DocumentInteraction { control: Some(control), ..DocumentInteraction::default() };
-    view! {
-        <article class="result experiment">
-            <header class="view-head">
-                <div class="view-head-row">
-                    <h1>{move || document.read().title.clone()}</h1>
-                    <ExperimentActions opened document />
-                </div>
-                <div class="row byline">{render_document_metadata_line(document)} <TagsAndNoteLine id /></div>
-            </header>
-            <DocumentView document tab=RwSignal::new(ResultTab::Charts) interaction />
-        </article>
-    }
+    let switch = percentile_switch(filters.percentile, tested_percentiles(&opened.view));
+    let actions = view! { <ExperimentActions opened source /> }.into_any();
+    let parts = FrameParts { keys: None, actions, filters: switch.into_any() };
+    view! { <article class="frame result experiment">{render_frame(source, filters.tab, interaction, parts)}</article> }
 }
 
 #[component]
-fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) -> impl IntoView {
+fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> impl IntoView {
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let library = expect_context::<RunLibrary>();
     let lighter = opened.view.half_load_setup.clone();
     // If no pair counted, repeating with a lighter load is the primary action.
     let has_no_pairs = opened.view.pairs_used == 0;
     let (for_download, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
-    let (for_setup, for_report, for_delete) = (opened.clone(), opened.clone(), opened);
+    let (for_setup, for_report, for_delete) = (opened.clone(), opened.clone(), opened.clone());
     let save = move |_| {
         let name = run_file_name(&for_download.view.name, &for_download.view.id);
         let for_download = for_download.clone();
@@ -91,41 +89,23 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, document: Memo<Document>) ->
         navigate_to(&Route::LIBRARY);
     };
     let files = Callback::new(move |()| vec![for_report.json.clone()]);
+    let open_form = move |json: &str| {
+        notices.ok_or_show_error(actions.open_in_experiment_form(json));
+    };
+    let lighter = lighter.map(|(json, load)| view! {
+        <button type="button" class="button" class:button-main=has_no_pairs on:click=move |_| open_form(&json)>
+            {format!("Set it up with {load}")}
+        </button>
+    });
     view! {
-        <div class="row acts">
-            <button
-                type="button"
-                class="button"
-                hidden=is_benchmark
-                on:click=move |_| {
-                    notices.ok_or_show_error(actions.open_in_experiment_form(&for_setup.json));
-                }
-            >
-                <Icon name="play" />
-                "Use this set-up"
-            </button>
-            {lighter
-                .map(|(json, load)| {
-                    let class = if has_no_pairs { "button button-main" } else { "button" };
-                    view! {
-                        <button
-                            type="button"
-                            class=class
-                            on:click=move |_| {
-                                notices.ok_or_show_error(actions.open_in_experiment_form(&json));
-                            }
-                        >
-                            <Icon name="play" />
-                            {format!("Set it up with {load}")}
-                        </button>
-                    }
-                })}
-            <ShareButton document name="experiment" files is_primary=!has_no_pairs />
-            <DropdownMenu label="More">
-                <MenuItem label="Save JSON" on_click=save />
-                <SaveDocumentItems document name="experiment" files />
-                <MenuItem label="Delete" on_click=delete />
-            </DropdownMenu>
-        </div>
+        <DropdownMenu label="More">
+            {(!is_benchmark).then(|| view! { <MenuItem label="Use this set-up" on_click=move |_| open_form(&for_setup.json) /> })}
+            <MenuItem label="Save JSON" on_click=save />
+            <SaveDocumentItems source name="experiment" files />
+            <MenuItem label="Delete" on_click=delete />
+        </DropdownMenu>
+        {lighter}
+        {(!is_benchmark).then(|| view! { <AddPairsPanel opened /> })}
+        <ShareButton source name="experiment" files is_primary=!has_no_pairs />
     }
 }

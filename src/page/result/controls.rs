@@ -4,19 +4,18 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::header::sticky_experiment_click_handler;
+use super::linked::UnsavedRunMarker;
 use crate::browser::{files, prefs};
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, ManualLink};
-use crate::page::filter_bar::FilterBar;
+use crate::page::labels::TagsAndNoteLine;
 use crate::page::plan_form::find_addresses_on_user_request;
 use crate::page::state::{
     EngineClient, EngineStatus, NoticeQueue, PlanFormState, ResultFilters, navigate_to,
 };
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::validate_plan;
-use fwit_view_model::document::PageControl;
-use fwit_view_model::page::filter_options::FilterOptions;
+use fwit_view_model::document::{Cause, PageControl};
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::run::import_source::reimport_button_label;
 use fwit_view_model::run::slowest_requests::describe_slowest_in_second;
@@ -45,20 +44,17 @@ pub fn render_control(
 ) -> AnyView {
     let view = &run.view;
     match control {
-        PageControl::NearReads => validate_plan(&view.file.plan)
-            .ok()
-            .map(|plan| view! { <NearReadsExperimentButton plan /> })
-            .into_any(),
-        PageControl::LighterLoad => crate::page::lighter_load::lighter_load_button(&[view]),
-        PageControl::Remedies => render_warning_remedies(view),
-        PageControl::ImporterChoice => {
+        PageControl::Remedy(Cause::Browser) => {
+            crate::page::lighter_load::lighter_load_button(&[view])
+        }
+        PageControl::Remedy(Cause::Timing) => render_warning_remedies(view),
+        PageControl::Remedy(Cause::IncompleteFiles) => {
             let interpretations = view.file.source.as_ref().map(|source| source.readings.clone());
             view! { <ReimportButtons id=view.file.id.clone() interpretations=interpretations.unwrap_or_default() /> }
                 .into_any()
         }
-        PageControl::Filter => {
-            view! { <FilterBar filters options=FilterOptions::for_run(view)>""</FilterBar> }
-                .into_any()
+        PageControl::Labels if use_context::<UnsavedRunMarker>().is_none() => {
+            view! { <TagsAndNoteLine id=view.file.id.clone() /> }.into_any()
         }
         PageControl::SlowestAtCursor => {
             let text = move || {
@@ -70,10 +66,7 @@ pub fn render_control(
             view! { <TraceViewerField viewer=trace_viewer_url /> }.into_any()
         }
         PageControl::Contradiction(i) => render_save_contradiction_button(view, i).into_any(),
-        PageControl::MorePairs
-        | PageControl::PairOperations
-        | PageControl::Grouping
-        | PageControl::Load => ().into_any(),
+        PageControl::Remedy(_) | PageControl::Labels | PageControl::PairOperations => ().into_any(),
     }
 }
 
@@ -113,16 +106,6 @@ fn render_save_contradiction_button(run: &RunView, contradiction_index: usize) -
         </button>
     };
     Some(button.into_any())
-}
-
-/// Opens the experiment that tests whether reads are faster from nearer nodes.
-#[component]
-fn NearReadsExperimentButton(plan: fwit_plan::plan::Plan) -> impl IntoView {
-    view! {
-        <button type="button" class="button-link" on:click=sticky_experiment_click_handler(plan)>
-            {fwit_view_model::run::verdict::NEAR_READS_BUTTON_LABEL}
-        </button>
-    }
 }
 
 /// Buttons that change the plan and run it again, for when the browser could not keep up.

@@ -1,4 +1,4 @@
-//! The header of a result: name, metadata and actions.
+//! The name of a run, and the actions on it.
 
 use std::sync::Arc;
 
@@ -6,13 +6,12 @@ use fwit_view_model::run::stickiness::opposite_stickiness;
 use leptos::prelude::*;
 
 use super::export::ExportItems;
-use super::linked::{LinkedRunNotice, UnsavedRunMarker};
+use super::linked::{KeepLinkedRunItems, UnsavedRunMarker};
 use crate::browser::environment::{format_local_date, format_local_date_time};
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::components::{DropdownMenu, Icon, MenuItem, RenameForm};
-use crate::page::labels::TagsAndNoteLine;
-use crate::page::sections::render_document_metadata_line;
+use crate::page::frame::DocumentSource;
 use crate::page::share::RunLink;
 use crate::page::share::ShareButton;
 use crate::page::state::ResultFilters;
@@ -23,41 +22,15 @@ use crate::page::state::{
 use fwit_analysis::experiment::ExperimentTemplate;
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_plan::plan::validate_plan;
-use fwit_view_model::document::Document;
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::frame_html::render_keys;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind, run_file_name};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
 use fwit_worker_protocol::OpenedRun;
 
-#[component]
-pub fn ResultHeader(
-    run: Arc<OpenedRun>,
-    renamed: Callback<Arc<OpenedRun>>,
-    document: Memo<Document>,
-) -> impl IntoView {
-    let plan = validate_plan(&run.view.file.plan).ok().filter(|_| run.view.file.source.is_none());
-    let id = use_context::<UnsavedRunMarker>().is_none().then(|| run.view.file.id.clone());
-    view! {
-        <header class="view-head">
-            <div class="view-head-row">
-                <EditableRunName run=run.clone() renamed />
-                <RunActionButtons run=run.clone() plan document />
-            </div>
-            <div class="row byline">
-                {render_document_metadata_line(document)}
-                <LinkedRunNotice run=run.clone() />
-                <CompareWithPreviousLink run=run.clone() />
-                {id.map(|id| view! { <TagsAndNoteLine id /> })}
-            </div>
-            <RecoveredRunExpiryNotice run />
-        </header>
-    }
-}
-
 /// Returns a click handler that opens the “Sticky or not?” experiment form with this plan.
-pub(super) fn sticky_experiment_click_handler(
-    plan: fwit_plan::plan::Plan,
-) -> impl Fn(leptos::ev::MouseEvent) {
+fn sticky_experiment_click_handler(plan: fwit_plan::plan::Plan) -> impl Fn(leptos::ev::MouseEvent) {
     let (form, experiment_form) =
         (expect_context::<PlanFormState>(), expect_context::<ExperimentFormState>());
     move |_| {
@@ -68,7 +41,7 @@ pub(super) fn sticky_experiment_click_handler(
 
 /// Shows when a recovered run will be deleted, and a button to keep it.
 #[component]
-fn RecoveredRunExpiryNotice(run: Arc<OpenedRun>) -> impl IntoView {
+pub(super) fn RecoveredRunExpiryNotice(run: Arc<OpenedRun>) -> impl IntoView {
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let id = run.view.file.id.clone();
     let stored_id = StoredValue::new(id.clone());
@@ -108,11 +81,7 @@ pub(super) fn EditableRunName(
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let (editing, is_in_library) =
         (RwSignal::new(false), use_context::<UnsavedRunMarker>().is_none());
-    let name = if run.view.file.name.is_empty() {
-        "Run without a name".to_string()
-    } else {
-        run.view.file.name.clone()
-    };
+    let key = render_keys(&[RunStyle::for_run(&run.view)]).into_string();
     let (old_name, id) = (run.view.file.name.clone(), run.view.file.id.clone());
     let done = Callback::new(move |new: Option<String>| {
         editing.set(false);
@@ -132,7 +101,7 @@ pub(super) fn EditableRunName(
         } else {
             view! {
                 <div class="name-line">
-                    <h1 title=name.clone()>{name.clone()}</h1>
+                    <p class="keys" inner_html=key.clone()></p>
                     {is_in_library
                         .then(|| {
                             view! {
@@ -154,10 +123,10 @@ pub(super) fn EditableRunName(
     }
 }
 
-/// A link that compares the run with the previous run of the same name, to see whether a change
+/// A menu item that compares the run with the previous run of the same name, to see whether a change
 /// helped.
 #[component]
-fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
+fn CompareWithPreviousItem(run: Arc<OpenedRun>) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
     let previous = Memo::new(move |_| {
         let view = &run.view;
@@ -171,14 +140,12 @@ fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
         });
         let last = last.filter(|card| has_start_time(&card.started_at))?;
         let route = Route::Compare(vec![last.id.clone(), view.file.id.clone()].into());
-        Some((route.to_string(), format_local_date_time(&last.started_at)))
+        Some((route, format_local_date_time(&last.started_at)))
     });
     move || {
         previous.get().map(|(route, started_at)| {
             view! {
-                <p class="run-before">
-                    <a href=route title=started_at>"Compare with the previous run"</a>
-                </p>
+                <MenuItem label="Compare with the previous run" about=started_at on_click=move |_| navigate_to(&route) />
             }
         })
     }
@@ -186,11 +153,8 @@ fn CompareWithPreviousLink(run: Arc<OpenedRun>) -> impl IntoView {
 
 /// Buttons for actions on the run.
 #[component]
-pub(super) fn RunActionButtons(
-    run: Arc<OpenedRun>,
-    plan: Option<fwit_plan::plan::Plan>,
-    document: Memo<Document>,
-) -> impl IntoView {
+pub(super) fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoView {
+    let plan = validate_plan(&run.view.file.plan).ok().filter(|_| run.view.file.source.is_none());
     let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
     let shown_id = run.view.file.id.clone();
@@ -248,12 +212,11 @@ pub(super) fn RunActionButtons(
         let start = move |_| actions.run_and_compare(baseline.clone(), plan.clone());
         view! {
             <button type="button" class="button button-main" disabled=busy title="Then compares both runs" on:click=start>
-                <Icon name="swap" />
                 {label}
             </button>
         }
     });
-    let (has_toggle, is_share_primary) = (toggled.is_some(), plan.is_none());
+    let has_toggle = toggled.is_some();
     let run_again = plan.clone().map(|plan| {
         let capacity =
             capacity_result.map(|found| CapacityOptions::for_repeating_search(&found, &plan));
@@ -276,67 +239,55 @@ pub(super) fn RunActionButtons(
         };
         Callback::new(run_again)
     });
-    let run_again_button = run_again.map(|start| view! {
-        <button type="button" class="button" class:button-main=!has_toggle class:wide-only=has_toggle disabled=busy on:click=move |_| start.run(())>
-            <Icon name="play" />
-            "Run again"
-        </button>
+    let run_again_button = run_again.filter(|_| !has_toggle).map(|start| view! {
+        <button type="button" class="button" disabled=busy on:click=move |_| start.run(())>"Run again"</button>
     });
+    let link = RunLink {
+        runs: Arc::new(vec![run.clone()]),
+        filters,
+        measure: filters.measure.into(),
+        comparison: None,
+    };
+    let files = Callback::new(move |()| vec![for_link.json.clone()]);
+    let other_run = |(id, name, other_start): (String, String, String)| {
+        let other_start = has_start_time(&other_start)
+            .then(|| format!(" ({})", format_local_date_time(&other_start)));
+        view! { <option value=id>{name + &other_start.unwrap_or_default()}</option> }
+    };
     view! {
-        <div class="row acts">
-            {toggled}
-            {run_again_button}
-            {
-                let link = RunLink { runs: Arc::new(vec![for_link.clone()]), filters, measure: filters.measure.into(), comparison: None };
-                let files = Callback::new(move |()| vec![for_link.json.clone()]);
-                view! { <ShareButton link document name="run" files is_primary=is_share_primary /> }
-            }
-            <Show when=move || is_in_library && others.with(|o| !o.is_empty())>
-                <select
-                    class="button wide-only"
-                    aria-label="Compare with another run"
-                    on:change:target={
-                        let compare = compare.clone();
-                        move |event| compare(event.target().value())
-                    }
-                >
+        <DropdownMenu label="More">
+            {run_again.filter(|_| has_toggle).map(|start| view! {
+                <MenuItem label="Run again" disabled=Signal::derive(busy) on_click=move |_| start.run(()) />
+            })}
+            <KeepLinkedRunItems run=run.clone() />
+            <CompareWithPreviousItem run />
+            <li hidden=move || !is_in_library || others.read().is_empty()>
+                <select class="menu-item" aria-label="Compare with another run" on:change:target=move |event| compare(event.target().value())>
                     <option value="">"Compare with…"</option>
-                    {move || {
-                        others
-                            .get()
-                            .into_iter()
-                            .map(|(id, name, other_start)| {
-                                let other_start = has_start_time(&other_start).then(|| format!(" ({})", format_local_date_time(&other_start)));
-                                let label = name + &other_start.unwrap_or_default();
-                                view! { <option value=id>{label}</option> }
-                            })
-                            .collect_view()
-                    }}
+                    {move || others.get().into_iter().map(other_run).collect_view()}
                 </select>
-            </Show>
-            <DropdownMenu label="More">
-                {run_again.filter(|_| has_toggle).map(|start| view! {
-                    <MenuItem label="Run again" is_narrow_only=true disabled=Signal::derive(busy) on_click=move |_| start.run(()) />
+            </li>
+            <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
+            <ExportItems run=for_export />
+            {plan
+                .map(|plan| {
+                    let used = plan.clone();
+                    let use_plan = move |_| form.open_with_plan(&used);
+                    view! {
+                        {has_leader(&plan).then(|| view! {
+                            <MenuItem label="Sticky or not?" on_click=sticky_experiment_click_handler(plan.clone()) />
+                        })}
+                        <MenuItem label="Use this plan" on_click=use_plan />
+                        <MenuItem
+                            label="Copy plan link"
+                            on_click=move |_| actions.copy_plan_link(&plan)
+                        />
+                    }
                 })}
-                <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
-                <ExportItems run=for_export />
-                {plan
-                    .map(|plan| {
-                        let used = plan.clone();
-                        let use_plan = move |_| form.open_with_plan(&used);
-                        view! {
-                            {has_leader(&plan).then(|| view! {
-                                <MenuItem label="Sticky or not?" on_click=sticky_experiment_click_handler(plan.clone()) />
-                            })}
-                            <MenuItem label="Use this plan" on_click=use_plan />
-                            <MenuItem
-                                label="Copy plan link"
-                                on_click=move |_| actions.copy_plan_link(&plan)
-                            />
-                        }
-                    })}
-                {is_in_library.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
-            </DropdownMenu>
-        </div>
+            {is_in_library.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
+        </DropdownMenu>
+        {run_again_button}
+        <ShareButton link source name="run" files is_primary=!has_toggle />
+        {toggled}
     }
 }

@@ -1,4 +1,4 @@
-//! The notice of a result that was opened from a link.
+//! Saving a result that was opened from a link.
 
 use std::sync::Arc;
 
@@ -6,9 +6,9 @@ use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::actions::PageActions;
-use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary};
+use crate::page::components::MenuItem;
+use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, navigate_to};
 use fwit_view_model::page::route::Route;
-use fwit_view_model::page::share_link_messages::omitted_data_message;
 use fwit_worker_protocol::OpenedRun;
 
 /// A context that marks the run as not in the library. It cannot be renamed, tagged, compared or
@@ -16,16 +16,14 @@ use fwit_worker_protocol::OpenedRun;
 #[derive(Clone, Copy)]
 pub(super) struct UnsavedRunMarker;
 
-/// Shows that the run came from a link, which data the link omits, and a button to save the run.
+/// Menu items that save a linked run, or open its saved copy.
 #[component]
-pub(super) fn LinkedRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
-    if run.view.file.left_out.is_empty() {
+pub(super) fn KeepLinkedRunItems(run: Arc<OpenedRun>) -> impl IntoView {
+    if use_context::<UnsavedRunMarker>().is_none() {
         return ().into_any();
     }
     let (library, route) = (expect_context::<RunLibrary>(), expect_context::<CurrentRoute>());
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
-    let is_unsaved = use_context::<UnsavedRunMarker>().is_some();
-    let omissions = omitted_data_message(&run.view.file.left_out);
     let id = run.view.file.id.clone();
     let is_in_library = Memo::new(move |_| {
         library.cards.with(|cards| cards.iter().flatten().any(|card| card.id == id))
@@ -48,18 +46,12 @@ pub(super) fn LinkedRunNotice(run: Arc<OpenedRun>) -> impl IntoView {
             }
         });
     };
-    let library_address = StoredValue::new(library_address.to_string());
+    let library_address = StoredValue::new(library_address);
     view! {
-        <p class="from-link hint">
-            <span title=omissions>"From a link, with reduced detail. "</span>
-            {is_unsaved.then(|| view! {
-                <button type="button" class="button-link" on:click=save>"Keep it in your library"</button>
-                " "
-                <Show when=move || is_in_library.get()>
-                    <a href=library_address.get_value()>"Open your saved copy"</a>
-                </Show>
-            })}
-        </p>
+        <MenuItem label="Keep it in your library" on_click=save />
+        <Show when=move || is_in_library.get()>
+            <MenuItem label="Open your saved copy" on_click=move |_| navigate_to(&library_address.read_value()) />
+        </Show>
     }
     .into_any()
 }

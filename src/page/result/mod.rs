@@ -1,4 +1,4 @@
-//! The result view of one run: verdicts first, then tables, charts and details.
+//! The result view of one run.
 //!
 //! Everything shown comes from the `RunView` of the run's file, so an imported run looks the same
 //! as one made in this page. The calculations are in `fwit_analysis::run::view` and
@@ -13,15 +13,17 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use self::header::ResultHeader;
+use self::header::{EditableRunName, RecoveredRunExpiryNotice, RunActionButtons};
 use self::linked::UnsavedRunMarker;
-use super::blocks::{DocumentInteraction, memo_without_eq};
+use super::blocks::DocumentInteraction;
 use super::chart::HiddenSeries;
+use super::filter_bar::FilterBar;
+use super::frame::{FrameParts, render_frame};
 use super::resource::{compute_latest, run_to_completion_resource};
-use super::sections::DocumentView;
 use super::state::{NoticeQueue, ResultFilters, RunLibrary};
 use fwit_view_model::document::RunFilters;
 use fwit_view_model::document::run::run_document;
+use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_worker_protocol::OpenedRun;
 
 /// Opens a saved run by its id and shows it.
@@ -94,7 +96,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
                 filters.selection_metrics.try_set(part.map(Arc::new));
             }
         });
-    let document = memo_without_eq(move || {
+    let source = Callback::new(move |tabs| {
         let (part, viewer) = (filters.selection_metrics.get(), viewer.get());
         let measure = Some(filters.measure.get());
         let run_filters = RunFilters {
@@ -102,6 +104,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
             selection: part.as_deref(),
             percentile: Some(filters.percentile.get()),
             trace_viewer: &viewer,
+            tabs,
         };
         run.with_value(|run| run_document(&run.view, run_filters))
     });
@@ -111,13 +114,22 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
         time_range: Some(filters.time_range),
+        open_run: None,
+    };
+    let options = FilterOptions::for_run(&run.read_value().view);
+    let parts = FrameParts {
+        keys: Some(view! { <EditableRunName run=run.get_value() renamed /> }.into_any()),
+        actions: view! { <RunActionButtons run=run.get_value() source /> }.into_any(),
+        filters: view! { <FilterBar filters options>""</FilterBar> }.into_any(),
     };
     view! {
-        <article class="result" class:is-part=move || filters.selection_metrics.with(Option::is_some)>
-            <ResultHeader run=run.get_value() renamed document />
-            <div class="dashboard" aria-busy=move || is_outdated.get().to_string()>
-                <DocumentView document tab=filters.tab interaction />
-            </div>
+        <RecoveredRunExpiryNotice run=run.get_value() />
+        <article
+            class="frame result"
+            class:is-part=move || filters.selection_metrics.with(Option::is_some)
+            aria-busy=move || is_outdated.get().to_string()
+        >
+            {render_frame(source, filters.tab, interaction, parts)}
         </article>
     }
 }

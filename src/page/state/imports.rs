@@ -1,4 +1,4 @@
-//! Imports files one at a time in a separate worker, so that an import can be cancelled immediately
+//! Imports files in separate workers, so that an import can be cancelled immediately
 //! and the browser frees its memory afterwards.
 
 use std::cell::RefCell;
@@ -41,6 +41,17 @@ pub struct ImportItemResult {
 /// no message is dropped.
 const CHANNEL_CAPACITY: usize = fwit_import::MAX_IMPORTED_ITEMS + 100;
 
+/// The workers take turns, so that one reads the next file while the page saves a run.
+const WORKER_COUNT: usize = 2;
+/// The browser frees the memory for a file only when its worker ends. So a larger file is read
+/// alone, by a worker that ends after it.
+const MAX_SHARED_FILE_BYTES: u64 = 8_000_000;
+
+type WorkerMessages = Receiver<Result<FromWorker, WorkerLinkError>>;
+
+/// A worker's messages, and the index of the last file that it was given.
+type WorkerTurn = Option<(WorkerMessages, usize)>;
+
 #[derive(Clone, Copy)]
 pub struct ImportQueue {
     /// The progress; `None` if no files are being opened.
@@ -51,7 +62,7 @@ pub struct ImportQueue {
 #[derive(Default)]
 struct ImportQueueInner {
     cancel_count: u32,
-    link: Option<WorkerLink>,
+    links: [Option<WorkerLink>; WORKER_COUNT],
     /// Locked while files are being opened. Later imports wait for it.
     import_lock: Rc<Mutex<()>>,
     /// Files that can be imported with other options, oldest first.
@@ -83,8 +94,8 @@ impl ImportQueue {
         self.progress.set(None);
         self.inner.update_value(|inner| {
             inner.cancel_count += 1;
-            // This also closes the channel of messages.
-            inner.link = None;
+            // This also closes the channels of messages.
+            inner.links = Default::default();
         });
     }
 
@@ -126,96 +137,97 @@ impl ImportQueue {
         let initial_cancel_count = self.cancel_count();
         let import_lock = self.inner.with_value(|inner| inner.import_lock.clone());
         let _guard = import_lock.lock().await;
-        let count = files.len();
-        for (i, file) in files.into_iter().enumerate() {
-            if self.cancel_count() != initial_cancel_count {
-                return true;
-            }
+        let is_cancelled = || self.cancel_count() != initial_cancel_count;
+        let is_small = |index: usize| {
+            files.get(index).is_some_and(|file| (1..=MAX_SHARED_FILE_BYTES).contains(&file.size))
+        };
+        let mut turns = <[WorkerTurn; WORKER_COUNT]>::default();
+        for (file_index, file) in files.iter().enumerate().take_while(|_| !is_cancelled()) {
+            let result = |item| ImportItemResult { file_index, name: file.name.clone(), item };
             if file.size == 0 {
-                on_item(ImportItemResult {
-                    file_index: i,
-                    name: file.name,
-                    item: Err("It is empty.".into()),
-                })
-                .await;
+                on_item(result(Err("It is empty.".into()))).await;
                 continue;
             }
             self.progress.set(Some(FileImportProgress {
                 name: file.name.clone(),
                 bytes_read: 0,
                 size: file.size,
-                position: [i + 1, count],
+                position: [file_index + 1, files.len()],
             }));
-            if let Err(error) =
-                self.read_file((i, &file), import_options, initial_cancel_count, &mut on_item).await
+            let worker = file_index % WORKER_COUNT;
+            if turns[worker].is_none()
+                && let Some(run) = open_without_worker(file).await
             {
-                on_item(ImportItemResult { file_index: i, name: file.name, item: Err(error) })
-                    .await;
+                on_item(result(Ok(run))).await;
+                continue;
+            }
+            let mut outcome = self.send_file(&mut turns[worker], file_index, file, import_options);
+            let next = file_index + 1;
+            if is_small(file_index) && is_small(next) {
+                // A failure shows again when it is that file's turn.
+                let _ = self.send_file(
+                    &mut turns[next % WORKER_COUNT],
+                    next,
+                    &files[next],
+                    import_options,
+                );
+            }
+            if let (Ok(()), Some((messages, _))) = (&outcome, &mut turns[worker]) {
+                outcome = receive_items(messages, file_index, &is_cancelled, &mut on_item).await;
+            }
+            if outcome.is_err() || !is_small(file_index) {
+                turns[worker] = None;
+                self.inner.update_value(|inner| inner.links[worker] = None);
+            }
+            if let Err(error) = outcome {
+                on_item(result(Err(error))).await;
             }
         }
+        self.inner.update_value(|inner| inner.links = Default::default());
         self.progress.set(None);
-        self.cancel_count() != initial_cancel_count
+        is_cancelled()
     }
 
-    async fn read_file(
+    /// Gives a file to the worker whose turn it is, unless it already has it.
+    fn send_file(
         self,
-        (file_index, file): (usize, &InputFile),
+        turn: &mut WorkerTurn,
+        file_index: usize,
+        file: &InputFile,
         import_options: &[String],
-        initial_cancel_count: u32,
-        on_item: &mut impl AsyncFnMut(ImportItemResult),
     ) -> Result<(), String> {
-        if !worker_module::is_loaded()
-            && file.size <= MAX_MAIN_THREAD_FILE_BYTES as u64
-            && let Ok(bytes) = file.read_bytes().await
-            && let Some(run) = open_first_run_without_worker(&bytes)
-        {
-            on_item(ImportItemResult { file_index, name: file.name.clone(), item: Ok(run) }).await;
-            return Ok(());
-        }
-        let mut messages =
-            self.spawn_import_worker(file, import_options).map_err(|error| error.to_string())?;
-        loop {
-            let message = messages.next().await;
-            // After a cancellation, the remaining items are dropped.
-            if self.cancel_count() != initial_cancel_count {
+        let worker = file_index % WORKER_COUNT;
+        let messages = match turn.take() {
+            Some((messages, sent)) if sent == file_index => {
+                *turn = Some((messages, sent));
                 return Ok(());
             }
-            let Some(message) = message else {
-                return Err("Its worker stopped before the end. Open it once more.".into());
-            };
-            match message {
-                Ok(FromWorker::Imported { name, item }) => {
-                    on_item(ImportItemResult { file_index, name, item }).await;
-                }
-                Ok(FromWorker::ImportFinished) => break,
-                Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),
-                Ok(_) => {}
-                Err(error) => {
-                    self.inner.update_value(|inner| inner.link = None);
-                    return Err(format!(
-                        "{error} The file may need more memory than the browser gives a page."
-                    ));
-                }
-            }
-        }
-        // The browser frees the memory for the file only when the worker ends.
-        self.inner.update_value(|inner| inner.link = None);
+            Some((messages, _)) => messages,
+            None => self.spawn_worker(worker).map_err(|error| error.to_string())?,
+        };
+        let message =
+            ToWorker::Import { name: file.name.clone(), readings: import_options.to_vec() };
+        let sent = self.inner.with_value(|inner| {
+            inner.links[worker]
+                .as_ref()
+                .map(|link| link.send_with_file(message, Some(file.to_blob())))
+        });
+        sent.transpose().map_err(|error| error.to_string())?;
+        *turn = Some((messages, file_index));
         Ok(())
     }
 
-    /// Starts a worker with the file. Returns the channel of its messages, which closes when the
-    /// worker ends.
-    fn spawn_import_worker(
-        self,
-        file: &InputFile,
-        import_options: &[String],
-    ) -> Result<Receiver<Result<FromWorker, WorkerLinkError>>, WorkerLinkError> {
+    /// Returns the channel of the worker's messages, which closes when the worker ends.
+    fn spawn_worker(self, worker: usize) -> Result<WorkerMessages, WorkerLinkError> {
         let (sender, receiver) = channel(CHANNEL_CAPACITY);
         let sender = Rc::new(RefCell::new(sender));
         let link = WorkerLink::spawn("fwit import", move |message| {
             if let Ok(FromWorker::ImportProgress { bytes_read: read }) = message {
                 self.progress.update(|progress| {
-                    if let Some(progress) = progress {
+                    let is_current = |progress: &&mut FileImportProgress| {
+                        (progress.position[0] - 1) % WORKER_COUNT == worker
+                    };
+                    if let Some(progress) = progress.as_mut().filter(is_current) {
                         progress.bytes_read = read.min(progress.size);
                     }
                 });
@@ -224,10 +236,44 @@ impl ImportQueue {
             // Fails if nothing receives the messages any more.
             let _ = sender.borrow_mut().try_send(message);
         })?;
-        let message =
-            ToWorker::Import { name: file.name.clone(), readings: import_options.to_vec() };
-        link.send_with_file(message, Some(file.to_blob()))?;
-        self.inner.update_value(|inner| inner.link = Some(link));
+        self.inner.update_value(|inner| inner.links[worker] = Some(link));
         Ok(receiver)
+    }
+}
+
+/// The first small run need not wait for the workers' module.
+async fn open_without_worker(file: &InputFile) -> Option<OpenedItem> {
+    if worker_module::is_loaded() || file.size > MAX_MAIN_THREAD_FILE_BYTES as u64 {
+        return None;
+    }
+    open_first_run_without_worker(&file.read_bytes().await.ok()?)
+}
+
+/// Passes on the items of one file.
+async fn receive_items(
+    messages: &mut WorkerMessages,
+    file_index: usize,
+    is_cancelled: &dyn Fn() -> bool,
+    on_item: &mut impl AsyncFnMut(ImportItemResult),
+) -> Result<(), String> {
+    loop {
+        let message = messages.next().await;
+        // After a cancellation, the remaining items are dropped.
+        if is_cancelled() {
+            return Ok(());
+        }
+        match message.ok_or("Its worker stopped before the end. Open it once more.")? {
+            Ok(FromWorker::Imported { name, item }) => {
+                on_item(ImportItemResult { file_index, name, item }).await
+            }
+            Ok(FromWorker::ImportFinished) => return Ok(()),
+            Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),
+            Ok(_) => {}
+            Err(error) => {
+                return Err(format!(
+                    "{error} The file may need more memory than the browser gives a page."
+                ));
+            }
+        }
     }
 }

@@ -53,9 +53,8 @@ fn view_path_of(hash: &str) -> &str {
 }
 
 impl ResultFilters {
-    /// Reads the filters from the URL once.
-    fn from_url() -> ResultFilters {
-        let filters = ResultFilters {
+    pub fn unset() -> ResultFilters {
+        ResultFilters {
             tab: RwSignal::new(ResultTab::default()),
             measure: RwSignal::new(Measure::Cluster),
             percentile: RwSignal::new(Percentile::P50),
@@ -67,15 +66,14 @@ impl ResultFilters {
             nodes: RwSignal::new(Vec::new()),
 
             hidden: RwSignal::new(BTreeMap::new()),
-        };
-        filters.apply_view_state(ResultViewState::from_fragment(&document::location_hash()));
-        filters
+        }
     }
 
     /// Reads the filters from the URL, and keeps the two in sync as long as the calling view
     /// exists.
     pub fn synced_with_url() -> ResultFilters {
-        let filters = ResultFilters::from_url();
+        let filters = ResultFilters::unset();
+        filters.apply_view_state(ResultViewState::from_fragment(&document::location_hash()));
         let view_path = view_path_of(&document::location_hash()).to_string();
         let listener_path = view_path.clone();
         let hash_listener = EventListener::on_window("hashchange", move |_| {

@@ -39,8 +39,10 @@ fn main() -> Result<()> {
         };
         const from = performance.now();
         location.hash = args[0];
-        const charts = () => document.querySelectorAll('.compare .chart-legend').length >= 4;
-        const overlay = await until(charts);
+        const overlay = await until(() => document.querySelector('.compare .board figure'));
+        [...document.querySelectorAll('.tab')].at(-1).click();
+        await until(() => document.getElementById('says'));
+        document.getElementById('says').open = true;
         const all = await until(() => document.querySelector('.interval') &&
             !document.querySelector('.busy-line'));
         return [overlay - from, all - from];";

@@ -94,7 +94,7 @@ fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &P
         browser.open(&page.url("#/"))?;
         browser.wait_for("window.fwit && document.querySelector('.examples')", WAIT_TIMEOUT)?;
         browser.eval(script, &[])?;
-        let drawn = "document.querySelector('.first-screen .chart-data-canvas[width]') && !document.querySelector('.busy-line')";
+        let drawn = "document.querySelector('.board .chart-data-canvas[width]') && !document.querySelector('.busy-line')";
         browser
             .wait_for(&format!("location.hash.startsWith('{route}') && {drawn}"), WAIT_TIMEOUT)?;
         for scheme in [ColorScheme::Light, ColorScheme::Dark] {

@@ -154,7 +154,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
         const number = (cell) => Number(cell.textContent.replace(/\\D/g, ''));
         const rows = [...document.querySelectorAll('[aria-label=Browsers] tbody tr')];
         const own = rows.map((row) => number(row.cells[2])).filter((answers) => answers > 0);
-        const sum = [...document.querySelectorAll('.tile-note')].map(number)[0];
+        const sum = [...document.querySelectorAll('.tile-unit')].map(number).at(-1);
         return own.length === 2 && sum === own[0] + own[1];
     })()";
     browser.wait_for(both, RUN_TIMEOUT).unwrap();

@@ -19,6 +19,13 @@ pub fn show_all_tabs(browser: &Browser) {
     browser.eval(fwit_e2e::SHOW_ALL_TABS_JS, &[]).unwrap();
 }
 
+/// Opens a folded section of the Details tab.
+pub fn open_detail(browser: &Browser, id: &str) {
+    click_button(browser, "Details");
+    browser.wait_for(&format!("document.getElementById('{id}')"), RUN_TIMEOUT).unwrap();
+    browser.eval("document.getElementById(args[0]).open = true;", &[id.into()]).unwrap();
+}
+
 /// Fills in a field, or selects an option.
 pub fn fill_field(browser: &Browser, id: &str, text: &str) {
     let script = "const field = document.getElementById(args[0]);

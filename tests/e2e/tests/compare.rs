@@ -28,17 +28,17 @@ fn operations_with_different_names_are_paired() {
         await fwit.open(text.replaceAll('\"get\"', '\"GET /a,b/get\"'));
         location.hash = `#/compare/${args[0]},copy`;";
     browser.eval(copy, &[json!(first)]).unwrap();
-    let row = "[...document.querySelectorAll('.first-screen tr')].find((row) => row.cells[0].innerText === 'get')";
+    let row = "[...document.querySelectorAll('#summary tr')].find((row) => row.cells[0].textContent === 'get')";
     browser
         .wait_for(
             &format!(
-                "document.getElementById('pair-0') && {row}?.cells[2].innerText.trim() === '–'"
+                "document.getElementById('pair-0') && {row}?.cells[2].textContent.trim() === '–'"
             ),
             RUN_TIMEOUT,
         )
         .unwrap();
     click_button(&browser, "Pair similar names");
-    let paired = format!("{row}?.cells[2].innerText === '0 % ○'");
+    let paired = format!("{row}?.cells[3]?.textContent === '0 %'");
     browser.wait_for(&paired, RUN_TIMEOUT).unwrap();
     browser.eval("window.old = true; location.reload();", &[]).unwrap();
     let is_persisted =
@@ -85,15 +85,14 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     browser.eval(choose, &ids.clone().map(Value::from)).unwrap();
     click_button(&browser, "Compare 3 runs");
     browser.wait_for("document.querySelectorAll('.side').length === 3", RUN_TIMEOUT).unwrap();
-    browser.wait_for("document.querySelector('#numbers table')", RUN_TIMEOUT).unwrap();
 
     // The third run gets a name and a colour, and becomes the baseline. This survives a reload.
-    browser.eval("document.querySelector('.compare-head details').open = true;", &[]).unwrap();
+    browser.eval("document.querySelector('.edit-runs').open = true;", &[]).unwrap();
     fill_field(&browser, "side-name-2", "forty");
     browser.eval("document.getElementById('side-look-2').click();", &[]).unwrap();
-    let wine = "document.querySelector('.signs input[aria-label=wine]')";
-    browser.wait_for(wine, RUN_TIMEOUT).unwrap();
-    browser.eval(&format!("{wine}.click();"), &[]).unwrap();
+    let navy = "document.querySelector('.signs input[aria-label=navy]')";
+    browser.wait_for(navy, RUN_TIMEOUT).unwrap();
+    browser.eval(&format!("{navy}.click();"), &[]).unwrap();
     let baseline = "document.querySelector('button[aria-label=\"Make baseline: forty\"]')";
     browser.wait_for(baseline, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{baseline}.click();"), &[]).unwrap();
@@ -103,14 +102,13 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     );
     browser.wait_for(&address, RUN_TIMEOUT).unwrap();
     browser.eval("location.reload();", &[]).unwrap();
+    browser.wait_for(&format!("window.fwit && {address}"), RUN_TIMEOUT).unwrap();
+    show_all_tabs(&browser);
     let ready = "document.querySelector('.interval') && !document.querySelector('.busy-line') && \
                  document.querySelector('#numbers table thead').innerText.includes('forty')";
     browser.wait_for(ready, RUN_TIMEOUT).unwrap();
-    browser.wait_for(&address, RUN_TIMEOUT).unwrap();
-    show_all_tabs(&browser);
-    let legends = "[...document.querySelectorAll('.compare .chart-legend')]
-        .filter((l) => l.innerText.includes('forty') && l.innerHTML.includes('--series-7')).length";
-    browser.wait_for(&format!("{legends} >= 4"), RUN_TIMEOUT).unwrap();
+    let key = "document.querySelector('.key.series-7')?.innerText === 'forty'";
+    browser.wait_for(key, RUN_TIMEOUT).unwrap();
 
     // The report has the page's numbers, and no script.
     let catch = "const make = URL.createObjectURL;
@@ -129,7 +127,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
 
     // A time range selected with the keyboard restricts the comparison, and the chart keeps the
     // focus.
-    let keys = "const plot = document.querySelector('.first-screen .chart-plot');
+    let keys = "const plot = document.querySelector('.tab-parts #time .chart-plot');
         const key = (key, shiftKey = false) =>
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
         plot.scrollIntoView(); plot.focus();
@@ -141,7 +139,7 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
         for (let i = 0; i < 4; i++) key('ArrowRight', true);
         key('Enter');";
     browser.eval(keys, &[]).unwrap();
-    let part = "location.hash.includes('at=0-5')";
+    let part = "location.hash.includes('at=2-7')";
     browser.wait_for(part, RUN_TIMEOUT).unwrap();
     browser.wait_for("document.activeElement.matches('.chart-plot')", RUN_TIMEOUT).unwrap();
     click_button(&browser, "Reset");
@@ -150,10 +148,9 @@ fn runs_can_be_labelled_compared_exported_and_viewed_as_trend() {
     // The trend shows that the plan changed, and selecting a point with the keyboard opens its run.
     click_button(&browser, "Show trend");
     browser
-        .wait_for("document.querySelectorAll('.trend .chart-plot').length === 3", RUN_TIMEOUT)
+        .wait_for("document.querySelectorAll('.trend .chart-plot').length === 2", RUN_TIMEOUT)
         .unwrap();
-    let newest =
-        browser.eval("return document.querySelector('.table-trend tbody tr').innerText;", &[]);
+    let newest = browser.eval("return document.querySelector('#summary tbody tr').innerText;", &[]);
     assert!(newest.unwrap().as_str().unwrap().contains("Clients: 20 → 40"));
     let keys = "const plot = document.querySelector('.trend .chart-plot');
         plot.focus();

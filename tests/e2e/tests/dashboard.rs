@@ -4,16 +4,16 @@
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::{Value, json};
 
-use crate::clicks::{click_button, fill_field};
+use crate::clicks::{click_button, fill_field, open_detail};
 use crate::runs::{RUN_TIMEOUT, open_library, wait_for_successes};
 
 /// True when the comparison matches the filter bar, and has its confidence intervals.
 const IS_READY_JS: &str = "document.querySelector('.compare .dashboard[aria-busy=false]') && \
     !document.querySelector('.busy-line')";
 
-/// The headline, and the text of each chart and table of the dashboard.
+/// The headline, and the text of each chart of the board and of the main table.
 const CONTENT_JS: &str =
-    "return [...document.querySelectorAll('.first-screen :is(.answer, .chart-sentence, .table)')]
+    "return [...document.querySelectorAll('.answer, .board .chart-sentence, #summary .table')]
     .map((element) => element.textContent);";
 
 pub fn wait(browser: &Browser, condition: &str) -> Value {
@@ -69,35 +69,40 @@ pub fn shared_link(browser: &Browser) -> String {
     link.as_str().unwrap().into()
 }
 
+/// Where the filters and the tiles are.
+pub fn layout_of(browser: &Browser) -> Value {
+    let script = "return [...document.querySelectorAll('.filter-bar, .tile')].map((part) => {
+        const { left, top } = part.getBoundingClientRect();
+        return [Math.round(left + scrollX), Math.round(top + scrollY)];
+    });";
+    browser.eval(script, &[]).unwrap()
+}
+
 #[test]
-fn first_screen_has_headline_differences_filters_and_both_charts() {
+fn comparison_and_run_fit_the_first_screen() {
     let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
     browser.open(&page.url("#/runs")).unwrap();
     wait(&browser, "window.fwit");
     browser.resize_viewport(1280, 800).unwrap();
     open_simulated_comparison(&browser, 60);
 
-    let (latency, throughput) = (".charts > :first-child .chart", ".charts > :nth-child(2) .chart");
-    let parts = [".answer", ".differences", ".verdict", ".filter-bar", latency, throughput];
-    assert_eq!(is_on_first_screen(&browser, &parts), json!([true; 6].to_vec()));
+    let parts = [".answer", ".filter-bar", ".board > :last-child .chart", "#summary"];
+    assert_eq!(is_on_first_screen(&browser, &parts), json!([true; 4].to_vec()));
     let headline = text_of(&browser, ".answer");
-    assert!(
-        headline.starts_with("“not sticky” had a") && headline.contains("outage"),
-        "{headline}"
+    assert!(headline.contains("not sticky") && headline.contains("outage"), "{headline}");
+    let tiles =
+        "return [...document.querySelectorAll('.tile dt')].map((name) => name.textContent.trim());";
+    assert_eq!(
+        browser.eval(tiles, &[]).unwrap(),
+        json!(["Reads p50", "Writes p50", "Throughput", "Error rate"])
     );
-    assert!(text_of(&browser, ".tiles").contains("Writes"));
-    let differences = text_of(&browser, ".differences");
-    for expected in ["Leader-sticky: yes → no", "leader-far, then near-", "utage in “not sticky”"]
-    {
-        assert!(differences.contains(expected), "{differences}");
-    }
     let content = content_with(&browser, "");
-    assert!(
-        content[1..3].iter().all(|chart| chart.contains("outage") && chart.contains("new leader")),
-        "{content:?}"
-    );
-    let primary = "return [...document.querySelectorAll('.button-main')].filter((b) => b.offsetParent).length;";
+    assert!(content[1..4].iter().all(|chart| chart.contains("outage")), "{content:?}");
+    let primary = "return [...document.querySelectorAll('.button-main')].filter((b) => b.checkVisibility()).length;";
     assert_eq!(browser.eval(primary, &[]).unwrap(), 1);
+    open_detail(&browser, "plans");
+    wait(&browser, "/Leader-sticky\\s+yes → no/.test(document.getElementById('plans').innerText)");
+    click_button(&browser, "Summary");
 
     // Narrow windows have a chart on the first screen too, also for a single result.
     browser.resize_viewport(400, 800).unwrap();
@@ -106,60 +111,51 @@ fn first_screen_has_headline_differences_filters_and_both_charts() {
     wait(&browser, "document.querySelector('.result .chart-plot')");
     assert_eq!(is_on_first_screen(&browser, &[".chart-plot"]), json!([true]));
     browser.resize_viewport(1280, 800).unwrap();
-    assert_eq!(
-        is_on_first_screen(&browser, &[latency, throughput, ".tile:last-child .tile-value"]),
-        json!([true; 3].to_vec())
-    );
+    assert_eq!(is_on_first_screen(&browser, &parts), json!([true; 4].to_vec()));
+    let layout = layout_of(&browser);
+    fill_field(&browser, "filter-op", "set");
+    wait(&browser, "document.querySelector('.answer').innerText.includes('(set)')");
+    assert_eq!(layout_of(&browser), layout);
     browser.eval("location.hash = '#/';", &[]).unwrap();
     wait(&browser, "document.querySelector('[role=switch]')");
     assert_eq!(is_on_first_screen(&browser, &["#f-disable_leader_stickiness"]), json!([true]));
 }
 
 #[test]
-fn filters_apply_to_every_chart_and_table_and_survive_a_reload() {
+fn filters_apply_to_every_chart_and_table_move_nothing_and_survive_a_reload() {
     let page = PageServer::serve().unwrap();
     let browser = open_library(&page);
+    browser.resize_viewport(1280, 800).unwrap();
     open_simulated_comparison(&browser, 60);
-    // The headline, latency, throughput, two traffic diagrams, the distribution, the clients and
-    // the table.
-    let all = content_with(&browser, "");
-    let changed = |content: &[String]| -> Vec<bool> {
+    // The headline, reads, writes, throughput, errors and the table.
+    let (all, layout) = (content_with(&browser, ""), layout_of(&browser));
+    let changed = |parameter: &str| -> Vec<bool> {
+        let content = content_with(&browser, parameter);
+        assert_eq!(layout_of(&browser), layout, "{parameter}");
         content.iter().zip(&all).map(|(a, b)| a != b).collect()
     };
 
-    choose(&browser, "Writes");
-    assert_eq!(changed(&content_with(&browser, "kind=writes")), [true; 8]);
+    fill_field(&browser, "filter-op", "writes ");
+    assert_eq!(changed("kind=writes"), [true; 5]);
     fill_field(&browser, "filter-op", "get");
-    let get = content_with(&browser, "op=get");
-    assert_eq!(changed(&get), [true; 8]);
-    assert!(get[7].contains("get") && !get[7].contains("set"), "{}", get[7]);
-
-    choose(&browser, "All");
-    fill_field(&browser, "filter-node", "leader-far");
-    // A traffic diagram always shows all nodes.
-    assert_eq!(
-        changed(&content_with(&browser, "?node=leader-far")),
-        [true, true, true, false, false, true, true, true]
-    );
-    assert!(text_of(&browser, ".chart-note").contains("only the mean"));
+    assert_eq!(changed("op=get"), [true; 5]);
+    let table = text_of(&browser, "#summary");
+    assert!(table.contains("get") && !table.contains("set"), "{table}");
 
     click_button(&browser, "Reset");
-    choose(&browser, "p90");
-    wait(&browser, "!location.hash.includes('node=')");
-    assert_eq!(
-        changed(&content_with(&browser, "percentile=p90")),
-        [false, true, false, false, false, false, false, true]
-    );
-    // An outage has the headline.
-    assert!(text_of(&browser, ".outcome").contains("p90"));
+    choose(&browser, "p99");
+    assert_eq!(changed("?percentile=p99"), [false, true, true, false, false, false]);
 
     fill_field(&browser, "filter-from", "30");
+    assert_eq!(changed("at=30-62"), [true; 6]);
     let zoomed = content_with(&browser, "at=30-62");
-    assert_eq!(changed(&zoomed), [true, true, true, false, false, true, false, true]);
-    assert!(text_of(&browser, ".chart-note").contains("The whole run is shown"));
     browser.eval("window.old = true; location.reload();", &[]).unwrap();
     wait(&browser, "!window.old");
     assert_eq!(content_with(&browser, "at=30-62"), zoomed);
+
+    click_button(&browser, "Reset");
+    fill_field(&browser, "filter-node", "leader-far");
+    assert!(changed("?node=leader-far").iter().all(|is_changed| *is_changed));
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
@@ -168,6 +164,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     let page = PageServer::serve().unwrap();
     let cluster = TestCluster::start(3, &["--client-ms", "100,5,5"]).unwrap();
     let browser = Browser::from_pool().unwrap();
+    browser.resize_viewport(1280, 800).unwrap();
     let nodes = cluster.nodes_link_param();
     browser.open(&page.url(&format!("#/?nodes={nodes}&demo_rtt=100"))).unwrap();
     assert!(text_of(&browser, ".demo-note").contains("n1 is slow on purpose"));
@@ -175,9 +172,13 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     click_button(&browser, "Start");
     let finish = || {
         wait_for_successes(&browser, 200);
+        let layout = layout_of(&browser);
         click_button(&browser, "Stop");
+        layout
     };
-    finish();
+    let live_layout = finish();
+    wait(&browser, "document.querySelector('.result .tile')");
+    assert_eq!(layout_of(&browser), live_layout);
 
     click_button(&browser, "Run again with stickiness off");
     wait(&browser, "location.hash === '#/run'");
@@ -186,7 +187,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     // On a busy machine, the browser's delay is as large as the followers' latency.
     let expected = ["Not sticky: ", "Not comparable: this browser was the limit."];
     assert!(expected.iter().any(|start| headline.starts_with(start)), "{headline}");
-    choose(&browser, "Reads");
+    fill_field(&browser, "filter-op", "reads ");
     fill_field(&browser, "filter-to", "3");
     content_with(&browser, "at=0-3");
     let link = shared_link(&browser);
@@ -258,17 +259,14 @@ fn trend_marks_a_step_and_links_to_the_runs_around_it() {
         }
         location.hash = `#/trend/${ids}`;";
     browser.eval(script, &[]).unwrap();
-    let steps = text_of(&browser, ".trend-steps");
-    assert!(
-        steps.starts_with("worse")
-            && steps.contains("throughput 20 % lower")
-            && steps.lines().count() == 1,
-        "{steps}"
-    );
+    let headline = text_of(&browser, ".answer");
+    assert!(headline.contains("hroughput") && headline.contains("20 % lower"), "{headline}");
+    click_button(&browser, "Details");
+    wait(&browser, "document.querySelectorAll('#steps tbody tr').length === 1");
     wait(
         &browser,
-        "document.querySelector('.chart-sentence').textContent.includes('throughput 20 % lower')",
+        "document.querySelector('.board').textContent.includes('throughput 20 % lower')",
     );
-    browser.eval("document.querySelector('.trend-steps a').click();", &[]).unwrap();
+    browser.eval("document.querySelector('#steps a').click();", &[]).unwrap();
     wait(&browser, &format!("location.hash === '#/compare/night-4,night-5' && {IS_READY_JS}"));
 }

@@ -225,9 +225,10 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     browser.wait_for(link, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("({link}).click();"), &[]).unwrap();
     browser.wait_for("location.hash.startsWith('#/compare/')", RUN_TIMEOUT).unwrap();
-    browser.wait_for("document.querySelectorAll('main table').length > 1", RUN_TIMEOUT).unwrap();
-    let warnings =
-        "return document.querySelectorAll('.verdict-warn, .verdict-bad, [data-tone=bad]').length;";
+    browser
+        .wait_for("document.querySelectorAll('#summary tbody tr').length > 1", RUN_TIMEOUT)
+        .unwrap();
+    let warnings = "return document.querySelectorAll('.caveats').length;";
     assert_eq!(browser.eval(warnings, &[]).unwrap(), 0, "the samples must have no warnings");
     // The address names the published files, so it works in a browser without the runs.
     crate::clicks::click_button(browser, "Share");

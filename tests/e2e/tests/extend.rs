@@ -39,7 +39,7 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("document.querySelector('a[href^=\"#/experiment/\"]')", WAIT_TIMEOUT).unwrap();
     browser.eval("document.querySelector('a[href^=\"#/experiment/\"]').click();", &[]).unwrap();
-    let button = "[...document.querySelectorAll('#more-pairs button')]
+    let button = "[...document.querySelectorAll('.more-pairs button')]
         .find((b) => b.textContent.includes('Resume'))";
     browser.wait_for(button, WAIT_TIMEOUT).unwrap();
     let article_text_script = "return document.querySelector('article').innerText;";

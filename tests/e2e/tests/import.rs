@@ -161,7 +161,7 @@ fn imports_zip_archive_pasted_text_and_links() {
         format!("#/open?run={server}/oha.json&run={server}/none.json&title=before%20the%20change");
     browser.eval("location.hash = args[0];", &[json!(link)]).unwrap();
     browser.wait_for("location.hash.startsWith('#/run/oha-')", WAIT_TIMEOUT).unwrap();
-    let named = "document.querySelector('h1')?.innerText === 'before the change'";
+    let named = "document.querySelector('.key')?.innerText === 'before the change'";
     browser.wait_for(named, WAIT_TIMEOUT).unwrap();
     let shows_notice = "[...document.querySelectorAll('.notice')].some((n) =>
         n.innerText.includes('none.json') && n.innerText.includes('404'))";

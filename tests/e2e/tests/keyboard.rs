@@ -7,9 +7,10 @@ use fwit_e2e::{Browser, PageServer, TestCluster};
 
 use crate::runs::RUN_TIMEOUT;
 
-/// Waits for a view whose heading begins with this text and has the focus.
+/// Waits for a view whose name or heading begins with this text, and which has the focus.
 fn wait_for_focused_view(browser: &Browser, heading: &str) {
-    let condition = format!("document.querySelector('main h1')?.innerText.startsWith('{heading}')");
+    let condition =
+        format!("document.querySelector('main :is(.key, h1)')?.innerText.startsWith('{heading}')");
     browser.wait_for(&condition, RUN_TIMEOUT).unwrap();
     let focus = "document.activeElement.closest('main')";
     browser.wait_for(&format!("!!{focus}"), RUN_TIMEOUT).unwrap();
@@ -39,10 +40,7 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.tab_to("Start").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
     browser
-        .wait_for(
-            "location.hash === '#/run' && document.querySelector('main tbody tr')",
-            RUN_TIMEOUT,
-        )
+        .wait_for("location.hash === '#/run' && document.querySelector('.board')", RUN_TIMEOUT)
         .unwrap();
     wait_for_focused_view(&browser, "by keyboard");
     let has_responses = "fwit.live()?.answers > 300";
@@ -73,10 +71,7 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.tab_to("Clients").unwrap();
     keys.press_combination(&[Key::Control, Key::Enter]).unwrap();
     browser
-        .wait_for(
-            "location.hash === '#/run' && document.querySelector('main tbody tr')",
-            RUN_TIMEOUT,
-        )
+        .wait_for("location.hash === '#/run' && document.querySelector('.board')", RUN_TIMEOUT)
         .unwrap();
     keys.type_text("s").unwrap();
     browser.wait_for("location.hash.startsWith('#/run/')", RUN_TIMEOUT).unwrap();
@@ -91,7 +86,8 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     keys.type_text(" ").unwrap();
     keys.tab_to("Compare 2").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
-    wait_for_focused_view(&browser, "Comparison");
+    browser.wait_for("document.querySelector('.compare .answer')", RUN_TIMEOUT).unwrap();
+    wait_for_focused_view(&browser, "");
     browser.wait_for("document.querySelector('main table tbody tr')", RUN_TIMEOUT).unwrap();
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
     cluster.stop().unwrap();

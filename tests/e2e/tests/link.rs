@@ -7,7 +7,7 @@ use crate::clicks::{click_button, fill_field};
 use crate::runs::RUN_TIMEOUT;
 
 /// The rows of the table of operations.
-const OPERATION_ROWS_JS: &str = "[...document.querySelector('#operations table').rows].map((row) => \
+const OPERATION_ROWS_JS: &str = "[...document.querySelector('#summary table').rows].map((row) => \
                      [...row.cells].map((cell) => cell.textContent.trim()))";
 
 const SELECTED_OPERATIONS_JS: &str = "document.getElementById('filter-op')?.value";
@@ -26,28 +26,29 @@ fn shared_link_reproduces_result_and_selection() {
     let id = browser.eval(simulate, &[]).unwrap();
     let id = id.as_str().unwrap();
     let op = browser
-        .wait_for("document.getElementById('filter-op')?.options[1].value", RUN_TIMEOUT)
+        .wait_for("document.getElementById('filter-op')?.options[3].value", RUN_TIMEOUT)
         .unwrap();
     let op = op.as_str().unwrap();
 
     // The address changes without a new history entry, and a reload shows the same selection.
     let before = browser.eval("return history.length;", &[]).unwrap();
+    click_button(&browser, "Distribution");
+    let series = "document.querySelector('.chart-key[aria-pressed=true]')";
+    browser.wait_for(series, RUN_TIMEOUT).unwrap();
+    browser.eval(&format!("{series}.click();"), &[]).unwrap();
+    browser.wait_for("location.hash.includes('hide=')", RUN_TIMEOUT).unwrap();
+    browser.eval("window.old = true; location.reload();", &[]).unwrap();
+    let is_hidden = "!window.old && document.querySelector('.chart-key[aria-pressed=false]')";
+    browser.wait_for(is_hidden, RUN_TIMEOUT).unwrap();
     click_button(&browser, "Details");
     fill_field(&browser, "filter-op", op);
     fill_field(&browser, "filter-measure", "response");
-    let change_selection = "await new Promise(requestAnimationFrame);
-        const series = document.querySelector('.chart-key[aria-pressed=true]');
-        series.click();";
-    browser.eval(change_selection, &[]).unwrap();
-    let followed = "/measure=.*op=.*hide=/.test(location.hash) && location.hash";
+    let followed = "/measure=.*op=/.test(location.hash) && location.hash";
     let address = browser.wait_for(followed, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return history.length;", &[]).unwrap(), before);
     browser.eval("location.reload();", &[]).unwrap();
     browser
         .wait_for(&format!("window.fwit && {SELECTED_OPERATIONS_JS} === '{op}'"), RUN_TIMEOUT)
-        .unwrap();
-    browser
-        .wait_for("document.querySelector('.chart-key[aria-pressed=false]')", RUN_TIMEOUT)
         .unwrap();
     assert_eq!(browser.eval("return location.hash;", &[]).unwrap(), address);
     // Returning from another view also keeps the selection.
@@ -70,24 +71,24 @@ fn shared_link_reproduces_result_and_selection() {
     assert!(dialog_text.as_str().unwrap().contains("no API key"), "{dialog_text}");
     browser.eval("document.querySelector('.share').close();", &[]).unwrap();
     // A worker computes the numbers of the selected operation.
-    click_button(&browser, "Operations");
+    click_button(&browser, "Summary");
     let selected = format!("{OPERATION_ROWS_JS}.length === 2 && {OPERATION_ROWS_JS}");
     let table = browser.wait_for(&selected, RUN_TIMEOUT).unwrap();
 
     // Another user's browser.
     let other = Browser::from_pool().unwrap();
     other.open(&link).unwrap();
-    other.wait_for("document.querySelector('.from-link')", RUN_TIMEOUT).unwrap();
     other.wait_for("document.querySelector('#plan')", RUN_TIMEOUT).unwrap();
-    click_button(&other, "Operations");
+    click_button(&other, "Summary");
     assert_eq!(other.wait_for(&selected, RUN_TIMEOUT).unwrap(), table);
     other.wait_for(&format!("{SELECTED_OPERATIONS_JS} === '{op}'"), RUN_TIMEOUT).unwrap();
     assert_eq!(
-        other.eval("return document.querySelector('h1').innerText;", &[]).unwrap(),
+        other.eval("return document.querySelector('.key').innerText;", &[]).unwrap(),
         "to be sent"
     );
     click_button(&other, "Keep it in your library");
     other.wait_for(&format!("location.hash.startsWith('#/run/{id}?')"), RUN_TIMEOUT).unwrap();
+    click_button(&other, "Details");
     other.wait_for("document.querySelector('.result .labels')", RUN_TIMEOUT).unwrap();
     other.eval("location.hash = '#/runs';", &[]).unwrap();
     other.wait_for(&format!("document.getElementById('delete-{id}')"), RUN_TIMEOUT).unwrap();

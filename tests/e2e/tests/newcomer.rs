@@ -8,7 +8,7 @@ use std::time::Duration;
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::Value;
 
-use crate::clicks::{click_button, fill_field, show_all_tabs};
+use crate::clicks::{click_button, fill_field, open_detail, show_all_tabs};
 
 const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
 /// The same delays as in the demo (xtask/src/demo.rs).
@@ -58,8 +58,9 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     browser.wait_for(has_responses, WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Stop");
     browser.wait_for("location.hash.startsWith('#/run/')", WAIT_TIMEOUT).unwrap();
+    open_detail(&browser, "checks");
     browser.wait_for("document.querySelector('[data-verdict]')", WAIT_TIMEOUT).unwrap();
-    assert_eq!(element_text(&browser, "h1"), "20 clients, sticky, 3 nodes");
+    assert_eq!(element_text(&browser, ".key"), "20 clients, sticky, 3 nodes");
 
     // On a simulated cluster, the result does not depend on this machine.
     browser.open(&page.url("#/?preset=three regions")).unwrap();
@@ -82,6 +83,7 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Start");
     browser.wait_for("location.hash.startsWith('#/run/')", WAIT_TIMEOUT).unwrap();
+    open_detail(&browser, "checks");
     browser.wait_for("document.querySelector('[data-verdict]')", WAIT_TIMEOUT).unwrap();
     let verdict = element_text(&browser, "[data-verdict]");
     assert!(verdict.starts_with("Healthy."), "{verdict}");

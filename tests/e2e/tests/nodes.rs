@@ -3,7 +3,7 @@
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::json;
 
-use crate::clicks::{click_button, fill_field};
+use crate::clicks::{click_button, fill_field, open_detail};
 use crate::runs::RUN_TIMEOUT;
 
 fn wait_for_text(browser: &Browser, selector: &str, text: &str) {
@@ -54,8 +54,9 @@ fn simulated_examples_run_without_contacting_a_node() {
     click_button(&browser, "Undo");
     wait_for_text(&browser, ".actions", "for 20 s");
     click_button(&browser, "Does this database lose values?");
+    wait_for_text(&browser, ".answer", "Failed: the cluster rolls values back");
+    open_detail(&browser, "correctness");
     browser.wait_for("document.querySelector('#correctness .chart-plot')", RUN_TIMEOUT).unwrap();
-    wait_for_text(&browser, ".answer", "The cluster rolls values back");
     for (question, headline) in [
         ("What does a distant leader cost?", "Distant leader: reads "),
         ("Should clients stick to the leader?", "Not sticky: "),

@@ -16,7 +16,7 @@ use fwit_test_support::simulated;
 
 /// The cells of the table of operations in an element, row by row.
 const TABLE_CELLS_SCRIPT: &str = "const rows = document.querySelectorAll(`${args[0]} tr`);
-    return [...rows].map((row) => [...row.cells].map((cell) => cell.innerText.trim()));";
+    return [...rows].map((row) => [...row.cells].map((cell) => cell.textContent.trim()));";
 
 /// Number of visible charts, requests that the file made, and whether the page is wider than the
 /// window.
@@ -49,6 +49,7 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let text = serde_json::to_string(&file).unwrap();
     browser.eval("location.hash = `#/run/${await fwit.open(args[0])}`;", &[json!(text)]).unwrap();
+    crate::clicks::open_detail(&browser, "operations");
     let table = "[aria-label=\"Latency by operation\"]";
     browser.wait_for(&format!("document.querySelector('{table} tbody tr')"), RUN_TIMEOUT).unwrap();
     let expected = body_rows(&browser.eval(TABLE_CELLS_SCRIPT, &[json!(table)]).unwrap());
@@ -74,12 +75,10 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
     }
 }
 
-/// Returns the summary, the warnings and the numbers of a first screen, without columns that a
-/// terminal may drop.
+/// Returns the headline, the reason and the figures of the tiles.
 const FIRST_SCREEN_SCRIPT: &str =
-    "return [...document.querySelectorAll(`.first-screen :is(.answer, .outcome,
-    p.verdict, .verdict > summary, .tile-value, .node-state, td:not(.spare))`)]
-    .map((part) => (part.matches('td') ? part.firstChild : part).textContent);";
+    "return [...document.querySelectorAll('.answer, .outcome, .board .tile-value')]
+    .map((part) => part.textContent);";
 
 /// Keeps only letters and digits, because the output formats wrap and escape text differently.
 fn alphanumeric_only(text: &str) -> String {
@@ -130,7 +129,7 @@ fn first_screen_matches_in_page_html_markdown_and_terminal() {
         let terminal =
             String::from_utf8(show.arg("show").arg(&path).output().unwrap().stdout).unwrap();
         let first_screen: Vec<String> = serde_json::from_value(first_screen).unwrap();
-        assert!(first_screen.len() >= 5, "{first_screen:?}");
+        assert!(first_screen.len() >= 4, "{first_screen:?}");
         for written in [markdown.as_str().unwrap(), &terminal] {
             let mut rest = alphanumeric_only(written);
             for part in &first_screen {

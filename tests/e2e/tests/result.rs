@@ -10,7 +10,8 @@ use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_plan::plan::{preset_plan, serialization};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_view_model::document::{Block, lead::key_metric_tiles};
+use fwit_view_model::document::RunFilters;
+use fwit_view_model::document::run::run_document;
 
 use crate::clicks::click_button;
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
@@ -43,7 +44,7 @@ fn selection_and_all_exports_match_native_output() {
         .unwrap();
 
     // Select the range from the third value to the seventh with the keyboard, and zoom into it.
-    let keys = "const plot = document.querySelector('.first-screen .chart-plot');
+    let keys = "const plot = document.querySelector('.board .chart-plot');
         const key = (key, shiftKey = false) =>
             plot.dispatchEvent(new KeyboardEvent('keydown', { key, shiftKey, bubbles: true }));
         plot.scrollIntoView(); plot.focus();
@@ -61,18 +62,19 @@ fn selection_and_all_exports_match_native_output() {
         .wait_for(&format!("location.hash.includes('at=2-7') && {is_filtered}"), RUN_TIMEOUT)
         .unwrap();
     let selection = RunSelection { seconds: Some((2, 7)), ..RunSelection::default() };
-    let Block::Tiles(tiles) = key_metric_tiles(&build_selection_view(&file, &selection).run) else {
-        panic!("no tiles")
-    };
-    let values = "return [...document.querySelectorAll('.first-screen .tile-value')].map((tile) => tile.textContent);";
+    let part = build_selection_view(&file, &selection);
+    let document =
+        run_document(&view, RunFilters { selection: Some(&part), ..RunFilters::default() });
+    let tiles = document.board.into_iter().flat_map(|column| column.tiles);
+    let values = "return [...document.querySelectorAll('.board .tile-value')].map((tile) => tile.textContent);";
     assert_eq!(
         browser.eval(values, &[]).unwrap(),
-        tiles.into_iter().map(|tile| tile.value).collect::<serde_json::Value>()
+        tiles.map(|tile| tile.value).collect::<serde_json::Value>()
     );
     // All charts over time show the selected range, also those of a tab that is opened later.
-    crate::clicks::click_button(&browser, "Charts");
+    click_button(&browser, "Distribution");
     let zoomed = "[...document.querySelectorAll('.chart-tools button')].filter((b) => b.textContent === 'Reset zoom').length";
-    assert!(browser.eval(&format!("return {zoomed};"), &[]).unwrap().as_u64().unwrap() >= 4);
+    browser.wait_for(&format!("{zoomed} >= 3"), RUN_TIMEOUT).unwrap();
     click_button(&browser, "Reset");
     browser.wait_for(&format!("{zoomed} === 0 && !{is_filtered}"), RUN_TIMEOUT).unwrap();
 
@@ -80,7 +82,7 @@ fn selection_and_all_exports_match_native_output() {
         URL.createObjectURL = (blob) => { saved.push(blob); return make.call(URL, blob); };";
     browser.eval(catch, &[]).unwrap();
     for (i, export_format) in ExportFormat::ALL.into_iter().enumerate() {
-        browser.eval("document.querySelector('.menu').open = true;", &[]).unwrap();
+        browser.eval("document.querySelector('.acts .menu').open = true;", &[]).unwrap();
         let label = format!(
             "[...document.querySelectorAll('.menu-item')].find((b) => b.innerText.startsWith({:?}) && !b.disabled)",
             export_format.label()
@@ -177,5 +179,6 @@ fn capacity_search_runs_from_the_form() {
     let found = browser.eval(run, &[]).unwrap();
     assert_eq!(found["found"], "between");
     assert!(found["steps"].as_array().unwrap().len() > 10, "{found}");
+    click_button(&browser, "Details");
     browser.wait_for("document.querySelector('#slowest')", RUN_TIMEOUT).unwrap();
 }

@@ -9,7 +9,7 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use crate::clicks::{click_button, fill_field};
-use crate::dashboard::{choose, content_with, is_on_first_screen, shared_link, text_of, wait};
+use crate::dashboard::{content_with, is_on_first_screen, shared_link, text_of, wait};
 use crate::dist::build_hosted_site;
 use crate::import::drag_and_drop_files;
 
@@ -53,11 +53,9 @@ fn lists_in_the_form_run_a_sweep_whose_curve_grows_until_stop() {
     click_button(&browser, "Start");
     wait(&browser, "/Run ([7-9]|1.) of 18[^]*Throughput by clients/.test(document.body.innerText)");
     click_button(&browser, "Stop");
-    let grouping = text_of(&browser, "[aria-label=Grouping] .hint");
-    assert!(
-        grouping.contains("by sticky across clients") && !grouping.starts_with("18"),
-        "{grouping}"
-    );
+    let grouping = text_of(&browser, ".grouping summary");
+    assert_eq!(grouping, "By clients");
+    assert_eq!(wait(&browser, "document.getElementById('group-compare').value"), "sticky");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
 
@@ -67,10 +65,7 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
     let browser = open(&page, "#/runs");
     drag_and_drop_files(&browser, &[&folder.path().join("v2"), &folder.path().join("v1")]);
     let all = content_with(&browser, "compare");
-    assert_eq!(
-        is_on_first_screen(&browser, &["#group-across", ".charts > :nth-child(2) .chart"]),
-        json!([true, true])
-    );
+    assert_eq!(is_on_first_screen(&browser, &[".grouping", "#summary"]), json!([true, true]));
 
     browser.eval("navigator.clipboard.writeText = async (text) => window.text = text; navigator.clipboard.write = async ([item]) => window.png = await createImageBitmap(await item.getType('image/png'));", &[]).unwrap();
     for (button, copied, expected) in [
@@ -86,29 +81,30 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
         assert_eq!(wait(&browser, copied), expected);
     }
 
-    choose(&browser, "Writes");
+    fill_field(&browser, "filter-op", "writes ");
     let writes = content_with(&browser, "kind=writes");
     assert_ne!(writes, all);
     let link = shared_link(&browser);
     let recipient = open(&page, &link[link.find('#').unwrap()..]);
     assert_eq!(content_with(&recipient, "kind=writes"), writes);
-    assert!(text_of(&recipient, ".verdict").contains("from a link"));
     wait(
         &recipient,
-        "document.querySelector('.verdict').textContent.includes('details per second')",
+        "document.querySelector('.caveats').textContent.includes('details per second')",
     );
     click_button(&browser, "Close");
 
-    choose(&browser, "Latency against throughput");
-    wait(&browser, "document.body.innerText.includes('p50 latency against throughput')");
-    browser.eval("document.querySelector('.first-screen td').click();", &[]).unwrap();
+    click_button(&browser, "More curves");
     wait(
         &browser,
-        "/6 runs, compared by folder, 3 repeats[^]*latency over time/.test(document.body.innerText)",
+        "document.querySelector('.tab-parts').textContent.includes('against throughput')",
     );
-    assert!(text_of(&browser, ".answer").contains("At 2 clients: "));
+    click_button(&browser, "Summary");
+    wait(&browser, "document.querySelector('#summary td')");
+    browser.eval("document.querySelector('#summary td').click();", &[]).unwrap();
+    wait(&browser, "document.querySelector('.answer')?.innerText.startsWith('At 2 clients: ')");
+    assert!(text_of(&browser, ".context").contains("3 repeats each"));
     click_button(&browser, "All rows");
-    wait(&browser, "document.body.innerText.includes('18 runs, compared')");
+    wait(&browser, "document.querySelector('.grouping summary')?.innerText === 'By clients'");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
 
@@ -123,10 +119,9 @@ fn fwit_open_groups_by_the_real_folders_and_its_shared_link_outlives_it() {
     let mut lines = BufReader::new(server.0.stdout.take().unwrap()).lines();
     browser.open(lines.next().unwrap().unwrap().strip_prefix("open: ").unwrap()).unwrap();
     let content = content_with(&browser, "compare");
-    assert_eq!(
-        text_of(&browser, "[aria-label=Grouping] .hint"),
-        "18 runs, compared by folder across clients, 3 repeats each"
-    );
+    let grouping =
+        "['compare', 'across'].map((id) => document.getElementById(`group-${id}`).value)";
+    assert_eq!(wait(&browser, grouping), json!(["folder", "clients"]));
     let link = shared_link(&browser);
     drop(server);
     let recipient = open(&page, &link[link.find('#').unwrap()..]);

@@ -24,11 +24,11 @@ fn run_from_form(browser: &Browser) -> Value {
 }
 
 fn drag_over_first_chart(browser: &Browser) {
-    let plot = "document.querySelector('.first-screen .chart-plot')";
+    let plot = "document.querySelector('.board .chart-plot')";
     browser.wait_for(&format!("{plot}?.clientWidth > 300"), RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{plot}.scrollIntoView({{ block: 'center' }});"), &[]).unwrap();
     let drag = async |client: &fantoccini::Client| {
-        let element = client.find(Locator::Css(".first-screen .chart-plot")).await?;
+        let element = client.find(Locator::Css(".board .chart-plot")).await?;
         let move_to = |x: i16| PointerAction::MoveToElement {
             element: element.clone(),
             duration: None,
@@ -90,12 +90,12 @@ fn demo_measures_no_less_than_the_servers_delay_and_can_be_shared() {
     other.open(link.as_str().unwrap()).unwrap();
     other
         .wait_for(
-            "document.querySelector('.from-link') && document.querySelector('.chart-plot')",
+            "location.hash.startsWith('#/link') && document.querySelector('.chart-plot')",
             RUN_TIMEOUT,
         )
         .unwrap();
     assert_eq!(
-        other.eval("return document.querySelector('h1').innerText;", &[]).unwrap(),
+        other.eval("return document.querySelector('.key').innerText;", &[]).unwrap(),
         run["name"]
     );
     drop(other);

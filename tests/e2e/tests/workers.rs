@@ -30,7 +30,7 @@ fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
         browser
             .wait_for("document.querySelector('.chart-data-canvas[width]')", RUN_TIMEOUT)
             .unwrap();
-        let read = "return ['h1', '.answer', '.tiles', '.chart-plot'].map((selector) => document.querySelector(selector))
+        let read = "return ['.key', '.answer', '.tiles', '.chart-plot'].map((selector) => document.querySelector(selector))
             .map((element) => [element.innerText, Math.round(element.getBoundingClientRect().top)]);";
         browser.eval(read, &[]).unwrap()
     };
@@ -45,7 +45,7 @@ fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
     // Tabs are built when they are opened. A printed page has all tabs, with their charts drawn.
     let charts = "const all = [...document.querySelectorAll('.tab-parts .chart-data-canvas')];
         return [all.length, all.filter((canvas) => canvas.hasAttribute('width')).length];";
-    assert_eq!(browser.eval(charts, &[]).unwrap(), json!([0, 0]));
+    assert_eq!(browser.eval(charts, &[]).unwrap()[0], 1);
     let count = format!(
         "addEventListener('afterprint', () => (window.printed = (() => {{ {charts} }})()));"
     );
@@ -77,7 +77,9 @@ fn linked_comparison_has_its_charts_before_the_second_wasm_file() {
         browser.eval("const has = !!window.fwit; release(); return has;", &[]).unwrap(),
         false
     );
-    browser.wait_for("document.querySelector('.dashboard[aria-busy=false]')", RUN_TIMEOUT).unwrap();
+    browser
+        .wait_for("document.querySelector('.compare .dashboard[aria-busy=false]')", RUN_TIMEOUT)
+        .unwrap();
     assert_eq!(browser.wait_for(charts, RUN_TIMEOUT).unwrap(), first);
 }
 

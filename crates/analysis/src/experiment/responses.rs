@@ -12,6 +12,7 @@ use crate::judgement::work::{
 use crate::judgement::{Conclusion, Judgement, Metric, Scope, Statistic, Verdict};
 use crate::run::columns::BetterDirection;
 use crate::run::summary::build_first_screen_view;
+use crate::run::view::Measure;
 
 /// Each side has the runs of a variant's periods.
 pub(super) fn compare_work(periods: [&[&RunFile]; 2], is_native: bool) -> WorkDifference {
@@ -21,8 +22,9 @@ pub(super) fn compare_work(periods: [&[&RunFile]; 2], is_native: bool) -> WorkDi
     work.has_unsent_load = periods.map(|runs| mostly_unsent(runs.iter().copied()));
     let is_redirected = |run: &&RunFile| run.counts.iter().any(|counts| counts.redirected > 0);
     if !is_native && !work.has_rise() && periods.concat().iter().any(is_redirected) {
-        let views =
-            periods.map(|runs| Vec::from_iter(runs.iter().map(|run| build_first_screen_view(run))));
+        let views = periods.map(|runs| {
+            Vec::from_iter(runs.iter().map(|run| build_first_screen_view(run, Measure::Cluster)))
+        });
         let [a, b] = views.each_ref().map(Vec::from_iter);
         work.browser_limit = BrowserLimit::between([&a, &b]);
     }

@@ -7,7 +7,6 @@ use super::MAX_COMPARED_RUNS;
 use super::dimensions::{Dimension, DimensionKind, find_dimensions, joint_levels};
 use super::names::{level_count, levels_of, natural_order};
 use super::run_names::distinguishing_names;
-use fwit_run_file::count_format::format_count_with_noun;
 
 /// Selects no dimension.
 pub const NO_DIMENSION: &str = "none";
@@ -224,33 +223,6 @@ impl Grouping {
         } else {
             name.into()
         }
-    }
-
-    /// `18 runs, compared by build across clients, 3 repeats each`.
-    pub fn describe(&self) -> String {
-        let sizes = Vec::from_iter(
-            self.rows.iter().flat_map(|row| &row.runs).map(Vec::len).filter(|size| *size > 0),
-        );
-        let by = if self.names.len() > 1 {
-            format!(", compared by {}", self.label_of(&self.by))
-        } else {
-            String::new()
-        };
-        let across = self
-            .across
-            .as_ref()
-            .map(|across| format!(" across {}", self.label_of(across)))
-            .unwrap_or_default();
-        let repeats = match sizes.iter().min().zip(sizes.iter().max()) {
-            None | Some((1, 1)) => "no repeats".into(),
-            Some((min, max)) if min == max => format!("{min} repeats each"),
-            Some((min, max)) => format!("{min} to {max} repeats each"),
-        };
-        let pooled = self.repeats.as_ref().map(|name| format!(" (by {name})")).unwrap_or_default();
-        format!(
-            "{}{by}{across}, {repeats}{pooled}",
-            format_count_with_noun(sizes.iter().sum::<usize>() as u64, "run")
-        )
     }
 
     /// One distinct name per run, such as `v2, 8 clients #3`.

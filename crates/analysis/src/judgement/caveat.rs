@@ -1,4 +1,4 @@
-//! What else the reader of a comparison should know: one title and one line for each cause.
+//! What else the reader of a result should know: one title and one line for each cause.
 
 use std::collections::BTreeMap;
 
@@ -7,9 +7,11 @@ use serde::{Deserialize, Serialize};
 use super::evidence::Reason;
 
 /// The most serious comes first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
+    OtherProblems,
+    UndecidedChecks,
     EndedEarly,
     UnsentLoad,
     Redirects,
@@ -33,10 +35,13 @@ pub enum Cause {
     ExcludedPeriods,
     MissingValues,
     EarlierVersion,
+    StaleReads,
     // From here on, they are remarks instead of warnings.
     FewPairs,
     AddedPairs,
     LeaderChanges,
+    OtherLeaders,
+    Stickiness,
     Events,
     SamePlan,
     Duplicates,
@@ -50,6 +55,11 @@ pub enum Cause {
 impl Cause {
     pub fn title(self) -> &'static str {
         match self {
+            Cause::OtherProblems => "further problems",
+            Cause::UndecidedChecks => "not everything was checked",
+            Cause::StaleReads => "some reads were stale",
+            Cause::OtherLeaders => "different leaders",
+            Cause::Stickiness => "stickiness",
             Cause::EndedEarly => "ended early",
             Cause::UnsentLoad => "load was not sent",
             Cause::Redirects => "requests were redirected",
@@ -117,6 +127,10 @@ impl Caveats {
 
     pub fn causes(&self) -> impl Iterator<Item = Cause> {
         self.0.keys().copied()
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (Cause, &String)> {
+        self.0.iter().map(|(cause, line)| (*cause, line))
     }
 
     pub fn lines(&self) -> Vec<String> {

@@ -50,7 +50,7 @@ pub struct GroupValue {
     #[serde(skip)]
     pub is_approximate: bool,
     #[serde(skip)]
-    has_enough_samples: bool,
+    pub has_enough_samples: bool,
     pub change: Option<GroupChange>,
 }
 
@@ -151,7 +151,23 @@ impl<'a> GroupTable<'a> {
         percentile: Percentile,
         single_runs: Option<&RunComparison>,
     ) -> GroupTable<'a> {
-        let metrics = list_metrics(runs, measure, percentile);
+        GroupTable::with_metrics(
+            grouping,
+            runs,
+            measure,
+            list_metrics(runs, measure, percentile),
+            single_runs,
+        )
+    }
+
+    /// A table of these metrics, of which there must be at least one.
+    pub fn with_metrics(
+        grouping: &'a Grouping,
+        runs: &[&RunView],
+        measure: Measure,
+        metrics: Vec<Metric>,
+        single_runs: Option<&RunComparison>,
+    ) -> GroupTable<'a> {
         let cell = |group: &Vec<usize>| GroupCell::new(&members(runs, group), &metrics, measure);
         let mut cells: Vec<Vec<GroupCell>> =
             grouping.rows.iter().map(|row| row.runs.iter().map(cell).collect()).collect();

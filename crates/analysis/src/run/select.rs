@@ -35,8 +35,12 @@ pub struct SelectionView {
 
 /// Computes the view of a part of a run.
 pub fn build_selection_view(file: &RunFile, selection: &RunSelection) -> SelectionView {
-    let (_, run) =
-        extract_selection_with_view(file, selection, bucket_width_s(file, selection.seconds));
+    let (_, run) = extract_selection_with_view(
+        file,
+        selection,
+        bucket_width_s(file, selection.seconds),
+        summary::build_run_view,
+    );
     SelectionView { selection: selection.clone(), run }
 }
 
@@ -80,6 +84,7 @@ impl ComparedPart {
             &file,
             &self.selection.shifted_by(self.axis.origin_s(&file)),
             self.bucket_width_s,
+            summary::build_compared_view,
         )
     }
 }
@@ -90,10 +95,11 @@ fn extract_selection_with_view(
     file: &RunFile,
     selection: &RunSelection,
     bucket_width_s: u32,
+    build_view: fn(&RunFile) -> RunView,
 ) -> (RunFile, RunView) {
     let mut part = extract_selection(file, selection);
     let seconds = std::mem::take(&mut part.series.seconds);
-    let mut view = summary::build_run_view(&part);
+    let mut view = build_view(&part);
     part.series.seconds = seconds;
     view.by_op.retain(|row| row.issued > 0);
     view.by_node.retain(|row| row.issued > 0);

@@ -28,16 +28,15 @@ use fwit_stats::survival::{self, CensoredEstimate};
 /// Computes the view of a run.
 pub fn build_run_view(file: &RunFile) -> RunView {
     let measured = Measurements::from_run(file);
-    let (view, times) = build_overview(file, &measured);
+    let (view, times) = build_overview(file, &measured, &Measure::ALL);
     let (used, nodes) = (&view.ops, node_names(file));
     let cells = used.iter().flat_map(|(op, _)| {
-        nodes.iter().map(|node| measured_row(file, &measured, Some(op), Some(node)))
+        nodes.iter().map(|node| measured_row(file, &measured, &Measure::ALL, Some(op), Some(node)))
     });
     let mut view = RunView {
         intervals: super::intervals::single_run_intervals(file, &times),
         by_op_node: cells.filter(|row| row.issued > 0).collect(),
         op_seconds: series_by_operation(file, used),
-        node_seconds: time_series::series_by_node(file),
         histograms: build_log_histograms(&measured, used),
         heat: time_series::build_heat_map(file, &times),
         slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),
@@ -50,12 +49,25 @@ pub fn build_run_view(file: &RunFile) -> RunView {
 
 /// Computes only what a result's first screen shows, so that a link's first chart needs less code
 /// and time.
-pub fn build_first_screen_view(file: &RunFile) -> RunView {
+pub fn build_first_screen_view(file: &RunFile, measure: Measure) -> RunView {
     let measured = Measurements::from_run(file);
-    let (mut view, _) = build_overview(file, &measured);
+    let mut measures = vec![Measure::Cluster, measure];
+    measures.dedup();
+    let (mut view, _) = build_overview(file, &measured, &measures);
     if view.seconds.is_empty() {
         add_percentile_curves(file, &measured, &mut view);
     }
+    super::exact_figures::apply_exact_figures(file, &mut view);
+    view
+}
+
+/// Computes only what a comparison shows of a part of a run.
+pub(super) fn build_compared_view(file: &RunFile) -> RunView {
+    let measured = Measurements::from_run(file);
+    let (mut view, _) = build_overview(file, &measured, &Measure::ALL);
+    view.histograms = build_log_histograms(&measured, &[]);
+    [view.cluster_curves, view.response_curves] = [Measure::Cluster, Measure::Response]
+        .map(|measure| percentile_curves(file, &measured, measure, &[], &[]));
     super::exact_figures::apply_exact_figures(file, &mut view);
     view
 }
@@ -67,11 +79,12 @@ fn node_names(file: &RunFile) -> Vec<&str> {
 fn measured_row(
     file: &RunFile,
     measured: &Measurements,
+    measures: &[Measure],
     op: Option<&str>,
     node: Option<&str>,
 ) -> StatsRow {
     let length_s = file.window.measured_s;
-    let row = build_stats_row(measured, RunPhase::Measured, &Measure::ALL, op, node, length_s);
+    let row = build_stats_row(measured, RunPhase::Measured, measures, op, node, length_s);
     apply_reported_figures(file, row)
 }
 
@@ -81,7 +94,11 @@ fn add_percentile_curves(file: &RunFile, measured: &Measurements, view: &mut Run
 }
 
 /// Also returns the cluster latencies of each second.
-fn build_overview(file: &RunFile, measured: &Measurements) -> (RunView, Vec<SparseHistogram>) {
+fn build_overview(
+    file: &RunFile,
+    measured: &Measurements,
+    measures: &[Measure],
+) -> (RunView, Vec<SparseHistogram>) {
     let mut warnings = Vec::new();
     let known = index_by_name(file.operations.iter().map(|o| o.name.as_str()));
     let used: Vec<(String, OperationKind)> = file
@@ -105,7 +122,8 @@ fn build_overview(file: &RunFile, measured: &Measurements) -> (RunView, Vec<Spar
             warnings.push(format!("“{op}” has counts, but this run has no such operation."));
         }
     }
-    let row = |op: Option<&str>, node: Option<&str>| measured_row(file, measured, op, node);
+    let row =
+        |op: Option<&str>, node: Option<&str>| measured_row(file, measured, measures, op, node);
     let nodes = node_names(file);
     let total = row(None, None);
     let headlines = headline_warnings::run_headline_warnings(file, &total);
@@ -335,6 +353,17 @@ pub fn summarize_with_censored(
 /// The index of each name.
 fn index_by_name<'a>(names: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, usize> {
     BTreeMap::from_iter(names.enumerate().map(|(index, name)| (name, index)))
+}
+
+/// A second of a run in progress.
+pub fn build_live_second_view(cell: &PerSecondRecord, file: &RunFile) -> PerSecondView {
+    let kind_medians_us = [OperationKind::Read, OperationKind::Write].map(|kind| {
+        let mut latencies = SparseHistogram::default();
+        let ops = file.operations.iter().filter(|op| op.kind == kind);
+        ops.filter_map(|op| cell.ops.get(&op.name)).for_each(|op| latencies.merge(&op.cluster));
+        u32::try_from(latencies.value_at_quantile(0.5)?).ok()
+    });
+    PerSecondView { kind_medians_us, ..build_second_view(cell, &cell.sum_over_operations()) }
 }
 
 /// A second of a run, with the sum of its operations.

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::selection::RunSelection;
 use super::view::{Measure, OperationKind, PERCENTILES, Percentile};
 use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
-use fwit_stats::sparse::{MAX_BUCKET_INDEX, SparseHistogram};
+use fwit_stats::sparse::SparseHistogram;
 
 /// More points than this overlap in a chart that is half as wide as the page.
 pub const MAX_TIME_BUCKETS: u32 = 200;
@@ -34,8 +34,7 @@ pub struct TimeBucket {
     cluster_us: [Option<u32>; 5],
     /// Response times at [`PERCENTILES`], µs.
     response_us: [Option<u32>; 5],
-    /// Cluster latencies of reads and of writes at [`PERCENTILES`], µs. Only if operations are not
-    /// filtered.
+    /// Cluster latencies of reads and of writes at [`PERCENTILES`], µs.
     by_kind_us: [[Option<u32>; 5]; 2],
     /// The medians below and above [`TimeBuckets::client_gap`], µs.
     #[serde(default)]
@@ -167,10 +166,11 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
         };
         let mut bucket =
             sum_seconds(inside, end_s - f64::from(from), latency, ops, &selection.nodes);
-        if ops.is_none() && latency == BucketLatency::Histograms {
+        if latency == BucketLatency::Histograms {
             bucket.by_kind_us = SPLIT_KINDS.map(|kind| {
                 let names = file.operations.iter().filter(|op| op.kind == kind).map(|op| &op.name);
                 let stats = names
+                    .filter(|name| ops.is_none_or(|ops| ops.contains(name)))
                     .flat_map(|name| inside.iter().filter_map(move |second| second.ops.get(name)));
                 merged_percentiles_us(&stats.map(|op| &op.cluster).collect::<Vec<_>>())
             });
@@ -271,18 +271,19 @@ fn sum_seconds(
 }
 
 fn merged_percentiles_us(histograms: &[&SparseHistogram]) -> [Option<u32>; 5] {
-    if histograms.iter().all(|histogram| histogram.is_empty()) {
-        return [None; 5];
-    }
+    let cells = || histograms.iter().map(|histogram| histogram.bucket_counts());
+    let lowest = cells().filter_map(|cells| Some(cells.first()?.0)).min();
+    let highest = cells().filter_map(|cells| Some(cells.last()?.0)).max();
+    let (Some(lowest), Some(highest)) = (lowest, highest) else { return [None; 5] };
     // A dense array takes linear time, where merging sparse histograms one by one would not.
-    let mut counts = vec![0_u32; usize::from(MAX_BUCKET_INDEX) + 1];
-    for (index, count) in histograms.iter().flat_map(|histogram| histogram.bucket_counts()) {
-        if let Some(sum) = counts.get_mut(usize::from(*index)) {
+    let mut counts = vec![0_u32; usize::from(highest.saturating_sub(lowest)) + 1];
+    for (index, count) in cells().flatten() {
+        if let Some(sum) = counts.get_mut(usize::from(index.saturating_sub(lowest))) {
             *sum = sum.saturating_add(*count);
         }
     }
     let mut merged = SparseHistogram::default();
-    for (index, count) in (0..).zip(counts).filter(|(_, count)| *count > 0) {
+    for (index, count) in (lowest..=highest).zip(counts).filter(|(_, count)| *count > 0) {
         merged.add_to_bucket(index, count);
     }
     PERCENTILES.map(|p| merged.value_at_quantile(p).map(|us| u32::try_from(us).unwrap_or(u32::MAX)))

@@ -1,8 +1,6 @@
-//! Converts the seconds of a run's file for display: by node, and as a heat map.
+//! Converts the seconds of a run's file into a heat map.
 
-use std::collections::BTreeMap;
-
-use super::view::{LatencyHeatMap, NodeSeries};
+use super::view::LatencyHeatMap;
 use fwit_run_file::format::RunFile;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
@@ -11,25 +9,6 @@ const MAX_HEAT_MAP_COLUMNS: usize = 300;
 const ROWS_PER_DECADE: [f64; 4] = [160.0, 80.0, 40.0, 20.0];
 /// Maximum number of rows for the measured time, so that a row has at least two pixels.
 const MAX_HEAT_MAP_ROWS: f64 = 100.0;
-
-/// The per-second series of each node that received requests, in the order of the file's nodes.
-pub(super) fn series_by_node(file: &RunFile) -> Vec<NodeSeries> {
-    let seconds = &file.series.seconds;
-    let mut all: BTreeMap<&str, Vec<[u32; 3]>> = BTreeMap::new();
-    for (i, second) in seconds.iter().enumerate() {
-        for (node, counts) in &second.nodes {
-            let list = all.entry(node).or_insert_with(|| vec![[0; 3]; seconds.len()]);
-            if let Some(entry) = list.get_mut(i) {
-                *entry = *counts;
-            }
-        }
-    }
-    let known = file.nodes.iter().filter_map(|n| {
-        let seconds = all.remove(n.name.as_str())?;
-        Some(NodeSeries { node: n.name.clone(), seconds })
-    });
-    known.collect()
-}
 
 /// A heat map of latencies over time. `times` are those of each second.
 pub(super) fn build_heat_map(

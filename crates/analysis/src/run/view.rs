@@ -256,6 +256,9 @@ pub struct PerSecondView {
     pub waiting: f32,
     /// Cluster latency, µs: p50, p99. `None` without successful requests.
     pub cluster_us: Option<[u32; 2]>,
+    /// The median cluster latency of reads and of writes, µs. Only while the run is live.
+    #[serde(default)]
+    pub kind_medians_us: [Option<u32>; 2],
     /// Response time, µs: p50, p99.
     pub response_us: Option<[u32; 2]>,
     /// Little's law over the five seconds that end with this one; `None` before the run is over.
@@ -273,14 +276,6 @@ pub struct OpSeries {
     pub op: String,
     /// Its seconds, as many as the run has.
     pub seconds: Vec<PerSecondView>,
-}
-
-/// The seconds of the requests to one node, one entry for each of the run's seconds.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct NodeSeries {
-    pub node: String,
-    /// For each second: successes, failures, and the mean cluster latency, µs.
-    pub seconds: Vec<[u32; 3]>,
 }
 
 /// A latency curve over percentiles.
@@ -383,8 +378,6 @@ pub struct RunView {
     #[serde(default)]
     pub outages: Vec<Outage>,
     pub op_seconds: Vec<OpSeries>,
-    /// The seconds of each target node; empty if the file does not have them.
-    pub node_seconds: Vec<NodeSeries>,
     /// Percentile curves of latencies at the cluster: all, each operation, each node.
     pub cluster_curves: Vec<LatencyPercentileCurve>,
     /// Response time curves: all, each operation, each node.
@@ -412,6 +405,11 @@ pub struct RunView {
 }
 
 impl RunView {
+    /// The cluster latencies of its reads or writes.
+    pub fn summary_of_kind(&self, kind: OperationKind) -> Option<&LatencySummary> {
+        self.by_kind.iter().find(|(known, _)| *known == kind).map(|(_, summary)| summary)
+    }
+
     /// The view of a run without measurements.
     pub fn new(file: RunFile) -> RunView {
         RunView {
@@ -427,7 +425,6 @@ impl RunView {
             buckets: TimeBuckets::default(),
             outages: Vec::new(),
             op_seconds: Vec::new(),
-            node_seconds: Vec::new(),
             cluster_curves: Vec::new(),
             response_curves: Vec::new(),
             histograms: Vec::new(),

@@ -115,7 +115,7 @@ pub fn trend(sides: &[Vec<Run>; 2]) -> Statement {
     let trend = RunTrend::from_cards(&Vec::from_iter(&cards), false, |_| LocalTime::default());
     let step = fwit_analysis::judgement::series::main_step(&trend.steps);
     let findings = step.into_iter().flat_map(|step| step.conclusion().findings());
-    Statement::of_judged(Some(trend_headline(&trend)), findings)
+    Statement::of_judged(Some(trend_headline(&trend).text), findings)
 }
 
 /// Each pair's variants, in the order in which they run.

@@ -4,6 +4,8 @@ use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_view_model::charts::groups::ChartedGroups;
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::comparison::figures::Figures;
 
 use super::comparisons::{extract, headline_of, recount};
 use super::*;
@@ -60,8 +62,10 @@ pub fn check(
 fn check_metric(table: &GroupTable, index: usize, logs: &[Log], filter: &Filter) {
     let metric = &table.metrics[index];
     let value = |log: &Log| recount(metric, log, filter);
-    let chart = ChartedGroups { table, rows: &[0, 1], groups: &[0, 1] }
-        .across_number(&[index])
+    let styles = RunStyle::for_names(&table.grouping.names);
+    let figures = &Figures { table, details: None, only_kind: None, styles };
+    let chart = ChartedGroups { figures, rows: vec![0, 1], groups: vec![0, 1] }
+        .across_number(metric, None)
         .unwrap()
         .unwrap();
     let what = format!("{}, {filter:?}", metric.name);

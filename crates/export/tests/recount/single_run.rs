@@ -33,39 +33,34 @@ pub fn check(file: &RunFile, log: &Log, filter: &Filter) {
         },
     );
     let (expected, mut checked) = (log.count(filter), 0);
-    for block in
-        document.lead.iter().chain(document.sections.iter().flat_map(|section| &section.blocks))
-    {
-        match block {
-            Block::Tiles(tiles) => {
-                let ms = |percent| expected.percentile_us(percent).map(|us| us / 1e3);
-                for (tile, value) in tiles.iter().zip([
-                    Some((expected.rate * 100.0).round() / 100.0),
-                    ms(50),
-                    ms(99),
-                    Some(expected.errors()),
-                ]) {
-                    let rounding = value.map_or(0.0, |value| 0.011 / value.max(0.01));
-                    assert_near(
-                        parse(&tile.value),
-                        value,
-                        precision_of(filter) + TEXT_PRECISION + rounding,
-                        tile.name,
-                    );
-                }
-            }
-            Block::Table(table) if table.label == "Latency by operation" => {
-                check_table(table, log, filter);
-            }
-            Block::Table(table) if table.label == "Latency by node" => {
-                check_table(table, log, &Filter::default());
-            }
-            Block::Charts(charts) if checked == 0 => check_charts(charts, &part.run, log, filter),
+    let of_kind = |is_write| log.count(&Filter { is_write: Some(is_write), ..filter.clone() });
+    for tile in document.board.iter().flat_map(|column| &column.tiles) {
+        let ms = |count: &reference::Counted| {
+            count.percentile_us(tile.qualifier[1..].parse().unwrap()).map(|us| us / 1e3)
+        };
+        let value = match tile.name.as_str() {
+            "Throughput" => Some((expected.rate * 100.0).round() / 100.0),
+            "Errors" => Some(expected.errors()),
+            "Reads" | "Writes" if filter.is_write == Some(tile.name == "Reads") => None,
+            "Reads" | "Writes" => ms(&of_kind(tile.name == "Writes")),
+            _ => ms(&expected),
+        };
+        let rounding = value.map_or(0.0, |value| 0.011 / value.max(0.01));
+        let precision = precision_of(filter) + TEXT_PRECISION + rounding;
+        assert_near(parse(&tile.value), value, precision, &format!("{tile:?}, {filter:?}"));
+    }
+    let charts = Vec::from_iter(document.board.iter().filter_map(|column| column.chart.clone()));
+    check_charts(&charts, &part.run, file.series.coarse.is_some(), log, filter);
+    for block in document.sections.iter().flat_map(|section| &section.blocks) {
+        let Block::Table(table) = block else { continue };
+        match table.label.as_str() {
+            "Operations" | "Latency by operation" => check_table(table, log, filter),
+            "Latency by node" => check_table(table, log, &Filter::default()),
             _ => continue,
         }
         checked += 1;
     }
-    assert!(checked >= 3, "the document lacks a block");
+    assert!(checked >= 2, "the document lacks a table");
     check_headline_and_node_load(&run, log);
 }
 
@@ -105,6 +100,7 @@ fn check_table(table: &DocumentTable, log: &Log, filter: &Filter) {
         let expected = log.count(&Filter {
             op: index_in(&OPERATIONS).or(filter.op),
             node: index_in(&NODES).or(filter.node),
+            is_write: index_in(&["Reads", "Writes"]).map(|index| index == 1).or(filter.is_write),
             ..filter.clone()
         });
         let latencies = expected
@@ -138,16 +134,25 @@ fn check_table(table: &DocumentTable, log: &Log, filter: &Filter) {
     }
 }
 
-fn check_charts(charts: &[ChartPanel], part: &RunView, log: &Log, filter: &Filter) {
+fn check_charts(
+    charts: &[ChartPanel],
+    part: &RunView,
+    is_coarse: bool,
+    log: &Log,
+    filter: &Filter,
+) {
     let buckets = &part.buckets;
     let filter = Filter { node: filter.node.filter(|_| !buckets.ignores_nodes), ..filter.clone() };
     let [latencies, rates] = [0, 1].map(|index| {
-        Vec::from_iter(
-            charts[index].chart.as_ref().unwrap().as_ref().unwrap().data_table().rows(0, 1000),
-        )
+        let table = charts[index].chart.as_ref().unwrap().as_ref().map(|chart| chart.data_table());
+        table.map_or_else(Default::default, |table| {
+            (table.headers.clone(), Vec::from_iter(table.rows(0, 1000)))
+        })
     });
-    let (is_approximate, (from_s, to_s)) =
-        (charts[0].note.contains("approximate"), filter.seconds.unwrap_or((0, 1000)));
+    let warmup_s = log.window_ms.map_or(0, |(start_ms, _)| start_ms / 1000);
+    let hidden_s = filter.seconds.map_or(warmup_s, |(from_s, _)| from_s.min(warmup_s));
+    let hidden = buckets.list.iter().filter(|bucket| u64::from(bucket.from_s) < hidden_s).count();
+    let (from_s, to_s) = filter.seconds.unwrap_or((0, 1000));
     let successes = |from_ms, to_ms| {
         Vec::from_iter(
             log.ended_between(&filter, from_ms, to_ms)
@@ -164,7 +169,8 @@ fn check_charts(charts: &[ChartPanel], part: &RunView, log: &Log, filter: &Filte
         0.0,
         "the chart's area",
     );
-    for (index, bucket) in buckets.list.iter().enumerate().rev().skip(1).filter(|_| !is_approximate)
+    for (index, bucket) in
+        buckets.list.iter().enumerate().skip(hidden).rev().skip(1).filter(|_| !is_coarse)
     {
         let inside = successes(
             1000 * u64::from(bucket.from_s),
@@ -172,17 +178,25 @@ fn check_charts(charts: &[ChartPanel], part: &RunView, log: &Log, filter: &Filte
         );
         assert_eq!(bucket.from_s + 1, buckets.list[index + 1].from_s, "a second is missing");
         assert_near(
-            parse(&rates[index][1]),
+            parse(&rates.1[index - hidden][1]),
             Some(inside.len() as f64),
             TEXT_PRECISION,
             "a point of the throughput",
         );
-        if filter.node.is_none() {
+        for (column, line) in latencies.0.iter().enumerate().skip(1) {
+            let kind = match line.as_str() {
+                "reads" | "writes" => Some(line == "writes"),
+                "p50" => None,
+                _ => continue,
+            };
+            let of_kind = Filter { is_write: kind, ..Filter::default() };
+            let requests =
+                Vec::from_iter(inside.iter().filter(|request| of_kind.matches(request)).cloned());
             assert_near(
-                parse(&latencies[index][1]),
-                reference::percentile_us(&inside, 50),
+                parse(&latencies.1[index - hidden][column]),
+                reference::percentile_us(&requests, 50),
                 SECOND_PRECISION + TEXT_PRECISION,
-                "a point of the latency",
+                &format!("a point of {line}, {filter:?}"),
             );
         }
     }

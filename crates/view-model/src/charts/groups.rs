@@ -1,99 +1,89 @@
-//! Charts of grouped runs: curves across a number, latency against throughput, and dot plots.
+//! Charts of grouped runs: curves across a number, latency against throughput, and capacity steps.
 
-use fwit_analysis::judgement::Scope;
+use fwit_analysis::judgement::Metric;
 use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
-use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_analysis::run::columns::ValueUnit;
+use fwit_analysis::run::view::RunView;
 use fwit_chart::axis::ChartAxis;
-use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
-use fwit_chart::strip::{StripChart, StripClient, StripClientGroup, StripRow};
 use fwit_quantities::units::capitalize;
 
-use super::time_series::latency_axis;
+use super::time_series::{extent_of, latency_axis};
 use super::{OptionalChart, some_chart};
 use crate::comparison::change::format_value;
+use crate::comparison::compared_runs::RunStyle;
+use crate::comparison::figures::Figures;
 
-/// The part of a table that fits into one chart. Methods take indexes of metrics with one unit.
-#[derive(Clone, Copy, Debug)]
+/// The part of a table that fits into one chart.
+#[derive(Clone, Debug)]
 pub struct ChartedGroups<'a> {
-    pub table: &'a GroupTable<'a>,
-    pub rows: &'a [usize],
-    pub groups: &'a [usize],
+    pub figures: &'a Figures<'a>,
+    pub rows: Vec<usize>,
+    pub groups: Vec<usize>,
 }
 
 impl ChartedGroups<'_> {
-    fn value(&self, row: usize, group: usize, metric: usize) -> &GroupValue {
-        &self.table.cells[row][group].metrics[metric]
+    fn table(&self) -> &GroupTable<'_> {
+        self.figures.table
     }
 
-    fn title_and_axis(&self, metrics: &[usize]) -> (String, ChartAxis) {
-        let first = &self.table.metrics[metrics[0]];
-        if !first.is_latency() {
-            return (
-                capitalize(&first.name),
-                ChartAxis::linear("requests", AxisQuantity::PerSecond),
-            );
-        }
-        let cells = self.rows.iter().flat_map(|row| &self.table.cells[*row]);
-        (
-            format!("{} latency", first.name.rsplit(' ').next().unwrap_or_default()),
-            latency_axis(cells.flat_map(|cell| {
-                metrics.iter().filter_map(|metric| cell.metrics[*metric].typical)
-            })),
-        )
+    fn curve(&self, group: usize, points: Vec<CurvePoint>) -> Curve {
+        let style: &RunStyle = &self.figures.styles[group];
+        Curve { label: style.name.clone(), color: style.color(), is_dashed: false, points }
     }
 
-    /// `reads` or `writes` after a label, if the metric is for one of them.
-    fn with_kind(&self, label: &str, metric: usize) -> String {
-        match self.table.metrics[metric].scope {
-            Scope::Kind(OperationKind::Read) => format!("{label}: reads"),
-            Scope::Kind(_) => format!("{label}: writes"),
-            _ => label.into(),
-        }
+    /// Of the typical values of these metrics.
+    pub fn extent(&self, metrics: &[Metric]) -> Option<[f64; 2]> {
+        let cells =
+            self.rows.iter().flat_map(|row| self.groups.iter().map(move |group| (*row, *group)));
+        let values = cells.flat_map(|(row, group)| {
+            metrics.iter().map(move |metric| self.figures.value(row, group, metric))
+        });
+        extent_of(values.filter_map(|value| value.typical))
     }
 
     /// `position` gives the x value and its label for a row and a group.
-    fn curves(
+    fn chart(
         &self,
-        metrics: &[usize],
+        title: &str,
+        x_axis: ChartAxis,
+        metric: &Metric,
+        extent: Option<[f64; 2]>,
         position: &dyn Fn(usize, usize) -> Option<(f64, String)>,
-    ) -> Vec<Curve> {
-        let mut curves = Vec::new();
-        for (color, group) in self.groups.iter().enumerate() {
-            for metric in metrics {
-                let point = |row: &usize| {
-                    let ((x, label), value) =
-                        (position(*row, *group)?, self.value(*row, *group, *metric));
-                    Some(CurvePoint {
-                        x,
-                        y: value.typical.unwrap_or(f64::NAN),
-                        range: value.range().filter(|_| value.values.len() > 1),
-                        label,
-                    })
-                };
-                // A failed group interrupts its line; one that was not run does not.
-                let points = self
-                    .rows
-                    .iter()
-                    .filter(|row| !self.table.grouping.rows[**row].runs[*group].is_empty())
-                    .filter_map(point)
-                    .collect();
-                curves.push(Curve {
-                    label: self.with_kind(&self.table.grouping.names[*group], *metric),
-                    color: ColorName::for_series(color),
-                    is_dashed: self.table.metrics[*metric].scope
-                        == Scope::Kind(OperationKind::Read),
-                    points,
-                });
-            }
-        }
-        curves
+    ) -> Result<OptionalChart, ChartError> {
+        let curve = |group: &usize| {
+            let point = |row: &usize| {
+                let (x, label) = position(*row, *group)?;
+                let value: GroupValue = self.figures.value(*row, *group, metric);
+                let range = value.range().filter(|_| value.values.len() > 1);
+                Some(CurvePoint { x, y: value.typical.unwrap_or(f64::NAN), range, label })
+            };
+            // A failed group interrupts its line; one that was not run does not.
+            let rows = self
+                .rows
+                .iter()
+                .filter(|row| !self.table().grouping.rows[**row].runs[*group].is_empty());
+            self.curve(*group, rows.filter_map(point).collect())
+        };
+        let y_axis = match metric.unit {
+            ValueUnit::Micros => latency_axis(extent),
+            ValueUnit::Share => ChartAxis::linear("errors", AxisQuantity::Fraction),
+            _ => ChartAxis::linear("requests", AxisQuantity::PerSecond),
+        };
+        let chart =
+            LineChart::from_curves(title, x_axis, y_axis, self.groups.iter().map(curve).collect())?;
+        Ok(some_chart(chart.with_y_extent(extent)))
     }
 
-    pub fn across_number(&self, metrics: &[usize]) -> Result<OptionalChart, ChartError> {
-        let (grouping, (title, y_axis)) = (self.table.grouping, self.title_and_axis(metrics));
+    /// The y axis includes `extent`.
+    pub fn across_number(
+        &self,
+        metric: &Metric,
+        extent: Option<[f64; 2]>,
+    ) -> Result<OptionalChart, ChartError> {
+        let grouping = self.table().grouping;
         let across = grouping.across.as_deref().unwrap_or_default();
         let positions =
             Vec::from_iter(self.rows.iter().filter_map(|row| grouping.rows[*row].position));
@@ -102,83 +92,39 @@ impl ChartedGroups<'_> {
             across,
             AxisQuantity::Plain,
         );
-        let x_axis = ChartAxis { ticks: positions, ..x_axis };
-        let curves = self.curves(metrics, &|row, _| {
+        let title = format!("{} by {across}", capitalize_metric(metric));
+        self.chart(&title, ChartAxis { ticks: positions, ..x_axis }, metric, extent, &|row, _| {
             Some((grouping.rows[row].position?, grouping.rows[row].label.clone()))
-        });
-        LineChart::from_curves(&format!("{title} by {across}"), x_axis, y_axis, curves)
-            .map(some_chart)
+        })
     }
 
     pub fn against_throughput(
         &self,
-        metrics: &[usize],
-        throughput: usize,
+        metric: &Metric,
+        throughput: &Metric,
     ) -> Result<OptionalChart, ChartError> {
-        let (title, y_axis) = self.title_and_axis(metrics);
-        let curves = self.curves(metrics, &|row, group| {
-            let rate = self.value(row, group, throughput).typical?;
+        let title = format!("{} against throughput", capitalize_metric(metric));
+        let x_axis = ChartAxis::linear("throughput", AxisQuantity::PerSecond);
+        let extent = self.extent(std::slice::from_ref(metric));
+        self.chart(&title, x_axis, metric, extent, &|row, group| {
+            let rate = self.figures.value(row, group, throughput).typical?;
             Some((
                 rate,
                 format!(
                     "{} at {}",
-                    format_value(&self.table.metrics[throughput], rate),
-                    self.table.grouping.rows[row].label
+                    format_value(throughput, rate),
+                    self.table().grouping.rows[row].label
                 ),
             ))
-        });
-        LineChart::from_curves(
-            &format!("{title} against throughput"),
-            ChartAxis::linear("throughput", AxisQuantity::PerSecond),
-            y_axis,
-            curves,
-        )
-        .map(some_chart)
-    }
-
-    /// One dot per run. A table with one row gets a line for each group instead.
-    pub fn dot_plot(&self, metrics: &[usize]) -> Result<OptionalChart, ChartError> {
-        let (grouping, (title, axis)) = (self.table.grouping, self.title_and_axis(metrics));
-        let (mut dots, mut lines) = (Vec::new(), Vec::<StripRow>::new());
-        for metric in metrics {
-            for row in self.rows {
-                for (color, group) in self.groups.iter().enumerate() {
-                    let label = self.with_kind(
-                        if grouping.rows.len() > 1 {
-                            &grouping.rows[*row].label
-                        } else {
-                            &grouping.names[*group]
-                        },
-                        *metric,
-                    );
-                    let mut line = lines
-                        .pop_if(|last| last.label == label)
-                        .unwrap_or(StripRow { label, means: vec![f64::NAN; dots.len()] });
-                    line.means.extend(&self.value(*row, *group, *metric).values);
-                    dots.resize(
-                        line.means.len(),
-                        StripClient { label: line.label.clone(), group: color },
-                    );
-                    lines.push(line);
-                }
-            }
-        }
-        lines.iter_mut().for_each(|line| line.means.resize(dots.len(), f64::NAN));
-        let groups = self.groups.iter().enumerate().map(|(color, group)| StripClientGroup {
-            label: grouping.names[*group].clone(),
-            color: ColorName::for_series(color),
-        });
-        StripChart::new(&format!("{title} (one dot per run)"), axis, groups.collect(), dots, lines)
-            .map(|chart| some_chart(chart.with_dot_noun("run")))
+        })
     }
 
     /// The steps of the capacity searches in the first row.
     pub fn capacity_curves(&self, runs: &[&RunView]) -> Result<OptionalChart, ChartError> {
-        let curve = |(color, group): (usize, &usize)| {
-            let searches = self.table.grouping.rows[self.rows[0]].runs[*group]
-                .iter()
-                .filter_map(|run| runs[*run].file.capacity.as_ref());
-            let steps = searches
+        let curve = |group: &usize| {
+            let members = self.table().grouping.rows[self.rows[0]].runs[*group].iter();
+            let steps = members
+                .filter_map(|run| runs[*run].file.capacity.as_ref())
                 .flat_map(|search| &search.steps)
                 .filter(|step| step.p99_us > 0 && step.rate_per_s.is_finite());
             let mut points = Vec::from_iter(steps.map(|step| CurvePoint {
@@ -188,19 +134,23 @@ impl ChartedGroups<'_> {
                 label: AxisQuantity::PerSecond.format_value(step.rate_per_s),
             }));
             points.sort_by(|a, b| a.x.total_cmp(&b.x).then(a.y.total_cmp(&b.y)));
-            Curve {
-                label: self.table.grouping.names[*group].clone(),
-                color: ColorName::for_series(color),
-                is_dashed: false,
-                points,
-            }
+            self.curve(*group, points)
         };
         LineChart::from_curves(
             "p99 latency by rate",
             ChartAxis::linear("requests", AxisQuantity::PerSecond),
             ChartAxis::log("latency", AxisQuantity::Micros),
-            self.groups.iter().enumerate().map(curve).collect(),
+            self.groups.iter().map(curve).collect(),
         )
         .map(some_chart)
+    }
+}
+
+/// `Read p50`, but `p99`.
+pub fn capitalize_metric(metric: &Metric) -> String {
+    if metric.is_latency() && metric.name.starts_with('p') {
+        metric.name.clone()
+    } else {
+        capitalize(&metric.name)
     }
 }

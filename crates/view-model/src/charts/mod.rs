@@ -6,21 +6,18 @@
 pub mod distributions;
 pub mod groups;
 pub mod over_time;
-pub mod shift;
-pub(crate) mod strip_chart;
 pub(crate) mod time_series;
 
 use std::sync::Arc;
 
-use self::shift::confidence_band;
-pub use self::strip_chart::client_strip_chart;
 pub use self::time_series::{
-    TimelineMarks, concurrency_chart, littles_law_chart, live_latency_chart, live_throughput_chart,
-    p50_by_operation_chart, planned_rate_chart, time_series_measure, without_partial_last_second,
+    LiveCharts, TimelineMarks, concurrency_chart, time_series_measure, without_partial_last_second,
 };
 use self::time_series::{operation_color, title_with_measure};
 use crate::comparison::compared_runs::RunStyle;
-use fwit_analysis::run::intervals::ComparisonIntervals;
+use fwit_analysis::run::intervals::{
+    ComparisonIntervals, INTERVAL_QUANTILES, RunIntervalEstimates,
+};
 use fwit_analysis::run::view::{self, Measure, PerSecondView, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
@@ -96,7 +93,9 @@ pub fn run_percentile_chart(
     let all = curves_for_measure(run, measure).iter().filter(|c| c.count > 0);
     let title = title_with_measure("Latency by percentile", run.file.source.is_some(), measure);
     if grouping == CurveGrouping::Operation {
-        let selected_curves = all.filter(|c| c.node.is_none());
+        // The curve of the only operation is that of all.
+        let selected_curves =
+            all.filter(|c| c.node.is_none() && (c.op.is_none() || run.by_op.len() > 1));
         return build_percentile_chart(
             &title,
             selected_curves.map(|c| (operation_color(run, c.op.as_deref()), c)),
@@ -176,15 +175,14 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
     Ok(some_chart(chart.with_annotations(TimelineMarks::from_run(run).to_time_annotations())))
 }
 
-/// The distribution of latencies, of all operations or of one, with its modes.
-pub fn latency_histogram(run: &RunView, op: Option<&str>) -> Result<OptionalChart, ChartError> {
-    let color = if op.is_some() { operation_color(run, op) } else { ColorName::Muted };
-    let title = "Latency distribution";
-    let Some(h) = run.histograms.iter().find(|h| h.op.as_deref() == op) else { return Ok(None) };
+/// The distribution of latencies, with its modes.
+pub fn latency_histogram(run: &RunView) -> Result<OptionalChart, ChartError> {
+    let (title, color) = ("Latency distribution", RunStyle::for_run(run).color());
+    let Some(h) = run.histograms.iter().find(|h| h.op.is_none()) else { return Ok(None) };
     if h.counts.iter().all(|c| *c == 0) {
         return Ok(None);
     }
-    let label = op.unwrap_or("all operations").to_string();
+    let label = "requests".into();
     let spreads = vec![HistogramSeries { label, color, counts: h.counts.clone() }];
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
     let chart =
@@ -235,6 +233,41 @@ pub fn comparison_percentile_chart(
     Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles)))
 }
 
+/// The lower and upper edge of a curve's confidence band. Between percentiles that have a
+/// confidence interval, the band is interpolated log-linearly.
+fn confidence_band(ranks: &[f64], values: &[f64], run: &RunIntervalEstimates) -> [Vec<f64>; 2] {
+    let known: Vec<(f64, f64, f64)> = INTERVAL_QUANTILES
+        .iter()
+        .zip(&run.at)
+        .filter_map(|(p, s)| {
+            s.filter(|s| s.value > 0.0).map(|s| (*p, s.low / s.value, s.high / s.value))
+        })
+        .collect();
+    let mut out = [Vec::with_capacity(ranks.len()), Vec::with_capacity(ranks.len())];
+    for (p, value) in ranks.iter().zip(values) {
+        let after = known.partition_point(|k| k.0 < *p);
+        let (low, high) = match (after.checked_sub(1).and_then(|i| known.get(i)), known.get(after))
+        {
+            (Some(a), Some(b)) => {
+                let t = (p - a.0) / (b.0 - a.0);
+                (a.1.powf(1.0 - t) * b.1.powf(t), a.2.powf(1.0 - t) * b.2.powf(t))
+            }
+            (None, Some(b)) if b.0 <= *p => (b.1, b.2),
+            _ => (f64::NAN, f64::NAN),
+        };
+        // The curve has steps, but the band is smooth. The band is widened to include the curve.
+        out[0].push((value * low).min(*value));
+        out[1].push((value * high).max(*value));
+        if low.is_nan() {
+            out.iter_mut().for_each(|side| {
+                side.pop();
+                side.push(f64::NAN);
+            });
+        }
+    }
+    out
+}
+
 /// Groups of clients leave the first two colours to compared runs.
 pub(crate) const FIRST_GROUP_COLOR: usize = 2;
 
@@ -242,9 +275,7 @@ pub(crate) const FIRST_GROUP_COLOR: usize = 2;
 mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{
-        ClientOpStats, LatencyHeatMap, LogHistogram, VirtualClientView,
-    };
+    use fwit_analysis::run::view::{LatencyHeatMap, LogHistogram};
 
     fn run_with_chart_data(id: &str) -> RunView {
         let mut run = sample_run_view(id, 1.0);
@@ -265,14 +296,6 @@ mod tests {
         };
         run.cluster_curves =
             vec![curve(None, None), curve(Some("get"), None), curve(None, Some("n1"))];
-        run.clients = ["n1", "n2"]
-            .map(|home| VirtualClientView {
-                name: format!("of {home}"),
-                home: home.into(),
-                ops: vec![ClientOpStats { count: 3, mean_us: 5.0, sd_us: 1.0 }],
-                ..VirtualClientView::default()
-            })
-            .to_vec();
         run.heat =
             LatencyHeatMap { column_s: 1, edges_us: vec![1.0, 2.0, 4.0], counts: vec![1, 0, 2, 3] };
         run.histograms = vec![LogHistogram {
@@ -287,17 +310,14 @@ mod tests {
     #[test]
     fn empty_run_has_no_charts_and_no_errors() {
         let run = sample_run_view("a", 1.0);
-        assert!(p50_by_operation_chart(&run, Measure::Cluster).unwrap().is_none());
         assert!(
             run_percentile_chart(&run, Measure::Cluster, CurveGrouping::Operation)
                 .unwrap()
                 .is_none()
         );
         assert!(
-            latency_heatmap(&run).unwrap().is_none()
-                && latency_histogram(&run, None).unwrap().is_none()
+            latency_heatmap(&run).unwrap().is_none() && latency_histogram(&run).unwrap().is_none()
         );
-        assert!(client_strip_chart(&run).unwrap().is_none());
     }
 
     #[test]
@@ -306,24 +326,16 @@ mod tests {
         let legend =
             |d: OptionalChart| d.unwrap().legend().into_iter().map(|e| e.label).collect::<Vec<_>>();
         assert_eq!(
-            legend(
-                live_throughput_chart(&run.seconds, TimelineMarks::from_run(&run), 30.0).unwrap()
-            )[..1],
-            ["successful"]
-        );
-        assert_eq!(
             legend(run_percentile_chart(&run, Measure::Cluster, CurveGrouping::Operation).unwrap())
-                [..2],
-            ["all", "get"]
+                [..1],
+            ["all"]
         );
         assert_eq!(
             legend(run_percentile_chart(&run, Measure::Cluster, CurveGrouping::Node).unwrap())[..1],
             ["n1"]
         );
-        assert_eq!(legend(client_strip_chart(&run).unwrap())[..2], ["at n1", "at n2"]);
         assert!(
-            latency_heatmap(&run).unwrap().is_some()
-                && latency_histogram(&run, None).unwrap().is_some()
+            latency_heatmap(&run).unwrap().is_some() && latency_histogram(&run).unwrap().is_some()
         );
     }
 
@@ -334,5 +346,24 @@ mod tests {
         assert_eq!(c.values.last(), Some(&950.0));
         assert!(c.ranks.last().is_some_and(|r| *r < 1.0 && *r > 0.999));
         assert!(c.ranks.windows(2).all(|w| w[0] < w[1]));
+    }
+
+    #[test]
+    fn band_exists_only_between_known_percentiles() {
+        let estimate = fwit_analysis::run::intervals::IntervalEstimate {
+            value: 100.0,
+            low: 80.0,
+            high: 125.0,
+        };
+        let at = INTERVAL_QUANTILES.iter().map(|p| (*p <= 0.9).then_some(estimate));
+        let run = RunIntervalEstimates { at: at.collect(), ..RunIntervalEstimates::default() };
+        let [low, high] =
+            confidence_band(&[0.01, 0.1, 0.45, 0.9, 0.99], &[10.0, 10.0, 50.0, 90.0, 200.0], &run);
+        assert!(low[0].is_nan() && high[4].is_nan());
+        assert!(
+            (low[2] - 40.0).abs() < 1e-9
+                && (high[3] - 112.5).abs() < 1e-9
+                && (low[1] - 8.0).abs() < 1e-9
+        );
     }
 }

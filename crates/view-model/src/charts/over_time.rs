@@ -1,63 +1,40 @@
-//! The two charts at the top of every result and comparison: latency and throughput over time.
+//! The charts over time of results and comparisons: latency, throughput and errors.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use fwit_analysis::run::time_buckets::{BucketLatency, TimeBucket, end_of_complete_seconds};
-use fwit_analysis::run::view::{HealthVerdict, Measure, OperationKind, Percentile, RunView};
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::time_buckets::{
+    BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds,
+};
+use fwit_analysis::run::view::{
+    HealthVerdict, Measure, OperationKind, Percentile, PercentileVisibility, RunView,
+    percentile_visibility,
+};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::line::{Level, LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
-use super::time_series::P99_COLOR;
-use super::time_series::{TimelineMarks, latency_axis, time_series_measure};
-use super::{OptionalChart, some_chart};
+use super::some_chart;
+use super::time_series::{TimelineMarks, extent_of, latency_axis, time_series_measure};
 use crate::comparison::compared_runs::RunStyle;
+use crate::document::ChartWithNote;
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
 use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
 
-/// A chart, and where it deviates from the filter because a file lacks the detail.
-pub type ChartWithNote = (Result<OptionalChart, ChartError>, String);
-
 /// A run in a chart over time.
 #[derive(Clone, Copy, Debug)]
-pub struct ChartedRun<'a> {
+struct ChartedRun<'a> {
     /// Provides the length and the events.
-    pub whole: &'a RunView,
+    whole: &'a RunView,
     /// Provides the time buckets.
-    pub selected: &'a RunView,
-    /// `None` if the run is shown alone.
-    pub style: Option<&'a RunStyle>,
+    selected: &'a RunView,
+    style: &'a RunStyle,
     /// The second of the run at which the time axis is 0.
-    pub origin_s: u32,
-}
-
-impl ChartedRun<'_> {
-    fn line(
-        &self,
-        label: &str,
-        color: ColorName,
-        value: impl Fn(&TimeBucket) -> Option<f64>,
-    ) -> Line {
-        let point = |bucket: &TimeBucket| {
-            let point = Point {
-                value: value(bucket)?,
-                range: None,
-                has_idle_second: bucket.has_idle_second && bucket.length_s > 1,
-            };
-            Some((bucket.from_s.checked_sub(self.origin_s)?, point))
-        };
-        Line {
-            label: label.into(),
-            color,
-            is_secondary: false,
-            line_style: self.style.map_or(color.series_index_or(3), |style| style.line_style),
-            points: self.selected.buckets.list.iter().filter_map(point).collect(),
-        }
-    }
+    origin_s: u32,
 }
 
 struct Line {
@@ -77,32 +54,6 @@ struct Point {
     has_idle_second: bool,
 }
 
-/// Two runs get separate lines for reads and writes if these differ by this factor in one of them.
-/// Their common percentile would then hide a change of either.
-const MIN_SPLIT_RATIO: f64 = 1.5;
-
-fn should_split_by_kind(runs: &[ChartedRun], percentile: Percentile) -> bool {
-    let has_both = |run: &ChartedRun| {
-        let has = |kind| {
-            run.selected
-                .buckets
-                .list
-                .iter()
-                .any(|b| b.percentile_of_kind_us(kind, percentile).is_some())
-        };
-        OPERATION_KINDS.iter().all(|(kind, _)| has(*kind))
-    };
-    let differs = |run: &ChartedRun| {
-        let medians = || {
-            run.selected.by_kind.iter().map(|(_, summary)| summary.at_us[Percentile::P50] as f64)
-        };
-        medians().any(|slow| medians().any(|fast| slow >= MIN_SPLIT_RATIO * fast))
-    };
-    runs.chunk_by(|a, b| a.style == b.style).count() == 2
-        && runs.iter().all(has_both)
-        && runs.iter().any(differs)
-}
-
 /// The kind of operations whose requests the buckets split between the run's two groups of clients.
 fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
     let ((kind, cut_us), [fast, slow]) =
@@ -118,166 +69,354 @@ fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
     .then_some(kind)
 }
 
-/// Reads are dashed. The median of two groups of clients would jump between them, so each gets a
-/// line.
-fn lines_by_kind(run: &ChartedRun, percentile: Percentile, shows_groups: bool) -> Vec<Line> {
-    let (prefix, color) = run.style.map_or((String::new(), ColorName::for_series(0)), |style| {
-        (format!("{}: ", style.name), style.color())
-    });
-    let mut lines = Vec::new();
-    for (kind, name) in OPERATION_KINDS {
-        let mut add =
-            |place: &str, marker_offset: usize, value: &dyn Fn(&TimeBucket) -> Option<u32>| {
-                let line = run.line(&format!("{prefix}{name}{place}"), color, |bucket| {
-                    value(bucket).map(f64::from)
-                });
-                lines.push(Line {
-                    is_secondary: kind == OperationKind::Read,
-                    line_style: line.line_style + marker_offset,
-                    ..line
-                });
-            };
-        if !shows_groups || group_cut(run) != Some(kind) {
-            add("", 0, &|bucket| bucket.percentile_of_kind_us(kind, percentile));
-            continue;
-        }
-        // The seconds have no histogram per node, so the lines must not claim one.
-        for (side, label) in [", fast", ", slow"].into_iter().enumerate() {
-            add(label, 2 * side, &|bucket| bucket.group_medians_us[side]);
-        }
-    }
-    lines.retain(|line| !line.points.is_empty());
-    lines
-}
-
-/// One line per compared run, or one for its reads and one for its writes. A single run at p50 also
-/// has its p99.
-pub fn latency_over_time(
-    runs: &[ChartedRun],
+/// One run, or several on a common time axis.
+#[derive(Debug)]
+pub struct TimeCharts<'a> {
+    runs: Vec<ChartedRun<'a>>,
     measure: Measure,
     percentile: Percentile,
-) -> ChartWithNote {
-    let measure = time_series_measure(measure);
-    let is_mean = |run: &ChartedRun| run.selected.buckets.latency == BucketLatency::Mean;
-    let has_means = runs.iter().any(is_mean);
-    let (mut lines, mut notes) = (Vec::new(), ignored_filter_notes(runs));
-    let shows_groups = measure == Measure::Cluster
-        && percentile == Percentile::P50
-        && runs.len() <= 2
-        && runs.iter().any(|run| group_cut(run).is_some());
-    let is_split =
-        shows_groups || measure == Measure::Cluster && should_split_by_kind(runs, percentile);
-    for run in runs {
-        if is_split && (run.selected.by_kind.len() > 1 || group_cut(run).is_some()) {
-            lines.extend(lines_by_kind(run, percentile, shows_groups));
-            continue;
+    /// The warm-up is left out unless the selected seconds include it.
+    from_s: u32,
+}
+
+impl<'a> TimeCharts<'a> {
+    /// `runs` are the parts of `whole_runs` that `selection` names. Repeats have the same style.
+    pub fn new(
+        runs: &[&'a RunView],
+        whole_runs: &[&'a RunView],
+        styles: &'a [RunStyle],
+        selection: &RunSelection,
+        measure: Measure,
+        percentile: Percentile,
+    ) -> TimeCharts<'a> {
+        let axis = CommonTimeAxis::new(whole_runs.iter().map(|run| &run.file));
+        let runs = whole_runs.iter().zip(runs).zip(styles).map(|((whole, selected), style)| {
+            ChartedRun { whole, selected, style, origin_s: axis.origin_s(&whole.file) }
+        });
+        let from_s =
+            selection.seconds.map_or(axis.warmup_s, |(from_s, _)| from_s.min(axis.warmup_s));
+        TimeCharts {
+            runs: runs.collect(),
+            measure: time_series_measure(measure),
+            percentile,
+            from_s,
         }
-        let percentiles: &[Percentile] = match (run.style, percentile) {
-            (None, Percentile::P50) if !has_means => &[Percentile::P50, Percentile::P99],
-            _ => std::slice::from_ref(&percentile),
+    }
+
+    pub fn has_data(&self) -> bool {
+        self.runs.iter().any(|run| !run.whole.seconds.is_empty())
+    }
+
+    /// Whether nodes are selected, for which files have only the mean of all operations.
+    pub fn has_only_means(&self) -> bool {
+        self.runs.iter().any(|run| run.selected.buckets.latency == BucketLatency::Mean)
+    }
+
+    fn line(
+        &self,
+        run: &ChartedRun,
+        label: &str,
+        value: &dyn Fn(&TimeBucket) -> Option<f64>,
+    ) -> Line {
+        let point = |bucket: &TimeBucket| {
+            let t_s = bucket.from_s.checked_sub(run.origin_s).filter(|t_s| *t_s >= self.from_s)?;
+            let has_idle_second = bucket.has_idle_second && bucket.length_s > 1;
+            Some((t_s, Point { value: value(bucket)?, range: None, has_idle_second }))
         };
-        for (index, p) in percentiles.iter().enumerate() {
-            let value = |bucket: &TimeBucket| {
-                if has_means {
-                    bucket.mean_us
-                } else {
-                    bucket.percentile_us(measure, *p).map(f64::from)
-                }
+        Line {
+            label: label.into(),
+            color: run.style.color(),
+            is_secondary: false,
+            line_style: run.style.line_style,
+            points: run.selected.buckets.list.iter().filter_map(point).collect(),
+        }
+    }
+
+    /// A line is drawn only if its tile has a value. The median of two groups of clients would jump
+    /// between them, so each gets a line.
+    fn latency_lines(
+        &self,
+        run: &ChartedRun,
+        label: &str,
+        kind: Option<OperationKind>,
+        percentile: Percentile,
+    ) -> Vec<Line> {
+        if self.has_only_means() {
+            return Vec::from_iter(
+                kind.is_none().then(|| self.line(run, label, &|bucket| bucket.mean_us)),
+            );
+        }
+        let summary = match kind {
+            Some(kind) => run.selected.summary_of_kind(kind),
+            None => Some(run.selected.total.latency(self.measure)),
+        };
+        let count = summary.map_or(0, |summary| summary.count_including_censored());
+        if percentile_visibility(percentile.quantile(), count) == PercentileVisibility::Hidden {
+            return Vec::new();
+        }
+        let has_groups = percentile == Percentile::P50
+            && self.runs.len() <= 2
+            && kind.is_some()
+            && group_cut(run) == kind;
+        if has_groups {
+            let line = |side: usize, clients| {
+                self.line(run, &format!("{label}, {clients}"), &|bucket| {
+                    bucket.group_medians_us[side].map(f64::from)
+                })
             };
-            let own_label = if has_means { "mean".into() } else { percentile_label(*p) };
-            lines.push(match run.style {
-                Some(style) => run.line(&style.name, style.color(), value),
-                None => run.line(&own_label, [ColorName::for_series(0), P99_COLOR][index], value),
-            });
+            return vec![
+                line(0, "fast clients"),
+                Line { is_secondary: true, ..line(1, "slow clients") },
+            ];
         }
-        let buckets = &run.selected.buckets;
-        let has_successes = buckets.list.iter().any(|bucket| bucket.successes_per_s > 0.0);
-        if has_successes && lines.last().is_some_and(|line| line.points.is_empty()) {
-            notes.push(format!("{} lacks this latency over time.", file_name(run)));
-        } else if has_successes
-            && buckets.latency == BucketLatency::HighestReported
-            && buckets.width_s > 1
-        {
-            notes.push(format!(
-                "{} has no histograms: each point is its slowest second.",
-                file_name(run)
-            ));
-        }
-    }
-    if has_means {
-        notes.push("For one node, files have only the mean cluster latency over time.".into());
-    }
-    if runs.iter().any(|run| run.whole.file.series.coarse.is_some()) {
-        notes.push("The points are approximate, because they come from a link.".into());
-    }
-    let mut title = match runs {
-        _ if has_means => "Mean latency over time".to_string(),
-        [ChartedRun { style: None, .. }] if !is_split => "Latency over time".into(),
-        _ => format!("{} latency over time", percentile_label(percentile)),
-    };
-    if measure == Measure::Response && !has_means {
-        title += " (response time)";
-    }
-    let axis =
-        latency_axis(lines.iter().flat_map(|line| line.points.values()).map(|point| point.value));
-    notes.dedup();
-    (build_chart(&title, axis, runs, &lines, false), notes.join(" "))
-}
-
-/// Successful requests per second, and failed ones if there are any.
-pub fn throughput_over_time(runs: &[ChartedRun]) -> ChartWithNote {
-    let mut lines = Vec::new();
-    for run in runs {
-        let (successes, errors) = (
-            |b: &TimeBucket| Some(b.successes_per_s),
-            |b: &TimeBucket| (b.errors_per_s > 0.0).then_some(b.errors_per_s),
-        );
-        let (successes, errors) = match run.style {
-            Some(style) => (
-                run.line(&style.name, style.color(), successes),
-                Line {
-                    is_secondary: true,
-                    ..run.line(&format!("{}: errors", style.name), ColorName::Bad, errors)
-                },
-            ),
-            None => (
-                run.line("successful", ColorName::for_series(0), successes),
-                run.line("errors", ColorName::Bad, errors),
-            ),
+        let value = |bucket: &TimeBucket| match kind {
+            Some(kind) => bucket.percentile_of_kind_us(kind, percentile),
+            None => bucket.percentile_us(self.measure, percentile),
         };
-        lines.push(successes);
-        if !errors.points.is_empty() {
-            lines.push(errors);
-        }
+        vec![self.line(run, label, &|bucket| value(bucket).map(f64::from))]
     }
-    let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
-    (build_chart("Throughput", axis, runs, &lines, true), ignored_filter_notes(runs).join(" "))
-}
 
-fn file_name(run: &ChartedRun) -> String {
-    run.style.map_or("The file".into(), |style| format!("“{}”", style.name))
-}
-
-fn ignored_filter_notes(runs: &[ChartedRun]) -> Vec<String> {
-    let mut notes = Vec::new();
-    for run in runs {
-        let buckets = &run.selected.buckets;
-        if run.whole.seconds.is_empty() {
-            notes.push(format!("{} has no data over time.", file_name(run)));
-        } else if buckets.ignores_operations {
-            notes.push(format!(
-                "{} lacks single operations over time, so all are shown.",
-                file_name(run)
-            ));
+    /// For one run: its reads and writes, or else the chosen percentile, with p99 above the median.
+    pub fn latency_of_run(&self, is_split: bool, level: Option<&Level>) -> ChartWithNote {
+        let run = &self.runs[0];
+        let of_kinds = OPERATION_KINDS.iter().rev().filter(|_| is_split);
+        let mut lines =
+            Vec::from_iter(of_kinds.flat_map(|(kind, name)| {
+                self.latency_lines(run, name, Some(*kind), self.percentile)
+            }));
+        if self.has_only_means() {
+            lines = self.latency_lines(run, "mean", None, self.percentile);
+        } else if !is_split || run.selected.by_kind.is_empty() {
+            let lines_at = |percentile| {
+                self.latency_lines(run, &percentile_label(percentile), None, percentile)
+            };
+            lines = lines_at(self.percentile);
+            let tail = if self.percentile == Percentile::P50 {
+                lines_at(Percentile::P99)
+            } else {
+                Vec::new()
+            };
+            lines.extend(tail.into_iter().map(|line| Line { is_secondary: true, ..line }));
         }
+        let extent = extent_of(lines.iter().flat_map(Line::values));
+        self.latency_chart("Latency over time", &lines, extent, &|chart| {
+            chart.with_label_margin(true).with_level(level.cloned())
+        })
     }
-    if runs.iter().any(|run| run.selected.buckets.ignores_nodes && !run.whole.seconds.is_empty()) {
-        notes.push(
-            "All nodes are shown: the data over time is not split by node for this filter.".into(),
+
+    /// One chart for each kind of operations, or for all of them, on one scale.
+    pub fn latency_of_kinds(&self, kinds: &[Option<OperationKind>]) -> Vec<ChartWithNote> {
+        let lines = Vec::from_iter(kinds.iter().map(|kind| {
+            let lines = self
+                .runs
+                .iter()
+                .flat_map(|run| self.latency_lines(run, &run.style.name, *kind, self.percentile));
+            Vec::from_iter(lines)
+        }));
+        let extent = extent_of(lines.iter().flatten().flat_map(Line::values));
+        let chart = |(kind, lines): (&Option<OperationKind>, &Vec<Line>)| {
+            let title = match kind {
+                None => "Latency over time",
+                Some(OperationKind::Read) => "Read latency over time",
+                Some(_) => "Write latency over time",
+            };
+            self.latency_chart(title, lines, extent, &|chart| chart.with_y_extent(extent))
+        };
+        kinds.iter().zip(&lines).map(chart).collect()
+    }
+
+    fn latency_chart(
+        &self,
+        title: &str,
+        lines: &[Line],
+        extent: Option<[f64; 2]>,
+        adjust: &dyn Fn(LineChart) -> LineChart,
+    ) -> ChartWithNote {
+        let mut notes = self.ignored_filter_notes();
+        if lines.iter().all(|line| line.points.is_empty()) {
+            let note = match lines {
+                _ if self.has_only_means() => "For single nodes, see Nodes and clients.".into(),
+                [] => format!(
+                    "Too few successful requests for {}.",
+                    percentile_label(self.percentile)
+                ),
+                _ => format!("The files have no {} over time.", percentile_label(self.percentile)),
+            };
+            return (Ok(None), note);
+        }
+        for run in &self.runs {
+            let buckets = &run.selected.buckets;
+            if buckets.latency == BucketLatency::HighestReported && buckets.width_s > 1 {
+                notes.push(format!("Each point of “{}” is its slowest second.", run.style.name));
+            }
+        }
+        notes.extend(
+            self.has_only_means()
+                .then(|| "Means: files have no percentiles by node over time.".into()),
         );
+        notes.dedup();
+        let chart = self.build_chart(title, latency_axis(extent), lines, false).map(adjust);
+        (chart.map(some_chart), notes.join(" "))
     }
-    notes.dedup();
-    notes
+
+    /// Successful requests per second. A single run also has its failed and its planned requests.
+    pub fn throughput(&self) -> ChartWithNote {
+        let successes = |run, label| self.line(run, label, &|bucket| Some(bucket.successes_per_s));
+        let [run] = &self.runs[..] else {
+            let lines = self.runs.iter().map(|run| successes(run, &run.style.name));
+            return self.rate_chart("Throughput", &Vec::from_iter(lines));
+        };
+        let mut lines = vec![successes(run, "successful")];
+        let errors = self.line(run, "errors", &|bucket| Some(bucket.errors_per_s));
+        if errors.values().any(|per_s| per_s > 0.0) {
+            lines.push(Line { color: ColorName::Bad, ..errors });
+        }
+        if run.whole.file.plan.load.is_open() && run.selected.total.issued == run.whole.total.issued
+        {
+            let target = |bucket: &TimeBucket| {
+                let middle_s = bucket.from_s + bucket.length_s / 2;
+                let index =
+                    run.whole.seconds.binary_search_by_key(&middle_s, |second| second.t_s).ok()?;
+                run.whole.seconds[index].target.map(f64::from)
+            };
+            let planned = Line {
+                color: ColorName::Muted,
+                is_secondary: true,
+                ..self.line(run, "planned", &target)
+            };
+            lines.extend(Some(planned).filter(|line| !line.points.is_empty()));
+        }
+        self.rate_chart("Throughput", &lines)
+    }
+
+    pub fn errors(&self) -> ChartWithNote {
+        let lines = self
+            .runs
+            .iter()
+            .map(|run| self.line(run, &run.style.name, &|bucket| Some(bucket.errors_per_s)));
+        self.rate_chart("Errors per second", &Vec::from_iter(lines))
+    }
+
+    fn rate_chart(&self, title: &str, lines: &[Line]) -> ChartWithNote {
+        let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
+        let chart = self.build_chart(title, axis, lines, title == "Throughput");
+        (chart.map(some_chart), self.ignored_filter_notes().join(" "))
+    }
+
+    fn ignored_filter_notes(&self) -> Vec<String> {
+        let note = |ChartedRun { whole, selected, style, .. }: &ChartedRun| match &selected.buckets
+        {
+            _ if whole.seconds.is_empty() => {
+                Some(format!("“{}” has no data over time.", style.name))
+            }
+            buckets if buckets.ignores_operations => {
+                Some(format!("All operations of “{}” are shown.", style.name))
+            }
+            buckets if buckets.ignores_nodes => Some("All nodes are shown.".into()),
+            _ => None,
+        };
+        let mut notes = Vec::from_iter(self.runs.iter().filter_map(note));
+        notes.dedup();
+        notes
+    }
+
+    /// With `marks_idle_seconds`, a bucket in which a second had no success gets a bar down to 0.
+    fn build_chart(
+        &self,
+        title: &str,
+        y_axis: ChartAxis,
+        lines: &[Line],
+        marks_idle_seconds: bool,
+    ) -> Result<LineChart, ChartError> {
+        let lines = &merge_repeats(lines);
+        let has_repeats =
+            lines.iter().flat_map(|line| line.points.values()).any(|point| point.range.is_some());
+        let starts =
+            self.runs.iter().flat_map(|run| self.line(run, "", &|_| Some(0.0)).points.into_keys());
+        let mut times = Vec::from_iter(starts);
+        times.sort_unstable();
+        times.dedup();
+        let ends = self
+            .runs
+            .iter()
+            .map(|run| end_of_complete_seconds(&run.whole.file).saturating_sub(run.origin_s));
+        let x_axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
+        let mut chart =
+            LineChart::new(title, x_axis, y_axis, times.iter().map(|t| f64::from(*t)).collect())?
+                .with_x_start(self.from_s.into())
+                .with_x_end(f64::from(ends.max().unwrap_or_default()))
+                .with_y_from_zero(true)
+                .with_secondary_series(
+                    (0..lines.len()).filter(|i| lines[*i].is_secondary).collect(),
+                )
+                .with_style_indices(lines.iter().map(|line| line.line_style).collect())
+                .with_annotations(self.annotations());
+        if !has_repeats {
+            chart = chart.with_error_bars();
+        }
+        let has_outage = self.runs.iter().any(|run| !run.whole.outages.is_empty());
+        for line in lines {
+            let values = |value: &dyn Fn(&Point) -> Option<f64>| -> Arc<[f64]> {
+                times
+                    .iter()
+                    .map(|t| line.points.get(t).and_then(value).unwrap_or(f64::NAN))
+                    .collect()
+            };
+            let has_bars = marks_idle_seconds
+                && has_outage
+                && line.points.values().any(|point| point.has_idle_second);
+            let band = if has_repeats {
+                Some([0, 1].map(|end| values(&|point| Some(point.range?[end]))))
+            } else {
+                has_bars.then(|| {
+                    [
+                        values(&|p| p.has_idle_second.then_some(0.0)),
+                        values(&|p| p.has_idle_second.then_some(p.value)),
+                    ]
+                })
+            };
+            let y = values(&|point| Some(point.value));
+            chart = chart.with_series(LineSeries {
+                label: line.label.clone(),
+                color: line.color,
+                y,
+                band,
+            })?;
+        }
+        Ok(chart)
+    }
+
+    /// Faults, outages and leader changes. In a comparison, each is named after its run.
+    fn annotations(&self) -> TimeAnnotations {
+        let mut highlights = Vec::new();
+        for (index, run) in self.runs.iter().enumerate() {
+            let (origin_s, is_alone) = (f64::from(run.origin_s), self.runs.len() == 1);
+            let is_shown = |range: &HighlightedRange| match range.kind {
+                _ if range.to - origin_s <= f64::from(self.from_s) => false,
+                HighlightKind::Excluded => index == 0,
+                // Brief delays that did not affect the result are marked only in Details.
+                HighlightKind::InaccurateTiming => {
+                    is_alone && run.whole.file.health.verdict != HealthVerdict::Healthy
+                }
+                _ => true,
+            };
+            let own = TimelineMarks::from_run(run.whole).to_time_annotations().highlights;
+            for mut range in own.into_iter().filter(is_shown) {
+                (range.from, range.to) = ((range.from - origin_s).max(0.0), range.to - origin_s);
+                if !is_alone && range.kind != HighlightKind::Excluded {
+                    range.label = format!("{}: {}", run.style.name, range.label);
+                }
+                highlights.push(range);
+            }
+        }
+        TimeAnnotations { highlights }
+    }
+}
+
+impl Line {
+    fn values(&self) -> impl Iterator<Item = f64> {
+        self.points.values().map(|point| point.value)
+    }
 }
 
 /// Repeats have the same style. Their lines become one at the median, with their range.
@@ -307,113 +446,4 @@ fn merge_repeats(lines: &[Line]) -> Vec<Line> {
         merged.push(Line { label: line.label.clone(), points, ..*line });
     }
     merged
-}
-
-/// With `marks_idle_seconds`, a bucket in which a second had no success gets a bar down to 0.
-fn build_chart(
-    title: &str,
-    y_axis: ChartAxis,
-    runs: &[ChartedRun],
-    lines: &[Line],
-    marks_idle_seconds: bool,
-) -> Result<OptionalChart, ChartError> {
-    if runs.iter().all(|run| run.whole.seconds.is_empty()) {
-        return Ok(None);
-    }
-    let lines = &merge_repeats(lines);
-    let has_repeats =
-        lines.iter().flat_map(|line| line.points.values()).any(|point| point.range.is_some());
-    let starts = runs.iter().flat_map(|run| {
-        run.selected
-            .buckets
-            .list
-            .iter()
-            .filter_map(|bucket| bucket.from_s.checked_sub(run.origin_s))
-    });
-    let mut times: Vec<u32> = starts.collect();
-    times.sort_unstable();
-    times.dedup();
-    if times.is_empty() {
-        times.push(0);
-    }
-    let end_s = runs
-        .iter()
-        .map(|run| end_of_complete_seconds(&run.whole.file).saturating_sub(run.origin_s));
-    let width_s = runs.iter().map(|run| run.selected.buckets.width_s).max().unwrap_or(1);
-    let x_title =
-        if width_s > 1 { format!("time, in steps of {width_s} s") } else { "time".into() };
-    let x_axis = ChartAxis::linear(&x_title, AxisQuantity::Elapsed);
-    let mut chart =
-        LineChart::new(title, x_axis, y_axis, times.iter().map(|t| f64::from(*t)).collect())?
-            .with_x_start(0.0)
-            .with_x_end(f64::from(end_s.max().unwrap_or_default()))
-            .with_y_from_zero(true)
-            .with_secondary_series((0..lines.len()).filter(|i| lines[*i].is_secondary).collect())
-            .with_style_indices(lines.iter().map(|line| line.line_style).collect())
-            .with_annotations(annotations(runs));
-    if !has_repeats {
-        chart = chart.with_error_bars();
-    }
-    let has_outage = runs.iter().any(|run| !run.whole.outages.is_empty());
-    for line in lines {
-        let values = |value: &dyn Fn(&Point) -> Option<f64>| -> Arc<[f64]> {
-            times.iter().map(|t| line.points.get(t).and_then(value).unwrap_or(f64::NAN)).collect()
-        };
-        let has_bars =
-            marks_idle_seconds && line.points.values().any(|point| point.has_idle_second);
-        let band = (has_bars && has_outage).then(|| {
-            [
-                values(&|p| p.has_idle_second.then_some(0.0)),
-                values(&|p| p.has_idle_second.then_some(p.value)),
-            ]
-        });
-        let band = if has_repeats {
-            Some([0, 1].map(|end| values(&|point| Some(point.range?[end]))))
-        } else {
-            band
-        };
-        let y = values(&|point| Some(point.value));
-        chart = chart.with_series(LineSeries {
-            label: line.label.clone(),
-            color: line.color,
-            y,
-            band,
-        })?;
-    }
-    Ok(some_chart(chart))
-}
-
-/// Faults, outages and leader changes. In a comparison, each is named after its run.
-fn annotations(runs: &[ChartedRun]) -> TimeAnnotations {
-    let mut all = TimeAnnotations::default();
-    for run in runs {
-        let mut own = TimelineMarks::from_run(run.whole).to_time_annotations();
-        // Brief delays that did not affect the result are marked only in the tab Charts.
-        let is_healthy = run.whole.file.health.verdict == HealthVerdict::Healthy;
-        own.highlights
-            .retain(|range| !(is_healthy && range.kind == HighlightKind::InaccurateTiming));
-        let Some(style) = run.style else { return own };
-        let origin_s = f64::from(run.origin_s);
-        if all.highlights.iter().all(|range| range.kind != HighlightKind::Excluded)
-            && run.origin_s == 0
-        {
-            all.highlights.extend(
-                own.highlights.iter().filter(|r| r.kind == HighlightKind::Excluded).cloned(),
-            );
-        }
-        let events = own.highlights.into_iter().filter(|range| {
-            range.to > origin_s
-                && !matches!(range.kind, HighlightKind::Excluded | HighlightKind::InaccurateTiming)
-        });
-        all.highlights.extend(events.map(|range| HighlightedRange {
-            from: (range.from - origin_s).max(0.0),
-            to: range.to - origin_s,
-            label: format!("{}: {}", style.name, range.label),
-            kind: match range.kind {
-                HighlightKind::Moment(_) => HighlightKind::Moment(style.color()),
-                other => other,
-            },
-        }));
-    }
-    all
 }

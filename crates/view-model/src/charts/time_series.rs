@@ -1,12 +1,12 @@
-//! Per-second charts of a run: throughput, latency, concurrency and Little's law.
+//! Per-second charts of a run: its live throughput and latency, and its concurrency.
 
 use std::sync::Arc;
 
 use fwit_analysis::run::view::Outage;
 use fwit_analysis::run::view::{
-    DisturbanceSpan, LeaderSpan, LeadershipHistory, Measure, PerSecondView, RunView, TimelineEvent,
+    DisturbanceSpan, LeadershipHistory, Measure, PerSecondView, RunView, TimelineEvent,
 };
-use fwit_chart::annotations::{self, HighlightKind, HighlightedRange, LaneSegment};
+use fwit_chart::annotations::{self, HighlightKind, HighlightedRange};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
@@ -14,6 +14,7 @@ use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
 use crate::charts::{OptionalChart, some_chart};
+use crate::comparison::compared_runs::RunStyle;
 use crate::run::messages;
 
 /// What time series charts mark: the warm-up, periods of inaccurate timing, faults and other
@@ -79,28 +80,7 @@ impl<'a> TimelineMarks<'a> {
                 kind,
             ));
         }
-        annotations::TimeAnnotations {
-            highlights: regions,
-            lane: ("leader".into(), self.leader_spans()),
-        }
-    }
-
-    /// The leader at each time. Each node has one colour, whatever the order in which they led.
-    fn leader_spans(&self) -> Vec<LaneSegment> {
-        let spans = self.leadership.map_or(&[][..], |l| &l.spans);
-        let mut names: Vec<&String> = spans.iter().filter_map(|s| s.node.as_ref()).collect();
-        names.sort_unstable();
-        names.dedup();
-        let color =
-            |name: &String| names.iter().position(|n| *n == name).map(ColorName::for_series);
-        let to_chart_span = |span: &LeaderSpan| LaneSegment {
-            from: span.from_s,
-            to: span.until_s,
-            label: span.node.clone().unwrap_or_else(|| "no leader".into()),
-            color: span.node.as_ref().and_then(color),
-        };
-        // A system without a leader would get one long “no leader” segment.
-        spans.iter().filter(|_| !names.is_empty()).map(to_chart_span).collect()
+        annotations::TimeAnnotations { highlights: regions }
     }
 }
 
@@ -128,81 +108,8 @@ pub fn without_partial_last_second(run: &RunView) -> &[PerSecondView] {
     run.seconds.get(..n).unwrap_or_default()
 }
 
-/// A chart of a run in progress. Its time axis has the run's whole length from the start.
-fn new_live_chart(
-    title: &str,
-    y: ChartAxis,
-    seconds: &[PerSecondView],
-    marks: TimelineMarks,
-    total_s: f64,
-) -> Result<LineChart, ChartError> {
-    Ok(new_time_series_chart(title, y, seconds, marks)?.with_x_start(0.0).with_x_end(total_s))
-}
-
-/// Successful and failed requests per second of a run in progress.
-pub fn live_throughput_chart(
-    seconds: &[PerSecondView],
-    marks: TimelineMarks,
-    total_s: f64,
-) -> Result<OptionalChart, ChartError> {
-    if seconds.is_empty() {
-        return Ok(None);
-    }
-    let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
-    let errors = seconds.iter().map(|s| f64::from(s.errors)).collect();
-    let chart = new_live_chart("Throughput", axis, seconds, marks, total_s)?
-        .with_series_from_values(
-            "successful",
-            seconds.iter().map(|s| Some(f64::from(s.successes))),
-        )?
-        .with_series(LineSeries {
-            label: "errors".into(),
-            color: ColorName::Bad,
-            y: errors,
-            band: None,
-        })?;
-    Ok(some_chart(chart))
-}
-
-/// The planned and the achieved rate of a fixed-rate load with stages.
-pub fn planned_rate_chart(
-    seconds: &[PerSecondView],
-    marks: TimelineMarks,
-) -> Result<OptionalChart, ChartError> {
-    if seconds.iter().all(|s| s.target.is_none()) {
-        return Ok(None);
-    }
-    let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
-    let chart = new_time_series_chart("Planned and achieved rate", axis, seconds, marks)?
-        .with_series_from_values(
-            "successful",
-            seconds.iter().map(|s| Some(f64::from(s.successes))),
-        )?
-        .with_series_from_values("planned", seconds.iter().map(|s| s.target.map(f64::from)))?;
-    Ok(some_chart(chart))
-}
-
 /// Above this ratio of the highest to the lowest latency, a linear axis would flatten most of them.
 const MAX_LINEAR_LATENCY_RATIO: f64 = 20.0;
-
-/// A linear or logarithmic axis, whichever fits these latencies.
-pub(super) fn latency_axis(values_us: impl Iterator<Item = f64>) -> ChartAxis {
-    let (low, high) =
-        values_us.fold((f64::INFINITY, 0.0_f64), |(low, high), us| (low.min(us), high.max(us)));
-    let axis = if high > MAX_LINEAR_LATENCY_RATIO * low.max(1.0) {
-        ChartAxis::log
-    } else {
-        ChartAxis::linear
-    };
-    axis("latency", AxisQuantity::Micros)
-}
-
-pub(crate) fn p50_and_p99_us(second: &PerSecondView, measure: Measure) -> Option<[u32; 2]> {
-    match time_series_measure(measure) {
-        Measure::Response => second.response_us,
-        _ => second.cluster_us,
-    }
-}
 
 /// The latency measure that time series show in place of `measure`. Only two measures are recorded
 /// per second.
@@ -223,27 +130,81 @@ pub(super) fn title_with_measure(title: &str, is_imported: bool, measure: Measur
     }
 }
 
-/// The first colours stand for compared runs.
-pub(super) const P99_COLOR: ColorName = ColorName::for_series(7);
+/// The lowest and the highest value.
+pub(crate) fn extent_of(values: impl Iterator<Item = f64>) -> Option<[f64; 2]> {
+    let finite = values.filter(|value| value.is_finite());
+    finite
+        .map(|value| [value; 2])
+        .reduce(|[low, high], [value, _]| [low.min(value), high.max(value)])
+}
 
-/// p50 and p99 of a run in progress.
-pub fn live_latency_chart(
-    seconds: &[PerSecondView],
-    marks: TimelineMarks,
-    total_s: f64,
-) -> Result<OptionalChart, ChartError> {
-    let percentile_series =
-        |i: usize| seconds.iter().map(move |s| s.cluster_us.map(|us| f64::from(us[i])));
-    let axis = latency_axis(percentile_series(0).chain(percentile_series(1)).flatten());
-    let chart = new_live_chart("Latency over time", axis, seconds, marks, total_s)?
-        .with_series_from_values("p50", percentile_series(0))?
-        .with_series(LineSeries {
-            label: "p99".into(),
-            color: P99_COLOR,
-            y: percentile_series(1).map(|us| us.unwrap_or(f64::NAN)).collect(),
-            band: None,
-        })?;
-    Ok(some_chart(chart))
+/// A linear or logarithmic axis, whichever fits latencies with this extent.
+pub(crate) fn latency_axis(extent_us: Option<[f64; 2]>) -> ChartAxis {
+    let is_wide =
+        extent_us.is_some_and(|[low, high]| high > MAX_LINEAR_LATENCY_RATIO * low.max(1.0));
+    let axis = if is_wide { ChartAxis::log } else { ChartAxis::linear };
+    axis("latency", AxisQuantity::Micros)
+}
+
+/// The charts of a run in progress. Their time axis has the run's whole length from the start.
+#[derive(Clone, Copy, Debug)]
+pub struct LiveCharts<'a> {
+    pub seconds: &'a [PerSecondView],
+    pub marks: TimelineMarks<'a>,
+    pub total_s: f64,
+    pub style: &'a RunStyle,
+}
+
+impl LiveCharts<'_> {
+    fn series(&self, label: &str, value: fn(&PerSecondView) -> Option<u32>) -> LineSeries {
+        let y =
+            self.seconds.iter().map(|second| value(second).map_or(f64::NAN, f64::from)).collect();
+        LineSeries { label: label.into(), color: self.style.color(), y, band: None }
+    }
+
+    fn chart(
+        &self,
+        title: &str,
+        axis: ChartAxis,
+        series: Vec<LineSeries>,
+    ) -> Result<LineChart, ChartError> {
+        let chart = new_time_series_chart(title, axis, self.seconds, self.marks)?
+            .with_x_start(0.0)
+            .with_x_end(self.total_s)
+            .with_style_indices(vec![self.style.line_style; series.len()]);
+        series.into_iter().try_fold(chart, LineChart::with_series)
+    }
+
+    /// The medians of reads and writes, or else p50 and p99.
+    pub fn latency(&self, is_split: bool) -> Result<OptionalChart, ChartError> {
+        let series = if is_split {
+            vec![
+                self.series("writes", |second| second.kind_medians_us[1]),
+                self.series("reads", |second| second.kind_medians_us[0]),
+            ]
+        } else {
+            vec![
+                self.series("p50", |second| Some(second.cluster_us?[0])),
+                self.series("p99", |second| Some(second.cluster_us?[1])),
+            ]
+        };
+        let axis =
+            latency_axis(extent_of(series.iter().flat_map(|series| series.y.iter().copied())));
+        let chart = self.chart("Latency over time", axis, series)?.with_label_margin(true);
+        Ok(some_chart(chart.with_secondary_series(Vec::from_iter((!is_split).then_some(1)))))
+    }
+
+    pub fn throughput(&self) -> Result<OptionalChart, ChartError> {
+        let mut series = vec![self.series("successful", |second| Some(second.successes))];
+        if self.seconds.iter().any(|second| second.errors > 0) {
+            series.push(LineSeries {
+                color: ColorName::Bad,
+                ..self.series("errors", |second| Some(second.errors))
+            });
+        }
+        self.chart("Throughput", ChartAxis::linear("requests", AxisQuantity::PerSecond), series)
+            .map(some_chart)
+    }
 }
 
 /// Requests in flight, and requests waiting for a connection: means by second.
@@ -276,53 +237,10 @@ pub fn concurrency_chart(
     Ok(some_chart(chart))
 }
 
-/// Little's law over the last five seconds.
-pub fn littles_law_chart(
-    seconds: &[PerSecondView],
-    marks: TimelineMarks,
-) -> Result<OptionalChart, ChartError> {
-    if seconds.iter().all(|s| s.littles_law_ratio.is_none()) {
-        return Ok(None);
-    }
-    let axis = ChartAxis::linear("recorded ÷ counted", AxisQuantity::Plain);
-    let chart =
-        new_time_series_chart("Share of request time that was recorded", axis, seconds, marks)?
-            .with_series_from_values(
-                "Little's law check (1 is complete)",
-                seconds.iter().map(|s| s.littles_law_ratio.map(f64::from)),
-            )?;
-    Ok(some_chart(chart))
-}
-
 /// The colour of an operation, which is the same in all charts of a run. All operations together
 /// have the text's colour.
 pub(crate) fn operation_color(run: &RunView, op: Option<&str>) -> ColorName {
     let index = op.and_then(|op| run.ops.iter().position(|(known_op, _)| known_op == op));
-    index.map_or(ColorName::Text, ColorName::for_series)
-}
-
-/// p50 by second, with one line per operation.
-pub fn p50_by_operation_chart(
-    run: &RunView,
-    measure: Measure,
-) -> Result<OptionalChart, ChartError> {
-    if run.op_seconds.iter().flat_map(|o| &o.seconds).all(|s| p50_and_p99_us(s, measure).is_none())
-    {
-        return Ok(None);
-    }
-    let title = title_with_measure("p50 by operation", run.file.source.is_some(), measure);
-    let axis = ChartAxis::linear("latency", AxisQuantity::Micros);
-    let seconds = without_partial_last_second(run);
-    let mut chart = new_time_series_chart(&title, axis, seconds, TimelineMarks::from_run(run))?;
-    for op in &run.op_seconds {
-        let values = op
-            .seconds
-            .iter()
-            .take(seconds.len())
-            .map(|s| p50_and_p99_us(s, measure).map(|l| f64::from(l[0])));
-        let y = values.map(|v| v.unwrap_or(f64::NAN)).collect();
-        let color = operation_color(run, Some(&op.op));
-        chart = chart.with_series(LineSeries { label: op.op.clone(), color, y, band: None })?;
-    }
-    Ok(some_chart(chart))
+    let of_all = if run.by_op.len() > 1 { ColorName::Text } else { RunStyle::for_run(run).color() };
+    index.map_or(of_all, ColorName::for_series)
 }

@@ -1,7 +1,7 @@
 //! Describes a judged change, identically in tiles and tables, on the page and in exports. Colour is
 //! never the only cue.
 
-use fwit_analysis::judgement::{Certainty, JudgedMetric, Metric, Outcome};
+use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
@@ -9,9 +9,6 @@ use fwit_quantities::units::{capitalize, format_three_significant_digits};
 use crate::document::TableCell;
 use crate::number_format::format_ms;
 use crate::tone::ColorTone;
-
-/// Explains the marks of [`Certainty`].
-pub const CERTAINTY_LEGEND: &str = "● beyond the noise · ○ within the noise · no mark: unconfirmed";
 
 /// A value without its unit, which is [`unit_label`].
 pub fn format_number(metric: &Metric, value: f64) -> String {
@@ -36,7 +33,7 @@ pub fn format_value(metric: &Metric, value: f64) -> String {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChangeDescription {
-    /// `48 % slower ●`, or `+3.1 % ○` for a change that is neither better nor worse.
+    /// `48 % slower`, or `+3.1 %` for a change that is neither better nor worse.
     pub text: String,
     pub tone: ColorTone,
     /// The confidence interval, or why the change is not comparable.
@@ -50,11 +47,11 @@ impl ChangeDescription {
         let tone = match verdict.outcome() {
             Outcome::Better => ColorTone::Good,
             Outcome::Worse => ColorTone::Bad,
-            Outcome::Equivalent | Outcome::Undecided => ColorTone::Plain,
+            Outcome::Equivalent | Outcome::Undecided => ColorTone::Faint,
             Outcome::NotComparable(reason) => {
                 return ChangeDescription {
                     text: "not comparable".into(),
-                    tone: ColorTone::Warn,
+                    tone: ColorTone::Faint,
                     tooltip: capitalize(&reason.describe()) + ".",
                     confidence_interval: None,
                 };
@@ -62,16 +59,14 @@ impl ChangeDescription {
         };
         let [before, after] = estimate.values;
         let size = match estimate.metric.unit {
-            ValueUnit::Share => format_percentage_points(after - before),
+            ValueUnit::Share if tone == ColorTone::Faint => {
+                format_percentage_points(after - before)
+            }
+            ValueUnit::Share => if tone == ColorTone::Bad { "worse" } else { "better" }.into(),
             _ if estimate.ratio.is_infinite() => "up from 0".into(),
-            _ if tone != ColorTone::Plain => estimate.describe_size(),
+            _ if tone != ColorTone::Faint => estimate.describe_size(),
             _ if estimate.is_approximate => format!("≈{}", format_ratio_short(estimate.ratio)),
             _ => format_ratio_short(estimate.ratio),
-        };
-        let mark = match verdict.certainty() {
-            Certainty::BeyondNoise => " ●",
-            Certainty::WithinNoise => " ○",
-            Certainty::Unconfirmed => "",
         };
         let confidence_interval =
             estimate.interval.map(|[low, high]| format_ratio_range(low, high));
@@ -79,17 +74,25 @@ impl ChangeDescription {
             Some(range) => format!("95 % confidence interval: {range}."),
             None => "There is no confidence interval.".into(),
         };
-        ChangeDescription { text: size + mark, tone, tooltip, confidence_interval }
+        ChangeDescription { text: size, tone, tooltip, confidence_interval }
     }
 
-    /// Puts the change below the values of a cell.
-    pub fn add_to(self, cell: TableCell) -> TableCell {
-        TableCell {
-            change: Some((self.tone, self.text)),
-            interval: self.confidence_interval,
-            tooltip: cell.tooltip.or(Some(self.tooltip)),
-            ..cell
-        }
+    pub fn tone_and_text(self) -> (ColorTone, String) {
+        (self.tone, self.text)
+    }
+
+    /// The cells of the change and of its confidence interval.
+    pub fn cells(judged: Option<&JudgedMetric>) -> [TableCell; 2] {
+        let Some(judged) = judged else {
+            return [(); 2].map(|()| TableCell::with_tone("–", ColorTone::Faint));
+        };
+        let ChangeDescription { text, tone, tooltip, confidence_interval } =
+            ChangeDescription::new(judged);
+        let value = Some(judged.estimate.ratio);
+        [
+            TableCell { tooltip: Some(tooltip), value, ..TableCell::with_tone(text, tone) },
+            TableCell::with_tone(confidence_interval.unwrap_or("–".into()), ColorTone::Faint),
+        ]
     }
 }
 
@@ -100,12 +103,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn direction_and_certainty_are_separate_marks() {
+    fn only_a_better_or_worse_change_has_a_word_and_a_colour() {
         for (factor, interval, text, tone) in [
-            (0.22, Some([0.2, 0.25]), "4.5× faster ●", ColorTone::Good),
+            (0.22, Some([0.2, 0.25]), "4.5× faster", ColorTone::Good),
             (1.34, None, "34 % slower", ColorTone::Bad),
-            (1.13, None, "+13 %", ColorTone::Plain),
-            (2.5, Some([0.9, 4.0]), "2.5× ○", ColorTone::Plain),
+            (1.13, None, "+13 %", ColorTone::Faint),
+            (2.5, Some([0.9, 4.0]), "2.5×", ColorTone::Faint),
         ] {
             let metric = Metric::new(Statistic::Percentile(0.5), Scope::All);
             let estimates = vec![Estimate { interval, ..Estimate::new(metric, [1.0, factor]) }];

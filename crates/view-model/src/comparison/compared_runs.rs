@@ -9,6 +9,7 @@ use std::fmt;
 
 use fwit_analysis::run::compare::run_letter;
 use fwit_analysis::run::operation_aliases::OperationAliases;
+use fwit_analysis::run::view::RunView;
 use fwit_chart::color::{ColorName, SERIES_COLOR_COUNT};
 use fwit_chart::figure::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
@@ -18,10 +19,13 @@ pub use fwit_analysis::grouping::{MAX_COMPARED_RUNS, MAX_NAME_CHARS};
 
 const _: () = assert!(MAX_COMPARED_RUNS == SERIES_COLOR_COUNT);
 
+/// More groups share one colour in bars, and one name above the headline.
+pub const MAX_NAMED_GROUPS: usize = 4;
+
 /// The names of the colours, for users who can't see them.
 pub const COLOR_NAMES: [&str; SERIES_COLOR_COUNT] = [
-    "blue", "orange", "green", "pink", "ochre", "sky blue", "wine", "violet", "olive", "red",
-    "brown", "grey",
+    "blue", "orange", "violet", "teal", "pink", "ochre", "navy", "brown", "grey", "purple",
+    "lavender", "ink",
 ];
 
 /// The names of the n-th series' dash and marker.
@@ -63,11 +67,21 @@ impl RunStyle {
         }
     }
 
+    /// The style of a run that is shown alone. It is the one that it has among [`Self::for_names`]
+    /// if its stickiness is compared.
+    pub fn for_run(run: &RunView) -> RunStyle {
+        let is_not_sticky =
+            run.file.source.is_none() && run.file.plan.has_leader() && !run.is_sticky();
+        let name = if run.file.name.is_empty() { "Without a name" } else { &run.file.name };
+        RunStyle { name: name.into(), ..RunStyle::default_for_index(is_not_sticky.into()) }
+    }
+
     /// The default styles of runs or groups with these names.
     pub fn for_names(names: &[String]) -> Vec<RunStyle> {
+        let is_swapped = names == ["not sticky", "sticky"];
         let style = |(index, name): (usize, &String)| RunStyle {
             name: name.clone(),
-            ..RunStyle::default_for_index(index)
+            ..RunStyle::default_for_index(if is_swapped { 1 - index } else { index })
         };
         names.iter().enumerate().map(style).collect()
     }
@@ -180,6 +194,15 @@ impl ComparedRuns {
         self
     }
 
+    /// Like [`ComparedRuns::with_styles`], without the names.
+    #[must_use]
+    pub fn with_colors_of(mut self, styles: &[RunStyle]) -> ComparedRuns {
+        for (run, style) in self.list.iter_mut().zip(styles) {
+            (run.style.color, run.style.line_style) = (style.color, style.line_style);
+        }
+        self
+    }
+
     /// Sets the runs' sources, in order.
     #[must_use]
     pub fn with_sources(mut self, sources: impl IntoIterator<Item = RunSource>) -> ComparedRuns {
@@ -222,6 +245,9 @@ impl ComparedRuns {
         let is_letter = |name: &str| {
             (0..MAX_COMPARED_RUNS + 2 * self.list.len()).any(|n| run_letter(n) == name)
         };
+        if styles.iter().cloned().eq((0..names.len()).map(RunStyle::default_for_index)) {
+            return RunStyle::for_names(names);
+        }
         if names.len() == styles.len() {
             for (style, name) in styles.iter_mut().zip(names) {
                 if is_letter(&style.name) {

@@ -39,6 +39,9 @@ pub struct ComparisonAnswer {
     pub findings: Vec<JudgedMetric>,
     /// Whether the findings are those of a step in a series.
     pub is_of_step: bool,
+    /// The cell of the table that the headline is about.
+    pub row: usize,
+    pub group: usize,
 }
 
 /// A caveat that explains why there is no verdict becomes the second line.
@@ -60,8 +63,14 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
     let groups = ranked_groups(input);
     let judgements = Vec::from_iter(groups.iter().map(|group| table.judgements_of(*group)));
     if groups.is_empty() {
-        let headline = curve_headline(table);
-        return ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false };
+        let (headline, row) = (curve_headline(table), peak_row(table));
+        return ComparisonAnswer {
+            headline,
+            findings: Vec::new(),
+            is_of_step: false,
+            row,
+            group: 0,
+        };
     }
     let ranking = Ranking::new(&judgements);
     let conclusion = Conclusion::new(&judgements[ranking.most_important]);
@@ -84,7 +93,24 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
         };
         headline.reason = reason.unwrap_or_default();
     }
-    ComparisonAnswer { headline, findings, is_of_step: false }
+    let group =
+        groups[ranking.best.filter(|_| table.cells.len() == 1).unwrap_or(ranking.most_important)];
+    let row = findings
+        .first()
+        .and_then(|finding| row_of(table, group, finding))
+        .unwrap_or(table.cells.len() - 1);
+    ComparisonAnswer { headline, findings, is_of_step: false, row, group }
+}
+
+fn row_of(table: &GroupTable, group: usize, finding: &JudgedMetric) -> Option<usize> {
+    table.cells.iter().position(|cells| cells[group].judgement.all().any(|other| other == finding))
+}
+
+/// The row in which the first group has its highest throughput or capacity.
+fn peak_row(table: &GroupTable) -> usize {
+    let rate = table.metrics.iter().position(|metric| !metric.is_latency()).unwrap_or_default();
+    let rate_in = |row: &usize| table.cells[*row][0].metrics[rate].typical.unwrap_or_default();
+    (0..table.cells.len()).max_by(|a, b| rate_in(a).total_cmp(&rate_in(b))).unwrap_or_default()
 }
 
 /// The groups besides the baseline. Among several, one with a fault or an outage can only be worse.
@@ -105,11 +131,9 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
     let (all_names, rows) = (&table.grouping.names, &table.grouping.rows);
     let names = [all_names[0].as_str(), &all_names[group]];
     let place_of = |finding: &JudgedMetric| {
-        let row = table
-            .cells
-            .iter()
-            .position(|cells| cells[group].judgement.all().any(|other| other == finding));
-        row.map(|row| format!(" at {}", rows[row].label)).unwrap_or_default()
+        row_of(table, group, finding)
+            .map(|row| format!(" at {}", rows[row].label))
+            .unwrap_or_default()
     };
     let Conclusion::Changed { first, second } = conclusion else {
         let place = conclusion.findings().next().map(place_of).unwrap_or_default();
@@ -189,11 +213,8 @@ fn curve_headline(table: &GroupTable) -> Headline {
             if table.cells[row][0].metrics[metric].is_lower_bound { "at least " } else { "" };
         Some(format!("{bound}{}", format_value(&table.metrics[metric], typical(row, metric)?)))
     };
-    let by_rate = |a: &usize, b: &usize| {
-        typical(*a, rate).partial_cmp(&typical(*b, rate)).unwrap_or(std::cmp::Ordering::Equal)
-    };
-    let peak = (0..rows.len()).max_by(by_rate).and_then(|row| Some((row, describe(row, rate)?)));
-    let Some((peak, value)) = peak else {
+    let peak = peak_row(table);
+    let Some(value) = describe(peak, rate) else {
         return Headline::new(errors.unwrap_or("There are no values to compare.".into()));
     };
     let name = capitalize(&table.metrics[rate].name);
@@ -257,6 +278,8 @@ fn step_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
         headline: steps_headline(&steps, |run| names[order[run]].clone())?,
         findings: step.conclusion().findings().cloned().collect(),
         is_of_step: true,
+        row: 0,
+        group: 0,
     })
 }
 

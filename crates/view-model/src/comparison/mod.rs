@@ -4,6 +4,7 @@ pub mod caveats;
 pub mod change;
 pub mod compared_runs;
 pub mod differences;
+pub mod figures;
 pub mod headline;
 pub mod json;
 #[cfg(test)]

@@ -9,10 +9,10 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use super::table::table_row;
 use super::{
-    Block, DocumentTable, PageControl, TableCell, TextStyle, chart_block, hint_block, note_block,
-    number_column, text_block, text_column,
+    Block, DocumentTable, MetricTile, PageControl, TableCell, TextStyle, chart_block, hint_block,
+    note_block, number_column, text_block, text_column,
 };
-use crate::number_format::format_integer;
+use crate::number_format::{format_count_with_noun, format_integer};
 use crate::run::verification::{self, VerificationSeverity};
 use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
 use crate::tone::ColorTone;
@@ -104,15 +104,12 @@ pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
 
 /// Three separate verdicts. Each says so if nothing was checked for it.
 fn correctness_tiles(results: &fwit_run_file::verification::VerificationResult) -> Block {
-    let tile = |name, found: u64, checked: u64, noun: &str| {
-        let (value, tone) = match (found, checked) {
-            (0, 0) => ("not checked".into(), ColorTone::Warn),
-            (0, _) => ("0".into(), ColorTone::Plain),
-            _ => (format_integer(found), ColorTone::Bad),
-        };
-        let note =
-            format!("{} checked", crate::number_format::format_count_with_noun(checked, noun));
-        super::MetricTile { name, value, unit: "", note, tone }
+    let tile = |name, found: u64, checked: u64, noun: &str| match (found, checked) {
+        (0, 0) => MetricTile {
+            tone: ColorTone::Warn,
+            ..MetricTile::new(name, "", "?".into(), "not checked")
+        },
+        _ => MetricTile::of_failures(name, found, &format_count_with_noun(checked, noun)),
     };
     let lost = results.missing + results.outdated;
     let (rolled_back, keys) = results.linearizable.as_ref().map_or((0, 0), |l| (l.broken, l.keys));

@@ -4,11 +4,12 @@
 //! output has no `style` attributes, because the hosted page's Content Security Policy forbids
 //! them.
 
-use fwit_chart::legend_symbol;
-use maud::{Markup, PreEscaped, Render, html};
+use fwit_chart::color::ColorName;
+use maud::{Markup, Render, html};
 
 use super::{
-    Block, CheckStatus, ColumnHeader, DocumentTable, MetricTile, StatusNote, TableCell, TextStyle,
+    Block, CheckStatus, ColumnHeader, DocumentTable, IntervalPlot, MetricTile, RowKind, StatusNote,
+    TableCell, TextStyle,
 };
 use crate::number_format::format_percent;
 use crate::run::latency_breakdown::{self, LatencyBreakdownBar};
@@ -58,17 +59,7 @@ pub fn render_leaf_block(block: &Block) -> Markup {
             html! { p { (render_span(class, status.label())) " " (UntrustedText(text)) } }
         }
         Block::Note(note) => html! { p class=(note_css_class(note)) { (render_note_line(note)) } },
-        Block::Differences(list) => html! {
-            ul.differences aria-label="Differences between the runs" {
-                @for difference in list {
-                    li data-tone=(difference.tone.css_name()) {
-                        span { (UntrustedText(&difference.label)) ": " }
-                        (UntrustedText(&difference.text))
-                    }
-                }
-            }
-        },
-        Block::Tiles(tiles) => html! { dl.tiles { @for tile in tiles { (render_tile(tile)) } } },
+        Block::Tiles(tiles) => render_tiles(tiles),
         Block::Nodes(nodes) => html! {
             ul.node-strip aria-label="Nodes" { @for node in nodes { (render_node_status(node)) } }
         },
@@ -108,17 +99,29 @@ pub fn render_note_line(note: &StatusNote) -> Markup {
     }
 }
 
-fn render_tile(tile: &MetricTile) -> Markup {
+pub fn render_tiles(tiles: &[MetricTile]) -> Markup {
     html! {
-        div.tile data-tone=(tile.tone.css_name()) {
-            dt { (tile.name) }
-            dd {
-                (render_span("tile-value", &tile.value))
-                (render_span("tile-unit", tile.unit))
-                (render_span("tile-note", &tile.note))
+        dl.tiles {
+            @for tile in tiles {
+                div.tile data-tone=(tile.tone.css_name()) {
+                    dt { (UntrustedText(&tile.name)) " " (render_span("tile-qualifier", &tile.qualifier)) }
+                    dd {
+                        @if let Some(before) = &tile.before { span.tile-before { (before) " → " } }
+                        (render_span("tile-value", &tile.value))
+                        (render_span("tile-unit", &tile.unit))
+                        @if let Some((tone, text)) = &tile.change {
+                            " " span class={ "pill " (tone.css_name()) } { (text) }
+                        }
+                    }
+                }
             }
         }
     }
+}
+
+/// The class that gives text the colour of a run.
+pub fn color_css_class(color: ColorName) -> &'static str {
+    color.css_property().trim_start_matches('-')
 }
 
 fn render_node_status(node: &NodeStatusRow) -> Markup {
@@ -148,26 +151,47 @@ fn render_inline_bar(share: f64, color: usize) -> Markup {
     }
 }
 
-pub fn column_css_class(header: &ColumnHeader) -> &'static str {
-    match (header.is_number, header.hide_priority > 0) {
-        (true, true) => "number spare",
-        (true, false) => "number",
-        (false, true) => "spare",
-        (false, false) => "",
-    }
+pub fn column_css_class(header: &ColumnHeader) -> String {
+    let classes = [
+        header.is_number.then_some("number"),
+        header.is_interval.then_some("interval"),
+        (header.hide_priority > 0).then_some("spare"),
+    ];
+    Vec::from_iter(classes.into_iter().flatten()).join(" ")
 }
 
 pub fn render_column_header(header: &ColumnHeader) -> Markup {
     html! {
-        (UntrustedText(&header.text))
-        @if !header.unit.is_empty() { small { (header.unit) } }
+        span class=[header.color.map(color_css_class)] { (UntrustedText(&header.text)) }
+        @if !header.unit.is_empty() { ", " (header.unit) }
+    }
+}
+
+/// The cells of the row above the column headers. Empty if the columns have no groups.
+pub fn render_column_groups(table: &DocumentTable) -> Markup {
+    let runs =
+        table.headers.chunk_by(|a, b| (&a.group, a.is_interval) == (&b.group, b.is_interval));
+    html! {
+        @for columns in runs.filter(|_| table.headers.iter().any(|header| header.group.is_some())) {
+            @match &columns[0].group {
+                Some((name, unit)) if !columns[0].is_interval => th scope="colgroup" colspan=(columns.len()) {
+                    div { (UntrustedText(name)) " " span { (UntrustedText(unit)) } }
+                },
+                _ => td colspan=(columns.len()) class=[columns[0].is_interval.then_some("interval")] {},
+            }
+        }
     }
 }
 
 pub fn render_table_rows(table: &DocumentTable, rows: &[Vec<TableCell>]) -> Markup {
+    let class = |row: &[TableCell]| match row.first()?.row {
+        RowKind::Highlighted => Some("highlighted"),
+        RowKind::Child => Some("child"),
+        RowKind::Plain | RowKind::Parent { .. } => None,
+    };
     html! {
         @for row in rows {
-            tr {
+            tr class=[class(row)] {
                 @for (column, (cell, header)) in row.iter().zip(&table.headers).enumerate() {
                     (render_cell(cell, header, column == 0))
                 }
@@ -191,22 +215,16 @@ fn render_cell(cell: &TableCell, header: &ColumnHeader, is_row_header: bool) -> 
 }
 
 fn render_cell_content(cell: &TableCell) -> Markup {
-    let text = html! {
-        @if let Some(link) = &cell.link {
-            a href=(UntrustedText(link)) target="_blank" rel="noopener noreferrer" {
-                (UntrustedText(&cell.text))
-            }
-        } @else if let Some(row) = cell.opens_row {
-            span.opens-row data-row=(row) role="link" tabindex="0" { (UntrustedText(&cell.text)) }
-        } @else {
-            (UntrustedText(&cell.text))
-        }
-    };
+    let text = UntrustedText(&cell.text);
     html! {
-        @if let Some((symbol, color)) = cell.legend_symbol {
-            span.run-sign { (PreEscaped(legend_symbol::render_symbol_svg(symbol, color))) } " "
-        }
-        @if cell.details.is_empty() {
+        @if let RowKind::Parent { is_open } = cell.row {
+            details.fold open[is_open] { summary { (text) } }
+        } @else if let Some(link) = &cell.link {
+            @let is_external = !link.starts_with('#');
+            a href=(UntrustedText(link)) target=[is_external.then_some("_blank")] rel="noopener noreferrer" { (text) }
+        } @else if let Some(row) = cell.opens_row {
+            span.opens-row data-row=(row) role="link" tabindex="0" { (text) }
+        } @else if cell.details.is_empty() {
             (text)
         } @else {
             details {
@@ -219,11 +237,21 @@ fn render_cell_content(cell: &TableCell) -> Markup {
             }
         }
         @if let Some((share, color)) = cell.bar { (render_inline_bar(share, color)) }
-        @if let Some((tone, change)) = &cell.change {
-            small class={ "change " (tone.css_name()) } { (UntrustedText(change)) }
-        }
-        @for interval in cell.interval.iter().filter(|text| !text.is_empty()) {
-            small.interval { (UntrustedText(interval)) }
+        @if let Some(plot) = cell.plot { (render_interval_plot(plot)) }
+    }
+}
+
+/// The neighbouring cells have the same figures as text.
+fn render_interval_plot(
+    IntervalPlot { estimate, interval: [low, high], margin }: IntervalPlot,
+) -> Markup {
+    let x = |position: f64| format!("{:.1}%", 50.0 + 48.0 * position.clamp(-1.0, 1.0));
+    html! {
+        svg.interval-plot aria-hidden="true" {
+            rect x=(x(-margin)) y="15%" width=(format!("{:.1}%", 96.0 * margin.min(1.0))) height="70%" rx="3" {}
+            line.zero x1="50%" x2="50%" y2="100%" {}
+            line x1=(x(low)) x2=(x(high)) y1="50%" y2="50%" {}
+            circle cx=(x(estimate)) cy="50%" r="3.3" {}
         }
     }
 }

@@ -1,21 +1,23 @@
-//! Builds the document of a run in progress.
+//! Builds the document of a run in progress. Its tiles are where those of the result will be.
 
-use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Measure, PerSecondView};
-
-use super::{
-    Block, ChartSync, Document, PageControl, TextStyle, charts_block, hint_block, lead,
-    new_section, note_block, requests, run, text_block,
+use fwit_analysis::run::view::{
+    LiveRunPhase, LiveSnapshot, Measure, PerSecondView, Percentile, RunEndReason, RunView,
 };
-use super::{MAIN_CHART_HEIGHT, MetricTile};
-use crate::charts::{self, TimelineMarks};
-use crate::number_format::format_count_with_noun;
-use crate::number_format::{format_integer, format_ms, percentile_cell};
-use crate::page::view_state::ResultTab;
-use crate::run::table_cells::format_non_error_outcomes;
+use fwit_quantities::units::Micros;
+
+use super::SectionLayout::{Folded, Main, Titled};
+use super::board::{LIVE_CHART_HEIGHT, kind_heading};
+use super::run::{self, ShownRun, percentile_tile, status};
+use super::{
+    Block, BoardColumn, BuiltTabs, Cause, ChartSync, Document, Headline, MetricTile, RunFilters,
+    Section, TAB_CHART_HEIGHT, charts_block, hint_block, new_section, requests, text_block,
+    traffic,
+};
+use crate::charts::{self, LiveCharts, TimelineMarks};
+use crate::comparison::compared_runs::RunStyle;
+use crate::number_format::{format_count_with_noun, format_integer, format_ms};
+use crate::page::view_state::{OPERATION_KINDS, ResultTab};
 use crate::run::{capacity, event_descriptions, request_errors};
-use crate::tone::ColorTone;
-use fwit_analysis::run::view::Percentile;
-use fwit_quantities::units::format_three_significant_digits;
 
 /// The most recent events are listed first.
 const MAX_LISTED_EVENTS: usize = 20;
@@ -24,144 +26,195 @@ const MAX_LISTED_EVENTS: usize = 20;
 const MIN_MISSING_REQUESTS: f64 = 10.0;
 const USUAL_RATE_SECONDS: usize = 10;
 
-/// `seconds` contains every second so far, and `total_s` is the planned duration including the
-/// warm-up. Charts are built only for the open tab, because drawing takes CPU time away from the
-/// load generator.
-pub fn live_document(
-    live: &LiveSnapshot,
-    previous: &LiveSnapshot,
-    seconds: &[PerSecondView],
-    total_s: f64,
-    open_tab: ResultTab,
-) -> Document {
-    let marks = TimelineMarks::from_run(&live.view);
-    let search = live
-        .view
-        .file
-        .capacity
-        .as_ref()
-        .map(|found| capacity::capacity_search_progress_message(found, live.target_load));
-    let none = [PerSecondView::default()];
-    let drawn = if seconds.is_empty() { &none } else { seconds };
-    let main_charts = vec![
-        charts::live_latency_chart(drawn, marks, total_s),
-        charts::live_throughput_chart(drawn, marks, total_s),
-    ];
-    // The charts come before blocks that may appear later, so that they never move.
-    let mut blocks = vec![
-        Block::Text(TextStyle::Verdict, search.unwrap_or_default()),
-        live_metric_tiles(live, seconds),
-        charts_block(MAIN_CHART_HEIGHT, ChartSync::Time, main_charts),
-        super::traffic::live_traffic_block(live, previous),
-        Block::Control(PageControl::Load),
-    ];
-    if matches!(live.phase, LiveRunPhase::Measuring | LiveRunPhase::Draining) {
-        let (warnings, others) = lead::split_warnings(lead::status_notes(&live.view));
-        blocks.extend(warnings.into_iter().chain(others));
-    } else {
-        blocks.extend(
-            live.view.headlines.iter().map(|line| note_block(ColorTone::Bad, line, Vec::new())),
-        );
-        blocks.push(note_block(
-            ColorTone::Plain,
-            "The warm-up is not part of the result.",
-            Vec::new(),
-        ));
-    }
-    let table =
-        |by, rows| requests::latency_table(&live.view, &[by], rows, Measure::Cluster).into_block();
-    let mut nodes = lead::node_status_blocks(
-        &live.view,
-        (live.elapsed_us as f64) < 1e3 * live.view.file.plan.load.timeout_ms,
-    );
-    nodes.push(table("node", &live.view.by_node));
-    let sticky_clients =
-        live.clients_by_sticky_node.iter().filter(|(_, n)| *n > 0 && live.view.is_sticky());
-    nodes.extend(
-        sticky_clients.map(|(node, n)| hint_block(format!("Clients that stick to {node}: {n}."))),
-    );
-    let errors = match live.view.file.errors.iter().collect::<Vec<_>>() {
-        groups if groups.is_empty() => hint_block("None so far."),
-        groups => requests::error_messages_table(&groups),
-    };
-    let mut charts = vec![hint_block("One point per second.")];
-    if open_tab == ResultTab::Charts {
-        let list = [charts::concurrency_chart, request_errors::errors_by_kind_chart];
-        charts.push(charts_block(
-            220.0,
-            ChartSync::Time,
-            list.map(|chart| chart(seconds, marks)).into(),
-        ));
-    }
-    Document::new(&live.view.file.name, Vec::new(), "", blocks).with_sections(vec![
-        new_section(
-            ResultTab::Operations,
-            "operations",
-            "Operations",
-            vec![table("operation", &live.view.by_op)],
-        ),
-        new_section(
-            ResultTab::Operations,
-            "parts",
-            "Where the time goes",
-            run::latency_breakdown_blocks(&live.view),
-        ),
-        new_section(ResultTab::Nodes, "nodes", "Nodes", nodes),
-        new_section(ResultTab::Errors, "errors", "Errors", vec![errors]),
-        new_section(
-            ResultTab::Events,
-            "events",
-            if live.view.file.plan.has_leader() { "Leader and events" } else { "Events" },
-            timeline_and_subscriber_blocks(live),
-        ),
-        new_section(ResultTab::Charts, "time", "By second", charts),
-    ])
+#[derive(Clone, Copy, Debug)]
+pub struct LiveInput<'a> {
+    pub live: &'a LiveSnapshot,
+    pub previous: &'a LiveSnapshot,
+    /// Every second so far.
+    pub seconds: &'a [PerSecondView],
+    /// The planned duration, including the warm-up.
+    pub total_s: f64,
+    pub style: &'a RunStyle,
+    /// What a sweep or an experiment has found so far. It takes the place of the main table.
+    pub findings: &'a [Block],
 }
 
-/// The last second in large type, and the whole run so far below it.
-fn live_metric_tiles(live: &LiveSnapshot, seconds: &[PerSecondView]) -> Block {
-    let total = &live.view.total;
-    let Some(now) = seconds.last().filter(|_| live.phase != LiveRunPhase::Draining) else {
-        return lead::key_metric_tiles(&live.view);
+impl LiveInput<'_> {
+    fn is_split(&self) -> bool {
+        let file = &self.live.view.file;
+        let is_sent = |name: &String| file.plan.mix.get(name).is_some_and(|weight| *weight > 0);
+        OPERATION_KINDS
+            .iter()
+            .all(|(kind, _)| file.operations.iter().any(|op| op.kind == *kind && is_sent(&op.name)))
+    }
+
+    /// The number of seconds without a success, if they are an outage.
+    fn outage_s(&self) -> Option<usize> {
+        let idle_s = self.seconds.iter().rev().take_while(|second| second.successes == 0).count();
+        let before = self.seconds.iter().rev().skip(idle_s).take(USUAL_RATE_SECONDS);
+        let usual_per_s = before.clone().map(|s| f64::from(s.successes)).sum::<f64>()
+            / before.count().max(1) as f64;
+        let is_trying =
+            self.live.in_flight + self.live.waiting > 0 || self.seconds.last()?.errors > 0;
+        (is_trying && usual_per_s * idle_s as f64 >= MIN_MISSING_REQUESTS).then_some(idle_s)
+    }
+}
+
+pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
+    let run = &input.live.view;
+    let mut caveats = status::list_caveats(run);
+    // Checks are decided when the run ends.
+    caveats.remove(Cause::UndecidedChecks);
+    if !matches!(input.live.phase, LiveRunPhase::Measuring | LiveRunPhase::Draining) {
+        caveats = super::Caveats::default();
+    }
+    let document = Document {
+        keys: vec![input.style.clone()],
+        headline: Headline { text: live_headline(input), reason: run.headlines.join(" ") },
+        caveats,
+        board: live_board(input),
+        ..Document::new(&run.file.name, planned_facts(input), "")
     };
-    let idle_s = seconds.iter().rev().take_while(|second| second.successes == 0).count();
-    let before = seconds.iter().rev().skip(idle_s).take(USUAL_RATE_SECONDS);
-    let usual_per_s =
-        before.clone().map(|s| f64::from(s.successes)).sum::<f64>() / before.count().max(1) as f64;
-    let pending = u64::from(live.in_flight + live.waiting);
-    let is_outage =
-        usual_per_s * idle_s as f64 >= MIN_MISSING_REQUESTS && (pending > 0 || now.errors > 0);
-    let tile = |name, value, unit, note, is_bad: bool| MetricTile {
-        name,
-        value,
-        unit,
-        note,
-        tone: if is_bad { ColorTone::Bad } else { ColorTone::Plain },
+    let tabs = vec![ResultTab::Summary, ResultTab::Nodes, ResultTab::Details];
+    document.with_tabs(tabs, built, &|tab| match tab {
+        ResultTab::Nodes => node_sections(input),
+        ResultTab::Details => detail_sections(input),
+        _ if input.findings.is_empty() => {
+            run::summary_tab::summary_sections(&ShownRun::new(run, RunFilters::default()))
+        }
+        _ => vec![new_section(Main, "findings", "So far", input.findings.to_vec())],
+    })
+}
+
+/// The facts that the result will have.
+fn planned_facts(input: LiveInput) -> Vec<String> {
+    let mut planned = input.live.view.file.clone();
+    planned.window.measured_s = input.total_s - planned.plan.load.warmup_s;
+    planned.ended = RunEndReason::Completed;
+    if planned.nodes.is_empty() { Vec::new() } else { run::context_facts(&RunView::new(planned)) }
+}
+
+fn live_headline(input: LiveInput) -> String {
+    let live = input.live;
+    let phase = match live.phase {
+        LiveRunPhase::Starting => return "Starting.".into(),
+        LiveRunPhase::Draining => return "Finishing.".into(),
+        LiveRunPhase::Warmup => "Warming up",
+        LiveRunPhase::Measuring => "Running",
     };
-    let rate_note = if is_outage {
-        format!("No success for {idle_s} s; {} waiting", format_count_with_noun(pending, "request"))
+    if let Some(search) = &live.view.file.capacity {
+        return capacity::capacity_search_progress_message(search, live.target_load);
+    }
+    if let Some(idle_s) = input.outage_s() {
+        return format!("{phase}: no request has succeeded for {idle_s} s.");
+    }
+    let Some(now) = input.seconds.last() else { return format!("{phase}.") };
+    let time = |us: u32| Micros(us.into());
+    match (now.kind_medians_us, now.cluster_us) {
+        _ if now.errors > now.successes => format!("{phase}: most requests fail."),
+        ([Some(read), Some(write)], _) => {
+            format!("{phase}: reads take {}, writes {}.", time(read), time(write))
+        }
+        (_, Some([median, _])) => format!("{phase}: requests take {}.", time(median)),
+        _ => format!("{phase}."),
+    }
+}
+
+/// Medians and the rate are those of the last second, which has too few requests for a p99.
+fn live_board(input: LiveInput) -> Vec<BoardColumn> {
+    let (total, now) = (
+        &input.live.view.total,
+        input.seconds.last().filter(|_| input.live.phase != LiveRunPhase::Draining),
+    );
+    let median_tile = |name, us: Option<u32>| {
+        MetricTile::new(name, "p50", us.map_or("–".into(), |us| format_ms(us.into())), "ms")
+    };
+    let (mut latency_tiles, tail_name) = if input.is_split() {
+        let medians = OPERATION_KINDS.iter().zip(now.map_or([None; 2], |now| now.kind_medians_us));
+        (Vec::from_iter(medians.map(|((kind, _), us)| median_tile(kind_heading(*kind), us))), "All")
     } else {
-        format!("average {}/s", format_three_significant_digits(total.rate_per_s))
+        (vec![median_tile("Latency", now.and_then(|now| Some(now.cluster_us?[0])))], "Latency")
     };
-    let latency = |name, index: usize, percentile| {
-        let value = now.cluster_us.map_or("–".into(), |us| format_ms(f64::from(us[index])));
-        let overall = percentile_cell(&total.cluster, percentile).text;
-        tile(
-            name,
-            value,
-            "ms",
-            if overall == "–" { String::new() } else { format!("overall {overall} ms") },
-            is_outage,
-        )
+    latency_tiles.push(
+        percentile_tile(tail_name, Some(&total.cluster), Percentile::P99).qualified("so far"),
+    );
+    let rate = now.map_or("–".into(), |now| format_integer(now.successes.into()));
+    let rate_tiles = vec![
+        MetricTile::new("Throughput", "", rate, "/s"),
+        MetricTile::of_failures(
+            "Errors",
+            total.errors(),
+            &format_integer(total.errors() + total.successes()),
+        ),
+    ];
+    let marks = TimelineMarks::from_run(&input.live.view);
+    let charts =
+        LiveCharts { seconds: input.seconds, marks, total_s: input.total_s, style: input.style };
+    let column = |tiles, chart| {
+        BoardColumn::new(tiles, ChartSync::Time, (chart, String::new()))
+            .with_height(LIVE_CHART_HEIGHT)
     };
-    let error_note =
-        format!("{} in total{}", format_integer(total.errors()), format_non_error_outcomes(total));
-    Block::Tiles(vec![
-        tile("Throughput now", format_integer(now.successes.into()), "/s", rate_note, is_outage),
-        latency("p50 latency now", 0, Percentile::P50),
-        latency("p99 latency now", 1, Percentile::P99),
-        tile("Errors now", format_integer(now.errors.into()), "/s", error_note, now.errors > 0),
-    ])
+    let latency = column(latency_tiles, charts.latency(input.is_split()));
+    vec![
+        BoardColumn { is_wide: input.live.view.file.capacity.is_some(), ..latency },
+        column(rate_tiles, charts.throughput()),
+    ]
+}
+
+fn node_sections(LiveInput { live, previous, style, .. }: LiveInput) -> Vec<Section> {
+    let is_starting = (live.elapsed_us as f64) < 1e3 * live.view.file.plan.load.timeout_ms;
+    let mut nodes = status::node_status_blocks(&live.view, is_starting);
+    nodes.push(
+        requests::latency_table(&live.view, &["node"], &live.view.by_node, Measure::Cluster)
+            .into_block(),
+    );
+    vec![
+        new_section(
+            Main,
+            "traffic",
+            "Traffic",
+            Vec::from_iter(traffic::live_traffic_block(live, previous, style)),
+        ),
+        new_section(
+            if live.view.file.nodes.len() > 1 { Folded } else { Main },
+            "nodes",
+            "Latency by node",
+            nodes,
+        ),
+    ]
+}
+
+fn detail_sections(LiveInput { live, seconds, .. }: LiveInput) -> Vec<Section> {
+    let (run, marks) = (&live.view, TimelineMarks::from_run(&live.view));
+    let list = [charts::concurrency_chart, request_errors::errors_by_kind_chart];
+    let charts = charts_block(
+        TAB_CHART_HEIGHT,
+        ChartSync::Time,
+        list.map(|chart| chart(seconds, marks)).into(),
+    );
+    let events_heading = if run.file.plan.has_leader() { "Leader and events" } else { "Events" };
+    vec![
+        new_section(
+            Titled,
+            "errors",
+            "Errors",
+            vec![requests::error_messages_table(&Vec::from_iter(&run.file.errors))],
+        ),
+        new_section(Titled, "events", events_heading, timeline_and_subscriber_blocks(live)),
+        new_section(
+            Titled,
+            "checks",
+            "Checks so far",
+            Vec::from_iter(status::checks_summary_note(&run.file.checks)),
+        ),
+        new_section(Main, "time", "By second", vec![charts]),
+        new_section(
+            Folded,
+            "parts",
+            "Where the time goes",
+            run::tabs::latency_breakdown_blocks(run),
+        ),
+    ]
 }
 
 fn timeline_and_subscriber_blocks(live: &LiveSnapshot) -> Vec<Block> {
@@ -177,7 +230,8 @@ fn timeline_and_subscriber_blocks(live: &LiveSnapshot) -> Vec<Block> {
         .map(|event| (event_descriptions::format_elapsed(event.at_s), event.description.clone()));
     let received =
         format!("Subscribers received {}.", format_count_with_noun(live.events_received, "event"));
-    leaders.chain([Block::Facts(latest.collect()), hint_block(received)]).collect()
+    let received = (live.events_received > 0).then(|| hint_block(received));
+    leaders.chain([Block::Facts(latest.collect())]).chain(received).collect()
 }
 
 #[cfg(test)]
@@ -187,24 +241,27 @@ mod tests {
     #[test]
     fn shows_outage_in_its_first_second() {
         let view = fwit_analysis::run::sample::sample_run_view("a", 1.0);
-        let live = LiveSnapshot {
+        let live = &LiveSnapshot {
             view,
             phase: LiveRunPhase::Measuring,
             in_flight: 6,
-            waiting: 44,
             ..LiveSnapshot::default()
         };
-        let throughput = |successes: &[u32]| {
+        let headline = |successes: &[u32]| {
             let second = |n: &u32| PerSecondView { successes: *n, ..PerSecondView::default() };
-            let seconds: Vec<_> = successes.iter().map(second).collect();
-            live_metric_tiles(&live, &seconds).to_label_value_pairs().remove(0).1
+            let (seconds, style) =
+                (&Vec::from_iter(successes.iter().map(second)), &RunStyle::default_for_index(0));
+            live_headline(LiveInput {
+                live,
+                previous: live,
+                seconds,
+                total_s: 10.0,
+                style,
+                findings: &[],
+            })
         };
-        assert_eq!(throughput(&[110, 90]), "90/s (average 100/s)");
-        assert_eq!(throughput(&[110, 90, 0]), "0/s (No success for 1 s; 50 requests waiting)");
-        assert_eq!(
-            throughput(&[1, 0, 2, 0]),
-            "0/s (average 100/s)",
-            "a sparse load has idle seconds"
-        );
+        assert_eq!(headline(&[110, 90]), "Running.");
+        assert_eq!(headline(&[110, 90, 0]), "Running: no request has succeeded for 1 s.");
+        assert_eq!(headline(&[1, 0, 2, 0]), "Running.", "a sparse load has idle seconds");
     }
 }

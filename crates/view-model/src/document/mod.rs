@@ -1,17 +1,18 @@
-//! Results as format-independent documents. A run, comparison or experiment is built once as a list
-//! of blocks, which the page, the HTML report, Markdown and the terminal only render.
+//! Results as format-independent documents, which the page, the HTML report, Markdown and the
+//! terminal only render.
 //!
-//! Every document has the same order: the verdict, warnings on one line, the charts, the supporting
-//! numbers, then the sections. All text in blocks is plain text that the renderers escape.
+//! Every document has the same frame: context, headline, reason, caveats, a board of tiles that
+//! title their charts, and at most four tabs. All text is plain text that the renderers escape.
 //!
 //! Tests are in crates/export/tests; tests/e2e/tests/report.rs compares the four renderers.
 
+mod board;
 pub mod comparison;
 mod events;
 pub mod experiment;
+pub mod frame_html;
 pub mod html;
 mod latency_groups;
-pub mod lead;
 pub mod live;
 mod requests;
 pub mod run;
@@ -19,55 +20,98 @@ pub mod summary;
 mod table;
 mod traffic;
 pub mod trend;
+pub mod watch;
 
 pub use fwit_analysis::checks::CheckStatus;
+pub use fwit_analysis::judgement::caveat::{Cause, Caveats};
+pub use fwit_analysis::judgement::sentence::Headline;
+use fwit_analysis::run::select::SelectionView;
+use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_chart::figure::ChartError;
 
-pub use self::table::{ColumnHeader, DocumentTable, TableCell, number_column, text_column};
+pub use self::board::{BoardColumn, MetricTile};
+pub use self::table::{
+    ColumnHeader, DocumentTable, IntervalPlot, RowKind, TableCell, number_column, text_column,
+};
 use crate::charts::OptionalChart;
-use crate::charts::over_time::ChartWithNote;
-use crate::comparison::differences::RunDifference;
+use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::node_status::NodeStatusRow;
 use crate::statistical_methods::StatisticalMethod;
 use crate::tone::ColorTone;
-use fwit_analysis::judgement::caveat::{Cause, Caveats};
-use fwit_analysis::judgement::sentence::Headline;
-use fwit_analysis::run::select::SelectionView;
-use fwit_analysis::run::view::{Measure, Percentile};
 
-#[derive(Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Document {
     pub title: String,
+    /// The runs or groups, with their colours. Without any, the title is shown.
+    pub keys: Vec<RunStyle>,
     /// Short phrases that describe what was run.
     pub facts: Vec<String>,
-    /// RFC 3339. The page shows it in local time.
+    /// RFC 3339.
     pub started_at: Option<String>,
-    /// The blocks shown above the tabs.
-    pub lead: Vec<Block>,
+    pub headline: Headline,
+    pub caveats: Caveats,
+    pub board: Vec<BoardColumn>,
+    /// Whether the main table has all figures of the tiles, so that text leaves the tiles out.
+    pub tiles_repeat_table: bool,
+    /// What Markdown and the terminal add below the main table.
+    pub notes: Vec<Block>,
+    pub tabs: Vec<ResultTab>,
+    /// Those of the tabs that were built.
     pub sections: Vec<Section>,
+    /// Explains the tables of the open tab.
+    pub legend: Legend,
     /// The part of the time axis that charts over time show, s; `None` for all of it.
     pub time_range: Option<[f64; 2]>,
 }
 
-impl Document {
-    /// Says in the title and the headline that it shows only this part of a sweep.
-    pub fn name_scope(&mut self, scope: &str) {
-        if scope.is_empty() {
-            return;
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Legend {
+    #[default]
+    None,
+    Noise,
+    /// Confidence intervals are shown from the start.
+    Margins,
+}
+
+impl Legend {
+    pub fn text(self) -> &'static str {
+        match self {
+            Legend::None => "",
+            Legend::Noise => "Grey changes may be noise",
+            Legend::Margins => "Changes within the grey margin do not matter",
         }
-        self.title += &format!(", {scope}");
-        if let Some(Block::Text(_, headline)) = self.lead.first_mut() {
-            headline.insert_str(0, &format!("At {scope}: "));
+    }
+}
+
+/// Which sections a document gets.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum BuiltTabs {
+    #[default]
+    All,
+    /// Those of this tab, or of the nearest one.
+    Only(ResultTab),
+}
+
+impl Document {
+    pub fn new(title: &str, facts: Vec<String>, started_at: &str) -> Document {
+        let has_start =
+            !started_at.is_empty() && crate::run::import_source::has_start_time(started_at);
+        Document {
+            title: if title.is_empty() { "Without a name" } else { title }.into(),
+            facts,
+            started_at: has_start.then(|| started_at.into()),
+            ..Document::default()
         }
     }
 
-    pub fn headline(&self) -> Option<&str> {
-        self.lead.iter().find_map(|block| match block {
-            Block::Text(TextStyle::Verdict, text) => Some(text.as_str()),
-            _ => None,
-        })
+    /// Says in the title and the headline that it shows only this part of a sweep.
+    pub fn name_scope(&mut self, scope: &str) {
+        if !scope.is_empty() {
+            self.title += &format!(", {scope}");
+            self.headline.text.insert_str(0, &format!("At {scope}: "));
+        }
     }
 
     /// The facts on one line, followed by the start time in UTC.
@@ -77,28 +121,93 @@ impl Document {
         facts.collect::<Vec<_>>().join(" · ")
     }
 
-    pub fn new(title: &str, facts: Vec<String>, started_at: &str, lead: Vec<Block>) -> Document {
-        let has_start =
-            !started_at.is_empty() && crate::run::import_source::has_start_time(started_at);
-        Document {
-            title: if title.is_empty() { "Without a name" } else { title }.into(),
-            facts,
-            started_at: has_start.then(|| started_at.into()),
-            lead,
-            sections: Vec::new(),
-            time_range: None,
+    /// The first screen, for Markdown and the terminal.
+    pub fn text_lead(&self) -> Vec<Block> {
+        let mut blocks = vec![
+            Block::Text(TextStyle::Verdict, self.headline.text.clone()),
+            Block::Text(TextStyle::Lead, self.headline.reason.clone()),
+        ];
+        blocks.extend(caveats_block(&self.caveats));
+        if !self.tiles_repeat_table {
+            blocks.push(Block::Tiles(
+                self.board.iter().flat_map(|column| column.tiles.clone()).collect(),
+            ));
         }
+        let summary = self
+            .sections
+            .iter()
+            .filter(|section| section.is_brief && section.tab == ResultTab::Summary);
+        blocks.extend(summary.flat_map(|section| section.blocks.clone()));
+        if self.legend == Legend::Noise {
+            blocks.push(hint_block("A change without a word may be noise."));
+        }
+        blocks.extend(self.notes.iter().cloned());
+        blocks
     }
 
-    fn with_time_range(self, seconds: Option<(u32, u32)>) -> Document {
-        Document { time_range: seconds.map(|(from, to)| [from, to].map(f64::from)), ..self }
+    /// The sections that follow [`Document::text_lead`].
+    pub fn text_sections(&self) -> impl Iterator<Item = &Section> {
+        self.sections.iter().filter(|section| section.is_brief && section.tab != ResultTab::Summary)
     }
 
-    /// Sets the sections, omitting empty ones.
-    fn with_sections(mut self, sections: Vec<Section>) -> Document {
-        self.sections = sections;
-        self.sections.retain(|section| !section.blocks.iter().all(Block::is_empty));
-        self
+    /// Whether a table has columns that the switch for intervals shows.
+    pub fn has_intervals(&self) -> bool {
+        self.sections.iter().flat_map(|section| &section.blocks).any(Block::has_intervals)
+    }
+
+    /// Builds the sections of the tabs, omitting empty ones.
+    fn with_tabs(
+        mut self,
+        tabs: Vec<ResultTab>,
+        built: BuiltTabs,
+        build: &dyn Fn(ResultTab) -> Vec<Section>,
+    ) -> Document {
+        let built = match built {
+            BuiltTabs::All => tabs.clone(),
+            BuiltTabs::Only(tab) => vec![tab.nearest_of(&tabs)],
+        };
+        for tab in built {
+            let sections = build(tab)
+                .into_iter()
+                .filter(|section| !section.blocks.iter().all(Block::is_empty));
+            self.sections.extend(sections.map(|section| Section { tab, ..section }));
+        }
+        Document { tabs, ..self }
+    }
+}
+
+fn time_range_of(seconds: Option<(u32, u32)>) -> Option<[f64; 2]> {
+    seconds.map(|(from, to)| [from, to].map(f64::from))
+}
+
+/// People quote headlines, so they name the filter.
+fn name_filter(headline: &mut Headline, selection: &fwit_analysis::run::select::RunSelection) {
+    if !selection.is_whole_run() {
+        let label = crate::run::selection::selection_label(selection);
+        headline.text = format!("{} ({label}).", headline.text.trim_end_matches('.'));
+    }
+}
+
+/// How a section is set within its tab.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SectionLayout {
+    /// The main content, whose heading only screen readers get.
+    Main,
+    /// Beside the main content.
+    Aside,
+    Titled,
+    /// Closed until it is clicked.
+    Folded,
+}
+
+impl SectionLayout {
+    pub fn css_class(self) -> &'static str {
+        match self {
+            SectionLayout::Main => "section-main",
+            SectionLayout::Aside => "section-aside",
+            SectionLayout::Titled => "section-titled",
+            SectionLayout::Folded => "section-folded",
+        }
     }
 }
 
@@ -108,6 +217,7 @@ pub struct Section {
     pub id: &'static str,
     pub tab: ResultTab,
     pub heading: &'static str,
+    pub layout: SectionLayout,
     pub method: Option<StatisticalMethod>,
     /// Whether Markdown and the terminal show it.
     pub is_brief: bool,
@@ -117,16 +227,26 @@ pub struct Section {
 }
 
 fn new_section(
-    tab: ResultTab,
+    layout: SectionLayout,
     id: &'static str,
     heading: &'static str,
     blocks: Vec<Block>,
 ) -> Section {
-    Section { id, tab, heading, method: None, is_brief: false, ignores_selection: false, blocks }
+    let tab = ResultTab::default();
+    Section {
+        id,
+        tab,
+        heading,
+        layout,
+        method: None,
+        is_brief: false,
+        ignores_selection: false,
+        blocks,
+    }
 }
 
 impl Section {
-    fn with_shown_in_text_reports(self, is_brief: bool) -> Section {
+    fn in_text_if(self, is_brief: bool) -> Section {
         Section { is_brief, ..self }
     }
 
@@ -145,13 +265,9 @@ pub enum Block {
     /// An item of a list of checks.
     Check(CheckStatus, String),
     Note(StatusNote),
-    /// What differs between compared runs, on one line.
-    Differences(Vec<RunDifference>),
     Tiles(Vec<MetricTile>),
     Nodes(Vec<NodeStatusRow>),
     Table(DocumentTable),
-    /// Stands in for a chart in Markdown and the terminal.
-    ChartText(Vec<(String, String)>),
     /// Label-value pairs.
     Facts(Vec<(String, String)>),
     LatencyBreakdown(Vec<LatencyBreakdownBar>),
@@ -159,9 +275,9 @@ pub enum Block {
     Charts(Vec<ChartPanel>),
     /// Blocks that the reader can expand. Markdown and the terminal omit them.
     Collapsible(String, Vec<Block>),
-    /// Named alternatives. The page shows the selector, the HTML report collapses all but
+    /// Named alternatives. The page shows a menu with this label, the HTML report collapses all but
     /// the first, and Markdown and the terminal show only the first.
-    Alternatives(Selector, Vec<(String, Vec<Block>)>),
+    Alternatives(&'static str, Vec<(String, Vec<Block>)>),
     /// Placeholder for an interactive control that only the page renders.
     Control(PageControl),
 }
@@ -169,10 +285,6 @@ pub enum Block {
 impl Block {
     /// Flattens tiles, nodes and facts for renderers that have no layout.
     pub fn to_label_value_pairs(&self) -> Vec<(String, String)> {
-        let tile = |tile: &MetricTile| {
-            let value = format!("{} {}", tile.value, tile.unit).replace(" /", "/");
-            (tile.name.into(), format!("{} ({})", value.trim_end(), tile.note).replace(" ()", ""))
-        };
         let node = |node: &NodeStatusRow| {
             let parts = [node.role, &node.state, &node.requests]
                 .into_iter()
@@ -180,13 +292,21 @@ impl Block {
             (node.name.clone(), parts.collect::<Vec<_>>().join(", "))
         };
         match self {
-            Block::Tiles(tiles) => tiles.iter().map(tile).collect(),
+            Block::Tiles(tiles) => tiles.iter().map(MetricTile::label_and_value).collect(),
             Block::Nodes(nodes) => nodes.iter().map(node).collect(),
-            Block::Facts(facts) | Block::ChartText(facts) => facts.clone(),
-            Block::Differences(list) => {
-                list.iter().map(|d| (d.label.clone(), d.text.clone())).collect()
-            }
+            Block::Facts(facts) => facts.clone(),
             _ => Vec::new(),
+        }
+    }
+
+    fn has_intervals(&self) -> bool {
+        match self {
+            Block::Table(table) => table.headers.iter().any(|header| header.is_interval),
+            Block::Collapsible(_, blocks) => blocks.iter().any(Block::has_intervals),
+            Block::Alternatives(_, options) => {
+                options.iter().flat_map(|option| &option.1).any(Block::has_intervals)
+            }
+            _ => false,
         }
     }
 
@@ -195,8 +315,7 @@ impl Block {
             Block::Text(_, text) => text.is_empty(),
             Block::Nodes(lines) => lines.is_empty(),
             Block::Table(table) => table.rows.is_empty() && table.total.is_none(),
-            Block::Facts(facts) | Block::ChartText(facts) => facts.is_empty(),
-            Block::Differences(list) => list.is_empty(),
+            Block::Facts(facts) => facts.is_empty(),
             Block::LatencyBreakdown(bars) => bars.is_empty(),
             Block::Charts(pictures) => pictures.is_empty(),
             Block::Collapsible(_, blocks) => blocks.iter().all(Block::is_empty),
@@ -236,23 +355,13 @@ pub struct StatusNote {
     pub is_expanded: bool,
 }
 
-/// A key metric, displayed prominently.
-#[derive(Clone, Debug)]
-pub struct MetricTile {
-    pub name: &'static str,
-    pub value: String,
-    pub unit: &'static str,
-    pub note: String,
-    pub tone: ColorTone,
-}
-
 #[derive(Clone)]
 pub struct ChartPanel {
     pub chart: Result<OptionalChart, String>,
     /// Height of the plot in CSS pixels.
     pub height: f64,
     pub link: ChartSync,
-    /// Shown below the chart: where it deviates from the filter.
+    /// Where the chart deviates from the filter, or why there is none.
     pub note: String,
 }
 
@@ -268,32 +377,23 @@ pub enum ChartSync {
     None,
     /// The cursor and the selected seconds.
     Time,
+    /// Its points are runs, which a click opens.
+    Runs,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum PageControl {
-    /// Starts “Sticky or not?”.
-    NearReads,
-    /// Suggests fixes for an overloaded browser.
-    Remedies,
-    /// Offers a load that the browser can send.
-    LighterLoad,
-    /// Offers other importers for another tool's file.
-    ImporterChoice,
-    /// The filter bar.
-    Filter,
+    /// Offers what removes a caveat.
+    Remedy(Cause),
+    /// The tags and the note.
+    Labels,
     /// Describes the slowest request of the second at the cursor.
     SlowestAtCursor,
     TraceViewer,
     /// Saves the contradiction with this index.
     Contradiction(usize),
-    MorePairs,
     /// Pairs operations that have different names in the compared runs.
     PairOperations,
-    /// Chooses how compared runs are grouped.
-    Grouping,
-    /// Changes the running load.
-    Load,
 }
 
 pub fn text_block(text: impl Into<String>) -> Block {
@@ -308,10 +408,6 @@ fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> 
     Block::Note(StatusNote { tone, line: line.into(), reasons, ..StatusNote::default() })
 }
 
-fn headline_blocks(Headline { text, reason }: Headline) -> Vec<Block> {
-    vec![Block::Text(TextStyle::Verdict, text), Block::Text(TextStyle::Lead, reason)]
-}
-
 /// The titles on one line, which expands to the line of each.
 fn caveats_block(caveats: &Caveats) -> Option<Block> {
     let tone =
@@ -321,33 +417,13 @@ fn caveats_block(caveats: &Caveats) -> Option<Block> {
     Some(note_block(tone, format!("Caveats: {titles}."), lines.collect()))
 }
 
-/// Combines notes into one line: the most serious one, with the others among its reasons.
-fn fold_notes(mut notes: Vec<StatusNote>) -> Option<Block> {
-    notes.sort_by_key(|note| (note.tone != ColorTone::Bad, note.health.is_none()));
-    // Inaccurate timing affects every number, and the checks decide the result, so the line always
-    // names both.
-    let essentials =
-        String::from_iter(notes.iter().skip(1).map(|note| match note.reasons.first() {
-            _ if note.health.is_some() => format!(" {}", note.prefix),
-            Some(Block::Check(..)) => format!(" {}", note.line),
-            _ => String::new(),
-        }));
-    let mut notes = notes.into_iter();
-    let mut first = notes.next()?;
-    first.line += &essentials;
-    if notes.len() > 0 {
-        first.line += &format!(" ({} more)", notes.len());
-        first.is_expanded = false;
-        first.reasons.extend(notes.map(Block::Note));
-    }
-    Some(Block::Note(first))
-}
+/// A chart, and where it deviates from the filter because a file lacks the detail.
+pub type ChartWithNote = (Result<OptionalChart, ChartError>, String);
 
-/// Combines several warnings into one note that shows the first and collapses the rest.
-fn combined_note_block(tone: ColorTone, lines: &[String]) -> Option<Block> {
-    let (first, others) = lines.split_first()?;
-    let more = if others.is_empty() { String::new() } else { format!(" ({} more)", others.len()) };
-    Some(note_block(tone, format!("{first}{more}"), others.iter().map(text_block).collect()))
+impl ChartPanel {
+    fn new(height: f64, link: ChartSync, (chart, note): ChartWithNote) -> ChartPanel {
+        ChartPanel { chart: chart.map_err(|error| error.to_string()), height, link, note }
+    }
 }
 
 /// A block of the charts that have something to draw.
@@ -365,24 +441,11 @@ pub fn charts_block(
 
 fn annotated_charts_block(height: f64, link: ChartSync, charts: Vec<ChartWithNote>) -> Block {
     let drawn = charts.into_iter().filter(|(chart, _)| !matches!(chart, Ok(None)));
-    let panel = |(chart, note): ChartWithNote| ChartPanel {
-        chart: chart.map_err(|error| error.to_string()),
-        height,
-        link,
-        note,
-    };
-    Block::Charts(drawn.map(panel).collect())
+    Block::Charts(drawn.map(|chart| ChartPanel::new(height, link, chart)).collect())
 }
 
-/// How the page offers [`Block::Alternatives`], with the control's label.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Selector {
-    Menu(&'static str),
-    Buttons(&'static str),
-}
-
-/// Height of the two charts on the first screen, CSS pixels. They fit into a window of 1280 × 800.
-const MAIN_CHART_HEIGHT: f64 = 290.0;
+/// Of the charts in tabs, CSS pixels.
+const TAB_CHART_HEIGHT: f64 = 220.0;
 
 fn chart_block(height: f64, chart: Result<OptionalChart, ChartError>) -> Block {
     charts_block(height, ChartSync::None, vec![chart])
@@ -404,4 +467,5 @@ pub struct RunFilters<'a> {
     pub percentile: Option<Percentile>,
     /// The address of a trace viewer, with `{trace_id}`.
     pub trace_viewer: &'a str,
+    pub tabs: BuiltTabs,
 }

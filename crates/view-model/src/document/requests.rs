@@ -13,7 +13,6 @@ use super::{
     Block, ChartSync, ColumnHeader, DocumentTable, PageControl, TableCell, charts_block,
     hint_block, number_column, text_block, text_column,
 };
-use crate::document::Selector;
 use crate::number_format::{self, format_bytes, format_integer};
 use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::run::table_cells::{StatColumn, latency_table_cell, used_nodes_and_unused_note};
@@ -39,6 +38,18 @@ fn column_header(column: StatColumn) -> ColumnHeader {
     ColumnHeader { is_sortable: true, unit, hide_priority, ..number_column(&column.heading()) }
 }
 
+pub(super) fn value_cell(column: StatColumn, row: &StatsRow, measure: Measure) -> TableCell {
+    let cell = TableCell {
+        value: column.table_value(row, measure),
+        ..latency_table_cell(column, row, measure).into()
+    };
+    if column == StatColumn::Errors && row.errors() > 0 {
+        TableCell { tone: ColorTone::Bad, ..cell }
+    } else {
+        cell
+    }
+}
+
 /// Counts, rates, latencies and errors. `group_by` names the leading columns. Percentiles that are
 /// close to the browser overhead are marked.
 pub(super) fn latency_table(
@@ -60,13 +71,7 @@ pub(super) fn latency_table_with_columns(
 ) -> DocumentTable {
     let overhead = browser_overhead::run_browser_overhead(run);
     let value_cell = |column: StatColumn, row: &StatsRow| {
-        let mut cell = TableCell {
-            value: column.table_value(row, measure),
-            ..latency_table_cell(column, row, measure).into()
-        };
-        if column == StatColumn::Errors && row.errors() > 0 {
-            cell.tone = ColorTone::Bad;
-        }
+        let mut cell = value_cell(column, row, measure);
         if overhead.is_some_and(|overhead| overhead.is_significant_for_cell(column, row, measure)) {
             cell.text += OVERHEAD_MARK;
             *cell.tooltip.get_or_insert_default() +=
@@ -242,7 +247,7 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
         run.file.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some());
     let mut blocks: Vec<Block> = run.slow_request_patterns.iter().map(text_block).collect();
     blocks.extend(is_traced.then_some(Block::Control(PageControl::TraceViewer)));
-    blocks.push(Block::Alternatives(Selector::Menu("Requests of"), ops.map(table).collect()));
+    blocks.push(Block::Alternatives("Requests of", ops.map(table).collect()));
     blocks
 }
 
@@ -289,7 +294,7 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
             _ if run.total.errors() > 0 => {
                 hint_block("The file does not say what the errors were.")
             }
-            0 => hint_block("No request failed."),
+            0 => return Vec::new(),
             n => hint_block(format!(
                 "No request failed in the measured time. In the warm-up, {} failed.",
                 format_integer(n)

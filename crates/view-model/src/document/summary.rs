@@ -6,11 +6,14 @@ use fwit_plan::plan::validate_plan;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, OperationKind};
 use fwit_run_file::warning::WarningKind;
 
-use super::{Block, Document, TextStyle, lead, requests, text_block};
+use super::run::status;
+use super::{Block, Document, TextStyle, note_block, requests, text_block};
 use crate::number_format::format_percent;
+use crate::run::browser_limit::describe_browser_limit;
 use crate::run::table_cells::StatColumn;
 use crate::run::verdict::run_verdict;
 use crate::run::{checks, messages, rolling, stickiness, subscribers};
+use crate::tone::ColorTone;
 
 /// The parts of a summary, in order. A histogram may go between the first two.
 #[derive(Debug)]
@@ -28,8 +31,9 @@ pub fn run_summary(run: &RunView) -> RunSummary {
         .filter(|_| !verdict.states_only_medians)
         .into_iter()
         .chain(verdict.cause);
-    let mut findings =
-        [lead::browser_limit_blocks(&[run]), findings.map(text_block).collect()].concat();
+    let limit =
+        describe_browser_limit(&[run]).map(|line| note_block(ColorTone::Warn, line, Vec::new()));
+    let mut findings = Vec::from_iter(limit.into_iter().chain(findings.map(text_block)));
     findings.extend(rolling::rolling_table(run));
     let health = &run.file.health;
     let (label, reason) = messages::run_health_label_and_reason(run);
@@ -53,12 +57,10 @@ pub fn run_summary(run: &RunView) -> RunSummary {
         describe_remaining_data(run),
     ];
     RunSummary {
-        head: Document::new(
-            &run.file.name,
-            messages::run_setup_facts(run),
-            &run.file.started_at,
-            findings,
-        ),
+        head: Document {
+            notes: findings,
+            ..Document::new(&run.file.name, messages::run_setup_facts(run), &run.file.started_at)
+        },
         figures: figure_blocks(run),
         warnings: warnings.chain(is_distorted.then(|| format!("{label} {reason}"))).collect(),
         notes: notes.into_iter().flatten().collect(),
@@ -86,7 +88,6 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
         &columns,
     );
     for head in &mut table.headers {
-        head.text = format!("{} {}", head.text, head.unit).trim_end().into();
         // A narrow terminal keeps the throughput, the percentiles and the errors.
         head.hide_priority = [StatColumn::Max, StatColumn::Count, StatColumn::Mean]
             .iter()
@@ -95,7 +96,7 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
     }
     let mut blocks = vec![table.into_block()];
     blocks.extend(requests::describe_status_counts(run).map(text_block));
-    let nodes = lead::node_status_blocks(run, false)
+    let nodes = status::node_status_blocks(run, false)
         .into_iter()
         .flat_map(|block| block.to_label_value_pairs());
     blocks.extend(nodes.map(|(name, text)| text_block(format!("{name}: {text}"))));

@@ -2,7 +2,6 @@
 
 use fwit_analysis::run::view::PercentileVisibility;
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::LegendSymbol;
 
 use super::Block;
 use crate::number_format;
@@ -51,11 +50,67 @@ impl DocumentTable {
         Block::Table(self)
     }
 
-    /// The rows for Markdown and the terminal, and a sentence about those that are omitted.
-    pub fn truncated_rows_and_note(&self) -> (&[Vec<TableCell>], Option<String>) {
-        let visible_count = self.max_brief_rows.unwrap_or(usize::MAX).min(self.rows.len());
-        let more = self.rows.len() - visible_count;
-        (&self.rows[..visible_count], (more > 0).then(|| format!("{more} more are in the page.")))
+    /// The rows that open and close together. Other rows are alone.
+    pub fn row_groups(&self) -> impl Iterator<Item = &[Vec<TableCell>]> {
+        self.rows.chunk_by(|_, next| next.first().is_some_and(|cell| cell.row == RowKind::Child))
+    }
+
+    /// Without the columns of numbers in which no row has a value.
+    #[must_use]
+    pub fn without_empty_columns(self) -> DocumentTable {
+        let has_value = |column: usize| {
+            let mut cells = self.rows.iter().chain(&self.total).filter_map(|row| row.get(column));
+            column == 0
+                || cells.any(|cell| !["", "–"].contains(&cell.text.as_str()) || cell.plot.is_some())
+        };
+        self.with_columns(&Vec::from_iter(
+            (0..self.headers.len()).filter(|column| has_value(*column)),
+        ))
+    }
+
+    fn with_columns(&self, columns: &[usize]) -> DocumentTable {
+        let pick = |row: &Vec<TableCell>| {
+            columns.iter().filter_map(|column| row.get(*column).cloned()).collect()
+        };
+        DocumentTable {
+            label: self.label.clone(),
+            headers: columns.iter().map(|column| self.headers[*column].clone()).collect(),
+            rows: self.rows.iter().map(pick).collect(),
+            total: self.total.as_ref().map(pick),
+            max_brief_rows: self.max_brief_rows,
+        }
+    }
+
+    /// For Markdown and the terminal: one table for each group of columns, whose title heads its
+    /// first column, and a sentence about the rows that are omitted.
+    pub fn to_text_tables(&self) -> (Vec<DocumentTable>, Option<String>) {
+        let is_text = |column: &usize| {
+            self.rows.iter().all(|row| row.get(*column).is_none_or(|cell| cell.plot.is_none()))
+        };
+        let columns = Vec::from_iter((1..self.headers.len()).filter(is_text));
+        let shown = self.max_brief_rows.unwrap_or(usize::MAX).min(self.rows.len());
+        let groups = columns.chunk_by(|a, b| self.headers[*a].group == self.headers[*b].group);
+        let tables = groups.map(|group| {
+            let mut table = self.with_columns(&[&[0], group].concat());
+            if let Some((name, unit)) = &self.headers[group[0]].group {
+                table.headers[0].text = format!("{name} {unit}");
+            }
+            for header in table.headers.iter_mut().filter(|header| !header.unit.is_empty()) {
+                header.text = format!("{} {}", header.text, header.unit);
+            }
+            table.rows.truncate(shown);
+            for cell in table
+                .rows
+                .iter_mut()
+                .filter_map(|row| row.first_mut())
+                .filter(|cell| cell.row == RowKind::Child)
+            {
+                cell.text.insert_str(0, "· ");
+            }
+            table
+        });
+        let omitted = self.rows.len() - shown;
+        (tables.collect(), (omitted > 0).then(|| format!("{omitted} more are in the page.")))
     }
 
     /// Sorts the rows by a column. Rows without a value come last in both directions.
@@ -74,6 +129,12 @@ pub struct ColumnHeader {
     pub unit: &'static str,
     pub is_number: bool,
     pub is_sortable: bool,
+    /// The name and the unit above it, which neighbouring columns share.
+    pub group: Option<(String, String)>,
+    /// Of the run whose values it has.
+    pub color: Option<ColorName>,
+    /// Whether the page shows it only on request.
+    pub is_interval: bool,
     /// A narrow terminal hides the column with the highest value first, and a phone hides all with
     /// a nonzero value. Columns with 0 are always shown.
     pub hide_priority: u8,
@@ -89,6 +150,10 @@ impl ColumnHeader {
     }
 }
 
+pub(super) fn interval_column(text: &str) -> ColumnHeader {
+    ColumnHeader { is_interval: true, hide_priority: 1, ..number_column(text) }
+}
+
 pub fn text_column(text: &str) -> ColumnHeader {
     ColumnHeader { text: text.into(), ..ColumnHeader::default() }
 }
@@ -97,22 +162,40 @@ pub fn number_column(text: &str) -> ColumnHeader {
     ColumnHeader { is_number: true, ..text_column(text) }
 }
 
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RowKind {
+    #[default]
+    Plain,
+    /// The row whose figures the tiles show.
+    Highlighted,
+    /// Shows or hides the children that follow it.
+    Parent {
+        is_open: bool,
+    },
+    Child,
+}
+
+/// Positions from −1 to 1 across a cell, with no change at 0.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct IntervalPlot {
+    pub estimate: f64,
+    pub interval: [f64; 2],
+    pub margin: f64,
+}
+
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TableCell {
     pub text: String,
     pub tone: ColorTone,
     pub tooltip: Option<String>,
-    /// How the value differs from another one.
-    pub change: Option<(ColorTone, String)>,
-    /// The 95 % confidence interval of the change.
-    pub interval: Option<String>,
+    /// Only in the first cell of a row.
+    pub row: RowKind,
+    pub plot: Option<IntervalPlot>,
     /// Lines that the reader can expand.
     pub details: Vec<String>,
     /// An inline bar: its length from 0 to 1, and its colour index.
     pub bar: Option<(f64, usize)>,
-    /// The symbol of a series, as in the charts.
-    pub legend_symbol: Option<(LegendSymbol, ColorName)>,
-    /// An HTTP URL with more information about the cell.
+    /// An HTTP URL or an address within the page, with more information about the cell.
     pub link: Option<String>,
     /// The row of grouped runs that a click opens in the page.
     pub opens_row: Option<usize>,
@@ -125,19 +208,25 @@ impl TableCell {
         TableCell { text: text.into(), tone, ..TableCell::default() }
     }
 
+    pub fn heading(text: impl Into<String>, row: RowKind) -> TableCell {
+        TableCell { text: text.into(), row, ..TableCell::default() }
+    }
+
+    pub fn passed_if(has_passed: bool) -> TableCell {
+        let (text, tone) = if has_passed {
+            ("✓ passed", ColorTone::Good)
+        } else {
+            ("✗ failed", ColorTone::Bad)
+        };
+        TableCell::with_tone(text, tone)
+    }
+
     /// A count that is highlighted unless it is zero.
     pub fn from_failure_count(n: u64) -> TableCell {
         TableCell::with_tone(
             number_format::format_integer(n),
             if n > 0 { ColorTone::Bad } else { ColorTone::Plain },
         )
-    }
-
-    /// The text, followed by the change and confidence interval if present.
-    pub fn text_lines(&self) -> impl Iterator<Item = (ColorTone, &str)> {
-        let change = self.change.iter().map(|(tone, text)| (*tone, text.as_str()));
-        let interval = self.interval.iter().map(|text| (ColorTone::Faint, text.as_str()));
-        [(self.tone, self.text.as_str())].into_iter().chain(change).chain(interval)
     }
 }
 

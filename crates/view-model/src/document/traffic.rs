@@ -1,18 +1,22 @@
-//! The traffic diagrams of results, comparisons and the live view.
+//! Where the requests went: traffic diagrams, bars of the nodes' shares, and the clients' dots.
 
-use fwit_analysis::run::view::{
-    LiveSnapshot, NodeRecord, OperationKind, Percentile, RunView, StatsRow,
-};
-use fwit_chart::color::ColorName;
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::view::{LiveSnapshot, NodeRecord, OperationKind, RunView, StatsRow};
+use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::traffic::{TrafficChart, TrafficNode};
 use fwit_quantities::units::Micros;
 
-use super::{Block, ChartSync, annotated_charts_block};
+use super::{
+    Block, ChartSync, Section, SectionLayout, annotated_charts_block, chart_block, new_section,
+};
+use crate::charts::distributions::comparison_client_chart;
 use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
-use crate::number_format::{format_count_with_noun, format_percent};
+use crate::number_format::format_percent;
 use crate::run::node_status::is_unresponsive;
 use crate::run::stickiness::nothing_redirects;
+
+const CLIENT_ROW_HEIGHT: f64 = 44.0;
 
 fn row_of(run: &RunView, node: &NodeRecord) -> StatsRow {
     run.by_node
@@ -52,7 +56,7 @@ fn first_and_served(run: &RunView) -> Option<Vec<[f64; 2]>> {
 }
 
 /// Whether followers accepted writes. Clients can't see what those pass on to the leader.
-pub(super) fn may_forward(run: &RunView) -> bool {
+fn may_forward(run: &RunView) -> bool {
     nothing_redirects(run) && run.by_kind.iter().any(|(kind, _)| *kind == OperationKind::Write)
 }
 
@@ -69,15 +73,8 @@ fn has_led(run: &RunView, node: &NodeRecord) -> bool {
     spans.any(|span| span.node.as_ref() == Some(&node.name))
 }
 
-/// `None` if the leader is unknown or has changed.
-pub(super) fn share_served_by_leader(run: &RunView) -> Option<f64> {
-    let counts = first_and_served(run).filter(|counts| counts.len() > 1)?;
-    Some(counts[stable_leader(run)?][1] / counts.iter().map(|[_, served]| served).sum::<f64>())
-        .filter(|share| share.is_finite())
-}
-
 /// Long names of nodes usually differ at their end.
-fn shorten_name(name: &str) -> String {
+pub(super) fn shorten_name(name: &str) -> String {
     const MAX_CHARS: usize = 14;
     let labels = name.split_once('.').filter(|(first, _)| first.contains(char::is_alphabetic));
     let host = labels.filter(|_| name.len() > MAX_CHARS).map_or(name, |(first, _)| first);
@@ -87,148 +84,171 @@ fn shorten_name(name: &str) -> String {
     }
 }
 
-/// `details` gives a node's number of clients and its second line.
-fn traffic_nodes(
+fn role_of(run: &RunView, node: &NodeRecord) -> &'static str {
+    match node.leads {
+        Some(true) => "leader",
+        Some(false) if has_led(run, node) => "ex-leader",
+        Some(false) => "follower",
+        None => "",
+    }
+}
+
+/// `counts` are those of [`first_and_served`], during `length_s`.
+fn traffic_diagram(
     run: &RunView,
+    style: &RunStyle,
     counts: &[[f64; 2]],
     length_s: f64,
-    details: &dyn Fn(&NodeRecord) -> (usize, Vec<String>),
-) -> Vec<TrafficNode> {
-    let total: f64 = counts.iter().map(|[_, served]| served).sum();
-    let verb = if may_forward(run) { "receives" } else { "serves" };
+    clients_at: &dyn Fn(&NodeRecord) -> usize,
+) -> Option<TrafficChart> {
     let describe = |(node, [first, served]): (&NodeRecord, &[f64; 2])| {
-        let (role, (clients, mut facts)) = (
-            match node.leads {
-                Some(true) => " · leader",
-                Some(false) if has_led(run, node) => " · ex-leader",
-                Some(false) => " · follower",
-                None => "",
-            },
-            details(node),
-        );
         let error_share = row_of(run, node).at_last_hop().error_share();
         let problem = if is_unresponsive(run, node) {
             Some("no response".into())
         } else {
             (error_share > 0.01).then(|| format!("{} failed", format_percent(error_share)))
         };
-        facts.splice(..0, problem.clone());
         TrafficNode {
-            clients: if clients > 0 {
-                format_count_with_noun(clients as u64, "client")
-            } else {
-                String::new()
-            },
-            labels: [
-                format!(
-                    "{}{role} · {verb} {:.0}\u{202f}%",
-                    shorten_name(&node.name),
-                    100.0 * served / total.max(1.0)
-                ),
-                facts.join(" · "),
-            ],
+            name: shorten_name(&node.name),
+            role: role_of(run, node),
             has_problem: problem.is_some(),
+            detail: problem
+                .or(node.rtt_us.map(|us| format!("{} away", Micros(us))))
+                .unwrap_or_default(),
+            clients: clients_at(node),
             first_rate: first / length_s.max(1e-3),
             last_rate: served / length_s.max(1e-3),
         }
     };
-    run.file.nodes.iter().zip(counts).map(describe).collect()
-}
-
-/// The mean of the samples from this second on, as a share of one core.
-fn describe_cpu(run: &RunView, node: &NodeRecord, from_s: f64) -> Option<String> {
-    let vitals = run.file.vitals.as_ref()?;
-    let samples =
-        vitals.nodes.iter().find(|series| series.node == node.name)?.cpu.iter().zip(&vitals.t_s);
-    let cores = Vec::from_iter(samples.filter_map(|(cores, t_s)| cores.filter(|_| *t_s >= from_s)));
-    (!cores.is_empty()).then(|| {
-        format!("CPU {:.0}\u{202f}%", 100.0 * cores.iter().sum::<f64>() / cores.len() as f64)
+    (run.file.nodes.len() > 1).then(|| TrafficChart {
+        title: format!("Traffic of “{}”", style.name),
+        last_heading: if may_forward(run) { "Received" } else { "Served" },
+        color: style.color(),
+        nodes: run.file.nodes.iter().zip(counts).map(describe).collect(),
     })
 }
 
-fn diagrams_on_one_scale(
-    mut diagrams: Vec<(String, ColorName, Vec<TrafficNode>)>,
-    note: &str,
-) -> Block {
-    diagrams.retain(|(.., nodes)| nodes.len() > 1);
-    let full_rate = diagrams
-        .iter()
-        .flat_map(|(.., nodes)| nodes)
-        .map(|node| node.first_rate.max(node.last_rate))
-        .fold(0.0, f64::max);
-    let height = TrafficChart::height(
-        diagrams.iter().map(|(.., nodes)| nodes.len()).max().unwrap_or_default(),
-    );
+fn diagram_block(diagram: TrafficChart, note: &str) -> Block {
     annotated_charts_block(
-        height,
+        diagram.height(),
         ChartSync::None,
-        diagrams
-            .into_iter()
-            .map(|(title, color, nodes)| {
-                (Ok(some_chart(TrafficChart { title, color, nodes, full_rate })), note.into())
-            })
-            .collect(),
+        vec![(Ok(some_chart(diagram)), note.into())],
     )
 }
 
-/// `runs` are the parts of `whole_runs` that `selection` names. `styles` is empty for a single run.
-pub(super) fn traffic_block(
+/// Files have the last hops of requests only for whole runs, by operation.
+fn has_last_hops(selection: &RunSelection) -> bool {
+    selection.seconds.is_none() && selection.nodes.is_empty()
+}
+
+/// One diagram for each run. `runs` are the parts of `whole_runs` that `selection` names.
+pub(super) fn traffic_blocks(
     runs: &[&RunView],
     whole_runs: &[&RunView],
     styles: &[RunStyle],
-    selection: &fwit_analysis::run::select::RunSelection,
-) -> Block {
-    let follows_filter = selection.seconds.is_none() && selection.nodes.is_empty();
-    let diagram = |(index, whole): (usize, &&RunView)| {
-        let run = if follows_filter { runs[index] } else { whole };
-        let details = |node: &NodeRecord| {
-            let row = row_of(run, node);
-            // The row has the requests that were sent to it first, so redirects
-            // would add the leader's time.
-            let median = row.cluster.percentile_us_if_enough_samples(Percentile::P50);
-            let redirected = row.is_often_redirected().then(|| {
-                format!(
-                    "redirects {:.0}\u{202f}%",
-                    100.0 * row.redirected as f64 / row.issued as f64
-                )
-            });
-            let facts = [
-                node.rtt_us.map(|us| format!("RTT {}", Micros(us))),
-                redirected.or(median.map(|us| format!("p50 {}", Micros(us)))),
-                describe_cpu(whole, node, whole.file.window.warmup_s),
-            ];
-            (
-                whole
-                    .clients
-                    .iter()
-                    .filter(|client| *client.sticky_or_home_node() == node.name)
-                    .count(),
-                facts.into_iter().flatten().collect(),
-            )
+    selection: &RunSelection,
+) -> Vec<Block> {
+    let (shown, note) = if has_last_hops(selection) {
+        (runs, "")
+    } else {
+        (whole_runs, "The whole run is shown, with all operations.")
+    };
+    let diagram = |((run, whole), style): ((&&RunView, &&RunView), &RunStyle)| {
+        let counts = first_and_served(run).filter(|_| !run.by_node.is_empty())?;
+        let clients_at = |node: &NodeRecord| {
+            whole.clients.iter().filter(|client| *client.sticky_or_home_node() == node.name).count()
         };
-        let (title, color) =
-            styles.get(index).map_or(("Traffic".into(), ColorName::for_series(0)), |style| {
-                (format!("Traffic: {}", style.name), style.color())
-            });
-        Some((
-            title,
-            color,
-            traffic_nodes(
-                run,
-                &first_and_served(run).filter(|_| !run.by_node.is_empty())?,
-                run.file.window.measured_s,
-                &details,
-            ),
+        Some(diagram_block(
+            traffic_diagram(run, style, &counts, run.file.window.measured_s, &clients_at)?,
+            note,
         ))
     };
-    diagrams_on_one_scale(
-        whole_runs.iter().enumerate().filter_map(diagram).collect(),
-        if follows_filter { "" } else { "The whole run is shown, with all operations." },
+    shown.iter().zip(whole_runs).zip(styles).filter_map(diagram).collect()
+}
+
+pub(super) fn bars_block(chart: BarChart) -> Block {
+    chart_block(chart.height() + 6.0 * chart.rows.len() as f64, Ok(some_chart(chart)))
+}
+
+/// Each node's share of the successful requests. Repeats have the same style, and count together.
+pub(super) fn served_section(
+    runs: &[&RunView],
+    styles: &[RunStyle],
+    selection: &RunSelection,
+) -> Section {
+    let heading = if runs.iter().any(|run| may_forward(run)) {
+        "Requests received"
+    } else {
+        "Requests served"
+    };
+    let bars = served_bars(runs, styles).filter(|rows| rows.len() > 1 && has_last_hops(selection));
+    let block = bars.map(|rows| bars_block(BarChart { title: heading.into(), rows }));
+    new_section(SectionLayout::Aside, "served", heading, Vec::from_iter(block))
+}
+
+/// `None` unless all runs have the same nodes.
+fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
+    let (first, nodes) = (runs.first()?, &runs.first()?.file.nodes);
+    let mut rows = Vec::from_iter(nodes.iter().enumerate().map(|(index, node)| {
+        let has_one_role = runs
+            .iter()
+            .all(|run| run.file.nodes.get(index).is_some_and(|other| other.leads == node.leads));
+        let role = if has_one_role { role_of(first, node) } else { "" };
+        BarRow {
+            name: format!("{} {role}", shorten_name(&node.name)).trim_end().into(),
+            bars: Vec::new(),
+        }
+    }));
+    for group in Vec::from_iter(runs.iter().zip(styles)).chunk_by(|a, b| a.1 == b.1) {
+        let mut served = vec![0.0; nodes.len()];
+        for (run, _) in group {
+            let has_same_nodes = run
+                .file
+                .nodes
+                .iter()
+                .map(|node| &node.name)
+                .eq(nodes.iter().map(|node| &node.name));
+            let counts = first_and_served(run).filter(|_| has_same_nodes)?;
+            served.iter_mut().zip(counts).for_each(|(sum, [_, count])| *sum += count);
+        }
+        let (style, total) =
+            (group[0].1, Some(served.iter().sum::<f64>()).filter(|total| *total > 0.0)?);
+        for (row, count) in rows.iter_mut().zip(served) {
+            let series = if runs.len() > 1 { style.name.clone() } else { String::new() };
+            let text = format!("{:.0}\u{202f}%", 100.0 * count / total);
+            row.bars.push(Bar {
+                series,
+                value: count / total,
+                text,
+                color: style.color(),
+                style: BarStyle::Solid,
+            });
+        }
+    }
+    Some(rows)
+}
+
+/// One dot for each client of these whole runs.
+pub(super) fn clients_block(
+    runs: &[&RunView],
+    styles: &[RunStyle],
+    selection: &RunSelection,
+) -> Block {
+    let (chart, rows) = comparison_client_chart(runs, styles, selection);
+    let note = if selection.seconds.is_some() { "The whole run is shown." } else { "" };
+    annotated_charts_block(
+        50.0 + CLIENT_ROW_HEIGHT * rows as f64,
+        ChartSync::None,
+        vec![(chart, note.into())],
     )
 }
 
 /// The requests since the previous snapshot. The counts start again after the warm-up.
-pub(super) fn live_traffic_block(live: &LiveSnapshot, previous: &LiveSnapshot) -> Block {
+pub(super) fn live_traffic_block(
+    live: &LiveSnapshot,
+    previous: &LiveSnapshot,
+    style: &RunStyle,
+) -> Option<Block> {
     let (run, none) = (&live.view, LiveSnapshot::default());
     let is_continued = previous.phase == live.phase
         && previous.view.total.issued <= run.total.issued
@@ -249,41 +269,12 @@ pub(super) fn live_traffic_block(live: &LiveSnapshot, previous: &LiveSnapshot) -
             growth(node, |row| row.at_last_hop().successes() as f64),
         ]
     }));
-    let details = |node: &NodeRecord| {
-        let mean_us = growth(node, |row| row.cluster.mean_us * row.cluster.count as f64)
-            / growth(node, |row| row.cluster.count as f64);
-        let facts = [
-            mean_us.is_finite().then(|| format!("mean {}", Micros(mean_us as u64))),
-            describe_cpu(run, node, now_s - 5.0),
-            node.rtt_us.map(|us| format!("RTT {}", Micros(us))),
-        ];
-        (
-            live.clients_by_node
-                .iter()
-                .find(|(name, _)| *name == node.name)
-                .map_or(0, |(_, count)| *count as usize),
-            facts.into_iter().flatten().collect(),
-        )
+    let clients_at = |node: &NodeRecord| {
+        live.clients_by_node
+            .iter()
+            .find(|(name, _)| *name == node.name)
+            .map_or(0, |(_, count)| *count as usize)
     };
-    diagrams_on_one_scale(
-        vec![(
-            "Traffic now".into(),
-            ColorName::for_series(0),
-            traffic_nodes(run, &counts, now_s - from_s, &details),
-        )],
-        "",
-    )
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn long_names_keep_the_part_that_differs() {
-        let names =
-            ["n1", "prod-kv-eu-central-1-replica-7", "kv-3.prod.example.test", "192.168.100.101"];
-        assert_eq!(
-            names.map(super::shorten_name),
-            ["n1", "…al-1-replica-7", "kv-3", "192.168.100.101"]
-        );
-    }
+    let diagram = traffic_diagram(run, style, &counts, now_s - from_s, &clients_at)?;
+    Some(diagram_block(TrafficChart { title: "Traffic in the last second".into(), ..diagram }, ""))
 }

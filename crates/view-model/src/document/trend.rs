@@ -1,53 +1,209 @@
-//! The headline of a trend, and its document for sharing.
+//! Builds the document of a trend. A series among compared runs has the same board and table.
 
-use fwit_analysis::judgement::series::main_step;
+use fwit_analysis::judgement::series::{JudgedStep, main_step};
+use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::run::view::Percentile;
 use fwit_quantities::units::format_three_significant_digits;
 
+use super::SectionLayout::{Main, Titled};
+use super::table::table_row;
 use super::{
-    Block, ChartSync, Document, DocumentTable, MAIN_CHART_HEIGHT, TextStyle, charts_block,
+    Block, BoardColumn, BuiltTabs, Cause, Caveats, ChartSync, Document, DocumentTable, Headline,
+    MetricTile, RowKind, TableCell, new_section, number_column, text_column,
 };
-use crate::comparison::headline::steps_headline;
+use crate::comparison::change::format_number;
+use crate::comparison::figures::error_metric;
+use crate::comparison::headline::{describe_step, steps_headline};
 use crate::library::trend::{RunTrend, TrendRun};
-use crate::number_format::{format_count_with_noun, format_ms, format_percent};
+use crate::number_format::{format_count_with_noun, format_ms};
+use crate::page::route::Route;
+use crate::page::view_state::ResultTab;
+use crate::run::import_source::has_start_time;
 
-pub fn trend_headline(trend: &RunTrend) -> String {
+const MAX_ROWS_IN_TEXT: usize = 20;
+
+pub fn trend_headline(trend: &RunTrend) -> Headline {
     let runs = format_count_with_noun(trend.runs.len() as u64, "run");
-    steps_headline(&trend.steps, |run| trend.runs[run].label())
-        .map_or(format!("No step to a new level was found in {runs}."), |headline| headline.text)
+    steps_headline(&trend.steps, |run| trend.short_label(run))
+        .unwrap_or_else(|| Headline::new(format!("No step to a new level was found in {runs}.")))
 }
 
-pub fn trend_document(trend: &RunTrend) -> Document {
-    let rows = trend.runs.iter().rev().map(|TrendRun { card, start_time, .. }| {
-        let [p50, p99] =
-            [card.p50_us, card.p99_us].map(|us| us.map_or("–".into(), |us| format_ms(us as f64)));
-        (
-            card.name.clone(),
-            vec![
-                start_time.text.clone(),
-                format_three_significant_digits(card.rate_per_s),
-                p50,
-                p99,
-                format_percent(card.error_share),
-            ],
-        )
-    });
-    let table = DocumentTable::from_named_rows(
-        "Runs",
-        "run",
-        &["started", "per second", "p50, ms", "p99, ms", "errors"].map(|name| (name, "")),
-        rows.collect(),
-    );
-    let findings =
-        main_step(&trend.steps).into_iter().flat_map(|step| step.conclusion().findings());
-    let lead = vec![
-        Block::Text(TextStyle::Verdict, trend_headline(trend)),
-        Block::Tiles(findings.map(super::comparison::tiles::change_tile).collect()),
-        charts_block(
-            MAIN_CHART_HEIGHT,
-            ChartSync::None,
-            vec![trend.latency_chart(), trend.throughput_chart()],
-        ),
-        DocumentTable { max_brief_rows: Some(20), ..table }.into_block(),
+/// With one tab, it is for the page, and links to the runs.
+pub fn trend_document(trend: &RunTrend, percentile: Percentile, built: BuiltTabs) -> Document {
+    let mut facts = vec![format_count_with_noun(trend.runs.len() as u64, "run")];
+    if let [first, .., last] = &trend.runs[..]
+        && has_start_time(&first.card.started_at)
+    {
+        facts.push(format!("{} to {}", first.start_time.text, last.start_time.text));
+    }
+    let has_links = built != BuiltTabs::All;
+    let tabs = [ResultTab::Summary]
+        .into_iter()
+        .chain((!trend.steps.is_empty()).then_some(ResultTab::Details));
+    let document = Document {
+        headline: trend_headline(trend),
+        caveats: list_caveats(trend),
+        board: trend_board(trend, percentile),
+        ..Document::new("Trend", facts, "")
+    };
+    document.with_tabs(tabs.collect(), built, &|tab| {
+        vec![match tab {
+            ResultTab::Details => {
+                new_section(Titled, "steps", "Steps", vec![steps_table(trend, has_links)])
+            }
+            _ => new_section(
+                Main,
+                "summary",
+                "Runs",
+                vec![runs_table(trend, has_links).into_block()],
+            )
+            .in_text_if(true),
+        }]
+    })
+}
+
+fn list_caveats(trend: &RunTrend) -> Caveats {
+    let mut caveats = Caveats::default();
+    if let plans @ 2.. = trend.distinct_plan_count() {
+        let line = format!(
+            "There are {plans} plans. A line ends where the plan changes, which may explain a difference."
+        );
+        caveats.add(Cause::OtherLoad, line);
+    }
+    if trend.without_time > 0 {
+        let runs = format_count_with_noun(trend.without_time as u64, "run");
+        caveats.add(Cause::MissingValues, format!("Left out for lack of a start time: {runs}."));
+    }
+    if trend.runs.iter().any(|run| !run.card.tool.is_empty()) {
+        caveats.add(
+            Cause::SamePlan,
+            "The settings of imported runs are unknown, so each tool counts as one plan."
+                .to_owned(),
+        );
+    }
+    if trend.runs.iter().any(|run| run.card.simulated) {
+        caveats.add(Cause::Simulated, "Simulated runs say nothing of a real cluster.".to_owned());
+    }
+    caveats
+}
+
+/// A tile has the levels around the main step, or else the last run's value.
+pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<BoardColumn> {
+    let mut metrics = vec![
+        Metric::new(Statistic::Percentile(percentile.quantile()), Scope::All),
+        Metric::new(Statistic::Throughput, Scope::All),
     ];
-    Document::new("Trend", trend.summary_sentences(), "", lead)
+    metrics.extend(trend.runs.iter().any(|run| run.card.errors > 0).then(error_metric));
+    let column = |metric: &Metric| {
+        let step = main_step(&trend.steps)
+            .and_then(|step| step.judgement.all().find(|judged| judged.estimate.metric == *metric));
+        let last = trend.runs.last().and_then(|run| run.value_of(metric));
+        let tile = step.map_or_else(
+            || MetricTile {
+                value: last.map_or("–".into(), |value| format_number(metric, value)),
+                ..MetricTile::of_metric(metric).qualified("of the last run")
+            },
+            MetricTile::of_change,
+        );
+        BoardColumn::new(vec![tile], ChartSync::Runs, (trend.metric_chart(metric), String::new()))
+    };
+    metrics.iter().map(column).collect()
+}
+
+fn comparison_link(before: &TrendRun, after: &TrendRun) -> String {
+    Route::Compare(vec![before.card.id.clone(), after.card.id.clone()].into()).to_string()
+}
+
+/// The latest first. The first run after the main step is highlighted.
+pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
+    let row = |(index, run): (usize, &TrendRun)| {
+        let TrendRun { card, start_time, .. } = run;
+        let is_step = main_step(&trend.steps).is_some_and(|step| step.run_after == index);
+        let link = has_links.then(|| Route::Result(card.id.clone()).to_string());
+        let name = TableCell {
+            link,
+            ..TableCell::heading(
+                &card.name,
+                if is_step { RowKind::Highlighted } else { RowKind::Plain },
+            )
+        };
+        let [p50, p95, p99] = [card.p50_us, card.p95_us, card.p99_us]
+            .map(|us| us.map_or("–".into(), |us| format_ms(us as f64)));
+        let has_errors = trend.runs.iter().any(|run| run.card.errors > 0);
+        let errors = if has_errors {
+            format_number(&error_metric(), card.error_share)
+        } else {
+            String::new()
+        };
+        let changes = TableCell {
+            tooltip: Some(run.plan_changes.join("\n")),
+            ..run.summarize_plan_changes().into()
+        };
+        let link = index
+            .checked_sub(1)
+            .filter(|_| has_links)
+            .map(|before| comparison_link(&trend.runs[before], run));
+        let compare = TableCell {
+            text: link.as_ref().map_or("", |_| "compare").into(),
+            link,
+            ..TableCell::default()
+        };
+        let started = if has_start_time(&card.started_at) { &start_time.text } else { "" };
+        table_row![
+            name,
+            started,
+            format_three_significant_digits(card.rate_per_s),
+            p50,
+            p95,
+            p99,
+            errors,
+            changes,
+            compare
+        ]
+    };
+    let latency = |name| number_column(name).with_unit("ms");
+    let headers = vec![
+        text_column("Run"),
+        text_column("started").with_hide_priority(2),
+        number_column("per second"),
+        latency("p50"),
+        latency("p95").with_hide_priority(1),
+        latency("p99"),
+        number_column("errors").with_unit("%"),
+        text_column("changed in the plan").with_hide_priority(3),
+        number_column("with the run before").with_hide_priority(3),
+    ];
+    let table = DocumentTable::new(
+        "Runs of the trend",
+        headers,
+        trend.runs.iter().enumerate().rev().map(row).collect(),
+    );
+    DocumentTable { max_brief_rows: Some(MAX_ROWS_IN_TEXT), ..table }.without_empty_columns()
+}
+
+/// The latest first.
+fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
+    let row = |step: &JudgedStep| {
+        let text = describe_step(
+            step,
+            &trend.short_label(step.run_after),
+            trend.steps.last() == Some(step),
+        );
+        let link = has_links
+            .then(|| comparison_link(&trend.runs[step.run_before], &trend.runs[step.run_after]));
+        table_row![
+            text,
+            TableCell {
+                text: link.as_ref().map_or("", |_| "Compare before and after").into(),
+                link,
+                ..TableCell::default()
+            }
+        ]
+    };
+    let table = DocumentTable::new(
+        "Steps",
+        vec![text_column("Step"), number_column("runs")],
+        trend.steps.iter().rev().map(row).collect(),
+    );
+    table.without_empty_columns().into_block()
 }

@@ -4,16 +4,20 @@
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
 //! line connects runs of different plans or tools, or a real run with a simulated one.
 
-use fwit_analysis::judgement::Outcome;
 use fwit_analysis::judgement::series::{JudgedStep, judge_steps};
-use fwit_analysis::run::compare::{diff_plan_json, run_letter};
-use fwit_chart::annotations::{HighlightKind, HighlightedRange, LaneSegment, TimeAnnotations};
+use fwit_analysis::judgement::{Metric, Outcome};
+use fwit_analysis::run::columns::ValueUnit;
+use fwit_analysis::run::compare::diff_plan_json;
+use fwit_analysis::run::view::RunView;
+use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
+use crate::charts::groups::capitalize_metric;
+use crate::charts::time_series::{extent_of, latency_axis};
 use crate::charts::{OptionalChart, some_chart};
 use crate::library::{LibraryCard, LibraryCardKind};
 use crate::run::import_source::has_start_time;
@@ -35,14 +39,12 @@ pub struct LocalTime {
 pub struct TrendRun {
     pub card: LibraryCard,
     pub start_time: LocalTime,
-    /// A letter shared by all runs with the same plan, tool and setting.
-    pub plan_letter: String,
     /// How the plan differs from the previous run's, as sentence fragments. Empty if it does not
     /// differ.
     pub plan_changes: Vec<String>,
     /// Its position on the x axis.
     x: f64,
-    /// The number that the letter stands for.
+    /// Runs with the same plan, tool and setting share it.
     group: usize,
 }
 
@@ -50,6 +52,11 @@ impl TrendRun {
     /// Its name and start time.
     pub fn label(&self) -> String {
         format!("{}, {}", self.card.name, self.start_time.text)
+    }
+
+    /// `None` if cards lack the metric.
+    pub fn value_of(&self, metric: &Metric) -> Option<f64> {
+        card_metrics(&self.card)[metric_index(metric)?]
     }
 
     /// What changed, in short: `Clients: 50 → 100 and 2 more`. Empty if nothing changed.
@@ -80,6 +87,10 @@ fn find_steps(runs: &[TrendRun]) -> Vec<JudgedStep> {
 
 /// The names of [`card_metrics`].
 const METRIC_NAMES: [&str; 5] = ["throughput", "p50", "p95", "p99", "errors"];
+
+fn metric_index(metric: &Metric) -> Option<usize> {
+    METRIC_NAMES.iter().position(|name| *name == metric.name)
+}
 
 /// Runs in the order in which they began.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -128,136 +139,109 @@ impl RunTrend {
                 },
                 card: (*card).clone(),
                 start_time,
-                plan_letter: run_letter(group),
                 group,
             });
         }
         RunTrend { steps: find_steps(&runs), runs, without_time: all - cards.len(), by_time }
     }
 
-    /// Number of different plans.
-    pub fn distinct_plan_count(&self) -> usize {
-        self.runs.iter().map(|run| run.group + 1).max().unwrap_or_default()
-    }
-
-    /// The number of runs and plans, and notes on them, one sentence each.
-    pub fn summary_sentences(&self) -> Vec<String> {
-        let (Some(first), Some(last)) = (self.runs.first(), self.runs.last()) else {
-            return Vec::new();
+    /// Runs without a start time keep their order.
+    pub fn from_compared_runs(runs: &[&RunView], names: &[String]) -> RunTrend {
+        let card = |(index, (run, name)): (usize, (&&RunView, &String))| LibraryCard {
+            id: format!("{index:06}"),
+            name: name.clone(),
+            ..LibraryCard::from_run(run, 0)
         };
-        let n = self.runs.len();
-        let has_times = has_start_time(&first.card.started_at);
-        let days = if has_times {
-            format!(", from {} to {}", first.start_time.text, last.start_time.text)
-        } else {
-            String::new()
+        let cards = Vec::from_iter(runs.iter().zip(names).enumerate().map(card));
+        let in_utc = |text: &str| LocalTime {
+            text: text.chars().take(19).collect::<String>().replace('T', " ") + " UTC",
+            seconds: 0.0,
         };
-        let mut lines = vec![match self.distinct_plan_count() {
-            1 => format!("{n} runs of one plan{days}."),
-            plans => format!(
-                "{n} runs of {plans} plans{days}. A line ends where the plan changes, because the \
-                 difference may come from the plan."
-            ),
-        }];
-        if self.runs.iter().any(|run| !run.card.tool.is_empty()) {
-            lines.push(
-                "The settings of imported runs are unknown, so each tool counts as one plan."
-                    .to_string(),
-            );
-        }
-        match self.without_time {
-            0 => {}
-            1 => lines.push("One run is left out: its file does not say when it ran.".into()),
-            n => {
-                lines.push(format!("{n} runs are left out: their files do not say when they ran."));
-            }
-        }
-        lines
+        RunTrend::from_cards(&Vec::from_iter(&cards), false, in_utc)
     }
 
-    /// Successful requests per second.
-    pub fn throughput_chart(&self) -> Result<OptionalChart, ChartError> {
-        let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
-        self.metrics_chart("Throughput", axis, &[("successful", 0)])
+    /// A run's name, with its start time if another has the same name.
+    pub fn short_label(&self, run: usize) -> String {
+        let name = &self.runs[run].card.name;
+        let is_unique = self.runs.iter().filter(|other| other.card.name == *name).count() == 1;
+        if is_unique { name.clone() } else { self.runs[run].label() }
     }
 
-    /// p50, p95 and p99 of the latency.
-    pub fn latency_chart(&self) -> Result<OptionalChart, ChartError> {
-        let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-        self.metrics_chart("Latency", axis, &[("p50", 1), ("p95", 2), ("p99", 3)])
-    }
-
-    /// The share of failed requests.
-    pub fn error_share_chart(&self) -> Result<OptionalChart, ChartError> {
-        self.metrics_chart(
-            "Errors",
-            ChartAxis::linear("failed", AxisQuantity::Fraction),
-            &[("errors", 4)],
-        )
-    }
-
-    /// Charts metrics over the runs. Each series is a label and an index into [`card_metrics`].
-    /// Runs with confidence intervals get error bars.
-    fn metrics_chart(
-        &self,
-        title: &str,
-        y: ChartAxis,
-        series: &[(&str, usize)],
-    ) -> Result<OptionalChart, ChartError> {
-        if self.runs.is_empty() {
+    /// One metric from run to run, with its steps. Runs with confidence intervals get error bars.
+    pub fn metric_chart(&self, metric: &Metric) -> Result<OptionalChart, ChartError> {
+        let values =
+            Vec::from_iter(self.runs.iter().map(|run| run.value_of(metric).unwrap_or(f64::NAN)));
+        let (Some(index), extent @ Some(_)) =
+            (metric_index(metric), extent_of(values.iter().copied()))
+        else {
             return Ok(None);
-        }
-        let x = self.runs.iter().map(|run| run.x).collect();
+        };
         let x_axis = if self.by_time {
             ChartAxis::linear("began", AxisQuantity::Date)
         } else {
-            ChartAxis::linear("run", AxisQuantity::Count)
+            ChartAxis {
+                ticks: self.runs.iter().map(|run| run.x).collect(),
+                ..ChartAxis::linear("runs", AxisQuantity::Count)
+            }
         };
-        let mut marks = self.plan_change_marks();
-        let charted = Vec::from_iter(series.iter().map(|(_, metric)| METRIC_NAMES[*metric]));
-        let changes = self
-            .steps
-            .iter()
-            .flat_map(|step| step.judgement.all().map(move |judged| (step, judged)));
-        let changes =
-            changes.filter(|(_, judged)| charted.contains(&judged.estimate.metric.name.as_str()));
-        marks.highlights.extend(changes.map(|(step, judged)| {
-            let (before, at) = (self.runs[step.run_before].x, self.runs[step.run_after].x);
+        let y_axis = match metric.unit {
+            ValueUnit::Micros => latency_axis(extent),
+            ValueUnit::Share => ChartAxis::linear("failed", AxisQuantity::Fraction),
+            _ => ChartAxis::linear("requests", AxisQuantity::PerSecond),
+        };
+        let ends = |run: &TrendRun| run.card.intervals.get(index).copied().flatten();
+        let edge = |side: usize| {
+            self.runs.iter().map(|run| ends(run).map_or(f64::NAN, |ends| ends[side])).collect()
+        };
+        let band = self.runs.iter().any(|run| ends(run).is_some()).then(|| [edge(0), edge(1)]);
+        let series = LineSeries {
+            label: metric.name.clone(),
+            color: ColorName::for_series(0),
+            y: values.into(),
+            band,
+        };
+        let title = format!("{} from run to run", capitalize_metric(metric));
+        let chart =
+            LineChart::new(&title, x_axis, y_axis, self.runs.iter().map(|run| run.x).collect())?
+                .with_y_from_zero(true)
+                .with_x_labels(self.runs.iter().map(TrendRun::label).collect())?
+                .with_annotations(self.marks(metric))
+                .with_breaks(self.plan_change_points().map(|(n, _, _)| n).collect())
+                .with_error_bars();
+        chart.with_series(series).map(some_chart)
+    }
+
+    /// A line between two runs where the plan changes, or where this metric steps.
+    fn marks(&self, metric: &Metric) -> TimeAnnotations {
+        let mark = |at: f64, label, color| HighlightedRange {
+            from: at,
+            to: at + 0.5,
+            label,
+            kind: HighlightKind::Moment(color),
+        };
+        let has_labels = self.plan_change_points().count() <= MAX_LABELLED_CHANGES;
+        let changes = self.plan_change_points().map(|(_, at, run)| {
+            mark(
+                at,
+                if has_labels { run.summarize_plan_changes() } else { String::new() },
+                ColorName::Muted,
+            )
+        });
+        let steps = self.steps.iter().filter_map(|step| {
+            let judged = step.judgement.all().find(|judged| judged.estimate.metric == *metric)?;
             let color = match judged.verdict.outcome() {
                 Outcome::Worse => ColorName::Bad,
                 Outcome::Better => ColorName::Good,
                 _ => ColorName::Muted,
             };
-            // The mark is just before the run, so that it is visible for the last run too.
-            let from = at - (at - before) / 100.0;
-            HighlightedRange {
-                from,
-                to: at + (at - before) / 100.0,
-                label: judged.estimate.describe(""),
-                kind: HighlightKind::Moment(color),
-            }
-        }));
-        let mut chart = LineChart::new(title, x_axis, y, x)?
-            .with_y_from_zero(true)
-            .with_x_labels(self.runs.iter().map(TrendRun::label).collect())?
-            .with_annotations(marks)
-            .with_breaks(self.plan_change_points().map(|(n, _, _)| n).collect())
-            .with_error_bars();
-        for (index, (label, metric)) in series.iter().enumerate() {
-            let value = |run: &TrendRun| card_metrics(&run.card)[*metric].unwrap_or(f64::NAN);
-            let ends = |run: &TrendRun| run.card.intervals.get(*metric).copied().flatten();
-            let has_intervals = self.runs.iter().any(|run| ends(run).is_some());
-            let edge = |i: usize| {
-                self.runs.iter().map(|run| ends(run).map_or(f64::NAN, |ends| ends[i])).collect()
-            };
-            chart = chart.with_series(LineSeries {
-                label: (*label).to_string(),
-                color: ColorName::for_series(index),
-                y: self.runs.iter().map(value).collect(),
-                band: has_intervals.then(|| [edge(0), edge(1)]),
-            })?;
-        }
-        Ok(some_chart(chart))
+            Some(mark(self.runs[step.run_after].x - 0.5, judged.estimate.describe(""), color))
+        });
+        TimeAnnotations { highlights: changes.chain(steps).collect() }
+    }
+
+    /// Number of different plans.
+    pub fn distinct_plan_count(&self) -> usize {
+        self.runs.iter().map(|run| run.group + 1).max().unwrap_or_default()
     }
 
     /// Where the plan changes: the index of the run, the middle between its position and that of
@@ -267,43 +251,6 @@ impl RunTrend {
         pairs
             .filter(|(_, (a, b))| a.group != b.group)
             .map(|(n, (a, b))| (n + 1, f64::midpoint(a.x, b.x), b))
-    }
-
-    /// Marks for the charts: a line with a label at each change, and a lane that shows which plan
-    /// was run.
-    fn plan_change_marks(&self) -> TimeAnnotations {
-        let (Some(first), Some(last)) = (self.runs.first(), self.runs.last()) else {
-            return TimeAnnotations::default();
-        };
-        let count = self.plan_change_points().count();
-        if count == 0 {
-            return TimeAnnotations::default();
-        }
-        let half_width = (last.x - first.x) * 0.001;
-        let region = |(_, at, run): (usize, f64, &TrendRun)| HighlightedRange {
-            from: at - half_width,
-            to: at + half_width,
-            label: if count <= MAX_LABELLED_CHANGES {
-                run.summarize_plan_changes()
-            } else {
-                String::new()
-            },
-            kind: HighlightKind::Event,
-        };
-        let starts =
-            std::iter::once((first.x, first)).chain(self.plan_change_points().map(|c| (c.1, c.2)));
-        let ends = self.plan_change_points().map(|c| c.1).chain([last.x]);
-        let plan_span = |((from, run), to): ((f64, &TrendRun), f64)| LaneSegment {
-            from,
-            to,
-            label: run.plan_letter.clone(),
-            color: Some(ColorName::for_series(run.group)),
-        };
-        let lane = starts.zip(ends).map(plan_span).collect();
-        TimeAnnotations {
-            highlights: self.plan_change_points().map(region).collect(),
-            lane: ("plan".into(), lane),
-        }
     }
 }
 
@@ -353,6 +300,7 @@ fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<Strin
 #[cfg(test)]
 mod tests {
     use super::*;
+    use fwit_analysis::judgement::{Scope, Statistic};
     use fwit_analysis::run::intervals::{IntervalEstimate, RunIntervalEstimates};
     use fwit_analysis::run::sample::sample_run_view;
 
@@ -387,18 +335,18 @@ mod tests {
             card_for_day(6, 50),
         ];
         let trend = build_trend(&cards, false);
-        let plans: String = trend.runs.iter().map(|run| run.plan_letter.as_str()).collect();
-        assert_eq!(plans, "AABBA", "seed and name are no plan");
+        let plans = Vec::from_iter(trend.runs.iter().map(|run| run.group));
+        assert_eq!(plans, [0, 0, 1, 1, 0], "seed and name are no plan");
         assert_eq!(trend.runs[2].summarize_plan_changes(), "Clients: 50 → 100");
-        assert!(
-            trend.summary_sentences()[0]
-                .starts_with("5 runs of 2 plans, from 2026-11-01 to 2026-11-07")
-        );
-        let chart = trend.throughput_chart().unwrap().unwrap();
+        let chart = trend.metric_chart(&throughput()).unwrap().unwrap();
         assert!(chart.summary_text().contains("Clients: 50 → 100"), "{}", chart.summary_text());
         let table = chart.data_table();
         let row = table.rows(2, 1).next().unwrap();
         assert_eq!(row, ["run r2, 2026-11-03", "83.3/s", "80.0/s", "99.0/s"]);
+    }
+
+    fn throughput() -> Metric {
+        Metric::new(Statistic::Throughput, Scope::All)
     }
 
     #[test]
@@ -409,13 +357,10 @@ mod tests {
         assert_eq!(positions(&build_trend(&cards, false)), [1.0, 2.0, 3.0]);
         let spread = build_trend(&cards, true);
         assert!(spread.runs[2].x > 86_400.0 * 5.0, "{:?}", positions(&spread));
-        assert!(
-            spread.latency_chart().unwrap().is_some()
-                && spread.error_share_chart().unwrap().is_some()
-        );
+        assert!(spread.metric_chart(&throughput()).unwrap().is_some());
         cards[0].started_at = "1970-01-01T00:00:00Z".into();
         assert_eq!(build_trend(&cards, true).without_time, 1);
-        assert_eq!(build_trend(&[], true).latency_chart().unwrap().map(|_| ()), None);
+        assert_eq!(build_trend(&[], true).metric_chart(&throughput()).unwrap().map(|_| ()), None);
     }
 
     #[test]

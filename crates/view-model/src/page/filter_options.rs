@@ -1,7 +1,7 @@
 //! The choices that the filter bar offers for some runs.
 
 use fwit_analysis::run::time_buckets::{CommonTimeAxis, end_of_complete_seconds};
-use fwit_analysis::run::view::{Measure, OperationKind, RunView, available_measures};
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView, available_measures};
 
 use super::view_state::OPERATION_KINDS;
 
@@ -14,7 +14,13 @@ pub struct FilterOptions {
     pub measures: Vec<Measure>,
     /// The length of the time axis, s. 0 without data over time.
     pub length_s: u32,
+    /// Where the charts begin unless a time range is chosen, s.
+    pub warmup_s: u32,
+    /// The percentiles that have buttons.
+    pub percentiles: Vec<Percentile>,
 }
+
+pub const MAIN_PERCENTILES: [Percentile; 3] = [Percentile::P50, Percentile::P95, Percentile::P99];
 
 impl FilterOptions {
     pub fn for_run(run: &RunView) -> FilterOptions {
@@ -46,6 +52,13 @@ impl FilterOptions {
             nodes: choices(
                 nodes.filter_map(|row| row.node.clone()).filter(|name| !name.is_empty()),
             ),
+            warmup_s: CommonTimeAxis::new(runs.iter().map(|run| &run.file)).warmup_s,
+            // The limit of a capacity search decides its percentile.
+            percentiles: choices(MAIN_PERCENTILES.into_iter().filter(|percentile| {
+                runs.iter().any(|run| {
+                    run.file.capacity.is_none() && run.total.cluster.has_percentile(*percentile)
+                })
+            })),
             measures: choices(available_measures(&totals).into_iter()),
             length_s: timed.map(|run| length_s(run)).max().unwrap_or_default(),
         }

@@ -18,63 +18,57 @@ const MAX_VALUES_PER_PARAMETER: usize = 100;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ResultTab {
-    /// The tables by operation, and where the time goes.
     #[default]
-    Operations,
-    /// Tables by node, and the nodes' connections.
+    Summary,
+    Distribution,
     Nodes,
-    /// The clients and their latency groups.
-    Clients,
-    /// Failed requests.
-    Errors,
-    /// Elections, faults, checks, subscribers.
-    Events,
-    Charts,
-    /// Statistical tests and confidence intervals.
+    /// The single operations of a sweep.
+    Operations,
+    /// The further curves of a sweep.
+    Curves,
+    /// The runs of a ranking over time.
+    OverTime,
+    /// The tests of an experiment.
     Statistics,
-    /// Browser, machine and plan.
     Details,
 }
 
+/// Each tab's name in a URL, followed by the names that earlier releases had.
+const TAB_URL_NAMES: [(&str, ResultTab); 10] = [
+    ("charts", ResultTab::Distribution),
+    ("nodes", ResultTab::Nodes),
+    ("by-operation", ResultTab::Operations),
+    ("curves", ResultTab::Curves),
+    ("time", ResultTab::OverTime),
+    ("statistics", ResultTab::Statistics),
+    ("details", ResultTab::Details),
+    ("clients", ResultTab::Nodes),
+    ("errors", ResultTab::Details),
+    ("events", ResultTab::Details),
+];
+
 impl ResultTab {
-    /// In the order of the page.
-    pub const ALL: [ResultTab; 8] = [
-        ResultTab::Operations,
-        ResultTab::Nodes,
-        ResultTab::Clients,
-        ResultTab::Errors,
-        ResultTab::Events,
-        ResultTab::Charts,
-        ResultTab::Statistics,
-        ResultTab::Details,
-    ];
-
-    /// Existing links use these names, so they must not change.
-    fn url_name(self) -> &'static str {
-        match self {
-            ResultTab::Operations => "operations",
-            ResultTab::Nodes => "nodes",
-            ResultTab::Clients => "clients",
-            ResultTab::Errors => "errors",
-            ResultTab::Events => "events",
-            ResultTab::Charts => "charts",
-            ResultTab::Statistics => "statistics",
-            ResultTab::Details => "details",
-        }
-    }
-
-    /// Its label on the page.
     pub fn label(self) -> &'static str {
         match self {
+            ResultTab::Summary => "Summary",
+            ResultTab::Distribution => "Distribution",
+            ResultTab::Nodes => "Nodes and clients",
             ResultTab::Operations => "Operations",
-            ResultTab::Nodes => "Nodes",
-            ResultTab::Clients => "Clients",
-            ResultTab::Errors => "Errors",
-            ResultTab::Events => "Events",
-            ResultTab::Charts => "Charts",
+            ResultTab::Curves => "More curves",
+            ResultTab::OverTime => "Over time",
             ResultTab::Statistics => "Statistics",
             ResultTab::Details => "Details",
         }
+    }
+
+    /// The tab that opens in its place in a view with these tabs.
+    #[must_use]
+    pub fn nearest_of(self, tabs: &[ResultTab]) -> ResultTab {
+        let substitute = match self {
+            ResultTab::Statistics | ResultTab::Nodes => ResultTab::Details,
+            _ => ResultTab::Summary,
+        };
+        [self, substitute].into_iter().find(|tab| tabs.contains(tab)).unwrap_or_default()
     }
 }
 
@@ -146,7 +140,10 @@ impl ResultViewState {
             }
         }
         let tab = first("show").and_then(|label| {
-            ResultTab::ALL.into_iter().find(|tab| tab.url_name().eq_ignore_ascii_case(&label))
+            TAB_URL_NAMES
+                .iter()
+                .find(|(name, _)| name.eq_ignore_ascii_case(&label))
+                .map(|(_, tab)| *tab)
         });
         ResultViewState {
             tab: tab.unwrap_or_default(),
@@ -168,8 +165,8 @@ impl ResultViewState {
         let mut pairs = Vec::new();
         let mut put =
             |name: &str, value: &str| pairs.push(format!("{name}={}", encode_query_value(value)));
-        if self.tab != ResultTab::default() {
-            put("show", self.tab.url_name());
+        if let Some((name, _)) = TAB_URL_NAMES.iter().find(|(_, tab)| *tab == self.tab) {
+            put("show", name);
         }
         if self.measure != Measure::Cluster {
             put("measure", self.measure.name());

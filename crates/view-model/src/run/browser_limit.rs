@@ -101,7 +101,7 @@ mod tests {
 
     use super::*;
     use crate::document::run::first_screen_document;
-    use crate::document::{Block, RunFilters};
+    use crate::document::{Cause, RunFilters};
 
     fn run_with(kind: WarningKind, rate_per_s: f64) -> RunView {
         let mut run = sample_run_view("a", 1.0);
@@ -117,15 +117,17 @@ mod tests {
     }
 
     #[test]
-    fn a_result_begins_with_the_limit_only_if_its_own_load_explains_the_delays() {
-        let begins_with_limit = |run: &RunView| matches!(&first_screen_document(run, RunFilters::default()).lead[0], Block::Note(note) if note.line.starts_with("The browser limited this run"));
+    fn a_result_names_the_limit_only_if_its_own_load_explains_the_delays() {
+        let names_limit = |run: &RunView| {
+            first_screen_document(run, RunFilters::default()).caveats.line(Cause::Browser).is_some()
+        };
         let mut overloaded = run_with(WarningKind::CpuPressure, 400.0);
-        assert!(begins_with_limit(&overloaded));
-        assert!(begins_with_limit(&run_with(WarningKind::ConnectionLimit, 15.0)));
-        assert!(!begins_with_limit(&run_with(WarningKind::CpuPressure, 15.0)));
-        assert!(!begins_with_limit(&run_with(WarningKind::RateNotSustained, 400.0)));
+        assert!(names_limit(&overloaded));
+        assert!(names_limit(&run_with(WarningKind::ConnectionLimit, 15.0)));
+        assert!(!names_limit(&run_with(WarningKind::CpuPressure, 15.0)));
+        assert!(!names_limit(&run_with(WarningKind::RateNotSustained, 400.0)));
         overloaded.file.environment.insert("client".into(), "native".into());
-        assert!(!begins_with_limit(&overloaded));
+        assert!(!names_limit(&overloaded));
     }
 
     #[test]

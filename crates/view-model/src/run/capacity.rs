@@ -6,12 +6,13 @@ use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
-use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::line::{Level, LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_plan::plan::threshold::{Threshold, ThresholdMetric, parse_threshold};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use super::messages::format_planned_duration;
+use crate::charts::time_series::{extent_of, latency_axis};
 use crate::charts::{OptionalChart, some_chart};
 use crate::number_format::format_integer;
 
@@ -165,29 +166,41 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
     let interval = capacity.interval_per_s.map(|[from, to]| HighlightedRange {
         from,
         to,
-        label: "capacity".into(),
+        label: format!("estimate: {} to {}/s", format_rate(from), format_rate(to)),
         kind: HighlightKind::Event,
     });
-    let marks = TimeAnnotations {
-        highlights: interval.into_iter().collect(),
-        ..TimeAnnotations::default()
+    let limit = match parse_threshold(&capacity.limit, &[]) {
+        Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => Some(Level {
+            value: limit,
+            label: format!("limit: {}", capacity.limit),
+            is_band: false,
+        }),
+        _ => None,
     };
+    let all_p99 = || steps.iter().map(|step| us(step.p99_us));
+    let passed = steps.iter().filter(|step| capacity.has_passed(step)).count();
+    let highest_rate = steps.last().map_or(0.0, |step| step.rate_per_s);
     let chart = LineChart::new(
-        "Latency by rate",
+        "p99 latency by rate",
         ChartAxis::linear("requests", AxisQuantity::PerSecond),
-        ChartAxis::log("latency", AxisQuantity::Micros),
+        latency_axis(extent_of(all_p99().flatten())),
         steps.iter().map(|step| step.rate_per_s).collect(),
     )?
-    .with_series_from_values("p50", steps.iter().map(|step| us(step.p50_us)))?
-    .with_series(points("p99, passed", ColorName::Good, p99_where(true)))?
-    .with_series(points("p99, failed", ColorName::Bad, p99_where(false)))?
-    .with_annotations(marks);
-    Ok(some_chart(match parse_threshold(&capacity.limit, &[]) {
-        Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => {
-            chart.with_series_from_values("limit", steps.iter().map(|_| Some(limit)))?
-        }
-        _ => chart,
-    }))
+    .with_series(points("", ColorName::Axis, all_p99()))?
+    .with_series(points(&format!("{passed} passed"), ColorName::Good, p99_where(true)))?
+    .with_series(points(
+        &format!("{} failed", steps.len() - passed),
+        ColorName::Bad,
+        p99_where(false),
+    ))?
+    .with_scattered_series(vec![1, 2])
+    .with_style_indices(vec![0; 3])
+    .with_x_start(0.0)
+    .with_x_end(1.05 * highest_rate)
+    .with_y_from_zero(true)
+    .with_level(limit)
+    .with_annotations(TimeAnnotations { highlights: Vec::from_iter(interval) });
+    Ok(some_chart(chart))
 }
 
 fn points(label: &str, color: ColorName, values: impl Iterator<Item = Option<f64>>) -> LineSeries {
@@ -269,7 +282,7 @@ mod tests {
         assert!(capacity_headline(&capacity).starts_with("The cluster sustains 234 requests/s"));
         assert!(capacity_reason(&capacity).starts_with("A step at 418/s failed."));
         let chart = latency_by_rate_chart(&capacity).unwrap().unwrap();
-        let is_failed = Vec::from_iter(chart.data_table().rows(0, 9).map(|row| row[3] != "–"));
+        let is_failed = Vec::from_iter(chart.data_table().rows(0, 9).map(|row| row[2] != "–"));
         assert_eq!(is_failed, [false, false, true, false, true]);
     }
 }

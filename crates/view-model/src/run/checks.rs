@@ -23,7 +23,7 @@ pub fn summarize_checks(checks: &[Check]) -> String {
 }
 
 /// JSON and JUnit keep the released names.
-fn display_name(check: &Check) -> &str {
+pub fn display_name(check: &Check) -> &str {
     match check.kind {
         CheckKind::Requests => "requests succeed",
         CheckKind::WritesKept => "no acknowledged write is lost",
@@ -75,10 +75,7 @@ pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
     }
     let failures = [
         (CheckKind::WritesKept, "the cluster loses acknowledged writes"),
-        (
-            CheckKind::Linearizable,
-            "the cluster rolls values back: clients read an old value after a newer one",
-        ),
+        (CheckKind::Linearizable, "the cluster rolls values back"),
         (CheckKind::Counters, "the cluster loses or repeats increments"),
         (CheckKind::NodesAgree, "the cluster returns wrong data"),
         (CheckKind::RefusedWrites, "the cluster returns wrong data"),

@@ -49,9 +49,8 @@ impl ServerMetric {
         match self {
             ServerMetric::Cpu => ChartAxis::linear("cores", AxisQuantity::Plain),
             ServerMetric::Memory => ChartAxis::linear("MB", AxisQuantity::Plain),
-            ServerMetric::Tasks | ServerMetric::OpenFiles => {
-                ChartAxis::linear("number", AxisQuantity::Plain)
-            }
+            ServerMetric::Tasks => ChartAxis::linear("tasks", AxisQuantity::Plain),
+            ServerMetric::OpenFiles => ChartAxis::linear("files", AxisQuantity::Plain),
         }
     }
 }

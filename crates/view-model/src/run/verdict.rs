@@ -27,9 +27,6 @@ const MOSTLY_FAILED_ERROR_SHARE: f64 = 0.5;
 /// Smallest ratio at which the medians before and after an event are reported separately.
 const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
 
-/// Label of the button shown when [`RunVerdict::suggests_near_reads`] is set.
-pub const NEAR_READS_BUTTON_LABEL: &str = "Try reading from followers";
-
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
     /// One sentence: the effect of a fault, or else the failing nodes, or the median latencies.
@@ -38,8 +35,8 @@ pub struct RunVerdict {
     /// The second line: what else is most important, such as the groups of clients or the largest
     /// latency component.
     pub cause: Option<String>,
-    /// Whether reads might be faster at nodes other than the leader, which an experiment can test.
-    pub suggests_near_reads: bool,
+    /// Whether clients stick to a leader that is much further away than another node.
+    pub has_distant_leader: bool,
     /// Whether the headline says nothing that a table of the latencies lacks.
     pub states_only_medians: bool,
 }
@@ -98,7 +95,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     let leader = || describe_latency_cause(run).filter(|_| !has_shifted);
     let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
     let slow_node = followers.find_map(|node| describe_slow_node(run, node));
-    let (cause, suggests_near_reads) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
+    let (cause, has_distant_leader) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
     let states_only_medians = !has_shifted && failing_nodes.is_none();
     let kind = dividing_kind(run).filter(|_| failing_nodes.is_none());
     if let Some((kind, groups)) =
@@ -110,7 +107,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
     }
     RunVerdict {
-        suggests_near_reads: suggests_near_reads.unwrap_or_default(),
+        has_distant_leader: has_distant_leader.unwrap_or_default(),
         states_only_medians,
         ..RunVerdict::from_sentences(failing_nodes.into_iter().chain([speed]).chain(cause))
     }
@@ -213,7 +210,7 @@ fn describe_median_latencies(run: &RunView) -> Option<String> {
 }
 
 /// Describes the largest latency component, if it is large enough to mention. The flag is
-/// [`RunVerdict::suggests_near_reads`].
+/// [`RunVerdict::has_distant_leader`].
 fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
     let slowest = run.by_kind.iter().filter_map(|(_, s)| reliable_median_us(s)).max()?;
     let leader = run.file.nodes.iter().find(|node| node.leads == Some(true));
@@ -334,7 +331,7 @@ mod tests {
 
     #[test]
     fn reports_distant_leader_as_cause() {
-        let RunVerdict { headline, cause, suggests_near_reads: near_reads, .. } =
+        let RunVerdict { headline, cause, has_distant_leader: near_reads, .. } =
             run_verdict(&run_with_distant_leader());
         assert!(near_reads);
         assert_eq!(

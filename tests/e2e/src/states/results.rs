@@ -41,9 +41,12 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
 
     walker.load_with_empty_storage("#/runs")?;
     walker.import_files_into_library(&[sticky_run])?;
-    walker.capture_when_text("one-camp", "By operation")?;
+    walker.capture_when("one-camp", "document.querySelector('#summary')")?;
     walker.import_files_into_library(&[non_sticky_run])?;
-    walker.capture_when("two-camps", "states.says('not sticky') && states.says('By operation')")?;
+    walker.capture_when(
+        "two-camps",
+        "states.says('not sticky') && document.querySelector('#summary')",
+    )?;
     walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
     walker.run_user_script("choose('Kind of latency', 'response');", &[])?;
     walker.capture_when("response", "states.field('Kind of latency').value === 'response'")?;
@@ -66,7 +69,7 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
         "for (const item of all('.chart-tools li:last-child button')) item.click();",
         &[],
     )?;
-    walker.run_user_script("all('.chart-legend button')[0].click();
+    walker.run_user_script("all('.chart-key')[0].click();
         all('.chart-plot')[1].focus();
         for (const key of ['ArrowRight', 'ArrowRight', '+']) all('.chart-plot')[1].dispatchEvent(new KeyboardEvent('keydown', { key, bubbles: true }));", &[])?;
     walker.capture_when(
@@ -76,8 +79,10 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.run_user_script("click('Rename this run');", &[])?;
     walker.capture_when("renaming", "document.querySelector('form.rename')")?;
     walker.run_user_script("type('Name of the run', 'another name'); click('Rename');", &[])?;
-    walker
-        .capture_when("renamed", "document.querySelector('h1')?.textContent === 'another name'")?;
+    walker.capture_when(
+        "renamed",
+        "document.querySelector('.key')?.textContent === 'another name'",
+    )?;
     walker.import_files_into_library(&[errors])?;
     walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
     walker.run_user_script("for (const d of all('details')) d.open = true;", &[])?;
@@ -86,18 +91,18 @@ pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.import_files_into_library(&[open])?;
     walker.capture_when(
         "open-load",
-        "document.querySelector('h1')?.textContent === 'open load' && states.says('By operation')",
+        "document.querySelector('.key')?.textContent === 'open load' && document.querySelector('#summary')",
     )?;
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../crates/import/tests/fixtures");
     let text = std::fs::read_to_string(format!("{folder}/k6/points.json"))?;
     let import = "const ids = await fwit.import(new Blob([args[0]]), { name: 'points.json' });
         location.hash = `#/run/${ids[0]}`;";
     walker.run_user_script(import, &[json!(text)])?;
-    walker.wait_for("document.querySelector('h1')?.textContent === 'k6: points'")?;
+    walker.wait_for("document.querySelector('.key')?.textContent === 'k6: points'")?;
     walker.run_user_script("click('Details');", &[])?;
     walker.capture_when_text("another-tools", "What this file can't show")?;
     walker.navigate(&format!("#/run/{open_id}"))?;
-    walker.wait_for("document.querySelector('h1')?.textContent === 'open load'")?;
+    walker.wait_for("document.querySelector('.key')?.textContent === 'open load'")?;
     walker.run_user_script("click('Use this plan');", &[])?;
     walker.capture_when(
         "plan-used",
@@ -117,11 +122,13 @@ pub(super) fn visit_comparison_states(walker: &mut StateWalker<'_>) -> Result<()
     let ids: Vec<String> = files.iter().map(|text| parse_file_id(text)).collect::<Result<_>>()?;
     walker.load_with_empty_storage("#/runs")?;
     walker.import_files_into_library(&files[..2])?;
-    let is_ready = "states.all('.interval').length > 4 && !document.querySelector('.busy-line')";
+    let is_ready = "document.querySelector('.dashboard[aria-busy=false] #summary') && !document.querySelector('.busy-line')";
     walker.navigate(&format!("#/compare/{},{}", ids[0], ids[1]))?;
     walker.capture_when("two-runs", is_ready)?;
+    walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
+    walker.capture_when("all-tabs", "states.all('.interval').length > 4")?;
     walker.run_user_script(
-        "document.querySelector('.compare-head summary').click(); click('Make baseline');",
+        "document.querySelector('.edit-runs summary').click(); click('Make baseline');",
         &[],
     )?;
     let swapped = format!("location.hash.includes('/{},{}?') && {is_ready}", ids[1], ids[0]);
@@ -178,7 +185,7 @@ pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()
     let done = walker.execute_with_fixed_metadata("experiment", &plan, "experiment-1")?;
     walker.load_with_empty_storage("#/runs")?;
     walker.import_files_into_library(&[done])?;
-    walker.capture_when_text("result", "period by period")?;
+    walker.capture_when("result", "document.querySelector('.board figure')")?;
     walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
     walker.run_user_script("for (const d of all('details')) d.open = true; choose('Metric', 'read p99');
         const of = field('Operations'); of.selectedIndex = 1; of.dispatchEvent(new Event('change', { bubbles: true }));", &[])?;

@@ -61,6 +61,8 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
     start_in_background(walker, "start", &plan)?;
     let both = "states.all('main .table tbody tr').length >= 2 && states.all('figure').length";
     walker.capture_dynamic_when("answers", both)?;
+    walker.run_user_script("click('Nodes and clients');", &[])?;
+    walker.capture_dynamic_when("nodes", "document.getElementById('nodes')")?;
     walker.run_user_script("click('Stop');", &[])?;
     walker.wait_for("document.documentElement.dataset.fwit === 'done'")?;
 
@@ -69,7 +71,7 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
     sticky_run_json(walker)?;
     walker.capture_when(
         "result-after-the-run",
-        "location.hash.startsWith('#/run/') && states.says('By operation')",
+        "location.hash.startsWith('#/run/') && document.querySelector('#summary')",
     )?;
     walker.navigate("#/run")?;
     walker.capture_when_text("over", "is over")?;
@@ -129,7 +131,7 @@ pub(super) fn visit_library_states(walker: &mut StateWalker<'_>) -> Result<()> {
         "states.notice('Both are kept') && location.hash.startsWith('#/compare/')",
     )?;
     walker.navigate(&format!("#/run/{STICKY_RUN_ID}"))?;
-    walker.wait_for("states.says('By operation')")?;
+    walker.wait_for("document.querySelector('#summary')")?;
     walker.run_user_script("click('Delete');", &[])?;
     walker.capture_when(
         "deleted-from-its-result",

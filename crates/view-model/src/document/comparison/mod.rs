@@ -1,46 +1,41 @@
-//! Builds the document that compares separate runs: a dashboard, followed by tabs with details.
+//! Builds the document that compares runs: a pair, repeats, a ranking, a sweep or a series.
 
-mod group_tables;
-mod groups;
+mod board;
+mod main_table;
 mod tables;
+mod tabs;
 #[cfg(test)]
 mod tests;
-pub(super) mod tiles;
 
+use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::JudgedMetric;
-use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::compare::{MetricAcrossRuns, RunComparison};
+use fwit_analysis::judgement::{Metric, Scope, Statistic};
+use fwit_analysis::run::compare::RunComparison;
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::time_buckets::CommonTimeAxis;
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
+use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
+pub use self::board::{preview_board, sweep_charts_block};
+use super::run::{context_facts, has_reads_and_writes};
 use super::{
-    Block, ChartSync, Document, MAIN_CHART_HEIGHT, PageControl, Section, TextStyle,
-    annotated_charts_block, caveats_block, chart_block, headline_blocks, hint_block,
-    latency_groups, new_section, text_block,
+    BuiltTabs, Cause, Caveats, Document, Legend, hint_block, name_filter, time_range_of, trend,
 };
-use crate::charts::distributions::{comparison_client_chart, comparison_histogram};
-use crate::charts::over_time::{ChartedRun, latency_over_time, throughput_over_time};
-use crate::charts::{self, shift};
 use crate::comparison::caveats::list_caveats;
-use crate::comparison::change::CERTAINTY_LEGEND;
 use crate::comparison::compared_runs::RunStyle;
-use crate::comparison::differences::{RunDifference, list_differences};
-use crate::comparison::headline::{HeadlineInput, comparison_answer};
-use crate::page::view_state::{ResultTab, percentile_label};
-use crate::run::selection::{NODES_IGNORED_NOTE, selection_label};
-use crate::run::{checks, latency_breakdown};
-use crate::statistical_methods;
-
-pub use self::groups::group_charts_block;
+use crate::comparison::differences::describe_other_leaders;
+use crate::comparison::figures::{Figures, error_metric};
+use crate::comparison::headline::{ComparisonAnswer, HeadlineInput, comparison_answer};
+use crate::library::trend::RunTrend;
+use crate::number_format::format_count_with_noun;
+use crate::page::filter_options::MAIN_PERCENTILES;
+use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::run::selection::NODES_IGNORED_NOTE;
 
 const UNPAIRED_OPERATIONS_HINT: &str = "Operations are compared by name. Pair those with different \
-    names in the page, or with `fwit compare --pair`.";
+                                        names with `fwit compare --pair`.";
 
 /// The lists have one entry per run, the baseline first.
 #[derive(Clone, Copy, Debug)]
@@ -57,294 +52,268 @@ pub struct ComparisonInput<'a> {
     pub percentile: Percentile,
     /// `None` compares each run with the first.
     pub grouping: Option<&'a Grouping>,
+    pub tabs: BuiltTabs,
 }
 
 impl ComparisonInput<'_> {
     fn names(&self) -> Vec<String> {
         self.styles.iter().map(|style| style.name.clone()).collect()
     }
-
-    /// Says so if the tables and distributions can't follow the node filter.
-    fn ignored_nodes_note(&self) -> &'static str {
-        let is_ignored = self.selection.seconds.is_some() && !self.selection.nodes.is_empty();
-        if is_ignored { NODES_IGNORED_NOTE } else { "" }
-    }
 }
 
-/// Latency and throughput over time. The lists are those of [`ComparisonInput`].
-pub fn time_charts_block(
-    runs: &[&RunView],
-    whole_runs: &[&RunView],
-    styles: &[RunStyle],
-    measure: Measure,
-    percentile: Percentile,
-) -> Block {
-    let axis = CommonTimeAxis::new(whole_runs.iter().map(|run| &run.file));
-    let charted = whole_runs.iter().zip(runs).zip(styles);
-    let charted: Vec<ChartedRun> = charted
-        .map(|((whole, selected), style)| ChartedRun {
-            whole,
-            selected,
-            style: Some(style),
-            origin_s: axis.origin_s(&whole.file),
-        })
-        .collect();
-    let charts =
-        vec![latency_over_time(&charted, measure, percentile), throughput_over_time(&charted)];
-    annotated_charts_block(MAIN_CHART_HEIGHT, ChartSync::Time, charts)
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Shape {
+    /// One or two groups, each a run or its repeats.
+    Pair,
+    Ranking,
+    Sweep,
+}
+
+/// What all parts of the document are drawn from.
+struct Compared<'a> {
+    input: ComparisonInput<'a>,
+    figures: Figures<'a>,
+    answer: ComparisonAnswer,
+    shape: Shape,
+    /// One for each column of the board. The whole runs decide them, so that a filter moves none.
+    board_metrics: Vec<Metric>,
+}
+
+impl Compared<'_> {
+    fn grouping(&self) -> &Grouping {
+        self.figures.table.grouping
+    }
+
+    /// The selected parts, the whole runs and the styles of the first row, group by group.
+    fn runs_of_first_row(&self) -> (Vec<&RunView>, Vec<&RunView>, Vec<RunStyle>) {
+        let groups = self.grouping().rows[0].runs.iter().zip(&self.figures.styles);
+        let members = groups.flat_map(|(group, style)| group.iter().map(move |run| (*run, style)));
+        members
+            .map(|(run, style)| (self.input.runs[run], self.input.whole_runs[run], style.clone()))
+            .collect()
+    }
 }
 
 pub fn comparison_document(input: ComparisonInput) -> Document {
-    match input.grouping.filter(|grouping| !grouping.is_by_single_run) {
-        Some(grouping) => groups::groups_document(input, grouping),
-        None => single_runs_document(input),
-    }
-}
+    let (names, measure) = (input.names(), input.comparison.measure);
+    let single_runs = Grouping::of_single_runs(names.clone());
+    let groups = input.grouping.filter(|grouping| !grouping.is_by_single_run);
+    let grouping = groups.unwrap_or(&single_runs);
+    let is_of_capacities = input.whole_runs.iter().all(|run| run.file.capacity.is_some());
+    let input = ComparisonInput {
+        runs: if is_of_capacities { input.whole_runs } else { input.runs },
+        ..input
+    };
+    let table =
+        GroupTable::new(grouping, input.runs, measure, input.percentile, Some(input.comparison));
 
-/// The blocks above the filters, and the findings that the headline names. `missing` is a
-/// percentile that was chosen, and that no run has.
-fn answer_blocks(
-    input: ComparisonInput,
-    table: &GroupTable,
-    differences: Vec<RunDifference>,
-    missing: Option<Percentile>,
-) -> (Vec<Block>, Vec<JudgedMetric>) {
-    let ComparisonInput { runs, whole_runs, selection, .. } = input;
-    let measure = input.comparison.measure;
-    let headline_input = HeadlineInput { table, runs, whole_runs, names: &input.names(), measure };
+    let headline_input = HeadlineInput {
+        table: &table,
+        runs: input.runs,
+        whole_runs: input.whole_runs,
+        names: &names,
+        measure,
+    };
     let mut caveats = list_caveats(headline_input);
-    let line = missing.map(|missing| format!("These runs have no {}.", percentile_label(missing)));
-    caveats.add(Cause::MissingValues, line);
-    let lighter_load =
-        caveats.line(Cause::Browser).map(|_| Block::Control(PageControl::LighterLoad));
-    let mut answer = comparison_answer(headline_input, &mut caveats);
-    // People quote headlines, so they name the filter.
-    if !selection.is_whole_run() && !table.is_of_capacities() {
-        answer.headline.text.pop();
-        answer.headline.text += &format!(" ({}).", selection_label(selection));
+    add_caveats_of_view(&mut caveats, input, &table);
+    let answer = comparison_answer(headline_input, &mut caveats);
+    let mut headline = answer.headline.clone();
+    if !is_of_capacities {
+        name_filter(&mut headline, input.selection);
     }
-    let tiled = match &table.cells[..] {
-        _ if answer.is_of_step => answer.findings.iter().collect(),
-        [cells] if cells.len() == 2 && !table.is_of_capacities() => {
-            let judgement = &cells[1].judgement;
-            Vec::from_iter(judgement.metrics.iter().chain(&judgement.responses).filter(|judged| {
-                tiles::is_key_metric(judged, input.percentile.quantile())
-                    || answer.findings.contains(judged)
-            }))
-        }
-        _ => Vec::new(),
+    let shape = match (table.cells.len(), grouping.names.len()) {
+        (2.., _) => Shape::Sweep,
+        (_, 3..) => Shape::Ranking,
+        _ => Shape::Pair,
     };
-    let tiles = tiled.into_iter().map(tiles::change_tile).chain(tiles::leader_share_tile(input));
-    let mut blocks = headline_blocks(answer.headline);
-    blocks.extend([Block::Tiles(tiles.collect()), Block::Differences(differences)]);
-    blocks.extend(caveats_block(&caveats).into_iter().chain(lighter_load));
-    blocks.push(Block::Control(PageControl::Grouping));
-    (blocks, answer.findings)
+    let figures = Figures {
+        table: &table,
+        details: (!is_of_capacities).then(|| {
+            GroupTable::with_metrics(
+                grouping,
+                input.runs,
+                measure,
+                detail_metrics(input, &table, shape),
+                Some(input.comparison),
+            )
+        }),
+        only_kind: only_kind_of(input.runs),
+        styles: if groups.is_some() {
+            RunStyle::for_names(&grouping.names)
+        } else {
+            input.styles.to_vec()
+        },
+    };
+    let has_series = answer.is_of_step
+        && measure == Measure::Cluster
+        && MAIN_PERCENTILES.contains(&input.percentile);
+    let series = has_series.then(|| RunTrend::from_compared_runs(input.runs, &names));
+    let has_unpaired =
+        !unmatched_operations(&Vec::from_iter(input.runs.iter().map(|run| run.op_names())))
+            .is_empty();
+    let compared =
+        Compared { input, figures, answer, shape, board_metrics: board_metrics(input, &table) };
+    let document = Document {
+        keys: compared.figures.styles.clone(),
+        headline,
+        caveats,
+        board: series.as_ref().map_or_else(
+            || board::comparison_board(&compared),
+            |series| trend::trend_board(series, input.percentile),
+        ),
+        tiles_repeat_table: shape != Shape::Pair && !has_series,
+        legend: if grouping.names.len() > 1 && !has_series { Legend::Noise } else { Legend::None },
+        notes: Vec::from_iter(has_unpaired.then(|| hint_block(UNPAIRED_OPERATIONS_HINT))),
+        time_range: time_range_of(input.selection.seconds),
+        ..Document::new(&title_of(grouping), facts_of(input, groups), "")
+    };
+    let document = match has_series {
+        true => Document {
+            keys: Vec::new(),
+            title: format_count_with_noun(names.len() as u64, "run"),
+            ..document
+        },
+        false => document,
+    };
+    document.with_tabs(tabs::list_tabs(&compared), input.tabs, &|tab| {
+        tabs::sections_of(&compared, series.as_ref(), tab)
+    })
 }
 
-fn single_runs_document(input: ComparisonInput) -> Document {
-    let ComparisonInput { comparison, runs, whole_runs, styles, percentile, .. } = input;
-    let names = input.names();
-    let grouping = Grouping::of_single_runs(names.clone());
-    let table = GroupTable::new(&grouping, runs, comparison.measure, percentile, Some(comparison));
-    let (mut lead, _) = answer_blocks(input, &table, list_differences(whole_runs, &names), None);
-    let charts = time_charts_block(runs, whole_runs, styles, comparison.measure, percentile);
-    lead.extend([
-        Block::Control(PageControl::Filter),
-        if charts.is_empty() { hint_block("These files have no data over time.") } else { charts },
-    ]);
-    let statistic = table.metrics[0].column().unwrap_or(StatColumn::Rate);
-    let facts = [
-        format!("baseline: {}", names.first().map_or("", String::as_str)),
-        format!("{} {} latency", statistic.id(), comparison.measure.name()),
-        selection_label(input.selection),
-    ];
-    let facts = facts.into_iter().filter(|fact| !fact.is_empty()).collect();
-    let mut document = Document::new(&names.join(" vs. "), facts, "", lead)
-        .with_time_range(input.selection.seconds);
-    let has_many_runs = input.runs.len() > 2;
-    let ops: Vec<_> = input.runs.iter().map(|run| run.op_names()).collect();
-    let has_unpaired = !unmatched_operations(&ops).is_empty();
-    document.lead.push(if has_many_runs {
-        tables::runs_table(input, &table)
-    } else {
-        super::traffic::traffic_block(input.runs, input.whole_runs, input.styles, input.selection)
-    });
-    document.lead.extend([
-        distribution_charts(input, false),
-        tables::operations_table(input, statistic),
-        hint_block(input.ignored_nodes_note()),
-        hint_block(CERTAINTY_LEGEND),
-        hint_block(if has_unpaired { UNPAIRED_OPERATIONS_HINT } else { "" }),
-        Block::Control(PageControl::PairOperations),
-    ]);
-    document.with_sections(detail_sections(input))
+fn only_kind_of(runs: &[&RunView]) -> Option<OperationKind> {
+    let ops = main_table::operations_of(runs);
+    let kind = ops.first()?.1;
+    ops.iter().all(|(_, other)| *other == kind).then_some(kind)
 }
 
-/// The distribution of requests, next to that of clients or, without clients, the percentiles.
-fn distribution_charts(input: ComparisonInput, has_repeats: bool) -> Block {
-    const MAX_OVERLAID_HISTOGRAMS: usize = 3;
-    const CLIENT_ROW_HEIGHT: f64 = 44.0;
-    let ComparisonInput { comparison, runs, whole_runs, styles, selection, .. } = input;
-    let mut notes = vec![input.ignored_nodes_note().to_string()];
-    notes.extend(
-        (comparison.measure != Measure::Cluster)
-            .then(|| "This chart shows the cluster latency.".into()),
+fn title_of(grouping: &Grouping) -> String {
+    match grouping.names.len() {
+        1 => grouping
+            .across
+            .as_ref()
+            .map_or("Repeats".into(), |across| format!("Sweep across {across}")),
+        2..=4 => grouping.names.join(" vs. "),
+        count => format!("{count} groups"),
+    }
+}
+
+/// What all runs have in common, and how two of them differ.
+fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
+    let (runs, names) = (input.whole_runs, input.names());
+    let is_context = |fact: &String| !fact.starts_with("from “") && !fact.ends_with("sticky");
+    let lists = Vec::from_iter(
+        runs.iter().map(|run| Vec::from_iter(context_facts(run).into_iter().filter(is_context))),
     );
-    let lacking =
-        whole_runs.iter().filter(|run| run.histograms.is_empty() && run.total.successes() > 0);
-    if let count @ 1.. = lacking.count() {
-        notes.push(format!("There is no distribution for {count} of the runs."));
+    let is_common = |fact: &&String| lists.iter().all(|list| list.contains(fact));
+    let mut facts = Vec::from_iter(lists.iter().take(1).flatten().filter(is_common).cloned());
+    if let [before, after] = &lists[..] {
+        let own = |list: &[String]| {
+            Vec::from_iter(
+                list.iter().filter(|fact| !is_common(fact) && !names.contains(fact)).cloned(),
+            )
+            .join(", ")
+        };
+        let differences = [own(before), own(after)];
+        facts
+            .extend(differences.iter().all(|own| !own.is_empty()).then(|| differences.join(" → ")));
     }
-    let histogram = (comparison_histogram(runs, styles), notes.join(" ").trim().to_string());
-    let percentiles = || {
-        // Percentile curves can't be merged.
-        if has_repeats {
-            return (Ok(None), String::new());
-        }
-        let chart =
-            charts::comparison_percentile_chart(runs, styles, comparison.measure, input.intervals);
-        (chart, input.ignored_nodes_note().to_string())
-    };
-    let (clients, rows) = comparison_client_chart(whole_runs, styles, selection);
-    let first = if runs.len() > MAX_OVERLAID_HISTOGRAMS && rows > 0 && !has_repeats {
-        percentiles()
-    } else {
-        histogram
-    };
-    let second = if rows == 0 {
-        percentiles()
-    } else if selection.seconds.is_some() {
-        (clients, "The whole run is shown: files have no data over time for single clients.".into())
-    } else {
-        (clients, String::new())
-    };
-    let height = f64::max(240.0, 40.0 + CLIENT_ROW_HEIGHT * rows as f64);
-    annotated_charts_block(height, ChartSync::None, vec![first, second])
-}
-
-fn detail_sections(input: ComparisonInput) -> Vec<Section> {
-    let ComparisonInput { comparison: c, runs, whole_runs, styles, .. } = input;
-    let names = input.names();
-    let named = || names.iter().cloned().zip(runs.iter().copied());
-    let with_note = |blocks: Vec<Block>| {
-        blocks.into_iter().chain([hint_block(input.ignored_nodes_note())]).collect()
-    };
-    let percentiles = charts::comparison_percentile_chart(runs, styles, c.measure, input.intervals);
-    let shifts: Vec<_> = styles.iter().cloned().zip(c.shift.iter().cloned()).collect();
-    let shifts = shift::comparison_shift_chart(names.first().map_or("", String::as_str), &shifts);
-    let is_total = |metric: &MetricAcrossRuns| metric.op.is_none();
-    let bars = Block::LatencyBreakdown(latency_breakdown::run_breakdown_bars(named()));
-    let bars = if bars.is_empty() {
-        Vec::new()
-    } else {
-        vec![bars, hint_block(latency_breakdown::TOTAL_NOTE)]
-    };
-    let groups = names
-        .iter()
-        .zip(whole_runs)
-        .flat_map(|(name, run)| latency_groups::group_blocks_with_heading(name, run));
-    let [errors, checks] = problem_sections(input);
-    vec![
-        new_section(
-            ResultTab::Charts,
-            "percentiles",
-            "Percentiles",
-            with_note(vec![chart_block(320.0, percentiles)]),
-        ),
-        new_section(ResultTab::Operations, "parts", "Where the time goes", bars),
-        new_section(
-            ResultTab::Operations,
-            "numbers",
-            "All metrics",
-            with_note(vec![tables::metrics_table(c, "All operations", is_total)]),
-        )
-        .with_method(statistical_methods::PERCENTILES),
-        new_section(
-            ResultTab::Operations,
-            "operations",
-            "All metrics by operation",
-            vec![Block::Collapsible(
-                "Show the table".into(),
-                with_note(vec![tables::metrics_table(c, "Each operation", |metric| {
-                    !is_total(metric)
-                })]),
-            )],
-        ),
-        new_section(ResultTab::Clients, "camps", "Latency groups", groups.collect())
-            .with_method(statistical_methods::GROUPS)
-            .ignoring_selection(),
-        errors,
-        checks,
-        new_section(ResultTab::Statistics, "says", "Confidence intervals", findings_blocks(input))
-            .with_method(statistical_methods::SECTIONS)
-            .with_shown_in_text_reports(true),
-        new_section(
-            ResultTab::Statistics,
-            "distribution",
-            "Shift function",
-            vec![chart_block(300.0, shifts)],
-        )
-        .with_method(statistical_methods::SHIFT),
-        new_section(
-            ResultTab::Details,
-            "runs",
-            "Runs",
-            vec![tables::run_metadata_table(whole_runs, &names)],
-        )
-        .with_shown_in_text_reports(true)
-        .ignoring_selection(),
-        new_section(
-            ResultTab::Details,
-            "plans",
-            "What differs between the plans",
-            tables::plan_difference_blocks(c),
-        )
-        .ignoring_selection(),
-    ]
-}
-
-fn findings_blocks(
-    ComparisonInput { comparison: c, selection, .. }: ComparisonInput,
-) -> Vec<Block> {
-    if !selection.nodes.is_empty() {
-        return vec![text_block(
-            "There are none for single nodes, because files have no distribution by node and second.",
-        )];
-    }
-    let is_main = |metric: &MetricAcrossRuns| {
-        metric.op.is_none()
-            && ["throughput", "p50", "p99"].contains(&metric.id.as_str())
-            && metric.changes.iter().flatten().any(|change| change.interval.is_some())
-    };
-    let table = tables::metrics_table(c, "Changes with 95 % confidence intervals", is_main);
-    let lines = c.interval_problems.iter().chain(&c.control_findings).map(text_block);
-    [table].into_iter().chain(lines).collect()
-}
-
-fn problem_sections(input: ComparisonInput) -> [Section; 2] {
-    let (names, whole_runs) = (input.names(), input.whole_runs);
-    let errors =
-        names.iter().zip(whole_runs).filter(|(_, run)| !run.file.errors.is_empty()).flat_map(
-            |(name, run)| {
-                let mut table =
-                    super::requests::error_messages_table(&Vec::from_iter(&run.file.errors));
-                if let Block::Table(table) = &mut table {
-                    table.label = format!("Errors of {name}");
-                }
-                [Block::Text(TextStyle::Heading, name.clone()), table]
-            },
-        );
-    let problems = names.iter().zip(whole_runs).flat_map(|(name, run)| {
-        let problems = run.file.checks.iter().filter(|check| check.is_failed_or_unchecked());
-        problems.map(move |check| {
-            Block::Check(check.status, format!("“{name}”: {}", checks::describe_check(check)))
-        })
+    let sizes = Vec::from_iter(
+        groups.iter().flat_map(|groups| &groups.rows).flat_map(|row| &row.runs).map(Vec::len),
+    );
+    facts.extend(match (sizes.iter().min(), sizes.iter().max()) {
+        (Some(fewest), Some(most @ 2..)) if fewest == most => Some(format!("{most} repeats each")),
+        (Some(fewest), Some(most @ 2..)) => Some(format!("{fewest} to {most} repeats")),
+        _ => None,
     });
-    [
-        new_section(ResultTab::Errors, "errors", "Errors", errors.collect()).ignoring_selection(),
-        new_section(ResultTab::Errors, "checks", "Checks that did not pass", problems.collect())
-            .with_shown_in_text_reports(true)
-            .ignoring_selection(),
-    ]
+    if input.comparison.measure != Measure::Cluster {
+        facts.push(format!("{} time", input.comparison.measure.label()));
+    }
+    let counts_failures = |run: &&RunView| !run.file.environment.contains_key(UNCOUNTED_FAILURES);
+    if runs
+        .iter()
+        .all(|run| run.total.errors() == 0 && run.total.issued > 0 && counts_failures(run))
+    {
+        facts.push("no errors".into());
+    }
+    let has_kept_writes = |run: &&RunView| {
+        run.file
+            .checks
+            .iter()
+            .any(|check| check.kind == CheckKind::WritesKept && check.status == CheckStatus::Passed)
+    };
+    facts.extend(runs.iter().all(has_kept_writes).then(|| "no lost writes".into()));
+    facts
+}
+
+fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &GroupTable) {
+    let has_percentile = |run: &&RunView| {
+        run.total.latency(input.comparison.measure).has_percentile(input.percentile)
+    };
+    if input.percentile != Percentile::P50 && !input.whole_runs.iter().any(has_percentile) {
+        caveats.add(
+            Cause::MissingValues,
+            format!("These runs have no {}.", percentile_label(input.percentile)),
+        );
+    }
+    if input.selection.seconds.is_some() && !input.selection.nodes.is_empty() {
+        caveats.add(Cause::MissingValues, NODES_IGNORED_NOTE.to_owned());
+    }
+    if let count @ 1.. = table.cells.iter().flatten().map(|cell| cell.failed_runs).sum::<usize>() {
+        let runs = format_count_with_noun(count as u64, "run");
+        caveats.add(
+            Cause::MissingValues,
+            format!("Most requests failed in {runs}, of which only the errors count."),
+        );
+    }
+    // The facts say so.
+    caveats.remove(Cause::Simulated);
+    caveats.add(Cause::OtherLeaders, describe_other_leaders(input.whole_runs));
+}
+
+/// The chosen percentile, or the mean if a file has no median.
+fn chosen_statistic(table: &GroupTable) -> Statistic {
+    table.metrics[0].statistic
+}
+
+/// Reads and writes, or all operations. If a filter leaves neither kind, all take the first column.
+fn latency_scopes(runs: &[&RunView], whole_runs: &[&RunView], measure: Measure) -> Vec<Scope> {
+    let has_successes = |run: &&&RunView| run.total.successes() > 0;
+    let mut with_latencies = whole_runs.iter().filter(has_successes).peekable();
+    let is_split = with_latencies.peek().is_some()
+        && with_latencies.all(|run| has_reads_and_writes(run, measure));
+    let has_kinds = runs.iter().any(|run| !run.by_kind.is_empty() || run.total.successes() == 0);
+    match is_split {
+        true if has_kinds => OPERATION_KINDS.map(|(kind, _)| Scope::Kind(kind)).into(),
+        true => vec![Scope::All, Scope::Kind(OperationKind::Write)],
+        false => vec![Scope::All],
+    }
+}
+
+fn board_metrics(input: ComparisonInput, table: &GroupTable) -> Vec<Metric> {
+    if table.is_of_capacities() {
+        return table.metrics.clone();
+    }
+    let scopes = latency_scopes(input.runs, input.whole_runs, input.comparison.measure);
+    let mut metrics =
+        Vec::from_iter(scopes.into_iter().map(|scope| Metric::new(chosen_statistic(table), scope)));
+    metrics.push(Metric::new(Statistic::Throughput, Scope::All));
+    metrics.extend(input.whole_runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
+    metrics
+}
+
+/// The latencies of kinds and operations, at the chosen percentile and the tails that the table has.
+fn detail_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> Vec<Metric> {
+    let mut scopes =
+        vec![Scope::All, Scope::Kind(OperationKind::Read), Scope::Kind(OperationKind::Write)];
+    let mut statistics = vec![chosen_statistic(table)];
+    if shape == Shape::Pair {
+        scopes.extend(
+            main_table::operations_of(input.runs).into_iter().map(|(op, _)| Scope::Operation(op)),
+        );
+        statistics.extend(main_table::tails_of(table).map(|tail| tail.statistic));
+    }
+    let metrics = statistics
+        .iter()
+        .flat_map(|statistic| scopes.iter().map(|scope| Metric::new(*statistic, scope.clone())));
+    metrics.collect()
 }

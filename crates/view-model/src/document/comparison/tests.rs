@@ -12,6 +12,9 @@ use fwit_analysis::run::view::{
 };
 
 use super::*;
+use crate::comparison::differences::list_differences;
+use crate::document::{Block, DocumentTable, RowKind};
+use crate::page::view_state::ResultTab;
 use fwit_analysis::grouping::run_names::distinguishing_names;
 use fwit_run_file::import_source::LATENCY_STEP_US;
 
@@ -25,18 +28,22 @@ fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFi
 }
 
 fn compare(files: &[RunFile], selection: &RunSelection) -> Document {
+    compare_at(files, selection, Percentile::P50, BuiltTabs::All)
+}
+
+fn compare_at(
+    files: &[RunFile],
+    selection: &RunSelection,
+    percentile: Percentile,
+    tabs: BuiltTabs,
+) -> Document {
     let whole: Vec<RunView> = files.iter().map(build_run_view).collect();
     let part = ComparedPart::new(files.iter(), selection.clone(), OperationAliases::new());
     let parts: Vec<RunView> = files.iter().map(|file| part.extract_from(file).1).collect();
     let (whole_runs, runs) = (&Vec::from_iter(&whole), &Vec::from_iter(&parts));
     let names = distinguishing_names(whole_runs);
-    let style = |(index, name): (usize, &String)| RunStyle {
-        name: name.clone(),
-        ..RunStyle::default_for_index(index)
-    };
-    let styles: &Vec<RunStyle> = &names.iter().enumerate().map(style).collect();
+    let styles = &RunStyle::for_names(&names);
     let comparison = &build_run_comparison(runs, &names, Measure::Cluster);
-    let percentile = Percentile::P50;
     comparison_document(ComparisonInput {
         grouping: None,
         comparison,
@@ -46,36 +53,142 @@ fn compare(files: &[RunFile], selection: &RunSelection) -> Document {
         intervals: None,
         selection,
         percentile,
+        tabs,
     })
 }
 
 fn headline(document: &Document) -> &str {
-    document.headline().unwrap()
+    &document.headline.text
 }
 
 fn reason(document: &Document) -> &str {
-    let Block::Text(TextStyle::Lead, text) = &document.lead[1] else { panic!("no second line") };
-    text
+    &document.headline.reason
 }
 
-fn differences(document: &Document) -> Vec<(String, String)> {
-    document
-        .lead
-        .iter()
-        .find(|block| matches!(block, Block::Differences(_)))
-        .unwrap()
-        .to_label_value_pairs()
+fn differences(files: &[RunFile]) -> Vec<(String, String)> {
+    let views = Vec::from_iter(files.iter().map(build_run_view));
+    list_differences(&Vec::from_iter(&views))
 }
 
+/// The description and the note of each chart of the board.
 fn chart_texts(document: &Document) -> Vec<String> {
-    let panels = document
-        .lead
-        .iter()
-        .filter_map(|block| if let Block::Charts(panels) = block { Some(panels) } else { None });
     let text = |panel: &crate::document::ChartPanel| {
-        format!("{} {}", panel.chart.clone().unwrap().unwrap().summary_text(), panel.note)
+        let summary = panel.chart.clone().unwrap().map(|chart| chart.summary_text());
+        format!("{} {}", summary.unwrap_or_default(), panel.note).trim().into()
     };
-    panels.flatten().map(text).collect()
+    document.board.iter().filter_map(|column| column.chart.as_ref()).map(text).collect()
+}
+
+fn tiles(document: &Document) -> Vec<String> {
+    let tiles = document.board.iter().flat_map(|column| &column.tiles);
+    tiles
+        .map(|tile| tile.label_and_value())
+        .map(|(label, value)| format!("{label}: {value}"))
+        .collect()
+}
+
+fn main_table(document: &Document) -> &DocumentTable {
+    let Block::Table(table) = &document.sections[0].blocks[0] else { panic!("no table") };
+    table
+}
+
+#[test]
+fn a_filter_changes_the_values_of_the_tiles_but_not_their_places() {
+    let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
+    assert_eq!(
+        tiles(&compare(&files, &RunSelection::default())),
+        [
+            "Reads p50: 100 → 22.0 ms (4.5× faster)",
+            "Writes p50: 100 → 163 ms (63 % slower)",
+            "Throughput: 40.0 → 32.0/s (20 % lower)"
+        ]
+    );
+    let writes = RunSelection { kind: Some(OperationKind::Write), ..RunSelection::default() };
+    assert_eq!(
+        tiles(&compare(&files, &writes)),
+        [
+            "Reads p50: – ms",
+            "Writes p50: 100 → 163 ms (63 % slower)",
+            "Throughput: 20.0 → 16.0/s (20 % lower)"
+        ]
+    );
+}
+
+#[test]
+fn a_percentile_with_too_few_samples_is_in_no_tile_chart_or_cell() {
+    let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
+    let few = RunSelection {
+        kind: Some(OperationKind::Write),
+        seconds: Some((5, 14)),
+        ..RunSelection::default()
+    };
+    let document = compare_at(&files, &few, Percentile::P99, BuiltTabs::All);
+    assert_eq!(tiles(&document)[1], "Writes p99: – ms");
+    assert_eq!(chart_texts(&document)[1], "Too few successful requests for p99.");
+    let groups = Vec::from_iter(
+        main_table(&document).headers.iter().filter_map(|header| header.group.as_ref()),
+    );
+    assert!(groups.iter().all(|(name, _)| name != "p99"), "{groups:?}");
+
+    let enough = compare_at(&files, &RunSelection::default(), Percentile::P99, BuiltTabs::All);
+    assert!(tiles(&enough)[1].starts_with("Writes p99: ≈100 → ≈163 ms"), "{:?}", tiles(&enough));
+    assert!(chart_texts(&enough)[1].contains("not sticky: typically 16"));
+}
+
+#[test]
+fn only_the_open_tab_is_built_and_each_cell_has_one_number() {
+    let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
+    let open =
+        |tab| compare_at(&files, &RunSelection::default(), Percentile::P50, BuiltTabs::Only(tab));
+    assert!(
+        open(ResultTab::Statistics)
+            .sections
+            .iter()
+            .all(|section| section.tab == ResultTab::Details)
+    );
+    let document = open(ResultTab::Summary);
+    assert!(
+        document.tabs.len() <= 4
+            && document.sections.iter().all(|section| section.tab == ResultTab::Summary)
+    );
+    let table = main_table(&document);
+    let names = Vec::from_iter(
+        table.rows.iter().map(|row| (row[0].text.as_str(), row[0].row == RowKind::Child)),
+    );
+    assert_eq!(names, [("Reads", false), ("get", true), ("Writes", false), ("set", true)]);
+    for cell in table.rows.iter().chain(&table.total).flatten() {
+        let numbers =
+            cell.text.split(' ').filter(|word| word.contains(|c: char| c.is_ascii_digit()));
+        assert!(numbers.count() <= 1, "{}", cell.text);
+    }
+}
+
+#[test]
+fn a_ranking_has_the_best_first_and_a_variant_with_more_errors_last() {
+    let mut files = [("main", 100), ("failing", 5), ("slow", 150), ("cache", 50)]
+        .map(|(name, ms)| RunFile { name: name.into(), ..run(true, ms, ms, 20) });
+    let failing = &mut files[1];
+    for counts in
+        failing.counts.iter_mut().map(|entry| &mut entry.counts).chain(failing.totals.values_mut())
+    {
+        (counts.unavailable, counts.issued) = (counts.ok / 4, counts.ok + counts.ok / 4);
+    }
+    let document = compare(&files, &RunSelection::default());
+    let order = Vec::from_iter(main_table(&document).rows.iter().map(|row| row[0].text.as_str()));
+    assert_eq!(order, ["cache", "main", "slow", "failing"]);
+    assert_eq!(tiles(&document)[3], "Errors (main → failing): 0 → 20.0 % (worse)");
+}
+
+#[test]
+fn stickiness_keeps_its_colour_alone_and_in_either_order() {
+    let files = [run(true, 1, 1, 0), run(false, 1, 1, 0)];
+    let alone =
+        Vec::from_iter(files.iter().map(|file| RunStyle::for_run(&build_run_view(file)).color));
+    let colors = |files: &[RunFile]| {
+        Vec::from_iter(compare(files, &RunSelection::default()).keys.iter().map(|key| key.color))
+    };
+    assert_eq!(colors(&files), alone);
+    assert_eq!(colors(&[files[1].clone(), files[0].clone()]), [alone[1], alone[0]]);
 }
 
 #[test]
@@ -86,13 +199,9 @@ fn headline_covers_latency_and_throughput_and_follows_the_filter() {
         headline(&all),
         "Not sticky: reads 4.5× faster, but writes 63 % slower (unconfirmed)."
     );
-    assert_eq!(differences(&all)[0], ("Leader-sticky".into(), "yes → no".into()));
+    assert_eq!(differences(&files)[0], ("Leader-sticky".into(), "yes → no".into()));
 
-    assert!(
-        chart_texts(&all)[0].contains("not sticky: reads: typically 22"),
-        "{:?}",
-        chart_texts(&all)
-    );
+    assert!(chart_texts(&all)[0].contains("not sticky: typically 22"), "{:?}", chart_texts(&all));
 
     let writes = RunSelection { kind: Some(OperationKind::Write), ..RunSelection::default() };
     let writes = compare(&files, &writes);
@@ -101,14 +210,14 @@ fn headline_covers_latency_and_throughput_and_follows_the_filter() {
         "Not sticky is 63 % slower, throughput 20 % lower (unconfirmed) (writes)."
     );
     assert!(
-        chart_texts(&writes)[1].contains("not sticky: typically 16"),
+        chart_texts(&writes)[2].contains("not sticky: typically 16"),
         "{:?}",
         chart_texts(&writes)
     );
 }
 
 #[test]
-fn fault_outage_and_new_leader_are_in_the_text_and_in_both_charts() {
+fn fault_outage_and_new_leader_are_in_all_charts() {
     let span = |from_s, until_s, node: &str| LeaderSpan {
         from_s,
         until_s,
@@ -130,11 +239,7 @@ fn fault_outage_and_new_leader_are_in_the_text_and_in_both_charts() {
     }];
     let document = compare(&[run(true, 100, 100, 20), faulty], &RunSelection::default());
     assert_eq!(headline(&document), "“with fault” had a write outage of 5.60 s.");
-    let differences = format!("{:?}", differences(&document));
-    for expected in ["n1, then n2", "pause n1", "5.60 s at 0:07"] {
-        assert!(differences.contains(expected), "{differences}");
-    }
-    for text in &chart_texts(&document)[..2] {
+    for text in &chart_texts(&document) {
         let marks = ["with fault: pause n1", "write outage, 5.60 s", "new leader n2"];
         assert!(marks.iter().all(|mark| text.contains(mark)), "{text}");
     }
@@ -145,13 +250,10 @@ fn charts_say_where_they_can_not_follow_the_filter() {
     let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
     let node =
         RunSelection { nodes: vec!["n1".into()], seconds: Some((3, 9)), ..RunSelection::default() };
-    let texts = chart_texts(&compare(&files, &node));
-    assert!(
-        texts[0].contains("only the mean")
-            && texts[2].contains("The whole run is shown")
-            && texts[4].contains("All nodes are included"),
-        "{texts:?}"
-    );
+    let document = compare(&files, &node);
+    assert_eq!(chart_texts(&document)[0], "For single nodes, see Nodes and clients.");
+    assert!(document.sections.iter().any(|section| section.id == "means"));
+    assert_eq!(document.caveats.line(Cause::MissingValues).unwrap(), NODES_IGNORED_NOTE);
     let missing = RunSelection { ops: vec!["delete".into()], ..RunSelection::default() };
     assert_eq!(
         headline(&compare(&files, &missing)),
@@ -221,10 +323,7 @@ fn table_has_no_ratio_for_totals_of_another_mix() {
     let reads = |_, op: &str| if op == "get" { vec![1; 90] } else { vec![50; 10] };
     let files = [run(true, 1, 50, 0), sample_run_file("same", 20, reads)];
     let document = compare(&files, &RunSelection::default());
-    let total = document.lead.iter().find_map(|block| match block {
-        Block::Table(table) => table.total.clone(),
-        _ => None,
-    });
+    let total = main_table(&document).total.clone();
     let texts = Vec::from_iter(total.unwrap().into_iter().map(|cell| cell.text));
     assert!(texts.contains(&"not comparable".into()) && !texts.contains(&"5×".into()), "{texts:?}");
 }
@@ -238,11 +337,8 @@ fn warns_of_different_tests_and_shows_durations_under_a_second() {
         file
     });
     let document = compare(&files, &RunSelection::default());
-    let warns =
-        |block: &Block| matches!(block, Block::Note(note) if note.line.contains("different tests"));
-    assert!(document.lead.iter().any(warns));
-    let (_, text) =
-        differences(&document).into_iter().find(|(label, _)| label == "Duration").unwrap();
+    assert!(document.caveats.line(Cause::OtherTests).is_some());
+    let (_, text) = differences(&files).into_iter().find(|(label, _)| label == "Duration").unwrap();
     assert_eq!(text, "200 ms → 400 ms");
 }
 
@@ -259,10 +355,10 @@ fn a_preview_has_the_same_first_screen_as_the_whole_view() {
     });
     for file in files {
         let [preview, whole] =
-            [build_first_screen_view(&file), build_run_view(&file)].map(|view| {
+            [build_first_screen_view(&file, Measure::Cluster), build_run_view(&file)].map(|view| {
                 let document =
                     crate::document::run::first_screen_document(&view, Default::default());
-                (format!("{:?}", document.lead), chart_texts(&document))
+                (format!("{:?}", document.text_lead()), chart_texts(&document))
             });
         assert_eq!(preview, whole);
     }
@@ -293,5 +389,5 @@ fn latency_groups_are_named_also_if_the_clocks_differ() {
     files[0].time_sources.page_clock = files[0].time_sources.wire;
     let document = compare(&files, &RunSelection::default());
     assert_eq!(reason(&document), reason(&with_one_clock));
-    assert!(format!("{:?}", document.lead).contains("response times are compared"));
+    assert!(document.caveats.line(Cause::Clocks).is_some());
 }

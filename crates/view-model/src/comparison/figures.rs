@@ -1,0 +1,87 @@
+//! The values and judged changes that tiles, charts and tables of a comparison all read.
+
+use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
+use fwit_analysis::judgement::work::ResponseClass;
+use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
+use fwit_analysis::run::view::OperationKind;
+
+use super::change::{ChangeDescription, format_number};
+use super::compared_runs::RunStyle;
+use crate::document::TableCell;
+
+#[derive(Debug)]
+pub struct Figures<'a> {
+    /// The table that the headline is drawn from. It takes precedence.
+    pub table: &'a GroupTable<'a>,
+    /// The same groups, with the metrics that only tiles and tables show.
+    pub details: Option<GroupTable<'a>>,
+    /// If a filter leaves only reads or writes, their metrics are those of all operations.
+    pub only_kind: Option<OperationKind>,
+    /// One for each group.
+    pub styles: Vec<RunStyle>,
+}
+
+pub fn error_metric() -> Metric {
+    Metric::new(Statistic::Share(ResponseClass::Errors), Scope::All)
+}
+
+impl Figures<'_> {
+    fn find(&self, metric: &Metric) -> Option<(&GroupTable<'_>, usize)> {
+        let is_all = self.only_kind.is_some_and(|kind| metric.scope == Scope::Kind(kind));
+        let metric =
+            &if is_all { Metric::new(metric.statistic, Scope::All) } else { metric.clone() };
+        let mut tables = [self.table].into_iter().chain(&self.details);
+        tables.find_map(|table| {
+            Some((table, table.metrics.iter().position(|known| known == metric)?))
+        })
+    }
+
+    pub fn value(&self, row: usize, group: usize, metric: &Metric) -> GroupValue {
+        if *metric == error_metric() {
+            let typical = self.table.cells[row][group].error_share;
+            return GroupValue { typical, has_enough_samples: true, ..GroupValue::default() };
+        }
+        let found = self.find(metric);
+        found
+            .map(|(table, index)| table.cells[row][group].metrics[index].clone())
+            .unwrap_or_default()
+    }
+
+    pub fn judged(&self, row: usize, group: usize, metric: &Metric) -> Option<&JudgedMetric> {
+        let (table, metric) = self
+            .find(metric)
+            .map_or((self.table, metric), |(table, index)| (table, &table.metrics[index]));
+        table.cells[row][group].judged(metric)
+    }
+
+    /// Without its unit. `≈` marks a rough value, as in the tables of a run.
+    pub fn text(&self, row: usize, group: usize, metric: &Metric) -> String {
+        let value = self.value(row, group, metric);
+        let Some(typical) = value.typical else { return "–".into() };
+        let mark = match value {
+            GroupValue { is_lower_bound: true, .. } => ">",
+            GroupValue { is_approximate: true, .. } if metric.is_latency() => "≈",
+            GroupValue { has_enough_samples: false, .. } => "≈",
+            _ => "",
+        };
+        format!("{mark}{}", format_number(metric, typical))
+    }
+
+    pub fn value_cell(&self, row: usize, group: usize, metric: &Metric) -> TableCell {
+        let GroupValue { typical, values, .. } = self.value(row, group, metric);
+        let each = Vec::from_iter(values.iter().map(|value| format_number(metric, *value)));
+        let tooltip = (each.len() > 1).then(|| format!("Each run: {}", each.join(", ")));
+        TableCell { tooltip, value: typical, ..self.text(row, group, metric).into() }
+    }
+
+    /// The change and its confidence interval.
+    pub fn change_cells(&self, row: usize, group: usize, metric: &Metric) -> [TableCell; 2] {
+        ChangeDescription::cells(self.judged(row, group, metric))
+    }
+
+    /// A group with materially more failures than the baseline only looks fast.
+    pub fn is_ranked(&self, row: usize, group: usize) -> bool {
+        let cell = &self.table.cells[row][group];
+        !cell.judgement.work.has_rise() && cell.failed_runs == 0
+    }
+}

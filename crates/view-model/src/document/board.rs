@@ -1,0 +1,105 @@
+//! The board of a result: columns of tiles, each of which titles the chart below it.
+
+use fwit_analysis::judgement::{JudgedMetric, Metric, Scope};
+use fwit_analysis::run::view::OperationKind;
+use fwit_quantities::units::capitalize;
+
+use super::{ChartPanel, ChartSync, ChartWithNote};
+use crate::comparison::change::{ChangeDescription, format_number, unit_label};
+use crate::tone::ColorTone;
+
+/// With these heights in CSS pixels, a result fits into a window of 1280 × 800.
+pub(super) const BOARD_CHART_HEIGHT: f64 = 190.0;
+/// Leaves room for the traffic diagram.
+pub(super) const LIVE_CHART_HEIGHT: f64 = 116.0;
+
+#[derive(Clone, Debug, Default)]
+pub struct BoardColumn {
+    pub tiles: Vec<MetricTile>,
+    /// `None` if the files lack the data. A panel without a chart keeps its place instead.
+    pub chart: Option<ChartPanel>,
+    pub is_wide: bool,
+}
+
+impl BoardColumn {
+    pub(super) fn new(
+        tiles: Vec<MetricTile>,
+        link: ChartSync,
+        chart: ChartWithNote,
+    ) -> BoardColumn {
+        let has_place = !matches!(chart.0, Ok(None)) || !chart.1.is_empty();
+        let chart = has_place.then(|| ChartPanel::new(BOARD_CHART_HEIGHT, link, chart));
+        BoardColumn { tiles, chart, is_wide: false }
+    }
+
+    #[must_use]
+    pub(super) fn with_height(mut self, height: f64) -> BoardColumn {
+        self.chart.iter_mut().for_each(|panel| panel.height = height);
+        self
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MetricTile {
+    pub name: String,
+    /// `p50`, `at 48 clients`.
+    pub qualifier: String,
+    /// The baseline's value.
+    pub before: Option<String>,
+    pub value: String,
+    pub unit: String,
+    pub tone: ColorTone,
+    pub change: Option<(ColorTone, String)>,
+}
+
+impl MetricTile {
+    pub fn new(name: &str, qualifier: &str, value: String, unit: &str) -> MetricTile {
+        let (name, qualifier, unit) = (name.into(), qualifier.into(), unit.into());
+        MetricTile { name, qualifier, value, unit, ..MetricTile::default() }
+    }
+
+    /// A count of failures among `total`, which is highlighted unless it is zero.
+    pub fn of_failures(name: &str, count: u64, total: &str) -> MetricTile {
+        let value = crate::number_format::format_integer(count);
+        let tone = if count > 0 { ColorTone::Bad } else { ColorTone::Plain };
+        MetricTile { tone, ..MetricTile::new(name, "", value, &format!("of {total}")) }
+    }
+
+    /// Without a value yet.
+    pub(super) fn of_metric(metric: &Metric) -> MetricTile {
+        let statistic = Metric::new(metric.statistic, Scope::All).name;
+        let (name, qualifier) = match &metric.scope {
+            Scope::All if !metric.is_latency() => (capitalize(&metric.name), ""),
+            Scope::All => ("Latency".into(), &*statistic),
+            Scope::Kind(kind) => (kind_heading(*kind).into(), &*statistic),
+            Scope::Operation(op) => (op.clone(), &*statistic),
+        };
+        MetricTile::new(&name, qualifier, "–".into(), unit_label(metric))
+    }
+
+    pub(super) fn of_change(judged: &JudgedMetric) -> MetricTile {
+        let metric = &judged.estimate.metric;
+        let [before, value] = judged.estimate.values.map(|value| format_number(metric, value));
+        let change = Some(ChangeDescription::new(judged).tone_and_text());
+        MetricTile { before: Some(before), value, change, ..MetricTile::of_metric(metric) }
+    }
+
+    #[must_use]
+    pub(super) fn qualified(self, text: &str) -> MetricTile {
+        MetricTile { qualifier: format!("{} {text}", self.qualifier).trim().into(), ..self }
+    }
+
+    /// `Reads p50` and `424 → 42.6 ms (10× faster)`.
+    pub fn label_and_value(&self) -> (String, String) {
+        let before = self.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default();
+        let change = self.change.as_ref().map(|(_, text)| format!(" ({text})")).unwrap_or_default();
+        let unit = if self.value == "–" { "" } else { &self.unit };
+        let value = format!("{before}{} {unit}", self.value).replace(" /", "/");
+        let label = format!("{} {}", self.name, self.qualifier);
+        (label.trim_end().into(), value.trim_end().to_owned() + &change)
+    }
+}
+
+pub(super) fn kind_heading(kind: OperationKind) -> &'static str {
+    if kind == OperationKind::Read { "Reads" } else { "Writes" }
+}

@@ -1,0 +1,170 @@
+//! Builds the document of an experiment.
+
+mod board;
+mod tabs;
+
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
+use fwit_analysis::run::view::{Percentile, RunEndReason};
+
+pub use self::board::{pair_charts_block, tested_percentiles};
+use super::run::status::checks_summary_note;
+use super::table::{interval_column, table_row};
+use super::{
+    Block, BuiltTabs, ColumnHeader, Document, DocumentTable, IntervalPlot, Legend, SectionLayout,
+    TableCell, TextStyle, hint_block, new_section, number_column, text_block, text_column,
+};
+use crate::experiment::{
+    experiment_headline, format_metric_change, format_metric_value, format_ratio_interval,
+    more_pairs_hint, variant_styles, verdict_label, verdict_tone,
+};
+use crate::page::view_state::ResultTab;
+use crate::run::messages;
+use crate::tone::ColorTone;
+
+pub fn experiment_document(
+    view: &ExperimentView,
+    percentile: Percentile,
+    built: BuiltTabs,
+) -> Document {
+    let runs = || view.variants.iter().filter_map(|variant| variant.run.as_ref());
+    let tabs = [
+        Some(ResultTab::Summary),
+        (!view.comparisons.is_empty()).then_some(ResultTab::Statistics),
+        runs().any(|run| !run.clients.is_empty()).then_some(ResultTab::Nodes),
+        Some(ResultTab::Details),
+    ];
+    let document = Document {
+        keys: variant_styles(view),
+        headline: experiment_headline(view),
+        caveats: view.caveats.clone(),
+        board: board::experiment_board(view, percentile),
+        tiles_repeat_table: true,
+        legend: Legend::Margins,
+        ..Document::new(&view.name, facts_of(view), &view.started_at)
+    };
+    document.with_tabs(tabs.into_iter().flatten().collect(), built, &|tab| match tab {
+        ResultTab::Statistics => tabs::statistics_sections(view),
+        ResultTab::Nodes => tabs::node_sections(view),
+        ResultTab::Details => tabs::detail_sections(view),
+        _ => vec![
+            new_section(SectionLayout::Main, "summary", "Summary", summary_blocks(view))
+                .in_text_if(true),
+        ],
+    })
+}
+
+fn facts_of(view: &ExperimentView) -> Vec<String> {
+    let mut facts = vec![
+        if view.pairs_used == view.pairs {
+            format!("{} pairs", view.pairs)
+        } else {
+            format!("{} of {} pairs valid", view.pairs_used, view.pairs)
+        },
+        if view.is_benchmark {
+            "load by a command".into()
+        } else {
+            format!("periods of {} s", view.period_s)
+        },
+    ];
+    facts.extend(view.is_simulated().then(|| "simulated".into()));
+    let early_end = view.ended.filter(|ended| *ended != RunEndReason::Completed);
+    facts.extend(early_end.map(|ended| messages::end_reason_label(ended).into()));
+    let kept =
+        Vec::from_iter(view.checks.iter().filter(|check| check.kind == CheckKind::WritesKept));
+    if !kept.is_empty() && kept.iter().all(|check| check.status == CheckStatus::Passed) {
+        facts.push("no lost writes".into());
+    }
+    facts
+}
+
+fn comparison_label(c: &VariantComparison) -> String {
+    format!("{} against {}", c.b, c.a)
+}
+
+fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    if view.periods.is_empty() && view.ended.is_none() {
+        blocks.push(text_block("It did not run yet: `fwit experiment FILE` runs it."));
+    }
+    for c in &view.comparisons {
+        blocks.extend(
+            (view.comparisons.len() > 1)
+                .then(|| Block::Text(TextStyle::Heading, comparison_label(c))),
+        );
+        blocks.push(primary_table(view, c).into_block());
+        let undecided = c.primaries.iter().filter(|m| !m.verdict.is_difference());
+        blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
+    }
+    // If only comparison checks are notable, the tables above already cover them.
+    let is_notable = |check: &Check| match check.kind {
+        CheckKind::Comparison => view.is_benchmark && check.is_failed_or_unchecked(),
+        CheckKind::BenchmarkNumbers => check.is_failed_or_unchecked(),
+        kind => !kind.applies_to_every_run() || check.status != CheckStatus::Passed,
+    };
+    blocks.extend(checks_summary_note(&view.checks).filter(|_| view.checks.iter().any(is_notable)));
+    blocks
+}
+
+/// Each interval is drawn over its margin, all on one logarithmic scale.
+fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable {
+    let plot_of = |m: &MetricComparison| {
+        let interval = m.ci95.filter(|_| m.difference.is_none())?.map(f64::ln);
+        Some(IntervalPlot { estimate: m.ratio.ln(), interval, margin: m.margin.ln_1p() })
+    };
+    let extents = c
+        .primaries
+        .iter()
+        .filter_map(plot_of)
+        .flat_map(|plot| [plot.interval[0], plot.interval[1], plot.margin]);
+    let extent =
+        extents.map(f64::abs).filter(|extent| extent.is_finite()).fold(f64::MIN_POSITIVE, f64::max);
+    let row = |m: &MetricComparison| {
+        let plot = plot_of(m).map(|IntervalPlot { estimate, interval, margin }| IntervalPlot {
+            estimate: estimate / extent,
+            interval: interval.map(|end| end / extent),
+            margin: margin / extent,
+        });
+        table_row![
+            &m.name,
+            format_metric_value(m.unit, m.a),
+            format_metric_value(m.unit, m.b),
+            TableCell::with_tone(format_metric_change(m), verdict_tone(m)),
+            TableCell { plot, ..TableCell::with_tone("", verdict_tone(m)) },
+            format_metric_interval(m),
+            TableCell::with_tone(
+                format!("±{}\u{202f}%", (1e3 * m.margin).round() / 10.0),
+                ColorTone::Faint
+            ),
+            verdict_cell(m),
+        ]
+    };
+    let styles = variant_styles(view);
+    let variant_column = |name, variant: u32| ColumnHeader {
+        color: styles.get(variant as usize).map(|style| style.color()),
+        ..number_column(name)
+    };
+    let headers = vec![
+        text_column("Metric"),
+        variant_column(&c.a, 0),
+        variant_column(&c.b, c.variant),
+        number_column("change"),
+        ColumnHeader { is_number: false, ..interval_column("interval and margin") },
+        interval_column("95 % CI"),
+        interval_column("margin").with_hide_priority(2),
+        text_column("verdict"),
+    ];
+    DocumentTable::new(comparison_label(c), headers, c.primaries.iter().map(row).collect())
+        .without_empty_columns()
+}
+
+fn format_metric_interval(m: &MetricComparison) -> String {
+    m.difference.map_or_else(|| format_ratio_interval(m.ci95), |d| d.format_interval(m.unit))
+}
+
+fn verdict_cell(m: &MetricComparison) -> TableCell {
+    TableCell {
+        tooltip: Some(m.text.clone()),
+        ..TableCell::with_tone(verdict_label(m), verdict_tone(m))
+    }
+}

@@ -1,0 +1,151 @@
+//! The tiles and the two charts of a run.
+
+use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunView};
+use fwit_chart::line::Level;
+use fwit_quantities::units::Micros;
+
+use super::ShownRun;
+use crate::charts::over_time::TimeCharts;
+use crate::charts::{self, CurveGrouping};
+use crate::document::board::kind_heading;
+use crate::document::{BoardColumn, ChartSync, MetricTile, TableCell};
+use crate::number_format::{
+    format_count_with_noun, format_integer, format_mean_and_max, percentile_cell,
+};
+use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::run::table_cells::{StatColumn, latency_table_cell};
+use crate::run::verdict::run_verdict;
+use crate::tone::ColorTone;
+
+/// Files have the latencies of reads and writes only as cluster latencies.
+pub(in crate::document) fn has_reads_and_writes(run: &RunView, measure: Measure) -> bool {
+    let has_median = |(kind, _): &(_, _)| {
+        run.summary_of_kind(*kind)
+            .is_some_and(|summary| summary.count > 0 && summary.has_percentile(Percentile::P50))
+    };
+    measure == Measure::Cluster && OPERATION_KINDS.iter().all(has_median)
+}
+
+pub(in crate::document) fn percentile_tile(
+    name: &str,
+    summary: Option<&LatencySummary>,
+    percentile: Percentile,
+) -> MetricTile {
+    let value = summary
+        .map_or("–".into(), |summary| TableCell::from(percentile_cell(summary, percentile)).text);
+    MetricTile::new(name, &percentile_label(percentile), value, "ms")
+}
+
+pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
+    let ShownRun { whole, selected, selection, measure, percentile, style } = shown;
+    let charts = TimeCharts::new(
+        &[selected],
+        &[whole],
+        std::slice::from_ref(style),
+        selection,
+        *measure,
+        *percentile,
+    );
+    let search = whole.file.capacity.as_ref();
+    if let Some(board) = search
+        .filter(|_| selection.is_whole_run())
+        .and_then(|search| super::capacity::capacity_board(shown, search, &charts))
+    {
+        return board;
+    }
+    let is_split = has_reads_and_writes(whole, *measure);
+    let (latency_tiles, rate_tiles) = (latency_tiles(shown, is_split), rate_tiles(shown));
+    if !charts.has_data() {
+        let curve = (
+            charts::run_percentile_chart(selected, *measure, CurveGrouping::Operation),
+            String::new(),
+        );
+        let rate = BoardColumn { tiles: rate_tiles, ..BoardColumn::default() };
+        return vec![BoardColumn::new(latency_tiles, ChartSync::None, curve), rate];
+    }
+    let latency = BoardColumn::new(
+        latency_tiles,
+        ChartSync::Time,
+        charts.latency_of_run(is_split, round_trip_band(shown).as_ref()),
+    );
+    vec![
+        BoardColumn { is_wide: search.is_some(), ..latency },
+        BoardColumn::new(rate_tiles, ChartSync::Time, charts.throughput()),
+    ]
+}
+
+/// If the distance to the leader explains the latency.
+fn round_trip_band(shown: &ShownRun) -> Option<Level> {
+    let leader = shown.whole.file.nodes.iter().find(|node| node.leads == Some(true))?;
+    let rtt_us = leader.rtt_us.filter(|_| run_verdict(shown.selected).has_distant_leader)?;
+    Some(Level {
+        value: rtt_us as f64,
+        label: format!("round trip to the leader, {}", Micros(rtt_us)),
+        is_band: true,
+    })
+}
+
+/// The whole run decides which tiles there are, so that a filter moves none.
+fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
+    let (all, selected) =
+        (shown.whole.total.latency(shown.measure), shown.selected.total.latency(shown.measure));
+    if is_split {
+        let tiles = OPERATION_KINDS.map(|(kind, _)| {
+            percentile_tile(
+                kind_heading(kind),
+                shown.selected.summary_of_kind(kind),
+                shown.percentile,
+            )
+        });
+        return tiles
+            .into_iter()
+            .chain([percentile_tile("All", Some(selected), Percentile::P99)])
+            .collect();
+    }
+    let (mean, max) = format_mean_and_max(selected);
+    let first = match all.has_percentile(shown.percentile) {
+        false if all.has_mean() => MetricTile::new("Latency", "mean", mean, "ms"),
+        _ => percentile_tile("Latency", Some(selected), shown.percentile),
+    };
+    let second = if all.has_percentile(Percentile::P99)
+        && shown.percentile.quantile() < Percentile::P99.quantile()
+    {
+        Some(percentile_tile("Latency", Some(selected), Percentile::P99))
+    } else {
+        all.has_max().then(|| MetricTile::new("Latency", "max", max, "ms"))
+    };
+    [first].into_iter().chain(second).collect()
+}
+
+fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {
+    let rate = latency_table_cell(StatColumn::Rate, &shown.selected.total, shown.measure).text;
+    [MetricTile::new("Throughput", "", rate, "/s"), errors_tile(shown.selected)]
+        .into_iter()
+        .chain(lost_writes_tile(shown.whole))
+        .collect()
+}
+
+pub(super) fn errors_tile(run: &RunView) -> MetricTile {
+    MetricTile::of_failures(
+        "Errors",
+        run.total.errors(),
+        &format_integer(run.total.errors() + run.total.successes()),
+    )
+}
+
+/// The keys whose last acknowledged write was not found after the run, if correctness was checked.
+fn lost_writes_tile(run: &RunView) -> Option<MetricTile> {
+    let results = run.file.verification.as_ref()?;
+    let lost = results.missing + results.outdated;
+    if results.present + lost == 0 {
+        return Some(MetricTile {
+            tone: ColorTone::Warn,
+            ..MetricTile::new("Lost writes", "", "?".into(), "not checked")
+        });
+    }
+    Some(MetricTile::of_failures(
+        "Lost writes",
+        lost,
+        &format_count_with_noun(results.present + lost, "key"),
+    ))
+}

@@ -1,0 +1,157 @@
+//! Builds the document of a run, which may be an fwit run, an imported run or a capacity search.
+
+mod board;
+mod capacity;
+pub mod status;
+pub(super) mod summary_tab;
+pub(super) mod tabs;
+
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
+use fwit_plan::plan::BaseUrl;
+use fwit_quantities::units::capitalize;
+
+pub(super) use self::board::{has_reads_and_writes, percentile_tile};
+use super::{Cause, Document, Headline, RunFilters, name_filter, time_range_of};
+use crate::comparison::compared_runs::RunStyle;
+use crate::number_format::percentile_cell;
+use crate::page::view_state::ResultTab;
+use crate::run::verdict::{describe_faults, run_verdict};
+use crate::run::{checks, contradiction, messages, rolling};
+
+/// A run as the filters show it.
+#[derive(Debug)]
+pub(super) struct ShownRun<'a> {
+    whole: &'a RunView,
+    selected: &'a RunView,
+    selection: RunSelection,
+    measure: Measure,
+    percentile: Percentile,
+    style: RunStyle,
+}
+
+impl<'a> ShownRun<'a> {
+    pub(super) fn new(whole: &'a RunView, filters: RunFilters<'a>) -> ShownRun<'a> {
+        ShownRun {
+            whole,
+            selected: filters.selection.map_or(whole, |part| &part.run),
+            selection: filters.selection.map(|part| part.selection.clone()).unwrap_or_default(),
+            measure: filters.measure.unwrap_or(Measure::Cluster),
+            percentile: filters.percentile.unwrap_or(Percentile::P50),
+            style: RunStyle::for_run(whole),
+        }
+    }
+}
+
+pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
+    let shown = ShownRun::new(run, filters);
+    let document = first_screen_document(run, filters);
+    let tabs = [
+        Some(ResultTab::Summary),
+        tabs::has_distribution(run).then_some(ResultTab::Distribution),
+        (run.file.nodes.len() > 1 || run.file.source.is_none()).then_some(ResultTab::Nodes),
+        Some(ResultTab::Details),
+    ];
+    document.with_tabs(tabs.into_iter().flatten().collect(), filters.tabs, &|tab| match tab {
+        ResultTab::Distribution => tabs::distribution_sections(&shown),
+        ResultTab::Nodes => tabs::node_sections(&shown),
+        ResultTab::Details => tabs::detail_sections(&shown, filters),
+        _ => summary_tab::summary_sections(&shown),
+    })
+}
+
+/// The document without its tabs.
+pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
+    let shown = ShownRun::new(run, filters);
+    let mut sentences = answer_sentences(&shown).into_iter();
+    let (text, reason) =
+        (sentences.next().unwrap_or_default(), sentences.next().unwrap_or_default());
+    let mut caveats = status::list_caveats(run);
+    let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
+    caveats.add(Cause::OtherProblems, other_problems.reduce(|line, next| line + " " + &next));
+    if shown.selection.seconds.is_some() && !shown.selection.nodes.is_empty() {
+        caveats.add(Cause::MissingValues, crate::run::selection::NODES_IGNORED_NOTE.to_owned());
+    }
+    Document {
+        keys: vec![shown.style.clone()],
+        headline: Headline { text, reason },
+        caveats,
+        board: board::run_board(&shown),
+        time_range: time_range_of(shown.selection.seconds),
+        ..Document::new(&run.file.name, context_facts(run), &run.file.started_at)
+    }
+}
+
+/// Where the load went, and what it was.
+pub(super) fn context_facts(run: &RunView) -> Vec<String> {
+    let urls = run.file.nodes.iter().filter_map(|node| BaseUrl::parse(&node.url).ok());
+    let mut hosts = Vec::from_iter(urls.map(|url| url.host().to_owned()));
+    hosts.dedup();
+    let host = hosts.pop().filter(|_| hosts.is_empty() && !run.is_simulated());
+    let facts = messages::run_setup_facts(run).into_iter().filter(|fact| {
+        // Generated names end with the stickiness.
+        !(fact.ends_with("sticky") && run.file.name.ends_with("sticky"))
+    });
+    host.into_iter().chain(facts).collect()
+}
+
+/// The first sentence of the document.
+pub fn run_headline(run: &RunView) -> String {
+    answer_sentences(&ShownRun::new(run, RunFilters::default()))
+        .into_iter()
+        .next()
+        .unwrap_or_default()
+}
+
+/// What there is to say, the most important first: a failed check, the verdict, problems, and the
+/// verdict's cause.
+fn answer_sentences(shown: &ShownRun) -> Vec<String> {
+    let ShownRun { whole, selected, measure, .. } = *shown;
+    let verdict = run_verdict(selected);
+    let mut headline = Headline::new(verdict.headline);
+    if measure != Measure::Cluster && verdict.states_only_medians {
+        let median = percentile_cell(selected.total.latency(measure), Percentile::P50).text;
+        headline.text = format!("The {} time is {median} ms (median).", measure.label());
+    }
+    if headline.text.is_empty() && !shown.selection.is_whole_run() {
+        headline.text = "No request succeeded.".into();
+    }
+    name_filter(&mut headline, &shown.selection);
+    // The verdict of a run with a fault already reports its outage.
+    let has_fault_verdict = describe_faults(whole).is_some();
+    let is_repeated = |line: &String| {
+        has_fault_verdict && whole.outages.iter().any(|outage| outage.to_warning() == *line)
+    };
+    let problems = whole.headlines.iter().filter(|line| !is_repeated(line)).cloned();
+    let failure =
+        describe_failed_check(whole).into_iter().flat_map(|failure| [failure.text, failure.reason]);
+    let sentences = failure.chain([headline.text]).chain(problems).chain(verdict.cause);
+    sentences.filter(|sentence| !sentence.is_empty()).collect()
+}
+
+/// The verdict itself names a rolling fault's check, and that most requests have failed.
+fn describe_failed_check(run: &RunView) -> Option<Headline> {
+    if rolling::describe_rolling_fault(run).is_some() {
+        return None;
+    }
+    if let Some(text) = checks::failed_check_headline(&run.file.checks) {
+        let linearizable =
+            run.file.verification.as_ref().and_then(|found| found.linearizable.as_ref());
+        let first = linearizable.and_then(|found| found.contradictions.first());
+        let text =
+            text.strip_prefix("The ").map_or(text.clone(), |rest| format!("Failed: the {rest}"));
+        return Some(Headline {
+            text,
+            reason: first.map(contradiction::describe_contradiction).unwrap_or_default(),
+        });
+    }
+    let is_news = |check: &&Check| {
+        check.status == CheckStatus::Failed
+            && !matches!(check.kind, CheckKind::Requests | CheckKind::CapacityLimit)
+            && (check.kind == CheckKind::Threshold || run.total.successes() > 0)
+    };
+    let failed = run.file.checks.iter().find(is_news)?;
+    let text = checks::check_headline(std::slice::from_ref(failed))?;
+    Some(Headline { text, reason: capitalize(&failed.detail) + "." })
+}

@@ -1,0 +1,191 @@
+//! The frame of every result: context and actions, headline, reason, filters and caveats, the board
+//! of tiles and charts, and the tabs.
+
+use std::sync::Arc;
+
+use fwit_view_model::document::html::render_tiles;
+use fwit_view_model::document::{
+    BuiltTabs, Document, Legend, PageControl, Section, SectionLayout, frame_html,
+};
+use fwit_view_model::page::view_state::ResultTab;
+use leptos::prelude::*;
+
+use super::blocks::{DocumentInteraction, memo_without_eq, render_blocks, render_chart_panel};
+use super::components::{Popover, StatisticalMethodLink};
+use crate::browser::listener::EventListener;
+
+/// Builds a view's document, and tracks what it depends on.
+pub type DocumentSource = Callback<BuiltTabs, Document>;
+
+/// What a view adds to the frame.
+pub struct FrameParts {
+    /// In place of the runs' names.
+    pub keys: Option<AnyView>,
+    pub actions: AnyView,
+    pub filters: AnyView,
+}
+
+/// The children of an element with the class `frame`. Only the open tab is built, except for
+/// printing.
+pub fn render_frame(
+    source: DocumentSource,
+    tab: RwSignal<ResultTab>,
+    interaction: DocumentInteraction,
+    parts: FrameParts,
+) -> AnyView {
+    let is_printing = RwSignal::new(false);
+    StoredValue::new_local(
+        [("beforeprint", true), ("afterprint", false)]
+            .map(|(event, value)| EventListener::on_window(event, move |_| is_printing.set(value))),
+    );
+    let document = memo_without_eq(move || {
+        source.run(if is_printing.get() { BuiltTabs::All } else { BuiltTabs::Only(tab.get()) })
+    });
+    view! {
+        {parts.keys.unwrap_or_else(|| render_keys(document))}
+        {render_headline(document)}
+        <div class="acts">{parts.actions}</div>
+        <div class="filter-row">{parts.filters} {render_caveats(document, interaction)}</div>
+        {render_board(document, interaction)}
+        {render_tabs(document, tab, is_printing, interaction)}
+    }
+    .into_any()
+}
+
+/// With the context before it, and the reason after it.
+pub(super) fn render_headline(document: Memo<Document>) -> AnyView {
+    let headline = Memo::new(move |_| document.read().headline.clone());
+    view! {
+        <p class="context">{move || document.read().facts.join(" · ")}</p>
+        <h1
+            class=move || headline.with(frame_html::headline_css_class)
+            inner_html=move || headline.with(frame_html::render_headline_text).into_string()
+        ></h1>
+        <p class=move || headline.with(frame_html::reason_css_class)>{move || headline.read().reason.clone()}</p>
+    }
+    .into_any()
+}
+
+fn render_keys(document: Memo<Document>) -> AnyView {
+    let html = move || {
+        let Document { keys, title, .. } = &*document.read();
+        frame_html::render_keys_or_title(keys, title).into_string()
+    };
+    view! { <p class="keys" inner_html=html></p> }.into_any()
+}
+
+fn render_caveats(document: Memo<Document>, interaction: DocumentInteraction) -> AnyView {
+    let caveats = Memo::new(move |_| document.read().caveats.clone());
+    let item = move |cause| {
+        let html = move || {
+            caveats
+                .read()
+                .line(cause)
+                .map(|line| frame_html::render_caveat(cause, line).into_string())
+        };
+        let remedy = interaction.control.map(|control| control.run(PageControl::Remedy(cause)));
+        view! { <li><div inner_html=html></div> {remedy}</li> }
+    };
+    let label = move || caveats.with(frame_html::caveats_label);
+    let has_caveats = Memo::new(move |_| label().is_some());
+    let popover = move || {
+        view! {
+            <Popover class="caveats" summary=view! { <span>{label}</span> }.into_any()>
+                <ul><For each=move || Vec::from_iter(caveats.read().causes()) key=|cause| *cause children=item /></ul>
+            </Popover>
+        }
+    };
+    (move || has_caveats.get().then(popover)).into_any()
+}
+
+pub(super) fn render_board(document: Memo<Document>, interaction: DocumentInteraction) -> AnyView {
+    let column = move |index: usize| {
+        let column =
+            memo_without_eq(move || document.read().board.get(index).cloned().unwrap_or_default());
+        let panel = memo_without_eq(move || column.read().chart.clone());
+        view! {
+            <div class:is-wide=move || column.read().is_wide class:has-chart=move || panel.read().is_some()>
+                <div inner_html=move || render_tiles(&column.read().tiles).into_string()></div>
+                {render_chart_panel(panel, interaction)}
+            </div>
+        }
+    };
+    view! { <div class="board"><For each=move || 0..document.read().board.len() key=|index| *index children=column /></div> }.into_any()
+}
+
+fn render_tabs(
+    document: Memo<Document>,
+    tab: RwSignal<ResultTab>,
+    is_printing: RwSignal<bool>,
+    interaction: DocumentInteraction,
+) -> AnyView {
+    let tabs = Memo::new(move |_| document.read().tabs.clone());
+    let open = Memo::new(move |_| tab.get().nearest_of(&tabs.read()));
+    let button = move |value: ResultTab| {
+        let pressed = move || (open.get() == value).to_string();
+        view! { <button type="button" class="tab" aria-pressed=pressed on:click=move |_| tab.set(value)>{value.label()}</button> }
+    };
+    let has_intervals = Memo::new(move |_| document.read().has_intervals());
+    let legend = Memo::new(move |_| document.read().legend);
+    let shows_intervals = RwSignal::new(legend.get_untracked() == Legend::Margins);
+    let part = move |part_tab: ResultTab| {
+        let outline = move || {
+            let document = document.read();
+            let sections = document.sections.iter().filter(|section| section.tab == part_tab);
+            Vec::from_iter(sections.map(|section| Section { blocks: Vec::new(), ..*section }))
+        };
+        let children = move |section| render_section(section, document, is_printing, interaction);
+        view! {
+            <div class="tab-part" class:tab-off=move || open.get() != part_tab>
+                <h2>{part_tab.label()}</h2>
+                <For each=outline key=|section| (section.id, section.layout.css_class()) children />
+            </div>
+        }
+    };
+    let built = move || if is_printing.get() { tabs.get() } else { vec![open.get()] };
+    view! {
+        <nav class="tabs" aria-label="Parts of the result" hidden=move || tabs.read().is_empty()>
+            {move || tabs.get().into_iter().map(button).collect_view()}
+            <span hidden=move || open.get() != ResultTab::Summary>{move || legend.get().text()}</span>
+            <label hidden=move || !has_intervals.get()>
+                <input type="checkbox" prop:checked=shows_intervals on:change:target=move |event| shows_intervals.set(event.target().checked()) />
+                "Show intervals"
+            </label>
+        </nav>
+        <div class="tab-parts" class:hides-intervals=move || !shows_intervals.get()>
+            <For each=built key=|tab| tab.label() children=part />
+        </div>
+    }
+    .into_any()
+}
+
+/// The content of a folded section is built when it is opened.
+fn render_section(
+    section: Section,
+    document: Memo<Document>,
+    is_printing: RwSignal<bool>,
+    interaction: DocumentInteraction,
+) -> AnyView {
+    let Section { id, heading, layout, method, ignores_selection, .. } = section;
+    let content = move || {
+        let document = document.read();
+        let section = document.sections.iter().find(|section| section.id == id);
+        section.map(|section| section.blocks.clone()).unwrap_or_default()
+    };
+    let heading = view! { <h3 class:of-run=ignores_selection>{heading}</h3> };
+    let method = method.map(|method| view! { <StatisticalMethodLink method /> });
+    let body = move || render_blocks(Arc::new(content), interaction);
+    if layout != SectionLayout::Folded {
+        return view! { <section class=layout.css_class() id=id>{heading} {method} {body()}</section> }.into_any();
+    }
+    let was_opened = RwSignal::new(false);
+    let is_built = Memo::new(move |_| was_opened.get() || is_printing.get());
+    view! {
+        <details class=layout.css_class() id=id open=is_printing on:toggle=move |_| was_opened.set(true)>
+            <summary>{heading}</summary>
+            {method}
+            {move || is_built.get().then(body)}
+        </details>
+    }
+    .into_any()
+}
