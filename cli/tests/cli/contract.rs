@@ -283,7 +283,7 @@ const ADDRESSES: &[&str] = &[
 
 /// Each released parameter of a result's view, with its values except the default.
 const VIEW_PARAMETERS: &[(&str, &[&str])] = &[
-    ("show", &["nodes", "clients", "errors", "events", "charts", "statistics", "details"]),
+    ("show", &["nodes", "charts", "statistics", "details", "by-operation", "curves", "time"]),
     ("measure", &["service", "wait", "response", "first_byte"]),
     ("percentile", &["p90", "p95", "p99", "p99.9"]),
     ("kind", &["reads", "writes"]),
@@ -294,9 +294,17 @@ const VIEW_PARAMETERS: &[(&str, &[&str])] = &[
 ];
 
 #[test]
-fn a_link_to_all_tabs_opens_the_first_tab_with_its_filters() {
-    let state = ResultViewState::from_fragment("#/run/a?show=all&op=get");
-    assert_eq!(state.apply_to_fragment("#/run/a"), "#/run/a?op=get");
+fn a_link_to_a_removed_tab_opens_the_nearest_tab_with_its_filters() {
+    let nearest = [
+        ("all", ""),
+        ("clients", "show=nodes&"),
+        ("errors", "show=details&"),
+        ("events", "show=details&"),
+    ];
+    for (removed, tab) in nearest {
+        let state = ResultViewState::from_fragment(&format!("#/run/a?show={removed}&op=get"));
+        assert_eq!(state.apply_to_fragment("#/run/a"), format!("#/run/a?{tab}op=get"));
+    }
 }
 
 /// A parameter that the page ignored would be missing from the address that it writes.
