@@ -104,8 +104,12 @@ pub fn ShareButton(
         (link.is_some(), NodeRef::<leptos::html::Dialog>::new(), StoredValue::new(link));
     let is_summary = RwSignal::new(false);
     let link = RwSignal::new(None::<Result<String, String>>);
+    // The link of an earlier filter may take longer than the current one.
+    let open_count = StoredValue::new(0_u32);
     let open = move |_| {
         link.set(None);
+        let count = open_count.get_value() + 1;
+        open_count.set_value(count);
         if let Some(dialog) = dialog.get_untracked().filter(|dialog| !dialog.open()) {
             // Fails only if the dialog is not in the page.
             let _ = dialog.show_modal();
@@ -157,7 +161,9 @@ pub fn ShareButton(
             let url = |route: Route| {
                 document::url_without_hash() + &state.apply_to_fragment(&route.to_string())
             };
-            link.try_set(Some(shared.map(url)));
+            if open_count.try_get_value() == Some(count) {
+                link.try_set(Some(shared.map(url)));
+            }
         });
     };
     let close = move || dialog.try_get_untracked().flatten().inspect(|dialog| dialog.close());
