@@ -58,7 +58,7 @@ impl Pen<'_> {
                 Some(line)
                     if self.width(font, &format!("{line}{word}")) <= WIDTH - 2.0 * MARGIN =>
                 {
-                    *line += word
+                    *line += word;
                 }
                 _ => lines.push(word.into()),
             }

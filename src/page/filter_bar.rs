@@ -149,7 +149,7 @@ fn node_menu(names: Vec<String>, nodes: RwSignal<Vec<String>>) -> AnyView {
         .into_iter()
         .chain(names.into_iter().map(|name| (name.clone(), name)));
     let choose = Callback::new(move |name: String| {
-        nodes.set(Vec::from_iter((!name.is_empty()).then_some(name)))
+        nodes.set(Vec::from_iter((!name.is_empty()).then_some(name)));
     });
     let chosen = Signal::derive(move || nodes.read().join(", "));
     select_menu("filter-node".into(), "Node", Vec::from_iter(options).into(), chosen, choose)

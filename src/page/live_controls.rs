@@ -15,7 +15,7 @@ pub fn LiveControls(engine: EngineClient) -> impl IntoView {
     let plan = engine.plan.get_untracked();
     let lacks_faults = Memo::new(move |_| engine.live.read().lacks_faults);
     view! {
-        <Popover class="live-controls" summary="Change load, inject a fault, add a marker".into_any()>
+        <Popover class="live-controls" summary="Load, faults and markers".into_any()>
             <LeaderFaultButton engine />
             {plan.map(|plan| view! {
                 <LoadLevelControl engine open=matches!(plan.load.model, LoadModel::Open { .. }) />

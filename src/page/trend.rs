@@ -84,7 +84,7 @@ fn TrendFrame(trend: Memo<RunTrend>, query: Memo<TrendQuery>) -> impl IntoView {
             ..query.get_untracked()
         }));
     });
-    let labels = vec!["evenly".into(), "by time".into()];
+    let labels = vec!["by run".into(), "by date".into()];
     let switches = view! {
         {percentile_switch(filters.percentile, MAIN_PERCENTILES.into())}
         <RadioSwitch name="spread" legend="Spacing of runs" labels chosen on_choice />

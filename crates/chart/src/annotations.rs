@@ -105,7 +105,7 @@ impl TimeAnnotations {
                 labels.push((rect.x, r.label.as_str(), ColorName::Muted));
             }
         }
-        out_unclipped.extend(stacked_labels(labels, plot, measure));
+        out_unclipped.extend(stacked_labels(labels, plot, over_raster, measure));
         items
     }
 
@@ -135,6 +135,7 @@ impl TimeAnnotations {
 pub(crate) fn stacked_labels(
     mut labels: Vec<(f64, &str, ColorName)>,
     plot: Rect,
+    has_backdrop: bool,
     measure: MeasureText<'_>,
 ) -> Vec<SceneItem> {
     const ROW_HEIGHT_PX: f64 = 14.0;
@@ -150,10 +151,10 @@ pub(crate) fn stacked_labels(
         let Some(row) = free_row.filter(|_| !text.is_empty()) else { continue };
         row_ends[row] = left + width;
         let top = plot.y + 2.0 + ROW_HEIGHT_PX * row as f64;
-        items.push(SceneItem::Rects {
+        items.extend(has_backdrop.then(|| SceneItem::Rects {
             rects: vec![Rect::new(left - 2.0, top - 1.0, width + 4.0, ROW_HEIGHT_PX)],
             fill: Fill::translucent(ColorName::Surface, 0.8),
-        });
+        }));
         let at = PixelPoint::new(left, top);
         items.push(axis::text_item(at, text, TextAnchor::Start, TextBaseline::Top, color));
     }

@@ -103,7 +103,11 @@ impl Chart for BarChart {
             scene.items.push(text_at(0.0, middle, name, TextSize::Normal, ColorName::Text));
             for (place, bar) in row.bars.iter().enumerate() {
                 let y = middle + BAR_PITCH_PX * (place as f64 - (row.bars.len() - 1) as f64 / 2.0);
-                let length = (full_length * bar.value / largest).max(2.0);
+                let length = if bar.value > 0.0 {
+                    (full_length * bar.value / largest).max(2.0)
+                } else {
+                    0.0
+                };
                 let rects = vec![Rect::new(left, y - thickness / 2.0, length, thickness)];
                 scene.items.push(match bar.style {
                     BarStyle::Solid => SceneItem::Rects { rects, fill: Fill::solid(bar.color) },
@@ -154,7 +158,7 @@ mod tests {
             SceneItem::Rects { rects, .. } => Some(rects[0].w),
             _ => None,
         }));
-        assert!((lengths[0] / lengths[1] - 3.0).abs() < 1e-9 && lengths[2] == 2.0, "{lengths:?}");
+        assert!((lengths[0] / lengths[1] - 3.0).abs() < 1e-9 && lengths[2] == 0.0, "{lengths:?}");
         for label in scene.labels() {
             let bounds = label.bounds(&estimate_text_width);
             assert!(bounds.right() <= 300.001 && bounds.bottom() <= size.height, "{label:?}");

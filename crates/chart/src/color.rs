@@ -201,8 +201,8 @@ impl ColorPalette {
 
 /// No series is green or red, because those colours are for verdicts.
 const LIGHT_COLORS: [u32; ColorName::ALL.len()] = [
-    0x1c64d8, 0xb85a00, 0x8043c9, 0x0e7c94, 0xb03a9a, 0x86700a, 0x27408b, 0x6b4b2a, 0x4f5b66,
-    0x5e2370, 0x6a6fb0, 0x14181f, // series
+    0x1c64d8, 0xb25600, 0x8043c9, 0x0e7c94, 0xb03a9a, 0x86700a, 0x27408b, 0x6b4b2a, 0x4f5b66,
+    0x5e2370, 0x6166a8, 0x14181f, // series
     0xc9cfd8, 0xeef0f3, 0x14181f, 0x5f6978, 0xffffff, 0x1c64d8, 0x8a6200, 0xbe1f48, 0x0b7545,
     0xb98600, 0x8a9099, // axes, text and states
     0xdfecf5, 0x3f8fc4, 0x081d58, // ramp
@@ -244,8 +244,9 @@ mod tests {
                     | ColorName::Accent
                     | ColorName::Warn
                     | ColorName::Bad
-                    | ColorName::Good
-                    | ColorName::Series(_) => 4.5,
+                    | ColorName::Good => 4.5,
+                    // The names of runs are also set on the page's grey background.
+                    ColorName::Series(_) => 4.75,
                     _ => continue,
                 };
                 let contrast = p.color(color).contrast_ratio(background);

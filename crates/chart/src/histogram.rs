@@ -141,7 +141,7 @@ impl HistogramChart {
             items.push(SceneItem::Segments { ends, stroke });
             labels.push((x, mark.label.as_str(), mark.color));
         }
-        items.extend(crate::annotations::stacked_labels(labels, plot, measure));
+        items.extend(crate::annotations::stacked_labels(labels, plot, true, measure));
         items
     }
 }

@@ -31,6 +31,8 @@ const MAX_LABELLED_LINES: usize = 4;
 const END_LABEL_MARGIN_PX: f64 = 52.0;
 /// The factor by which the y axis extends above the highest of several lines, for its label.
 const LABEL_HEADROOM: f64 = 1.08;
+/// Leaves room for two rows of labels of events.
+const EVENT_LABEL_HEADROOM: f64 = 1.25;
 
 /// A horizontal reference line.
 #[derive(Clone, Debug)]
@@ -412,8 +414,12 @@ impl LineChart {
             }
         }
         let [mut lo, mut hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
-        if (self.series.len() > 1 || self.y_extent.is_some()) && !self.has_label_margin && hi > 0.0
-        {
+        let has_line_labels =
+            (self.series.len() > 1 || self.y_extent.is_some()) && !self.has_label_margin;
+        if self.annotations.labels_between(x[0], x[1]).any(|label| !label.is_empty()) && hi > 0.0 {
+            hi *=
+                if log { (hi / lo).powf(EVENT_LABEL_HEADROOM - 1.0) } else { EVENT_LABEL_HEADROOM };
+        } else if has_line_labels && hi > 0.0 {
             hi *= LABEL_HEADROOM;
         }
         if self.y_from_zero && !log {
@@ -571,7 +577,10 @@ impl Chart for LineChart {
         }
         let is_dense =
             lines.iter().map(|line| line.points.len()).sum::<usize>() > HAIRLINE_POINT_THRESHOLD;
-        for ((i, _), DrawnLine { color, points, .. }) in self.visible_series(view).zip(lines) {
+        // A dashed line stays visible on top of a solid one.
+        let mut lines = Vec::from_iter(self.visible_series(view).zip(lines));
+        lines.sort_by_key(|((i, _), _)| self.secondary_series.contains(i));
+        for ((i, _), DrawnLine { color, points, .. }) in lines {
             let marked = self.marker_positions(i, &points, &frame);
             let width = match self.dash_pattern(i) {
                 _ if is_dense => StrokeWidth::Hairline,

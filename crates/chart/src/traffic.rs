@@ -15,7 +15,7 @@ const HEADER_PX: f64 = 24.0;
 /// A row has room for two lines of text.
 const MIN_ROW_PX: f64 = 36.0;
 const ROW_GAP_PX: f64 = 10.0;
-const MAX_BANDS_PX: f64 = 200.0;
+const MAX_BANDS_PX: f64 = 136.0;
 /// Narrower diagrams have no dots for the clients, and no rates in the bands.
 const MIN_DETAILED_WIDTH_PX: f64 = 640.0;
 const MAX_CLIENT_DOTS: usize = 18;
@@ -169,17 +169,20 @@ impl Drawing<'_> {
         let width = (self.measure)(&name, TextSize::Strong) + 12.0;
         let rects = vec![Rect::new(self.fork - width / 2.0, y - 10.0, width, 20.0)];
         let (points, shape) = (vec![PixelPoint::new(self.fork, y)], MarkerShape::Circle);
-        self.scene.items.push(if width <= 2.0 * NODE_RADIUS_PX + 4.0 {
-            SceneItem::Markers {
-                points,
-                shape,
-                radius: NODE_RADIUS_PX,
-                fill: Fill::solid(color),
-                hollow: true,
-            }
+        let circle = |(color, hollow)| SceneItem::Markers {
+            points: points.clone(),
+            shape,
+            radius: NODE_RADIUS_PX,
+            fill: Fill::solid(color),
+            hollow,
+        };
+        if width <= 2.0 * NODE_RADIUS_PX + 4.0 {
+            self.scene.items.extend([(ColorName::Surface, false), (color, true)].map(circle));
         } else {
-            SceneItem::Rects { rects, fill: Fill::solid(ColorName::Surface) }
-        });
+            self.scene
+                .items
+                .push(SceneItem::Rects { rects, fill: Fill::solid(ColorName::Surface) });
+        }
         self.add_text([self.fork, y], TextAnchor::Middle, &name, TextSize::Strong, ColorName::Text);
     }
 

@@ -264,7 +264,7 @@ async fn receive_items(
         }
         match message.ok_or("Its worker stopped before the end. Open it once more.")? {
             Ok(FromWorker::Imported { name, item }) => {
-                on_item(ImportItemResult { file_index, name, item }).await
+                on_item(ImportItemResult { file_index, name, item }).await;
             }
             Ok(FromWorker::ImportFinished) => return Ok(()),
             Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),

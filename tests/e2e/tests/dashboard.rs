@@ -94,7 +94,7 @@ fn comparison_and_run_fit_the_first_screen() {
         "return [...document.querySelectorAll('.tile dt')].map((name) => name.textContent.trim());";
     assert_eq!(
         browser.eval(tiles, &[]).unwrap(),
-        json!(["Reads p50", "Writes p50", "Throughput", "Error rate"])
+        json!(["Reads p50", "Writes p50", "Throughput", "Errors"])
     );
     let content = content_with(&browser, "");
     assert!(content[1..4].iter().all(|chart| chart.contains("outage")), "{content:?}");
@@ -144,7 +144,7 @@ fn filters_apply_to_every_chart_and_table_move_nothing_and_survive_a_reload() {
 
     click_button(&browser, "Reset");
     choose(&browser, "p99");
-    assert_eq!(changed("?percentile=p99"), [false, true, true, false, false, false]);
+    assert_eq!(changed("?percentile=p99"), [false, true, true, false, false, true]);
 
     fill_field(&browser, "filter-from", "30");
     assert_eq!(changed("at=30-62"), [true; 6]);
@@ -188,8 +188,8 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     let expected = ["Not sticky: ", "Not comparable: this browser was the limit."];
     assert!(expected.iter().any(|start| headline.starts_with(start)), "{headline}");
     fill_field(&browser, "filter-op", "reads ");
-    fill_field(&browser, "filter-to", "3");
-    content_with(&browser, "at=0-3");
+    fill_field(&browser, "filter-to", "4");
+    content_with(&browser, "at=2-4");
     let link = shared_link(&browser);
 
     let other = Browser::from_pool().unwrap();
@@ -199,7 +199,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     // Throughput is exact in every link.
     assert_eq!((content.len(), &content[2]), (own.len(), &own[2]));
     assert_eq!(content[0], own[0]);
-    assert_eq!(wait(&other, "document.getElementById('filter-to').value"), "3");
+    assert_eq!(wait(&other, "document.getElementById('filter-to').value"), "4");
     assert_eq!(other.take_console_errors().unwrap(), Vec::<String>::new());
 
     other.open("about:blank").unwrap();

@@ -104,6 +104,7 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     browser.open(&url).unwrap();
     ready();
     let (id, run) = simulated_run_id_and_json(&browser);
+    crate::clicks::open_detail(&browser, "parts");
     browser
         .wait_for("document.querySelector('.parts-bar rect')?.getBBox().width", RUN_TIMEOUT)
         .unwrap();
@@ -228,8 +229,8 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     browser
         .wait_for("document.querySelectorAll('#summary tbody tr').length > 1", RUN_TIMEOUT)
         .unwrap();
-    let warnings = "return document.querySelectorAll('.caveats').length;";
-    assert_eq!(browser.eval(warnings, &[]).unwrap(), 0, "the samples must have no warnings");
+    let caveats = "return [...document.querySelectorAll('.caveats strong')].map((title) => title.textContent);";
+    assert_eq!(browser.eval(caveats, &[]).unwrap(), json!(["Too few repeats"]));
     // The address names the published files, so it works in a browser without the runs.
     crate::clicks::click_button(browser, "Share");
     let link =

@@ -261,7 +261,7 @@ fn pasting_two_terminal_outputs_compares_their_groups() {
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     let output = std::fs::read_to_string(fixture_path("../benchmarks/pgbench-count.txt")).unwrap();
     for (heading, rate, expected) in
-        [("before", 79, "3 runs"), ("after", 39, "after: throughput 5")]
+        [("before", 79, "among all 3"), ("after", 39, "after: throughput 5")]
     {
         let repeats = (1..=3).map(|n| output.replace("tps = 7969", &format!("tps = {rate}{n}0")));
         let script = "const data = new DataTransfer();

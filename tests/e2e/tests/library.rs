@@ -179,6 +179,7 @@ fn runs_are_found_labelled_sorted_and_renamed() {
     let labels = json!({ "tags": ["Größe", "base line"], "note": "After the update" });
     assert_eq!(file["labels"], labels);
     browser.eval("location.hash = `#/run/${args[0]}`;", &[json!(ids[0])]).unwrap();
+    click_button(&browser, "Details");
     let head = "document.querySelector('.key')?.innerText === 'Of the night'
         && document.querySelector('.labels')?.innerText.includes('After the update')";
     browser.wait_for(head, WAIT_TIMEOUT).unwrap();

@@ -7,7 +7,7 @@ use crate::clicks::{click_button, fill_field};
 use crate::runs::RUN_TIMEOUT;
 
 /// The rows of the table of operations.
-const OPERATION_ROWS_JS: &str = "[...document.querySelector('#summary table').rows].map((row) => \
+const OPERATION_ROWS_JS: &str = "[...document.querySelectorAll('#summary tbody tr')].map((row) => \
                      [...row.cells].map((cell) => cell.textContent.trim()))";
 
 const SELECTED_OPERATIONS_JS: &str = "document.getElementById('filter-op')?.value";
@@ -72,7 +72,7 @@ fn shared_link_reproduces_result_and_selection() {
     browser.eval("document.querySelector('.share').close();", &[]).unwrap();
     // A worker computes the numbers of the selected operation.
     click_button(&browser, "Summary");
-    let selected = format!("{OPERATION_ROWS_JS}.length === 2 && {OPERATION_ROWS_JS}");
+    let selected = format!("{OPERATION_ROWS_JS}.length === 1 && {OPERATION_ROWS_JS}");
     let table = browser.wait_for(&selected, RUN_TIMEOUT).unwrap();
 
     // Another user's browser.

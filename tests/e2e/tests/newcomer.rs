@@ -57,7 +57,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     let has_responses = "fwit.live()?.answers > 100 && Number(document.querySelector('.tile-value')?.innerText) > 0";
     browser.wait_for(has_responses, WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Stop");
-    browser.wait_for("location.hash.startsWith('#/run/')", WAIT_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('.result')", WAIT_TIMEOUT).unwrap();
     open_detail(&browser, "checks");
     browser.wait_for("document.querySelector('[data-verdict]')", WAIT_TIMEOUT).unwrap();
     assert_eq!(element_text(&browser, ".key"), "20 clients, sticky, 3 nodes");
@@ -69,7 +69,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     let metrics = experiment["comparisons"][0]["primaries"].as_array().unwrap();
     let reads = metrics.iter().find(|metric| metric["name"] == "read p50").unwrap();
     assert_eq!(reads["verdict"], "different", "{reads}");
-    assert!(element_text(&browser, "article.experiment").contains("6 of 6 pairs valid"));
+    assert!(element_text(&browser, "article.experiment").contains("6 pairs · "));
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
 
@@ -82,7 +82,7 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Start");
-    browser.wait_for("location.hash.startsWith('#/run/')", WAIT_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('.result')", WAIT_TIMEOUT).unwrap();
     open_detail(&browser, "checks");
     browser.wait_for("document.querySelector('[data-verdict]')", WAIT_TIMEOUT).unwrap();
     let verdict = element_text(&browser, "[data-verdict]");
@@ -94,7 +94,7 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     show_all_tabs(&browser);
     let page = element_text(&browser, "article.experiment");
     println!("{}", page.lines().take(12).collect::<Vec<_>>().join("\n"));
-    assert!(page.contains("8 of 8 pairs valid"), "{page}");
+    assert!(page.contains("8 pairs · "), "{page}");
     // Without sticky clients, reads form two latency groups, depending on the node that received
     // them. These are groups of clients if each client has enough responses, otherwise of requests.
     // With sticky clients there is one group.
@@ -120,7 +120,7 @@ fn compare_stickiness_in_demo(cluster_flags: &[&str]) -> String {
     browser.open(&link).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Start");
-    browser.wait_for("location.hash.startsWith('#/run/')", WAIT_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('.result')", WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Run again with stickiness off");
     browser.wait_for("document.querySelector('.compare .answer')", WAIT_TIMEOUT).unwrap();
     let text = element_text(&browser, ".compare .answer");

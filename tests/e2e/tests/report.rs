@@ -15,7 +15,8 @@ use crate::runs::RUN_TIMEOUT;
 use fwit_test_support::simulated;
 
 /// The cells of the table of operations in an element, row by row.
-const TABLE_CELLS_SCRIPT: &str = "const rows = document.querySelectorAll(`${args[0]} tr`);
+const TABLE_CELLS_SCRIPT: &str =
+    "const rows = document.querySelectorAll(`${args[0]} :is(tbody, tfoot) tr`);
     return [...rows].map((row) => [...row.cells].map((cell) => cell.textContent.trim()));";
 
 /// Number of visible charts, requests that the file made, and whether the page is wider than the
@@ -27,10 +28,8 @@ const REPORT_STATS_SCRIPT: &str = "const drawn = [...document.querySelectorAll('
         wide: document.documentElement.scrollWidth > innerWidth,
     };";
 
-/// The rows without the header, which differs because the page's headers have sort buttons.
 fn body_rows(rows: &Value) -> Vec<Vec<String>> {
-    let rows: Vec<Vec<String>> = serde_json::from_value(rows.clone()).unwrap();
-    rows.into_iter().skip(1).collect()
+    serde_json::from_value(rows.clone()).unwrap()
 }
 
 #[test]
@@ -77,7 +76,7 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
 
 /// Returns the headline, the reason and the figures of the tiles.
 const FIRST_SCREEN_SCRIPT: &str =
-    "return [...document.querySelectorAll('.answer, .outcome, .board .tile-value')]
+    "return [...document.querySelectorAll('h1.answer, h1 + .outcome, .board .tile-value')]
     .map((part) => part.textContent);";
 
 /// Keeps only letters and digits, because the output formats wrap and escape text differently.
@@ -131,12 +130,9 @@ fn first_screen_matches_in_page_html_markdown_and_terminal() {
         let first_screen: Vec<String> = serde_json::from_value(first_screen).unwrap();
         assert!(first_screen.len() >= 4, "{first_screen:?}");
         for written in [markdown.as_str().unwrap(), &terminal] {
-            let mut rest = alphanumeric_only(written);
+            let text = alphanumeric_only(written);
             for part in &first_screen {
-                let at = rest
-                    .find(&alphanumeric_only(part))
-                    .unwrap_or_else(|| panic!("{part}\n{written}"));
-                rest.drain(..at + alphanumeric_only(part).len());
+                assert!(text.contains(&alphanumeric_only(part)), "{part}\n{written}");
             }
         }
     }

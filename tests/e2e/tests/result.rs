@@ -23,7 +23,7 @@ fn selection_and_all_exports_match_native_output() {
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let mut plan = preset_plan("busy leader").unwrap();
-    plan.load.duration = Micros::from_secs(60.0);
+    (plan.load.warmup, plan.load.duration) = (Micros::from_secs(10.0), Micros::from_secs(50.0));
     start_run(&browser, &serde_json::from_str(&serialization::plan_to_json(&plan)).unwrap());
     let (_, file, view) = wait_for_run(&browser);
     browser.eval(&format!("location.hash = '#/run/{}';", view.file.id), &[]).unwrap();
@@ -59,9 +59,9 @@ fn selection_and_all_exports_match_native_output() {
     browser.eval(keys, &[]).unwrap();
     let is_filtered = "document.querySelector('.result.is-part')";
     browser
-        .wait_for(&format!("location.hash.includes('at=2-7') && {is_filtered}"), RUN_TIMEOUT)
+        .wait_for(&format!("location.hash.includes('at=12-17') && {is_filtered}"), RUN_TIMEOUT)
         .unwrap();
-    let selection = RunSelection { seconds: Some((2, 7)), ..RunSelection::default() };
+    let selection = RunSelection { seconds: Some((12, 17)), ..RunSelection::default() };
     let part = build_selection_view(&file, &selection);
     let document =
         run_document(&view, RunFilters { selection: Some(&part), ..RunFilters::default() });

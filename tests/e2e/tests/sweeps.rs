@@ -81,6 +81,7 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
         assert_eq!(wait(&browser, copied), expected);
     }
 
+    click_button(&browser, "Close");
     fill_field(&browser, "filter-op", "writes ");
     let writes = content_with(&browser, "kind=writes");
     assert_ne!(writes, all);

@@ -47,7 +47,7 @@ fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
         return [all.length, all.filter((canvas) => canvas.hasAttribute('width')).length];";
     assert_eq!(browser.eval(charts, &[]).unwrap()[0], 1);
     let count = format!(
-        "addEventListener('afterprint', () => (window.printed = (() => {{ {charts} }})()));"
+        "addEventListener('beforeprint', () => (window.printed = (() => {{ {charts} }})()));"
     );
     browser.eval(&count, &[]).unwrap();
     browser.send_devtools_command("Page.printToPDF", &json!({})).unwrap();
@@ -92,11 +92,11 @@ fn linked_result_stays_if_second_wasm_file_fails() {
         .send_devtools_command("Page.addScriptToEvaluateOnNewDocument", &json!({ "source": fail }))
         .unwrap();
     browser.open(&page.url(&format!("#/link?run={}", RUN_LINK.trim()))).unwrap();
-    browser.wait_for("document.querySelector('.result .tiles')", RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.querySelector('.preview .tiles')", RUN_TIMEOUT).unwrap();
     browser.eval("fail(); return 0;", &[]).unwrap();
     browser.wait_for("document.querySelector('.panic')", RUN_TIMEOUT).unwrap();
     assert_eq!(
-        browser.eval("return !!document.querySelector('.result .tiles');", &[]).unwrap(),
+        browser.eval("return !!document.querySelector('.preview .tiles');", &[]).unwrap(),
         true
     );
 }

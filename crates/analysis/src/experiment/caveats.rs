@@ -137,7 +137,7 @@ fn describe_leader_changes(file: &ExperimentFile) -> Option<String> {
     ))
 }
 
-/// A note on the delivered and lost events of each variant, if there were subscribers.
+/// A note on the delivered and lost events of each variant, if any was lost.
 fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
     let of_variant = |(index, variant): (usize, &VariantSpec)| {
         let events = periods_of(file, index).map(|p| &p.run.subscribers);
@@ -149,5 +149,6 @@ fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
         Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
     };
     let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();
-    (!parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
+    let is_lost = file.periods.iter().any(|period| period.run.subscribers.total_lost() > 0);
+    (is_lost && !parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
 }

@@ -86,7 +86,7 @@ impl Cause {
             Cause::FewPairs => "too few pairs",
             Cause::AddedPairs => "stricter tests apply",
             Cause::LeaderChanges => "the leader changed",
-            Cause::Events => "subscribers",
+            Cause::Events => "events may be missing",
             Cause::SamePlan => "one plan",
             Cause::Duplicates => "duplicates are left out",
             Cause::Durations => "different durations",

@@ -66,11 +66,10 @@ pub fn check(file: &RunFile, log: &Log, filter: &Filter) {
 
 fn check_headline_and_node_load(run: &RunView, log: &Log) {
     let (all, headline) = (log.count(&Filter::default()), run_headline(run));
-    assert_eq!(
-        headline.contains("of the requests failed"),
-        all.share(all.errors()) > 0.5,
-        "{headline}"
-    );
+    let error_share = all.share(all.errors());
+    if !headline.starts_with("Most errors are at") {
+        assert_eq!(headline.contains("of the requests failed"), error_share > 0.05, "{headline}");
+    }
     for (words, is_write) in [("Reads take ", false), (", writes ", true)] {
         if let Some((_, rest)) = headline.split_once(words) {
             let median = log

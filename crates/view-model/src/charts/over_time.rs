@@ -298,6 +298,9 @@ impl<'a> TimeCharts<'a> {
     }
 
     fn rate_chart(&self, title: &str, lines: &[Line]) -> ChartWithNote {
+        if lines.iter().all(|line| line.points.is_empty()) {
+            return (Ok(None), "No complete second was measured.".into());
+        }
         let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
         let chart = self.build_chart(title, axis, lines, title == "Throughput");
         (chart.map(some_chart), self.ignored_filter_notes().join(" "))

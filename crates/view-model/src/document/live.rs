@@ -91,7 +91,11 @@ fn planned_facts(input: LiveInput) -> Vec<String> {
     let mut planned = input.live.view.file.clone();
     planned.window.measured_s = input.total_s - planned.plan.load.warmup_s;
     planned.ended = RunEndReason::Completed;
-    if planned.nodes.is_empty() { Vec::new() } else { run::context_facts(&RunView::new(planned)) }
+    if planned.nodes.is_empty() {
+        Vec::new()
+    } else {
+        run::facts_beside_name(&RunView::new(planned))
+    }
 }
 
 fn live_headline(input: LiveInput) -> String {

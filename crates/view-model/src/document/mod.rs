@@ -25,7 +25,7 @@ pub mod watch;
 pub use fwit_analysis::checks::CheckStatus;
 pub use fwit_analysis::judgement::caveat::{Cause, Caveats};
 pub use fwit_analysis::judgement::sentence::Headline;
-use fwit_analysis::run::select::SelectionView;
+use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_chart::figure::ChartError;
 
@@ -38,6 +38,7 @@ use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::node_status::NodeStatusRow;
+use crate::run::selection::selection_label;
 use crate::statistical_methods::StatisticalMethod;
 use crate::tone::ColorTone;
 
@@ -155,6 +156,18 @@ impl Document {
         self.sections.iter().flat_map(|section| &section.blocks).any(Block::has_intervals)
     }
 
+    /// The facts name the filter if the headline does not.
+    fn with_selection(mut self, selection: &RunSelection) -> Document {
+        let label = selection_label(selection);
+        if !selection.is_whole_run() && !self.headline.text.contains(&format!("({label})")) {
+            self.facts.push(format!("showing {label}"));
+        }
+        Document {
+            time_range: selection.seconds.map(|(from, to)| [from, to].map(f64::from)),
+            ..self
+        }
+    }
+
     /// Builds the sections of the tabs, omitting empty ones.
     fn with_tabs(
         mut self,
@@ -176,14 +189,10 @@ impl Document {
     }
 }
 
-fn time_range_of(seconds: Option<(u32, u32)>) -> Option<[f64; 2]> {
-    seconds.map(|(from, to)| [from, to].map(f64::from))
-}
-
-/// People quote headlines, so they name the filter.
-fn name_filter(headline: &mut Headline, selection: &fwit_analysis::run::select::RunSelection) {
-    if !selection.is_whole_run() {
-        let label = crate::run::selection::selection_label(selection);
+/// People quote headlines, so they name the filter. Checks are of whole runs.
+fn name_filter(headline: &mut Headline, selection: &RunSelection) {
+    if !selection.is_whole_run() && !headline.text.starts_with("Failed:") {
+        let label = selection_label(selection);
         headline.text = format!("{} ({label}).", headline.text.trim_end_matches('.'));
     }
 }

@@ -193,11 +193,8 @@ fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
         let has_one_role = runs
             .iter()
             .all(|run| run.file.nodes.get(index).is_some_and(|other| other.leads == node.leads));
-        let role = if has_one_role { role_of(first, node) } else { "" };
-        BarRow {
-            name: format!("{} {role}", shorten_name(&node.name)).trim_end().into(),
-            bars: Vec::new(),
-        }
+        let role = if has_one_role && role_of(first, node) == "leader" { " (leader)" } else { "" };
+        BarRow { name: format!("{}{role}", shorten_name(&node.name)), bars: Vec::new() }
     }));
     for group in Vec::from_iter(runs.iter().zip(styles)).chunk_by(|a, b| a.1 == b.1) {
         let mut served = vec![0.0; nodes.len()];

@@ -24,8 +24,10 @@ const MAX_ROWS_IN_TEXT: usize = 20;
 
 pub fn trend_headline(trend: &RunTrend) -> Headline {
     let runs = format_count_with_noun(trend.runs.len() as u64, "run");
+    let failed = trend.runs.iter().filter(|run| run.card.has_failed_check).count();
     steps_headline(&trend.steps, |run| trend.short_label(run))
         .unwrap_or_else(|| Headline::new(format!("No step to a new level was found in {runs}.")))
+        .below((failed > 0).then(|| format!("Failed: a check in {failed} of {runs}.")))
 }
 
 /// With one tab, it is for the page, and links to the runs.
@@ -74,20 +76,13 @@ fn list_caveats(trend: &RunTrend) -> Caveats {
         let runs = format_count_with_noun(trend.without_time as u64, "run");
         caveats.add(Cause::MissingValues, format!("Left out for lack of a start time: {runs}."));
     }
-    if trend.runs.iter().any(|run| !run.card.tool.is_empty()) {
-        caveats.add(
-            Cause::SamePlan,
-            "The settings of imported runs are unknown, so each tool counts as one plan."
-                .to_owned(),
-        );
-    }
     if trend.runs.iter().any(|run| run.card.simulated) {
         caveats.add(Cause::Simulated, "Simulated runs say nothing of a real cluster.".to_owned());
     }
     caveats
 }
 
-/// A tile has the levels around the main step, or else the last run's value.
+/// A tile has the levels around the main step if that is the last, or else the last run's value.
 pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<BoardColumn> {
     let mut metrics = vec![
         Metric::new(Statistic::Percentile(percentile.quantile()), Scope::All),
@@ -96,6 +91,7 @@ pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<Board
     metrics.extend(trend.runs.iter().any(|run| run.card.errors > 0).then(error_metric));
     let column = |metric: &Metric| {
         let step = main_step(&trend.steps)
+            .filter(|step| trend.steps.last() == Some(step))
             .and_then(|step| step.judgement.all().find(|judged| judged.estimate.metric == *metric));
         let last = trend.runs.last().and_then(|run| run.value_of(metric));
         let tile = step.map_or_else(
@@ -148,6 +144,8 @@ pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
             link,
             ..TableCell::default()
         };
+        let checks =
+            if card.has_failed_check { TableCell::passed_if(false) } else { TableCell::default() };
         let started = if has_start_time(&card.started_at) { &start_time.text } else { "" };
         table_row![
             name,
@@ -157,6 +155,7 @@ pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
             p95,
             p99,
             errors,
+            checks,
             changes,
             compare
         ]
@@ -170,6 +169,7 @@ pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
         latency("p95").with_hide_priority(1),
         latency("p99"),
         number_column("errors").with_unit("%"),
+        text_column("checks"),
         text_column("changed in the plan").with_hide_priority(3),
         number_column("with the run before").with_hide_priority(3),
     ];

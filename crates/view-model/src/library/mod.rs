@@ -10,6 +10,7 @@ pub mod trend;
 
 use serde::{Deserialize, Serialize};
 
+use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
 use fwit_analysis::run::intervals::{IntervalEstimate, interval_quantile_index, settings_hash};
@@ -19,7 +20,7 @@ use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 8;
+pub const CARD_VERSION: u32 = 9;
 
 /// The kind of file that a card describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -90,6 +91,8 @@ pub struct LibraryCard {
     /// Number of warnings about the measurement and the cluster.
     #[serde(rename = "doubts")]
     pub warning_count: u32,
+    #[serde(default)]
+    pub has_failed_check: bool,
     /// Size of the run file, bytes.
     pub bytes: u64,
     /// The tool that the file was imported from; empty for fwit's own runs.
@@ -148,6 +151,11 @@ impl LibraryCard {
                 view.file.health.timing_warnings.len() + view.headlines.len().max(problems),
             )
             .unwrap_or(u32::MAX),
+            has_failed_check: view
+                .file
+                .checks
+                .iter()
+                .any(|check| check.status == CheckStatus::Failed),
             bytes: file_size_bytes,
             tool: view.file.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
             setting: settings_hash(&view.file.plan),
@@ -194,6 +202,7 @@ impl LibraryCard {
             name: view.name.clone(),
             started_at: view.started_at.clone(),
             ended: view.ended.unwrap_or(RunEndReason::Stopped),
+            has_failed_check: view.checks.iter().any(|check| check.status == CheckStatus::Failed),
             measured_s: 0.0,
             clients: 0,
             nodes: 0,

@@ -23,9 +23,6 @@ use crate::library::{LibraryCard, LibraryCardKind};
 use crate::run::import_source::has_start_time;
 use fwit_plan::plan::field_labels::{field_label, format_field_value};
 
-/// With more plan changes than this, their labels would be unreadable and are omitted.
-const MAX_LABELLED_CHANGES: usize = 8;
-
 /// A time in the user's time zone.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct LocalTime {
@@ -206,7 +203,7 @@ impl RunTrend {
                 .with_y_from_zero(true)
                 .with_x_labels(self.runs.iter().map(TrendRun::label).collect())?
                 .with_annotations(self.marks(metric))
-                .with_breaks(self.plan_change_points().map(|(n, _, _)| n).collect())
+                .with_breaks(self.plan_change_points().map(|(n, _)| n).collect())
                 .with_error_bars();
         chart.with_series(series).map(some_chart)
     }
@@ -219,14 +216,8 @@ impl RunTrend {
             label,
             kind: HighlightKind::Moment(color),
         };
-        let has_labels = self.plan_change_points().count() <= MAX_LABELLED_CHANGES;
-        let changes = self.plan_change_points().map(|(_, at, run)| {
-            mark(
-                at,
-                if has_labels { run.summarize_plan_changes() } else { String::new() },
-                ColorName::Muted,
-            )
-        });
+        let changes =
+            self.plan_change_points().map(|(_, at)| mark(at, String::new(), ColorName::Muted));
         let steps = self.steps.iter().filter_map(|step| {
             let judged = step.judgement.all().find(|judged| judged.estimate.metric == *metric)?;
             let color = match judged.verdict.outcome() {
@@ -244,13 +235,13 @@ impl RunTrend {
         self.runs.iter().map(|run| run.group + 1).max().unwrap_or_default()
     }
 
-    /// Where the plan changes: the index of the run, the middle between its position and that of
-    /// the run before, and the run.
-    fn plan_change_points(&self) -> impl Iterator<Item = (usize, f64, &TrendRun)> {
+    /// Where the plan changes: the index of the run, and the middle between its position and that
+    /// of the run before.
+    fn plan_change_points(&self) -> impl Iterator<Item = (usize, f64)> {
         let pairs = self.runs.iter().zip(self.runs.iter().skip(1)).enumerate();
         pairs
             .filter(|(_, (a, b))| a.group != b.group)
-            .map(|(n, (a, b))| (n + 1, f64::midpoint(a.x, b.x), b))
+            .map(|(n, (a, b))| (n + 1, f64::midpoint(a.x, b.x)))
     }
 }
 
@@ -339,7 +330,6 @@ mod tests {
         assert_eq!(plans, [0, 0, 1, 1, 0], "seed and name are no plan");
         assert_eq!(trend.runs[2].summarize_plan_changes(), "Clients: 50 → 100");
         let chart = trend.metric_chart(&throughput()).unwrap().unwrap();
-        assert!(chart.summary_text().contains("Clients: 50 → 100"), "{}", chart.summary_text());
         let table = chart.data_table();
         let row = table.rows(2, 1).next().unwrap();
         assert_eq!(row, ["run r2, 2026-11-03", "83.3/s", "80.0/s", "99.0/s"]);

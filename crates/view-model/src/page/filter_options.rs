@@ -56,7 +56,9 @@ impl FilterOptions {
             // The limit of a capacity search decides its percentile.
             percentiles: choices(MAIN_PERCENTILES.into_iter().filter(|percentile| {
                 runs.iter().any(|run| {
-                    run.file.capacity.is_none() && run.total.cluster.has_percentile(*percentile)
+                    run.file.capacity.is_none()
+                        && run.total.successes() > 0
+                        && run.total.cluster.has_percentile(*percentile)
                 })
             })),
             measures: choices(available_measures(&totals).into_iter()),

@@ -41,10 +41,12 @@ pub fn describe_check(check: &Check) -> String {
 }
 
 /// The most serious check that failed or was not checked. Checks that are not waived take priority,
-/// and among those, fault checks.
+/// and among those, fault checks. Of equal status, correctness comes first.
 fn worst_problem<'a>(checks: impl DoubleEndedIterator<Item = &'a Check>) -> Option<&'a Check> {
     let problems = checks.filter(|check| check.is_failed_or_unchecked()).rev();
-    problems.max_by_key(|c| (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status))
+    problems.max_by_key(|c| {
+        (c.waiver.is_none(), c.kind == CheckKind::Fault, c.status, c.kind.is_correctness())
+    })
 }
 
 pub fn describe_worst_problem<'a>(

@@ -24,6 +24,8 @@ const MIN_LEADER_RTT_FRACTION: f64 = 0.4;
 const MIN_CAUSE_FRACTION: f64 = 0.3;
 /// Above this error share, the headline reports the failures instead of the latency.
 const MOSTLY_FAILED_ERROR_SHARE: f64 = 0.5;
+/// Above this error share, the failures come before the latency.
+const NOTABLE_ERROR_SHARE: f64 = 0.05;
 /// Smallest ratio at which the medians before and after an event are reported separately.
 const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
 
@@ -60,11 +62,10 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         return RunVerdict::from_sentences(sentences);
     }
     let failing_nodes = describe_failing_nodes(run);
+    let failures = format!("{} of the requests failed.", format_percent(run.total.error_share()));
     if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.file.capacity.is_none() {
         // The latency of the few successful requests is not representative.
-        let headline =
-            format!("{} of the requests failed.", format_percent(run.total.error_share()));
-        return RunVerdict::from_sentences([headline].into_iter().chain(failing_nodes));
+        return RunVerdict::from_sentences([failures].into_iter().chain(failing_nodes));
     }
     if let Some(reason) = &run.inconclusive_reason {
         return RunVerdict::from_sentences([format!("Inconclusive: {reason}.")]);
@@ -91,6 +92,8 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
             sentences.into_iter().chain(failing_nodes).chain([speed]),
         );
     }
+    let failing_nodes =
+        failing_nodes.or((run.total.error_share() > NOTABLE_ERROR_SHARE).then_some(failures));
     // The final leader does not explain the latency before an event.
     let leader = || describe_latency_cause(run).filter(|_| !has_shifted);
     let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
@@ -167,15 +170,17 @@ fn describe_failing_nodes(run: &RunView) -> Option<String> {
         2.0 * row.error_share() < worst_node.error_share()
             && row.successes() > worst_node.successes() / 10
     });
-    (has_most_errors && has_healthier_node && errors > 2 && worst_node.error_share() > 0.05).then(
-        || {
+    (has_most_errors
+        && has_healthier_node
+        && errors > 2
+        && worst_node.error_share() > NOTABLE_ERROR_SHARE)
+        .then(|| {
             format!(
                 "Most errors are at {name}: {} of its {} requests failed.",
                 format_integer(worst_node.errors()),
                 format_integer(worst_node.issued)
             )
-        },
-    )
+        })
 }
 
 fn describe_median_latencies(run: &RunView) -> Option<String> {
@@ -201,9 +206,7 @@ fn describe_median_latencies(run: &RunView) -> Option<String> {
                 format!("Reads take {}, writes {} (medians).", time(read), time(write))
             }
         }
-        (Some(write), None) => format!("Writes take {} (median).", time(write)),
-        (None, Some(read)) => format!("Reads take {} (median).", time(read)),
-        (None, None) => {
+        _ => {
             format!("Requests take {} (median).", time(reliable_median_us(&run.total.cluster)?))
         }
     })

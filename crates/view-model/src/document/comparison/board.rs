@@ -59,6 +59,11 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
                 _ if !has_values && input.selection.is_whole_run() => {
                     return BoardColumn { tiles, ..BoardColumn::default() };
                 }
+                _ if !has_values => {
+                    let placeholder = (Ok(None), "No values with this filter.".into());
+                    return BoardColumn::new(tiles, ChartSync::None, placeholder)
+                        .with_height(LOW_CHART_HEIGHT);
+                }
                 Some(_) if *shape == Shape::Sweep => {
                     (curve(&charted, metrics, metric), LOW_CHART_HEIGHT)
                 }

@@ -114,7 +114,7 @@ fn operations_table(compared: &Compared) -> DocumentTable {
     let mut ungrouped = operations_of(compared.input.runs);
     let total = (ungrouped.len() != 1).then(|| row("All", RowKind::Plain, Scope::All));
     let mut rows = Vec::new();
-    for metric in &compared.board_metrics {
+    for metric in compared.board_metrics.iter().filter(|_| total.is_some()) {
         let Scope::Kind(kind) = metric.scope else { continue };
         let ops =
             Vec::from_iter(ungrouped.extract_if(.., |(_, other)| *other == kind).map(|(op, _)| op));

@@ -20,9 +20,7 @@ use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 pub use self::board::{preview_board, sweep_charts_block};
 use super::run::{context_facts, has_reads_and_writes};
-use super::{
-    BuiltTabs, Cause, Caveats, Document, Legend, hint_block, name_filter, time_range_of, trend,
-};
+use super::{BuiltTabs, Cause, Caveats, Document, Legend, hint_block, name_filter, trend};
 use crate::comparison::caveats::list_caveats;
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::describe_other_leaders;
@@ -164,7 +162,6 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
         tiles_repeat_table: shape != Shape::Pair && !has_series,
         legend: if grouping.names.len() > 1 && !has_series { Legend::Noise } else { Legend::None },
         notes: Vec::from_iter(has_unpaired.then(|| hint_block(UNPAIRED_OPERATIONS_HINT))),
-        time_range: time_range_of(input.selection.seconds),
         ..Document::new(&title_of(grouping), facts_of(input, groups), "")
     };
     let document = match has_series {
@@ -175,6 +172,8 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
         },
         false => document,
     };
+    let document =
+        if is_of_capacities { document } else { document.with_selection(input.selection) };
     document.with_tabs(tabs::list_tabs(&compared), input.tabs, &|tab| {
         tabs::sections_of(&compared, series.as_ref(), tab)
     })

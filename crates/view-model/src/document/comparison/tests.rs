@@ -107,7 +107,7 @@ fn a_filter_changes_the_values_of_the_tiles_but_not_their_places() {
     assert_eq!(
         tiles(&compare(&files, &writes)),
         [
-            "Reads p50: – ms",
+            "Reads p50: –",
             "Writes p50: 100 → 163 ms (63 % slower)",
             "Throughput: 20.0 → 16.0/s (20 % lower)"
         ]
@@ -123,7 +123,7 @@ fn a_percentile_with_too_few_samples_is_in_no_tile_chart_or_cell() {
         ..RunSelection::default()
     };
     let document = compare_at(&files, &few, Percentile::P99, BuiltTabs::All);
-    assert_eq!(tiles(&document)[1], "Writes p99: – ms");
+    assert_eq!(tiles(&document)[1], "Writes p99: –");
     assert_eq!(chart_texts(&document)[1], "Too few successful requests for p99.");
     let groups = Vec::from_iter(
         main_table(&document).headers.iter().filter_map(|header| header.group.as_ref()),

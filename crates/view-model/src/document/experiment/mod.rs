@@ -4,6 +4,7 @@ mod board;
 mod tabs;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::experiment::format::ReportedVerdict;
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
 use fwit_analysis::run::view::{Percentile, RunEndReason};
 
@@ -93,7 +94,7 @@ fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
                 .then(|| Block::Text(TextStyle::Heading, comparison_label(c))),
         );
         blocks.push(primary_table(view, c).into_block());
-        let undecided = c.primaries.iter().filter(|m| !m.verdict.is_difference());
+        let undecided = c.primaries.iter().filter(|m| m.verdict == ReportedVerdict::Inconclusive);
         blocks.extend(undecided.filter_map(more_pairs_hint).map(hint_block));
     }
     // If only comparison checks are notable, the tables above already cover them.

@@ -55,6 +55,12 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
     }
     let is_split = has_reads_and_writes(whole, *measure);
     let (latency_tiles, rate_tiles) = (latency_tiles(shown, is_split), rate_tiles(shown));
+    if charts.has_data()
+        && whole.total.latency(*measure).count_including_censored() == 0
+        && whole.total.successes() == 0
+    {
+        return vec![BoardColumn::new(rate_tiles, ChartSync::Time, charts.throughput())];
+    }
     if !charts.has_data() {
         let curve = (
             charts::run_percentile_chart(selected, *measure, CurveGrouping::Operation),
@@ -122,6 +128,7 @@ fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {
     [MetricTile::new("Throughput", "", rate, "/s"), errors_tile(shown.selected)]
         .into_iter()
         .chain(lost_writes_tile(shown.whole))
+        .chain(rollback_tile(shown.whole))
         .collect()
 }
 
@@ -148,4 +155,10 @@ fn lost_writes_tile(run: &RunView) -> Option<MetricTile> {
         lost,
         &format_count_with_noun(results.present + lost, "key"),
     ))
+}
+
+fn rollback_tile(run: &RunView) -> Option<MetricTile> {
+    let found = run.file.verification.as_ref()?.linearizable.as_ref()?;
+    let keys = format_count_with_noun(found.keys, "key");
+    (found.broken > 0).then(|| MetricTile::of_failures("Rolled back", found.broken, &keys))
 }

@@ -13,7 +13,7 @@ use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::capitalize;
 
 pub(super) use self::board::{has_reads_and_writes, percentile_tile};
-use super::{Cause, Document, Headline, RunFilters, name_filter, time_range_of};
+use super::{Cause, Document, Headline, RunFilters, name_filter};
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::percentile_cell;
 use crate::page::view_state::ResultTab;
@@ -78,9 +78,9 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
         headline: Headline { text, reason },
         caveats,
         board: board::run_board(&shown),
-        time_range: time_range_of(shown.selection.seconds),
-        ..Document::new(&run.file.name, context_facts(run), &run.file.started_at)
+        ..Document::new(&run.file.name, facts_beside_name(run), &run.file.started_at)
     }
+    .with_selection(&shown.selection)
 }
 
 /// Where the load went, and what it was.
@@ -89,11 +89,15 @@ pub(super) fn context_facts(run: &RunView) -> Vec<String> {
     let mut hosts = Vec::from_iter(urls.map(|url| url.host().to_owned()));
     hosts.dedup();
     let host = hosts.pop().filter(|_| hosts.is_empty() && !run.is_simulated());
-    let facts = messages::run_setup_facts(run).into_iter().filter(|fact| {
-        // Generated names end with the stickiness.
-        !(fact.ends_with("sticky") && run.file.name.ends_with("sticky"))
-    });
-    host.into_iter().chain(facts).collect()
+    host.into_iter().chain(messages::run_setup_facts(run)).collect()
+}
+
+/// Generated names consist of facts.
+pub(super) fn facts_beside_name(run: &RunView) -> Vec<String> {
+    let is_in_name = |fact: &String| {
+        run.file.name.split(", ").any(|part| part == fact.trim_start_matches("leader-"))
+    };
+    context_facts(run).into_iter().filter(|fact| !is_in_name(fact)).collect()
 }
 
 /// The first sentence of the document.
@@ -115,7 +119,12 @@ fn answer_sentences(shown: &ShownRun) -> Vec<String> {
         headline.text = format!("The {} time is {median} ms (median).", measure.label());
     }
     if headline.text.is_empty() && !shown.selection.is_whole_run() {
-        headline.text = "No request succeeded.".into();
+        headline.text = if selected.total.issued == 0 {
+            "No request was sent."
+        } else {
+            "No request succeeded."
+        }
+        .into();
     }
     name_filter(&mut headline, &shown.selection);
     // The verdict of a run with a fault already reports its outage.
@@ -126,7 +135,10 @@ fn answer_sentences(shown: &ShownRun) -> Vec<String> {
     let problems = whole.headlines.iter().filter(|line| !is_repeated(line)).cloned();
     let failure =
         describe_failed_check(whole).into_iter().flat_map(|failure| [failure.text, failure.reason]);
-    let sentences = failure.chain([headline.text]).chain(problems).chain(verdict.cause);
+    let is_filtered_search = whole.file.capacity.is_some() && !shown.selection.is_whole_run();
+    let capacity = is_filtered_search.then(|| run_verdict(whole).headline);
+    let sentences =
+        failure.chain(capacity).chain([headline.text]).chain(problems).chain(verdict.cause);
     sentences.filter(|sentence| !sentence.is_empty()).collect()
 }
 
@@ -153,5 +165,9 @@ fn describe_failed_check(run: &RunView) -> Option<Headline> {
     };
     let failed = run.file.checks.iter().find(is_news)?;
     let text = checks::check_headline(std::slice::from_ref(failed))?;
-    Some(Headline { text, reason: capitalize(&failed.detail) + "." })
+    let reason = match failed.kind {
+        CheckKind::Threshold => format!("Measured: {}.", failed.detail),
+        _ => capitalize(&failed.detail) + ".",
+    };
+    Some(Headline { text, reason })
 }

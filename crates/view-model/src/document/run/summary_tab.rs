@@ -38,9 +38,12 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun) -> Vec<Section> {
     // Errors are counted for the whole run.
     let errors = request_errors::error_groups_in_selection(&whole.file.errors, selection);
     let aside = match selected.total.errors() {
-        1.. if selection.seconds.is_none() && !errors.is_empty() => {
-            new_section(SectionLayout::Aside, "error-bars", "Errors", vec![error_bars(&errors)])
-        }
+        1.. if selection.seconds.is_none() && !errors.is_empty() => new_section(
+            SectionLayout::Aside,
+            "error-bars",
+            "Errors",
+            vec![error_bars(&errors, whole.file.nodes.len() > 1)],
+        ),
         _ => traffic::served_section(&[selected], std::slice::from_ref(style), selection),
     };
     vec![
@@ -70,9 +73,11 @@ fn operations_table(shown: &ShownRun) -> DocumentTable {
         Vec::from_iter([TableCell::heading(name, kind)].into_iter().chain(values))
     };
     let name_of = |row: &StatsRow| row.op.clone().unwrap_or_default();
-    let mut ungrouped = Vec::from_iter(&selected.by_op);
+    let mut ungrouped =
+        Vec::from_iter(selected.by_op.iter().filter(|row| row.issued > 0 || row.rate_per_s > 0.0));
+    let is_grouped = ungrouped.len() > 1 && has_reads_and_writes(whole, measure);
     let mut rows = Vec::new();
-    for (kind, _) in OPERATION_KINDS.into_iter().filter(|_| has_reads_and_writes(whole, measure)) {
+    for (kind, _) in OPERATION_KINDS.into_iter().filter(|_| is_grouped) {
         let Some(summary) = selected.summary_of_kind(kind) else { continue };
         let ops = Vec::from_iter(
             ungrouped.extract_if(.., |row| selected.ops.contains(&(name_of(row), kind))),
@@ -160,15 +165,17 @@ fn checks_table(run: &RunView) -> Option<Block> {
 }
 
 /// The most frequent errors by node and kind.
-fn error_bars(groups: &[&ErrorGroup]) -> Block {
+fn error_bars(groups: &[&ErrorGroup], names_nodes: bool) -> Block {
     let mut counts = BTreeMap::<String, u64>::new();
     for group in groups {
         let status =
             group.samples.first().map(|sample| sample.status).filter(|status| *status >= 400);
         let kind = status.map_or(group.outcome.label().into(), |status| format!("HTTP {status}"));
-        let name = match group.failing_node().as_ref() {
-            "" => capitalize(&kind),
-            node => format!("{} {kind}", traffic::shorten_name(node)),
+        let name = match group.failing_node() {
+            node if names_nodes && !node.is_empty() => {
+                format!("{} {kind}", traffic::shorten_name(node))
+            }
+            _ => capitalize(&kind),
         };
         let count = counts.entry(name).or_default();
         *count = count.saturating_add(group.count);
