@@ -156,7 +156,10 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
         PIXEL_RATIO,
     );
     for (font, color, line, y) in lines {
-        pen.write(font, color, &line, MARGIN, y)?;
+        let rest = line.strip_prefix("Failed:").filter(|_| font.0 == HEADLINE.0);
+        let x =
+            rest.map_or(Ok(MARGIN), |_| pen.write(font, ColorName::Bad, "Failed:", MARGIN, y))?;
+        pen.write(font, color, rest.unwrap_or(&line), x, y)?;
     }
     pen.context.set_stroke_style_str(&painter.palette().color(ColorName::Axis).to_css_hex());
     let mut left = MARGIN;

@@ -168,7 +168,7 @@ fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     let saved = fs::read(folder.path().join("run.fwit.json")).unwrap();
     let (_, view) = fwit_analysis::run::read_run_with_view(&saved).unwrap();
     assert_eq!((view.file.ended, view.file.browsers.len()), (RunEndReason::Stopped, 2));
-    let over = "document.body.innerText.includes('fwit no longer sends updates')";
+    let over = "document.body.innerText.includes('The run is over')";
     browser.wait_for(over, RUN_TIMEOUT).unwrap();
     cluster.stop().unwrap();
 }

@@ -137,6 +137,8 @@ fn run_against_store(store: FaultyStore, clients: u32, keys: &Value) -> (FaultyS
     let (_, _, view) = wait_for_run(&browser);
     // The page shows the verdict of the same checks.
     browser.open(&page.url(&format!("#/run/{}", view.file.id))).unwrap();
+    browser.wait_for("document.querySelector('.result')", RUN_TIMEOUT).unwrap();
+    crate::clicks::open_detail(&browser, "checks");
     let verdict = json!(fwit_view_model::run::checks::summarize_checks(&view.file.checks));
     let is_shown = format!("document.querySelector('.result')?.innerText.includes({verdict})");
     browser.wait_for(&is_shown, RUN_TIMEOUT).unwrap();

@@ -125,7 +125,7 @@ fn a_sweep_continues_through_a_reload() {
     click_button(&setup.browser, "Start");
     setup.wait_for_text("Run [2-5] of 6");
     setup.reload();
-    setup.wait_for_text("6 runs, compared");
+    setup.wait_for_text("3 repeats each[^]*By clients");
     let issued = setup.server.saved_runs().into_iter().map(|run| run.totals["get"].issued);
     assert_eq!(issued.sum::<u64>(), setup.reads());
 }

@@ -100,8 +100,8 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
         "document.querySelector('.tab-parts').textContent.includes('against throughput')",
     );
     click_button(&browser, "Summary");
-    wait(&browser, "document.querySelector('#summary td')");
-    browser.eval("document.querySelector('#summary td').click();", &[]).unwrap();
+    wait(&browser, "document.querySelector('#summary tbody td')");
+    browser.eval("document.querySelector('#summary tbody td').click();", &[]).unwrap();
     wait(&browser, "document.querySelector('.answer')?.innerText.startsWith('At 2 clients: ')");
     assert!(text_of(&browser, ".context").contains("3 repeats each"));
     click_button(&browser, "All rows");

@@ -48,8 +48,6 @@ struct Line {
 
 #[derive(Clone, Copy)]
 struct Point {
-    /// The lowest and highest value of repeats.
-    range: Option<[f64; 2]>,
     value: f64,
     has_idle_second: bool,
 }
@@ -121,7 +119,7 @@ impl<'a> TimeCharts<'a> {
         let point = |bucket: &TimeBucket| {
             let t_s = bucket.from_s.checked_sub(run.origin_s).filter(|t_s| *t_s >= self.from_s)?;
             let has_idle_second = bucket.has_idle_second && bucket.length_s > 1;
-            Some((t_s, Point { value: value(bucket)?, range: None, has_idle_second }))
+            Some((t_s, Point { value: value(bucket)?, has_idle_second }))
         };
         Line {
             label: label.into(),
@@ -332,8 +330,6 @@ impl<'a> TimeCharts<'a> {
         marks_idle_seconds: bool,
     ) -> Result<LineChart, ChartError> {
         let lines = &merge_repeats(lines);
-        let has_repeats =
-            lines.iter().flat_map(|line| line.points.values()).any(|point| point.range.is_some());
         let starts =
             self.runs.iter().flat_map(|run| self.line(run, "", &|_| Some(0.0)).points.into_keys());
         let mut times = Vec::from_iter(starts);
@@ -353,10 +349,8 @@ impl<'a> TimeCharts<'a> {
                     (0..lines.len()).filter(|i| lines[*i].is_secondary).collect(),
                 )
                 .with_style_indices(lines.iter().map(|line| line.line_style).collect())
-                .with_annotations(self.annotations());
-        if !has_repeats {
-            chart = chart.with_error_bars();
-        }
+                .with_annotations(self.annotations())
+                .with_error_bars();
         let has_outage = self.runs.iter().any(|run| !run.whole.outages.is_empty());
         for line in lines {
             let values = |value: &dyn Fn(&Point) -> Option<f64>| -> Arc<[f64]> {
@@ -368,16 +362,12 @@ impl<'a> TimeCharts<'a> {
             let has_bars = marks_idle_seconds
                 && has_outage
                 && line.points.values().any(|point| point.has_idle_second);
-            let band = if has_repeats {
-                Some([0, 1].map(|end| values(&|point| Some(point.range?[end]))))
-            } else {
-                has_bars.then(|| {
-                    [
-                        values(&|p| p.has_idle_second.then_some(0.0)),
-                        values(&|p| p.has_idle_second.then_some(p.value)),
-                    ]
-                })
-            };
+            let band = has_bars.then(|| {
+                [
+                    values(&|p| p.has_idle_second.then_some(0.0)),
+                    values(&|p| p.has_idle_second.then_some(p.value)),
+                ]
+            });
             let y = values(&|point| Some(point.value));
             chart = chart.with_series(LineSeries {
                 label: line.label.clone(),
@@ -422,7 +412,7 @@ impl Line {
     }
 }
 
-/// Repeats have the same style. Their lines become one at the median, with their range.
+/// Repeats have the same style. Their lines become one at the median.
 fn merge_repeats(lines: &[Line]) -> Vec<Line> {
     let is_alike = |a: &Line, b: &Line| (&a.label, a.color) == (&b.label, b.color);
     let mut merged = Vec::<Line>::new();
@@ -439,11 +429,7 @@ fn merge_repeats(lines: &[Line]) -> Vec<Line> {
                 );
                 values.sort_unstable_by(f64::total_cmp);
                 let last = values.len() - 1;
-                Point {
-                    value: f64::midpoint(values[last / 2], values[last.div_ceil(2)]),
-                    range: (last > 0).then(|| [values[0], values[last]]),
-                    ..*point
-                }
+                Point { value: f64::midpoint(values[last / 2], values[last.div_ceil(2)]), ..*point }
             });
         }
         merged.push(Line { label: line.label.clone(), points, ..*line });

@@ -360,4 +360,13 @@ mod tests {
         assert_eq!(trend.runs[1].plan_changes, ["Measured by: fwit → k6"]);
         assert_eq!(trend.distinct_plan_count(), 2);
     }
+
+    #[test]
+    fn a_failed_check_takes_the_headline() {
+        let failed = LibraryCard { has_failed_check: true, ..card_for_day(1, 50) };
+        let trend = build_trend(&[card_for_day(0, 50), failed], false);
+        let headline = crate::document::trend::trend_headline(&trend);
+        assert_eq!(headline.text, "Failed: a check in 1 of 2 runs.");
+        assert!(headline.reason.starts_with("No step"), "{headline:?}");
+    }
 }

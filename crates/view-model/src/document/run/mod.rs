@@ -171,3 +171,27 @@ fn describe_failed_check(run: &RunView) -> Option<Headline> {
     };
     Some(Headline { text, reason })
 }
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_view;
+    use fwit_analysis::run::select::SelectionView;
+
+    use super::*;
+
+    #[test]
+    fn the_facts_name_a_filter_that_the_headline_ignores() {
+        let mut run = sample_run_view("a", 1.0);
+        let selection = RunSelection { ops: vec!["get".into()], ..RunSelection::default() };
+        let part = SelectionView { selection, run: run.clone() };
+        let filters = RunFilters { selection: Some(&part), ..RunFilters::default() };
+        let names_filter = |run: &RunView| {
+            let Document { headline, facts, .. } = first_screen_document(run, filters);
+            [headline.text.ends_with("(get)."), facts.contains(&"showing get".into())]
+        };
+        assert_eq!(names_filter(&run), [true, false]);
+        let check = Check::new(CheckKind::Threshold, "p99 < 1ms");
+        run.file.checks.push(check.with_result(CheckStatus::Failed, "90 ms"));
+        assert_eq!(names_filter(&run), [false, true]);
+    }
+}

@@ -68,6 +68,11 @@ fn operations_table(shown: &ShownRun) -> DocumentTable {
     columns.extend(Percentile::ALL.into_iter().filter(is_shown).map(StatColumn::Percentile));
     columns.extend(latency.has_max().then_some(StatColumn::Max));
     columns.extend((whole.total.errors() > 0).then_some(StatColumn::Errors));
+    columns.retain(|column| {
+        !column.is_latency()
+            || latency.count_including_censored() > 0
+            || whole.total.successes() > 0
+    });
     let cells = |name: &str, kind, row: &StatsRow| {
         let values = columns.iter().map(|column| requests::value_cell(*column, row, measure));
         Vec::from_iter([TableCell::heading(name, kind)].into_iter().chain(values))
