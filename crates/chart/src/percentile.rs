@@ -170,13 +170,7 @@ fn index_at_rank(c: &PercentileCurve, p: f64) -> Option<usize> {
 impl CursorNavigation for PercentileChart {
     fn x_domain(&self) -> [f64; 2] {
         let last = self.ranks.last().copied().unwrap_or(0.99);
-        let first = self.ranks.first().copied().filter(|first| *first < last).unwrap_or_default();
-        AxisScale::new(
-            ScaleKind::Percentile,
-            [if first < 0.5 { 0.0 } else { 0.5 }, last],
-            [0.0, 1.0],
-        )
-        .domain()
+        AxisScale::new(ScaleKind::Percentile, [0.0, last], [0.0, 1.0]).domain()
     }
 
     fn step_cursor(

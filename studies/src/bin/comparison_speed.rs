@@ -30,7 +30,7 @@ fn main() -> Result<()> {
         let id = browser.eval(script, &[json!(seed)])?;
         ids.push(id.as_str().context("a run without an id")?.to_owned());
     }
-    let hash = json!(format!("#/compare/{}", ids.join(",")));
+    let hash = json!(format!("#/compare/{}?by=run", ids.join(",")));
     // Measures from the change of the route until the charts are drawn, and until the last
     // confidence interval is shown.
     let script = "const until = async (there) => {

@@ -17,6 +17,8 @@ use crate::run::node_status::is_unresponsive;
 use crate::run::stickiness::nothing_redirects;
 
 const CLIENT_ROW_HEIGHT: f64 = 44.0;
+/// The room beside the main table, CSS pixels. The shares of more nodes are only in the diagram.
+const MAX_ASIDE_HEIGHT: f64 = 190.0;
 
 fn row_of(run: &RunView, node: &NodeRecord) -> StatsRow {
     run.by_node
@@ -167,7 +169,11 @@ pub(super) fn traffic_blocks(
 }
 
 pub(super) fn bars_block(chart: BarChart) -> Block {
-    chart_block(chart.height() + 6.0 * chart.rows.len() as f64, Ok(some_chart(chart)))
+    chart_block(padded_height(&chart), Ok(some_chart(chart)))
+}
+
+fn padded_height(chart: &BarChart) -> f64 {
+    chart.height() + 6.0 * chart.rows.len() as f64
 }
 
 /// Each node's share of the successful requests. Repeats have the same style, and count together.
@@ -182,7 +188,8 @@ pub(super) fn served_section(
         "Requests served"
     };
     let bars = served_bars(runs, styles).filter(|rows| rows.len() > 1 && has_last_hops(selection));
-    let block = bars.map(|rows| bars_block(BarChart { title: heading.into(), rows }));
+    let chart = bars.map(|rows| BarChart { title: heading.into(), rows });
+    let block = chart.filter(|chart| padded_height(chart) <= MAX_ASIDE_HEIGHT).map(bars_block);
     new_section(SectionLayout::Aside, "served", heading, Vec::from_iter(block))
 }
 
