@@ -43,7 +43,7 @@ fn main() -> Result<()> {
         [...document.querySelectorAll('.tab')].at(-1).click();
         await until(() => document.getElementById('says'));
         document.getElementById('says').open = true;
-        const all = await until(() => document.querySelector('.interval') &&
+        const all = await until(() => document.querySelector('#says table') &&
             !document.querySelector('.busy-line'));
         return [overlay - from, all - from];";
     let (mut overlays, mut intervals) = (Vec::new(), Vec::new());
