@@ -140,10 +140,9 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
             lines.push((font, color, line, y));
         }
     }
-    let share = |column: &BoardColumn| if column.is_wide { 2.0 } else { 1.0 };
-    let unit = (WIDTH - 2.0 * MARGIN) / document.board.iter().map(share).sum::<f64>();
+    let width_of = |column: &BoardColumn| column.width_in(&document.board, WIDTH - 2.0 * MARGIN);
     let scenes = document.board.iter().map(|column| {
-        draw_chart(document, column, unit * share(column) - 2.0 * COLUMN_PADDING, &painter)
+        draw_chart(document, column, width_of(column) - 2.0 * COLUMN_PADDING, &painter)
     });
     let scenes = Vec::from_iter(scenes);
     let top = y + COLUMN_PADDING;
@@ -164,7 +163,7 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
     pen.context.set_stroke_style_str(&painter.palette().color(ColorName::Axis).to_css_hex());
     let mut left = MARGIN;
     for (column, scene) in document.board.iter().zip(scenes) {
-        pen.context.stroke_rect(left, top, unit * share(column), board_height);
+        pen.context.stroke_rect(left, top, width_of(column), board_height);
         let x = left + COLUMN_PADDING;
         column
             .tiles
@@ -180,7 +179,7 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
                 scene.height,
             )?;
         }
-        left += unit * share(column);
+        left += width_of(column);
     }
     Ok(sheet.canvas().clone())
 }

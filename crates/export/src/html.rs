@@ -139,15 +139,13 @@ struct HtmlRenderer {
 
 impl HtmlRenderer {
     fn render_board(&mut self, board: &[BoardColumn]) -> Markup {
-        let share = |column: &BoardColumn| if column.is_wide { 2.0 } else { 1.0 };
-        let unit = FULL_CHART_WIDTH_PX / board.iter().map(share).sum::<f64>();
         html! {
             @if !board.is_empty() {
                 div.board { "\n"
                     @for column in board {
                         div.is-wide[column.is_wide].has-chart[column.chart.is_some()] {
                             (block_html::render_tiles(&column.tiles)) "\n"
-                            @if let Some(panel) = &column.chart { (self.render_figure(panel, unit * share(column) - BOARD_PADDING_PX)) }
+                            @if let Some(panel) = &column.chart { (self.render_figure(panel, column.width_in(board, FULL_CHART_WIDTH_PX) - BOARD_PADDING_PX)) }
                         } "\n"
                     }
                 }

@@ -11,15 +11,11 @@ const MAX_TEXT_CHARS: usize = 2_000;
 
 /// Renders a document's lead and its brief sections. The sections are collapsed.
 pub fn render_markdown_summary(document: &Document) -> String {
-    let mut out = format!(
-        "### {}\n\n{}",
-        escape_markdown(&document.title),
-        render_blocks(&document.text_lead())
-    );
+    let lead = document.text_lead();
+    // A run has its main table in a section.
+    let has_no_table = !lead.iter().any(|block| matches!(block, Block::Table(_)));
+    let mut out = format!("### {}\n\n{}", escape_markdown(&document.title), render_blocks(&lead));
     for section in document.text_sections() {
-        // A run has its main table in a section.
-        let has_no_table =
-            !document.text_lead().iter().any(|block| matches!(block, Block::Table(_)));
         let (open, heading) = (
             if has_no_table && section.id == "operations" { " open" } else { "" },
             section.heading,

@@ -32,6 +32,12 @@ impl BoardColumn {
         BoardColumn { tiles, chart, is_wide: false }
     }
 
+    /// Its part of the width of `board`, for renderers without CSS layout.
+    pub fn width_in(&self, board: &[BoardColumn], board_width: f64) -> f64 {
+        let share = |column: &BoardColumn| if column.is_wide { 2.0 } else { 1.0 };
+        board_width / board.iter().map(share).sum::<f64>() * share(self)
+    }
+
     #[must_use]
     pub(super) fn with_height(mut self, height: f64) -> BoardColumn {
         self.chart.iter_mut().for_each(|panel| panel.height = height);

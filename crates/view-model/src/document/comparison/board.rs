@@ -28,14 +28,7 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     let Compared { input, figures, shape, board_metrics: metrics, .. } = compared;
     let tiles = metrics.iter().map(|metric| vec![metric_tile(compared, metric)]);
     let (runs, whole_runs, styles) = compared.runs_of_first_row();
-    let over_time = TimeCharts::new(
-        &runs,
-        &whole_runs,
-        &styles,
-        input.selection,
-        input.comparison.measure,
-        input.percentile,
-    );
+    let over_time = input.time_charts(&runs, &whole_runs, &styles);
     let charted = focused_groups(compared);
     if figures.table.is_of_capacities() && *shape != Shape::Sweep {
         let curves = (charted.capacity_curves(input.runs), String::new());

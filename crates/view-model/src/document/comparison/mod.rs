@@ -21,6 +21,7 @@ use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 pub use self::board::{preview_board, sweep_charts_block};
 use super::run::{context_facts, has_reads_and_writes};
 use super::{BuiltTabs, Cause, Caveats, Document, Legend, hint_block, name_filter, trend};
+use crate::charts::over_time::TimeCharts;
 use crate::comparison::caveats::list_caveats;
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::describe_other_leaders;
@@ -54,6 +55,17 @@ pub struct ComparisonInput<'a> {
 }
 
 impl ComparisonInput<'_> {
+    /// The charts over time of these runs, with the reader's filters.
+    fn time_charts<'a>(
+        &self,
+        runs: &[&'a RunView],
+        whole_runs: &[&'a RunView],
+        styles: &'a [RunStyle],
+    ) -> TimeCharts<'a> {
+        let measure = self.comparison.measure;
+        TimeCharts::new(runs, whole_runs, styles, self.selection, measure, self.percentile)
+    }
+
     fn names(&self) -> Vec<String> {
         self.styles.iter().map(|style| style.name.clone()).collect()
     }

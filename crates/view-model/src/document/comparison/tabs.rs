@@ -10,7 +10,6 @@ use super::{Compared, ComparisonInput, Shape, tables};
 use crate::charts;
 use crate::charts::distributions::comparison_histogram;
 use crate::charts::groups::ChartedGroups;
-use crate::charts::over_time::TimeCharts;
 use crate::comparison::compared_runs::MAX_COMPARED_RUNS;
 use crate::comparison::differences::list_differences;
 use crate::document::SectionLayout::{Folded, Main, Titled};
@@ -68,14 +67,7 @@ pub(super) fn sections_of(
 ) -> Vec<Section> {
     let input = compared.input;
     let (runs, whole_runs, styles) = compared.runs_of_first_row();
-    let over_time = TimeCharts::new(
-        &runs,
-        &whole_runs,
-        &styles,
-        input.selection,
-        input.comparison.measure,
-        input.percentile,
-    );
+    let over_time = input.time_charts(&runs, &whole_runs, &styles);
     let time_block = |charts| annotated_charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts);
     let means = || {
         time_block(if over_time.has_only_means() {
