@@ -474,7 +474,7 @@ impl Chart for LineChart {
 
     fn summary_text(&self) -> String {
         let q = self.x_axis.quantity;
-        let [a, b] = self.x_domain();
+        let [a, b] = [self.x.first(), self.x.last()].map(|x| x.copied().unwrap_or_default());
         let mut out =
             format!("{}, from {} to {}.", self.title, q.format_value(a), q.format_value(b));
         for (_, s) in self.named_series() {

@@ -50,7 +50,8 @@ impl DrawnLine {
             .map(|shift| at(end.x + GAP_PX + 3.0, end.y - LABEL_HEIGHT_PX / 2.0 + shift));
         let mut positions = Vec::from(after_end);
         for gap in [GAP_PX, GAP_PX + LABEL_HEIGHT_PX + 1.0] {
-            let mut left = (end.x - width).max(plot.x);
+            // Half a pixel further, so that rounding never leaves out the last point.
+            let mut left = (end.x - width + 0.5).max(plot.x);
             while left >= plot.x {
                 if let Some([top, bottom]) = self.extent_between(left, left + width) {
                     positions
@@ -178,5 +179,17 @@ mod tests {
     fn labels_of_close_lines_are_on_their_outer_sides() {
         let bounds = label_bounds(&[wavy_line("lower", 100.0, 0.0), wavy_line("upper", 92.0, 0.0)]);
         assert!(bounds[0].y > 100.0 && bounds[1].bottom() < 92.0, "{bounds:?}");
+    }
+
+    #[test]
+    fn a_single_point_has_its_label_on_its_outer_side() {
+        let point = |y| DrawnLine {
+            points: vec![PixelPoint::new(PLOT.right() - 0.1, y)],
+            ..wavy_line("a single point", 0.0, 0.0)
+        };
+        let bounds = label_bounds(&[point(100.0), point(96.0)]);
+        assert!(bounds[0].y > 100.0 && bounds[1].bottom() < 96.0, "{bounds:?}");
+        let bounds = label_bounds(&[wavy_line("line", 96.0, 0.0), point(100.0)]);
+        assert!(bounds[1].y > 100.0 && bounds[0].bottom() < 96.0, "{bounds:?}");
     }
 }

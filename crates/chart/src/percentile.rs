@@ -169,8 +169,9 @@ fn index_at_rank(c: &PercentileCurve, p: f64) -> Option<usize> {
 
 impl CursorNavigation for PercentileChart {
     fn x_domain(&self) -> [f64; 2] {
+        let first = self.ranks.first().filter(|rank| **rank >= 0.5).map_or(0.0, |_| 0.5);
         let last = self.ranks.last().copied().unwrap_or(0.99);
-        AxisScale::new(ScaleKind::Percentile, [0.0, last], [0.0, 1.0]).domain()
+        AxisScale::new(ScaleKind::Percentile, [first, last], [0.0, 1.0]).domain()
     }
 
     fn step_cursor(
