@@ -191,9 +191,19 @@ fn check_charts(
             let of_kind = Filter { is_write: kind, ..Filter::default() };
             let requests =
                 Vec::from_iter(inside.iter().filter(|request| of_kind.matches(request)).cloned());
-            assert_near(
+            let (point, median) = (
                 parse(&latencies.1[index - hidden][column]),
                 reference::percentile_us(&requests, 50),
+            );
+            let is_write = kind.or(filter.is_write);
+            let max = log.count(&Filter { is_write, ..filter.clone() }).percentile_us(100);
+            // Only responses to the warm-up can exceed the maximum.
+            if point.is_none() && median > max {
+                continue;
+            }
+            assert_near(
+                point,
+                median,
                 SECOND_PRECISION + TEXT_PRECISION,
                 &format!("a point of {line}, {filter:?}"),
             );

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::time_buckets::{
-    BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds,
+    BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds, first_measured_second,
 };
 use fwit_analysis::run::view::{
     HealthVerdict, Measure, OperationKind, Percentile, PercentileVisibility, RunView,
@@ -24,6 +24,9 @@ use crate::comparison::compared_runs::RunStyle;
 use crate::document::ChartWithNote;
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
 use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
+
+/// The histograms of seconds round a latency by less than this factor.
+const HISTOGRAM_TOLERANCE: f64 = 1.05;
 
 /// A run in a chart over time.
 #[derive(Clone, Copy, Debug)]
@@ -171,7 +174,15 @@ impl<'a> TimeCharts<'a> {
             Some(kind) => bucket.percentile_of_kind_us(kind, percentile),
             None => bucket.percentile_us(self.measure, percentile),
         };
-        vec![self.line(run, label, &|bucket| value(bucket).map(f64::from))]
+        // Seconds count responses, so the first ones include those to requests of the warm-up.
+        let max_us = summary.map_or(0, |summary| summary.max_us);
+        let is_of_warmup = |bucket: &TimeBucket, us: u32| {
+            let since_warmup_s = bucket.from_s.checked_sub(first_measured_second(&run.whole.file));
+            let was_sent_in_warmup = since_warmup_s.is_some_and(|s| s <= us / 1_000_000);
+            was_sent_in_warmup && max_us > 0 && f64::from(us) > HISTOGRAM_TOLERANCE * max_us as f64
+        };
+        let measured = |bucket: &TimeBucket| value(bucket).filter(|us| !is_of_warmup(bucket, *us));
+        vec![self.line(run, label, &|bucket| measured(bucket).map(f64::from))]
     }
 
     /// For one run: its reads and writes, or else the chosen percentile, with p99 above the median.
@@ -435,4 +446,29 @@ fn merge_repeats(lines: &[Line]) -> Vec<Line> {
         merged.push(Line { label: line.label.clone(), points, ..*line });
     }
     merged
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_file;
+    use fwit_analysis::run::summary::build_run_view;
+
+    use super::*;
+
+    #[test]
+    fn responses_to_the_warm_up_are_not_drawn_above_the_measured_maximum() {
+        let file = sample_run_file("a", 5, |t_s, _| vec![if t_s == 2 { 900 } else { 10 }; 50]);
+        let drawn_seconds = |max_us| {
+            let mut run = build_run_view(&file);
+            run.total.cluster.max_us = max_us;
+            let styles = [RunStyle::for_run(&run)];
+            let all = RunSelection::default();
+            let charts =
+                TimeCharts::new(&[&run], &[&run], &styles, &all, Measure::Cluster, Percentile::P50);
+            let lines = charts.latency_lines(&charts.runs[0], "", None, Percentile::P50);
+            Vec::from_iter(lines[0].points.keys().copied())
+        };
+        assert_eq!(drawn_seconds(900_000), [2, 3, 4, 5, 6]);
+        assert_eq!(drawn_seconds(10_000), [3, 4, 5, 6]);
+    }
 }
