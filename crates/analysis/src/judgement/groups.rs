@@ -51,6 +51,9 @@ pub struct GroupValue {
     pub is_approximate: bool,
     #[serde(skip)]
     pub has_enough_samples: bool,
+    /// Whether there is no typical latency because a tool has rounded it to 0.
+    #[serde(skip)]
+    pub is_rounded_to_zero: bool,
     pub change: Option<GroupChange>,
 }
 
@@ -66,6 +69,9 @@ impl GroupValue {
             is_lower_bound: found.iter().any(|found| found.is_lower_bound),
             is_approximate: found.iter().any(|found| found.is_approximate),
             has_enough_samples: 2 * reliable > found.len(),
+            is_rounded_to_zero: found.is_empty()
+                && metric.is_latency()
+                && runs.iter().any(|run| metric.reported_value_in(run, measure).is_some()),
             change: None,
         }
     }

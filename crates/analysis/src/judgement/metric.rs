@@ -123,6 +123,11 @@ impl Metric {
 
     /// `None` unless it is positive.
     pub(super) fn value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
+        self.reported_value_in(run, measure).filter(|found| found.value > 0.0)
+    }
+
+    /// May be 0, which has no ratio, if a tool has rounded to whole milliseconds.
+    pub(super) fn reported_value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
         let of_row = |row: &StatsRow| {
             let column = self.column()?;
             Some(RunValue {
@@ -144,7 +149,7 @@ impl Metric {
                 of_row(run.by_op.iter().find(|row| row.op.as_ref() == Some(op))?)
             }
         };
-        found.filter(|found| found.value > 0.0 && found.value.is_finite())
+        found.filter(|found| found.value.is_finite())
     }
 }
 

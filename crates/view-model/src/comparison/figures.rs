@@ -57,7 +57,9 @@ impl Figures<'_> {
     /// Without its unit. `≈` marks a rough value, as in the tables of a run.
     pub fn text(&self, row: usize, group: usize, metric: &Metric) -> String {
         let value = self.value(row, group, metric);
-        let Some(typical) = value.typical else { return "–".into() };
+        let Some(typical) = value.typical else {
+            return if value.is_rounded_to_zero { "≈0" } else { "–" }.into();
+        };
         let mark = match value {
             GroupValue { is_lower_bound: true, .. } => ">",
             GroupValue { is_approximate: true, .. } if metric.is_latency() => "≈",
