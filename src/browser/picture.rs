@@ -4,7 +4,9 @@ use fwit_chart::caption::append_legend;
 use fwit_chart::color::ColorName;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::viewport::Viewport;
-use fwit_view_model::document::{BoardColumn, ChartSync, Document, MetricTile};
+use fwit_view_model::document::{
+    BoardColumn, ChartSync, Document, Headline, MetricTile, caveats_line,
+};
 use fwit_view_model::tone::ColorTone;
 use wasm_bindgen::{JsCast as _, JsValue};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
@@ -122,16 +124,11 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
     let (sheet, scratch) = (new_surface()?, new_surface()?);
     let pen = Pen { painter: &painter, context: sheet.context() };
 
-    let caveats = Vec::from_iter(document.caveats.causes().map(|cause| cause.title())).join("; ");
     let paragraphs = [
         (PLAIN, ColorName::Muted, format!("{} · {}", document.title, document.byline())),
         (HEADLINE, ColorName::Text, document.headline.text.clone()),
         (REASON, ColorName::Muted, document.headline.reason.clone()),
-        (
-            PLAIN,
-            ColorName::Warn,
-            if caveats.is_empty() { caveats } else { format!("Caveats: {caveats}.") },
-        ),
+        (PLAIN, ColorName::Warn, caveats_line(&document.caveats).unwrap_or_default()),
     ];
     let (mut lines, mut y) = (Vec::new(), COLUMN_PADDING);
     for (font, color, text) in paragraphs {
@@ -155,9 +152,9 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
         PIXEL_RATIO,
     );
     for (font, color, line, y) in lines {
-        let rest = line.strip_prefix("Failed:").filter(|_| font.0 == HEADLINE.0);
-        let x =
-            rest.map_or(Ok(MARGIN), |_| pen.write(font, ColorName::Bad, "Failed:", MARGIN, y))?;
+        let rest = line.strip_prefix(Headline::FAILED).filter(|_| font.0 == HEADLINE.0);
+        let x = rest
+            .map_or(Ok(MARGIN), |_| pen.write(font, ColorName::Bad, Headline::FAILED, MARGIN, y))?;
         pen.write(font, color, rest.unwrap_or(&line), x, y)?;
     }
     pen.context.set_stroke_style_str(&painter.palette().color(ColorName::Axis).to_css_hex());

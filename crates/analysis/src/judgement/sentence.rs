@@ -27,6 +27,14 @@ impl Headline {
         Headline { text: text.into(), reason: String::new() }
     }
 
+    /// Begins the headline of a failed check, and is set in red.
+    pub const FAILED: &str = "Failed:";
+
+    /// The text after [`Headline::FAILED`]. `None` unless a check has failed.
+    pub fn failure(&self) -> Option<&str> {
+        self.text.strip_prefix(Headline::FAILED)
+    }
+
     /// This headline becomes the second line of a more important one, if there is one.
     #[must_use]
     pub fn below(self, text: Option<String>) -> Headline {

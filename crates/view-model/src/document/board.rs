@@ -9,7 +9,7 @@ use crate::comparison::change::{ChangeDescription, format_number, unit_label};
 use crate::tone::ColorTone;
 
 /// With these heights in CSS pixels, a result fits into a window of 1280 × 800.
-pub(super) const BOARD_CHART_HEIGHT: f64 = 190.0;
+pub(super) const BOARD_CHART_HEIGHT: f64 = 172.0;
 /// Leaves room for the traffic diagram.
 pub(super) const LIVE_CHART_HEIGHT: f64 = 116.0;
 
@@ -65,14 +65,14 @@ impl MetricTile {
     }
 
     /// A count of failures among `total`, which is highlighted unless it is zero.
-    pub fn of_failures(name: &str, count: u64, total: &str) -> MetricTile {
+    pub fn from_failures(name: &str, count: u64, total: &str) -> MetricTile {
         let value = crate::number_format::format_integer(count);
         let tone = if count > 0 { ColorTone::Bad } else { ColorTone::Plain };
         MetricTile { tone, ..MetricTile::new(name, "", value, &format!("of {total}")) }
     }
 
     /// Without a value yet.
-    pub(super) fn of_metric(metric: &Metric) -> MetricTile {
+    pub(super) fn from_metric(metric: &Metric) -> MetricTile {
         let statistic = Metric::new(metric.statistic, Scope::All).name;
         let (name, qualifier) = match &metric.scope {
             Scope::All if !metric.is_latency() => (capitalize(&metric.name), ""),
@@ -83,11 +83,11 @@ impl MetricTile {
         MetricTile::new(&name, qualifier, "–".into(), unit_label(metric))
     }
 
-    pub(super) fn of_change(judged: &JudgedMetric) -> MetricTile {
+    pub(super) fn from_change(judged: &JudgedMetric) -> MetricTile {
         let metric = &judged.estimate.metric;
         let [before, value] = judged.estimate.values.map(|value| format_number(metric, value));
         let change = Some(ChangeDescription::new(judged).tone_and_text());
-        MetricTile { before: Some(before), value, change, ..MetricTile::of_metric(metric) }
+        MetricTile { before: Some(before), value, change, ..MetricTile::from_metric(metric) }
     }
 
     #[must_use]

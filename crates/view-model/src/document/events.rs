@@ -109,7 +109,7 @@ fn correctness_tiles(results: &fwit_run_file::verification::VerificationResult) 
             tone: ColorTone::Warn,
             ..MetricTile::new(name, "", "?".into(), "not checked")
         },
-        _ => MetricTile::of_failures(name, found, &format_count_with_noun(checked, noun)),
+        _ => MetricTile::from_failures(name, found, &format_count_with_noun(checked, noun)),
     };
     let lost = results.missing + results.outdated;
     let (rolled_back, keys) = results.linearizable.as_ref().map_or((0, 0), |l| (l.broken, l.keys));

@@ -48,8 +48,8 @@ pub fn reason_css_class(headline: &Headline) -> &'static str {
 }
 
 pub fn render_headline_text(headline: &Headline) -> Markup {
-    match headline.text.strip_prefix("Failed:") {
-        Some(rest) => html! { span.wrong { "Failed:" } (UntrustedText(rest)) },
+    match headline.failure() {
+        Some(rest) => html! { span.wrong { (Headline::FAILED) } (UntrustedText(rest)) },
         None => html! { (UntrustedText(&headline.text)) },
     }
 }

@@ -145,7 +145,7 @@ fn live_board(input: LiveInput) -> Vec<BoardColumn> {
     let rate = now.map_or("–".into(), |now| format_integer(now.successes.into()));
     let rate_tiles = vec![
         MetricTile::new("Throughput", "", rate, "/s"),
-        MetricTile::of_failures(
+        MetricTile::from_failures(
             "Errors",
             total.errors(),
             &format_integer(total.errors() + total.successes()),

@@ -191,7 +191,7 @@ impl Document {
 
 /// People quote headlines, so they name the filter. Checks are of whole runs.
 fn name_filter(headline: &mut Headline, selection: &RunSelection) {
-    if !selection.is_whole_run() && !headline.text.starts_with("Failed:") {
+    if !selection.is_whole_run() && headline.failure().is_none() {
         let label = selection_label(selection);
         headline.text = format!("{} ({label}).", headline.text.trim_end_matches('.'));
     }
@@ -417,13 +417,18 @@ fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> 
     Block::Note(StatusNote { tone, line: line.into(), reasons, ..StatusNote::default() })
 }
 
-/// The titles on one line, which expands to the line of each.
+/// The titles on one line. `None` without caveats.
+pub fn caveats_line(caveats: &Caveats) -> Option<String> {
+    let titles = Vec::from_iter(caveats.causes().map(Cause::title));
+    (!titles.is_empty()).then(|| format!("Caveats: {}.", titles.join("; ")))
+}
+
+/// Expands to the line of each caveat.
 fn caveats_block(caveats: &Caveats) -> Option<Block> {
     let tone =
         if caveats.causes().next()?.is_warning() { ColorTone::Warn } else { ColorTone::Plain };
-    let titles = Vec::from_iter(caveats.causes().map(Cause::title)).join("; ");
     let lines = caveats.lines().into_iter().map(text_block);
-    Some(note_block(tone, format!("Caveats: {titles}."), lines.collect()))
+    Some(note_block(tone, caveats_line(caveats)?, lines.collect()))
 }
 
 /// A chart, and where it deviates from the filter because a file lacks the detail.

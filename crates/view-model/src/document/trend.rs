@@ -97,9 +97,9 @@ pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<Board
         let tile = step.map_or_else(
             || MetricTile {
                 value: last.map_or("–".into(), |value| format_number(metric, value)),
-                ..MetricTile::of_metric(metric).qualified("of the last run")
+                ..MetricTile::from_metric(metric).qualified("of the last run")
             },
-            MetricTile::of_change,
+            MetricTile::from_change,
         );
         BoardColumn::new(vec![tile], ChartSync::Runs, (trend.metric_chart(metric), String::new()))
     };

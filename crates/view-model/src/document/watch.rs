@@ -26,8 +26,11 @@ pub fn watch_document(
         MetricTile::new("Latency", "p50", p50, "ms"),
         MetricTile::new("Latency", "p99", p99, "ms"),
     ];
-    let errors =
-        MetricTile::of_failures("Errors", sum.errors, &format_integer(sum.errors + sum.successes));
+    let errors = MetricTile::from_failures(
+        "Errors",
+        sum.errors,
+        &format_integer(sum.errors + sum.successes),
+    );
     let charts = LiveCharts {
         seconds: &watched.seconds,
         marks: TimelineMarks::default(),

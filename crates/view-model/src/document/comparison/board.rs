@@ -15,14 +15,12 @@ use crate::charts::{OptionalChart, some_chart};
 use crate::comparison::change::ChangeDescription;
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS, RunStyle};
 use crate::comparison::figures::{Figures, error_metric};
+use crate::document::board::BOARD_CHART_HEIGHT;
 use crate::document::{
     Block, BoardColumn, ChartSync, ChartWithNote, MetricTile, TAB_CHART_HEIGHT, charts_block,
 };
 use crate::page::view_state::ResultViewState;
 use crate::tone::ColorTone;
-
-/// Leaves room for six rows of the table, CSS pixels.
-const LOW_CHART_HEIGHT: f64 = 168.0;
 
 pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
     let Compared { input, figures, shape, board_metrics: metrics, .. } = compared;
@@ -54,16 +52,15 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
                 }
                 _ if !has_values => {
                     let placeholder = (Ok(None), "No values with this filter.".into());
-                    return BoardColumn::new(tiles, ChartSync::None, placeholder)
-                        .with_height(LOW_CHART_HEIGHT);
+                    return BoardColumn::new(tiles, ChartSync::None, placeholder);
                 }
                 Some(_) if *shape == Shape::Sweep => {
-                    (curve(&charted, metrics, metric), LOW_CHART_HEIGHT)
+                    (curve(&charted, metrics, metric), BOARD_CHART_HEIGHT)
                 }
                 _ => {
                     let bars = bar_chart(compared, &charted, metric);
                     let height =
-                        bars.height().max((36.0 * bars.rows.len() as f64).min(LOW_CHART_HEIGHT));
+                        bars.height().max((36.0 * bars.rows.len() as f64).min(BOARD_CHART_HEIGHT));
                     (Ok(some_chart(bars)), height)
                 }
             };
@@ -111,7 +108,7 @@ pub fn preview_board(
     let charts =
         TimeCharts::new(runs, runs, styles, &state.selection, state.measure, state.percentile);
     let column = |(metric, chart)| {
-        BoardColumn::new(vec![MetricTile::of_metric(metric)], ChartSync::Time, chart)
+        BoardColumn::new(vec![MetricTile::from_metric(metric)], ChartSync::Time, chart)
     };
     metrics.iter().zip(time_charts(&charts, &metrics)).map(column).collect()
 }
@@ -184,7 +181,7 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
         change: figures
             .judged(row, group, metric)
             .map(|judged| ChangeDescription::new(judged).tone_and_text()),
-        ..MetricTile::of_metric(metric)
+        ..MetricTile::from_metric(metric)
     };
     if metric.counts_failures() && group == 0 && errors_of(&0) > 0.0 {
         tile.tone = ColorTone::Bad;

@@ -12,7 +12,8 @@ use crate::comparison::figures::Figures;
 use crate::document::board::kind_heading;
 use crate::document::table::interval_column;
 use crate::document::{
-    ColumnHeader, DocumentTable, MetricTile, RowKind, TableCell, number_column, text_column,
+    CheckStatus, ColumnHeader, DocumentTable, MetricTile, RowKind, TableCell, number_column,
+    text_column,
 };
 use crate::tone::ColorTone;
 
@@ -149,6 +150,15 @@ fn row_heading(compared: &Compared, row: usize, text: String, is_focused: bool) 
     }
 }
 
+/// Empty unless one of these runs has failed a check.
+fn checks_cell(compared: &Compared, runs: &[usize]) -> TableCell {
+    let mut checks = runs.iter().flat_map(|run| &compared.input.whole_runs[*run].file.checks);
+    match checks.any(|check| check.status == CheckStatus::Failed) {
+        true => TableCell::passed_if(false),
+        false => "".into(),
+    }
+}
+
 type HeadersAndRows = (Vec<ColumnHeader>, Vec<Vec<TableCell>>);
 
 /// One line for each row of a sweep of one or two groups.
@@ -156,7 +166,7 @@ fn sweep_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
     let (figures, grouping) = (&compared.figures, compared.grouping());
     let mut headers = vec![text_column(&capitalize(grouping.across.as_deref().unwrap_or("row")))];
     for metric in metrics {
-        let MetricTile { name, qualifier, unit, .. } = MetricTile::of_metric(metric);
+        let MetricTile { name, qualifier, unit, .. } = MetricTile::from_metric(metric);
         let unit = if qualifier.is_empty() {
             unit.replace("/s", "per second")
         } else {
@@ -164,6 +174,7 @@ fn sweep_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
         };
         headers.extend(side_by_side_headers(figures, (name, unit), false));
     }
+    headers.push(number_column("checks"));
     let line = |row: usize| {
         let heading = row_heading(
             compared,
@@ -174,6 +185,7 @@ fn sweep_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
         [heading]
             .into_iter()
             .chain(metrics.iter().flat_map(|metric| side_by_side_cells(figures, row, metric)))
+            .chain([checks_cell(compared, &grouping.rows[row].runs.concat())])
             .collect()
     };
     (headers, (0..grouping.rows.len()).map(line).collect())
@@ -199,6 +211,7 @@ fn group_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
             interval_column("95 % CI"),
         ]);
     }
+    headers.push(number_column("checks"));
     let line = |row: usize, group: usize| {
         let name = format!("{}: {}", grouping.rows[row].label, grouping.names[group]);
         let is_focused = (row, group) == (compared.answer.row, compared.answer.group);
@@ -218,6 +231,7 @@ fn group_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
             }
             cells.extend([figures.value_cell(row, group, metric), change, interval]);
         }
+        cells.push(checks_cell(compared, &grouping.rows[row].runs[group]));
         cells
     };
     let lines = (0..grouping.rows.len())

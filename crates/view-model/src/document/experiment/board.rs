@@ -131,7 +131,7 @@ pub(super) fn experiment_board(view: &ExperimentView, percentile: Percentile) ->
     {
         let [before, value] = [before, after].map(|share| format_number(&error_metric(), share));
         let tile =
-            MetricTile { before: Some(before), value, ..MetricTile::of_metric(&error_metric()) };
+            MetricTile { before: Some(before), value, ..MetricTile::from_metric(&error_metric()) };
         let axis = ChartAxis::linear("errors", AxisQuantity::Fraction);
         columns.push(column(
             tile,

@@ -133,7 +133,7 @@ fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {
 }
 
 pub(super) fn errors_tile(run: &RunView) -> MetricTile {
-    MetricTile::of_failures(
+    MetricTile::from_failures(
         "Errors",
         run.total.errors(),
         &format_integer(run.total.errors() + run.total.successes()),
@@ -150,7 +150,7 @@ fn lost_writes_tile(run: &RunView) -> Option<MetricTile> {
             ..MetricTile::new("Lost writes", "", "?".into(), "not checked")
         });
     }
-    Some(MetricTile::of_failures(
+    Some(MetricTile::from_failures(
         "Lost writes",
         lost,
         &format_count_with_noun(results.present + lost, "key"),
@@ -160,5 +160,5 @@ fn lost_writes_tile(run: &RunView) -> Option<MetricTile> {
 fn rollback_tile(run: &RunView) -> Option<MetricTile> {
     let found = run.file.verification.as_ref()?.linearizable.as_ref()?;
     let keys = format_count_with_noun(found.keys, "key");
-    (found.broken > 0).then(|| MetricTile::of_failures("Rolled back", found.broken, &keys))
+    (found.broken > 0).then(|| MetricTile::from_failures("Rolled back", found.broken, &keys))
 }

@@ -28,12 +28,15 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun) -> Vec<Section> {
     let ShownRun { whole, selected, selection, style, .. } = shown;
     let search = whole.file.capacity.as_ref().filter(|search| !search.steps.is_empty());
     let table = match search {
-        _ if !selection.is_whole_run() => operations_table(shown).into_block(),
-        Some(search) => super::capacity::steps_table(search).into_block(),
+        Some(search) if selection.is_whole_run() => {
+            Some(super::capacity::steps_table(search).into_block())
+        }
+        Some(_) => None,
         None => rolling::rolling_table(whole)
-            .or_else(|| checks_table(whole))
-            .unwrap_or_else(|| operations_table(shown).into_block()),
+            .filter(|_| selection.is_whole_run())
+            .or_else(|| checks_table(whole)),
     };
+    let table = table.unwrap_or_else(|| operations_table(shown).into_block());
     let is_in_text = !whole.file.faults.iter().all(|fault| fault.rolling.is_none());
     // Errors are counted for the whole run.
     let errors = request_errors::error_groups_in_selection(&whole.file.errors, selection);
