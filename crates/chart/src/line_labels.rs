@@ -104,7 +104,11 @@ pub(super) fn place_line_labels(
         let hides_line = |rect: Rect| lines.iter().any(|other| other.crosses(rect));
         let is_nearer_to_other = |rect: Rect| {
             let Some(own) = line.distance_to(rect) else { return false };
-            lines.iter().filter_map(|other| other.distance_to(rect)).any(|other| other + 0.3 < own)
+            // Only where this line is, which may be a single point.
+            let start = line.points.iter().map(|point| point.x).fold(f64::MAX, f64::min) - 1.0;
+            let left = rect.x.max(start);
+            let part = Rect::new(left, rect.y, rect.right() - left, rect.h);
+            lines.iter().filter_map(|other| other.distance_to(part)).any(|other| other + 0.3 < own)
         };
         let free = positions.into_iter().enumerate().filter(is_free);
         let best = free.min_by_key(|(index, rect)| {
@@ -189,7 +193,9 @@ mod tests {
         };
         let bounds = label_bounds(&[point(100.0), point(96.0)]);
         assert!(bounds[0].y > 100.0 && bounds[1].bottom() < 96.0, "{bounds:?}");
-        let bounds = label_bounds(&[wavy_line("line", 96.0, 0.0), point(100.0)]);
-        assert!(bounds[1].y > 100.0 && bounds[0].bottom() < 96.0, "{bounds:?}");
+        let mut rising = point(96.0);
+        rising.points.insert(0, PixelPoint::new(PLOT.right() - 150.0, 140.0));
+        let bounds = label_bounds(&[point(100.0), rising]);
+        assert!(bounds[0].y > 100.0, "{bounds:?}");
     }
 }
