@@ -15,7 +15,7 @@ use crate::terminal;
 
 /// Round-trip times to the demo's nodes, ms, unless the user sets the cluster's latency. One node
 /// is on the other side of the world, as in `cargo xtask demo`.
-const FAR_NODE_RTT_MS: &str = "400";
+const FAR_NODE_RTT_MS: u32 = 400;
 const NEAR_NODE_RTT_MS: &str = "5";
 const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=8", "--write-ms=8"];
 /// The flags that set a cluster's latency.
@@ -54,6 +54,7 @@ pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
                 nodes: nodes.collect(),
                 extra_ports,
                 protocol: Some("insi".into()),
+                demo_rtt_ms: Some(if should_add_distant_node(flags) { FAR_NODE_RTT_MS } else { 0 }),
                 ..PlanPrefill::default()
             };
             let link =
@@ -98,7 +99,8 @@ fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
     if should_add_distant_node(flags) {
         let near =
             std::iter::repeat_n(NEAR_NODE_RTT_MS, usize::from(flags.nodes).saturating_sub(1));
-        let rtts: Vec<&str> = std::iter::once(FAR_NODE_RTT_MS).chain(near).collect();
+        let far = FAR_NODE_RTT_MS.to_string();
+        let rtts: Vec<&str> = std::iter::once(far.as_str()).chain(near).collect();
         args.push(format!("--client-ms={}", rtts.join(",")));
     }
     args.extend(BUSY_LEADER_FLAGS.iter().filter(|_| flags.busy_leader).map(ToString::to_string));

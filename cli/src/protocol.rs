@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result, anyhow};
-use fwit_page_forms::protocol::apply_import_to_draft;
+use fwit_page_forms::target::{ProtocolChoice, Target};
 use fwit_plan::plan::{PlanDraft, preset_plan, serialization};
 use fwit_request_import::{OperationChoice, import_selected_operations, list_openapi_operations};
 
@@ -32,8 +32,10 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     let imported = import_selected_operations(&text, &flags.only).map_err(in_file)?;
     let json = if flags.plan {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").context("quick")?);
-        let local_nodes = draft.nodes.clone();
-        apply_import_to_draft(&mut draft, &imported);
+        let local_nodes = std::mem::take(&mut draft.nodes);
+        let mut target = Target { draft, choice: ProtocolChoice::default() };
+        target.use_import(&imported);
+        let mut draft = target.draft;
         // A plan needs nodes. The user can replace these with --nodes.
         if draft.nodes.is_empty() {
             draft.nodes = local_nodes;

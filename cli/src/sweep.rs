@@ -16,8 +16,8 @@ use fwit_plan::plan::Plan;
 use fwit_view_model::document::{Block, Document, text_block};
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::number_format::format_count_with_noun;
-use fwit_view_model::page::sweep_form::describe_sweep;
 use fwit_view_model::run::checks::describe_check;
+use fwit_view_model::run::messages::describe_sweep;
 
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;

@@ -126,6 +126,10 @@ pub fn reveal_and_focus(id: &str) {
     }
 }
 
+pub fn has_focus(id: &str) -> bool {
+    document().and_then(|d| d.active_element()).is_some_and(|element| element.id() == id)
+}
+
 /// Focuses the element with this id. Returns whether the element exists.
 pub fn try_focus(id: &str) -> bool {
     let element = document().and_then(|d| d.get_element_by_id(id));

@@ -19,19 +19,22 @@ use leptos::prelude::*;
 pub use self::compare::{PendingBaseline, open_embedded_run};
 use super::state::EngineStatus;
 use super::state::{
-    CurrentRoute, EngineClient, ExperimentFormState, ImportQueue, LibraryItem, NativeStart,
+    CurrentRoute, EngineClient, ImportQueue, LibraryItem, LibraryListState, NativeStart,
     NoticeQueue, PlanFormState, ProgressCheckpoint, RunLibrary, RunOutcome, RunStartOptions,
     navigate_to,
 };
-use crate::browser::{clipboard, document};
+use crate::browser::{clipboard, document, prefs};
 use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
 use fwit_analysis::experiment::{self, Experiment};
-use fwit_plan::plan::{Plan, ValidationProblem, encode_plan_link};
+use fwit_page_forms::load::PlannedLoad;
+use fwit_plan::plan::{Plan, PlanDraft, ValidationProblem, encode_plan_link};
 use fwit_plan::secret::invalid_api_key_message;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::messages::{self, trust_origins_prompt};
 use fwit_worker_protocol::RunFailure;
 
+/// The session storage key of the experiment that is being set up.
+const EXPERIMENT_KEY: &str = "experiment";
 /// Maximum number of attempts to find an unused id for an opened file.
 const MAX_ID_ATTEMPTS: usize = 5;
 
@@ -56,9 +59,11 @@ pub struct PageActions {
     route: CurrentRoute,
     pub(super) engine: EngineClient,
     library: RunLibrary,
-    plan_form: PlanFormState,
-    experiment_form: ExperimentFormState,
-    notices: NoticeQueue,
+    list: LibraryListState,
+    pub(super) plan_form: PlanFormState,
+    /// The file of the experiment that is being set up.
+    pub(super) experiment_text: RwSignal<String>,
+    pub(super) notices: NoticeQueue,
     pub(super) imports: ImportQueue,
     pub pending_baseline: RwSignal<Option<PendingBaseline>>,
     pub sweep: RwSignal<Option<RunningSweep>>,
@@ -70,12 +75,16 @@ pub struct PageActions {
 
 impl PageActions {
     pub fn from_context() -> PageActions {
+        let experiment_text =
+            RwSignal::new(prefs::get_session_value(EXPERIMENT_KEY).unwrap_or_default());
+        Effect::new(move |_| prefs::set_session_value(EXPERIMENT_KEY, &experiment_text.read()));
         PageActions {
             route: expect_context(),
             engine: expect_context(),
             library: expect_context(),
             plan_form: expect_context(),
-            experiment_form: expect_context(),
+            list: expect_context(),
+            experiment_text,
             notices: expect_context(),
             imports: expect_context(),
             pending_baseline: RwSignal::new(None),
@@ -104,6 +113,18 @@ impl PageActions {
             on_end,
             allow_concurrent,
         )
+    }
+
+    pub fn start_load(self, load: PlannedLoad, api_key: Option<String>) -> Result<(), String> {
+        match load {
+            PlannedLoad::Run(plan) => self.start_run(plan, api_key, None, false),
+            PlannedLoad::Sweep(runs) => self.start_sweep(runs, api_key),
+            PlannedLoad::Capacity(plan, search) => {
+                let options =
+                    RunStartOptions { capacity: Some(search), ..RunStartOptions::default() };
+                self.start_run_with_options(options, plan, api_key, None, false)
+            }
+        }
     }
 
     /// Like [`PageActions::start_run`], with a start time or a capacity search.
@@ -262,9 +283,29 @@ impl PageActions {
         Ok(file)
     }
 
-    /// Fills the experiment form from an experiment file, and shows the form.
-    pub fn open_in_experiment_form(self, json: &str) -> Result<(), String> {
-        self.experiment_form.fill_from_json(self.plan_form, json)?;
+    /// The API key, if it was entered for the nodes of this saved experiment.
+    pub async fn api_key_for_experiment(self, id: &str) -> Option<String> {
+        let experiment = Experiment::from_file(&self.load_experiment_file(id).await.ok()?).ok()?;
+        let drafts = Vec::from_iter(experiment.plans().into_iter().map(PlanDraft::from_plan));
+        self.plan_form.credentials.read_untracked().key_for(&drafts)
+    }
+
+    /// Keeps the settings of an experiment, without its results, for the next start.
+    pub fn set_up_experiment(self, file: &ExperimentFile) {
+        self.experiment_text.set(file.to_setup_json());
+        // Data files are picked for the form's plan.
+        if let Some(plan) =
+            fwit_plan::plan::validate_plan(&file.base).ok().filter(|plan| !plan.data.is_empty())
+        {
+            self.plan_form.fill_from_plan(&plan);
+        }
+    }
+
+    /// Shows the settings of an experiment file, so that the user can edit and start it.
+    pub fn open_experiment_setup(self, json: &str) -> Result<(), String> {
+        let (file, _) =
+            experiment::read_experiment(json.as_bytes()).map_err(|error| error.to_string())?;
+        self.set_up_experiment(&file);
         navigate_to(&Route::Experiment(None));
         Ok(())
     }

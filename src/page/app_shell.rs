@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use super::actions::PageActions;
 use super::compare::CompareView;
-use super::components::{Icon, ManualLink};
+use super::components::{FilePicker, Icon, ManualLink};
 use super::drop_zone::DropZone;
 use super::experiment::{ExperimentResultView, ExperimentSetupOrProgress};
 use super::import::{ImportFromUrlsView, ImportProgressBar};
@@ -15,8 +15,8 @@ use super::notices::NoticeList;
 use super::plan_form::PlanFormView;
 use super::result::{LinkEncodedRunView, RunResultView};
 use super::state::{
-    CurrentRoute, EngineClient, EngineStatus, ExperimentFormState, ImportQueue, LibraryListState,
-    NoticeQueue, PlanFormState, RunLibrary, Theme, ThemeSetting, navigate_to,
+    CurrentRoute, EngineClient, EngineStatus, ImportQueue, LibraryListState, NoticeQueue,
+    PlanFormState, RunLibrary, Theme, ThemeSetting, navigate_to,
 };
 use super::trend::TrendView;
 use super::watch::WatchView;
@@ -40,9 +40,7 @@ fn App() -> impl IntoView {
     provide_context(engine);
     provide_context(library);
     provide_context(LibraryListState::new());
-    let plan_form = PlanFormState::new(engine, has_token);
-    provide_context(plan_form);
-    provide_context(ExperimentFormState::new(plan_form));
+    provide_context(PlanFormState::new(engine, has_token));
     // The native engine also serves the worker's files. After it has exited, a worker that is already
     // running can still recover, filter and share its results.
     Effect::new(move |_| {
@@ -216,6 +214,7 @@ fn is_library_route(route: &Route) -> bool {
 fn AppHeader() -> impl IntoView {
     let (route, engine) = (expect_context::<CurrentRoute>(), expect_context::<EngineClient>());
     let (library, ThemeSetting(theme)) = (expect_context::<RunLibrary>(), expect_context());
+    let actions = expect_context::<PageActions>();
     let current = move |is: fn(&Route) -> bool| route.matches(is).then_some("page");
     let count = move || library.cards.with(|c| c.as_ref().map(Vec::len)).filter(|n| *n > 0);
     let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
@@ -236,17 +235,11 @@ fn AppHeader() -> impl IntoView {
                 <a href="#/" aria-current=move || current(|r| matches!(r, Route::Plan(_)))>
                     "New run"
                 </a>
-                <a
-                    href="#/experiment"
-                    aria-current=move || current(|r| matches!(r, Route::Experiment(None)))
-                >
-                    "Experiment"
-                </a>
                 <Show when=move || busy.get()>
                     <a
-                        href="#/run"
+                        href=move || if engine.experiment.read().is_some() { "#/experiment" } else { "#/run" }
                         class="head-live"
-                        aria-current=move || current(|r| matches!(r, Route::Live))
+                        aria-current=move || current(|r| matches!(r, Route::Live | Route::Experiment(None)))
                     >
                         "Live"
                     </a>
@@ -261,15 +254,8 @@ fn AppHeader() -> impl IntoView {
                     </span>
                 </a>
             </nav>
-            <button
-                type="button"
-                class="button-icon"
-                aria-label="Help"
-                title="Help and keys (?)"
-                on:click=move |_| show_help_dialog()
-            >
-                "?"
-            </button>
+            <FilePicker label="Open files" multiple=true on_files=move |files| actions.import_and_show(files) />
+            <button type="button" class="button-quiet" title="Help and keys (?)" on:click=move |_| show_help_dialog()>"Help"</button>
             <button
                 type="button"
                 class="button-icon"
@@ -292,15 +278,14 @@ const MANUAL_LINKS: [(&str, &str); 6] = [
     ("index.html", "All pages of the manual"),
 ];
 
-const KEYBOARD_SHORTCUTS: [(&str, &str); 10] = [
+const KEYBOARD_SHORTCUTS: [(&str, &str); 9] = [
     ("n", "New run"),
-    ("e", "Experiment"),
     ("l", "Live view"),
     ("r", "Runs"),
     ("/", "Search in Runs"),
     ("F2, Delete", "Rename or delete the run whose row has the focus, in Runs"),
     ("Ctrl + Z", "Undo the last deletion"),
-    ("Ctrl + Enter", "Start, in the plan form"),
+    ("Ctrl + Enter", "Start, in New run"),
     ("s", "Stop the run, in the live view"),
     ("?", "This help"),
 ];
@@ -325,7 +310,6 @@ fn handle_shortcut(
     }
     match event.key().as_str() {
         "n" => navigate_to(&Route::Plan(PlanPrefill::default())),
-        "e" => navigate_to(&Route::Experiment(None)),
         "l" => navigate_to(&Route::Live),
         "r" => navigate_to(&Route::LIBRARY),
         "/" => {

@@ -18,8 +18,6 @@ use super::state::{
 use crate::browser::files::InputFile;
 use fwit_analysis::experiment::{self, ExperimentReadError};
 use fwit_analysis::live_summary::LiveSummary;
-use fwit_analysis::run::compare::build_run_comparison;
-use fwit_analysis::run::view::Measure;
 use fwit_engine::cluster::addresses;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::load::controls::RunControl;
@@ -553,24 +551,9 @@ fn compare_runs(library: RunLibrary, ids: JsValue) -> Promise {
             runs.push(library.open_run(id).await.map_err(|m| js_error_from_messages(&[m]))?);
         }
         let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
-        let mut comparison = build_run_comparison(&views, &[], Measure::Cluster);
-        let mut control = comparison.control.clone();
-        let mut all = runs.clone();
-        if control.is_none()
-            && let Some(run) = library.find_run_with_same_settings(&runs).await
-        {
-            control = Some(super::intervals::control_from_saved_run(&run));
-            all.push(run);
-        }
-        let intervals = library
-            .compute_final_intervals(all, comparison.measure)
+        let (comparison, _) = super::intervals::compare_with_intervals(library, &runs, &[])
             .await
             .map_err(|m| js_error_from_messages(&[m]))?;
-        fwit_analysis::run::intervals::add_intervals_to_comparison(
-            &mut comparison,
-            &intervals,
-            control,
-        );
         navigate_to(&Route::Compare(ids.into()));
         let grouping = super::compare::group_runs(&runs, &GroupingChoice::default());
         JSON::parse(&fwit_view_model::comparison::json::comparison_json(

@@ -32,11 +32,6 @@ pub fn memo_without_eq<T: Send + Sync + 'static>(
     Memo::new_with_compare(move |_| make(), |_, _| true)
 }
 
-/// Renders blocks without controls.
-pub fn render_plain_blocks(make: impl Fn() -> Vec<Block> + Send + Sync + 'static) -> AnyView {
-    render_blocks(Arc::new(make), DocumentInteraction::default())
-}
-
 pub fn render_blocks(
     make: Arc<dyn Fn() -> Vec<Block> + Send + Sync>,
     interaction: DocumentInteraction,

@@ -72,7 +72,7 @@ pub fn DropZone() -> impl IntoView {
     view! {
         <Show when=move || { depth.get() > 0 }>
             <div class="drop" aria-hidden="true">
-                <p>"Drop result files of fwit or another tool, archives, a folder, or a plan"</p>
+                <p>"Drop results, a folder, or a HAR, OpenAPI or plan file"</p>
             </div>
         </Show>
     }

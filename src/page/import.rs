@@ -1,10 +1,8 @@
-//! Import views: the progress bar, the view that imports files from a link, and the buttons that
-//! open files.
+//! Import views: the progress bar, and the view that imports files from a link.
 
 use leptos::prelude::*;
 
 use super::actions::PageActions;
-use super::components::FilePicker;
 use super::state::{FileImportProgress, ImportQueue};
 use fwit_view_model::number_format::format_bytes;
 
@@ -57,38 +55,5 @@ pub fn ImportFromUrlsView(runs: Vec<String>, titles: Vec<String>) -> impl IntoVi
             <h1 class="busy">"Opening"</h1>
             <ul>{lines.into_iter().map(|run| view! { <li class="wrap">{run}</li> }).collect_view()}</ul>
         </section>
-    }
-}
-
-/// Buttons to open files or a folder.
-#[component]
-pub fn OpenFilesButtons() -> impl IntoView {
-    let actions = expect_context::<PageActions>();
-    view! {
-        <FilePicker
-            label="Open files"
-            multiple=true
-            class="button"
-            on_files=move |files| actions.import_and_show(files)
-        />
-        <FilePicker
-            label="Open a folder"
-            multiple=true
-            folder=true
-            class="button"
-            on_files=move |files| actions.import_and_show(files)
-        />
-    }
-}
-
-/// Says that files can be dropped, with a button for those who prefer a dialog.
-#[component]
-pub fn FileDropHint() -> impl IntoView {
-    let actions = expect_context::<PageActions>();
-    view! {
-        <div class="drop-hint">
-            <span>"Drop result files here to view or compare them: fwit, k6, JMeter and others."</span>
-            <FilePicker label="Open files" multiple=true class="button" on_files=move |files| actions.import_and_show(files) />
-        </div>
     }
 }

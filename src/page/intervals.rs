@@ -3,6 +3,8 @@
 
 use std::sync::Arc;
 
+use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
+use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use leptos::prelude::*;
 
 use super::state::{ComparisonHandle, ComparisonUpdate, RunLibrary};
@@ -124,4 +126,24 @@ impl ConfidenceIntervalComputation {
 /// Returns a run of the library as a control.
 pub fn control_from_saved_run(run: &OpenedRun) -> ControlRun {
     ControlRun { run: None, id: run.view.file.id.clone(), name: run.view.file.name.clone() }
+}
+
+/// The comparison of whole runs with its final confidence intervals, as its view ends up showing it.
+pub async fn compare_with_intervals(
+    library: RunLibrary,
+    runs: &[Arc<OpenedRun>],
+    names: &[String],
+) -> Result<(RunComparison, Arc<ComparisonIntervals>), String> {
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    let mut comparison = build_run_comparison(&views, names, Measure::Cluster);
+    let (mut control, mut all) = (comparison.control.clone(), runs.to_vec());
+    if control.is_none()
+        && let Some(run) = library.find_run_with_same_settings(runs).await
+    {
+        control = Some(control_from_saved_run(&run));
+        all.push(run);
+    }
+    let intervals = library.compute_final_intervals(all, comparison.measure).await?;
+    add_intervals_to_comparison(&mut comparison, &intervals, control);
+    Ok((comparison, intervals))
 }

@@ -2,6 +2,7 @@
 //! tag, delete, export and import.
 
 mod bulk_actions;
+mod group_row;
 mod row;
 mod search;
 mod storage;
@@ -12,30 +13,52 @@ use leptos::prelude::*;
 use self::bulk_actions::{BulkActionBar, CompareOrCombineButton, TrendButton};
 pub(super) use self::search::SEARCH_FIELD_ID;
 use self::search::{LibrarySearchBar, NoSearchResults};
-use self::storage::StorageUsagePanel;
+use self::storage::StorageItem;
 use self::table::LibraryTable;
-use super::import::OpenFilesButtons;
+use super::actions::PageActions;
+use super::components::{DropdownMenu, FilePicker, MenuItem};
 use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;
 use super::state::{CurrentRoute, LibraryListState, RunLibrary};
+use fwit_view_model::library::groups::{ListEntry, list_entries};
+use fwit_view_model::library::labels::describe_library;
 use fwit_view_model::library::search::LibraryQuery;
 
 #[component]
 pub fn LibraryView() -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let route = expect_context::<CurrentRoute>();
+    list.load_groups();
     let search = Memo::new(move |_| route.library_search_text());
-    let visible_ids = Memo::new(move |_| {
-        let search = LibraryQuery::parse(&search.get());
-        library.cards.with(|cards| {
-            let mut found: Vec<_> = cards.iter().flatten().filter(|c| search.matches(c)).collect();
-            list.order.get().sort_cards(&mut found);
-            found.into_iter().map(|card| card.id.clone()).collect::<Vec<_>>()
-        })
+    // A search lists single runs, because a group's result is that of all its runs.
+    let entries = Memo::new(move |_| {
+        let (text, groups, cards) =
+            (search.read().trim().to_lowercase(), list.groups.read(), library.cards.read());
+        let query = LibraryQuery::parse(&search.read());
+        let is_in_named_folder = |id: &String| {
+            let mut named = groups.iter().filter(|group| {
+                group.folder.as_ref().is_some_and(|name| name.to_lowercase().contains(&text))
+            });
+            named.any(|group| group.ids.contains(id))
+        };
+        let mut found = Vec::from_iter(
+            cards
+                .iter()
+                .flatten()
+                .filter(|card| query.matches(card) || is_in_named_folder(&card.id)),
+        );
+        list.order.get().sort_cards(&mut found);
+        list_entries(
+            found.into_iter().map(|card| card.id.clone()).collect(),
+            if text.is_empty() { &groups } else { &[] },
+        )
     });
+    let visible_ids =
+        Memo::new(move |_| Vec::from_iter(entries.read().iter().flat_map(ListEntry::ids).cloned()));
     let count = Memo::new(move |_| library.cards.with(|cards| cards.as_ref().map(Vec::len)));
     // Deselect items that have been deleted.
     Effect::new(move |_| {
+        list.load_groups();
         library.cards.with(|cards| {
             if let Some(cards) = cards {
                 let all: Vec<&str> = cards.iter().map(|card| card.id.as_str()).collect();
@@ -44,37 +67,43 @@ pub fn LibraryView() -> impl IntoView {
         });
     });
     let labelling = RwSignal::new(None::<String>);
+    let actions = expect_context::<PageActions>();
+    let export_all = move |_| {
+        actions
+            .export_as_zip(library.cards.get_untracked().unwrap_or_default(), list.export_progress);
+    };
+    let summary = move || {
+        library
+            .cards
+            .read()
+            .as_ref()
+            .filter(|cards| !cards.is_empty())
+            .map(|cards| describe_library(cards, visible_ids.read().len()))
+    };
     view! {
-        <div class="view-head view-head-row">
-            <div>
-                <h1>"Runs"</h1>
-                <p class="lead">
-                    "Kept in this browser. Save or export them to take them elsewhere."
-                </p>
-            </div>
-            <div class="row">
-                <CompareOrCombineButton />
+        <div class="frame library">
+            <p class="context search-count" role="status">{summary}</p>
+            <div class="acts">
+                <DropdownMenu label="More">
+                    <li><FilePicker label="Open a folder" multiple=true folder=true class="menu-item" on_files=move |files| actions.import_and_show(files) /></li>
+                    <MenuItem label="Export all" about="As one zip file, which this page can open" on_click=export_all />
+                    <StorageItem />
+                </DropdownMenu>
                 <TrendButton search />
-                <OpenFilesButtons />
+                <CompareOrCombineButton />
             </div>
-        </div>
-        <StorageWarnings />
-        <Show
-            when=move || count.get().is_some()
-            fallback=|| view! { <p class="busy">"Reading the library…"</p> }
-        >
-            <Show when=move || count.get() != Some(0) fallback=|| view! { <EmptyLibraryMessage /> }>
-                <LibrarySearchBar search visible_ids count />
-                <BulkActionBar visible_ids />
-                <Show
-                    when=move || visible_ids.with(|visible_ids| !visible_ids.is_empty())
-                    fallback=|| view! { <NoSearchResults /> }
-                >
-                    <LibraryTable visible_ids labelling />
+            <h1>"Runs"</h1>
+            <p class="outcome">"Kept in this browser. Drop files or a folder here to add more."</p>
+            <StorageWarnings />
+            <Show when=move || count.get().is_some() fallback=|| view! { <p class="busy">"Reading the library…"</p> }>
+                <Show when=move || count.get() != Some(0) fallback=|| view! { <EmptyLibraryMessage /> }>
+                    <div class="row library-tools"><LibrarySearchBar search /><BulkActionBar visible_ids /></div>
+                    <Show when=move || !visible_ids.read().is_empty() fallback=|| view! { <NoSearchResults /> }>
+                        <LibraryTable entries visible_ids labelling />
+                    </Show>
                 </Show>
-                <StorageUsagePanel />
             </Show>
-        </Show>
+        </div>
         <PublishedRunsSection />
         <TagsAndNoteDialog editing=labelling />
     }
@@ -105,11 +134,7 @@ fn EmptyLibraryMessage() -> impl IntoView {
         <section class="empty">
             <h2>"No runs yet"</h2>
             <p>
-                "Start one, or open result files of fwit or another load tester: with the buttons \
-                 above, or by dropping or pasting them anywhere on this page."
-            </p>
-            <p>
-                <a class="button button-main" href="#/">"Plan a run"</a>
+                <a class="button button-main" href="#/">"New run"</a>
             </p>
         </section>
     }

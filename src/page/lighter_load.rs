@@ -3,13 +3,14 @@
 use fwit_analysis::experiment::experiment_from_plans;
 use fwit_analysis::grouping::run_names::distinguishing_names;
 use fwit_analysis::run::view::RunView;
+use fwit_view_model::page::route::Route;
 use fwit_view_model::run::browser_limit::lighter_plans;
 use leptos::prelude::*;
 
 use super::actions::PageActions;
-use super::state::{NoticeQueue, PlanFormState};
+use super::state::{NoticeQueue, PlanFormState, navigate_to};
 
-/// Opens two different plans in the experiment form, and otherwise the first in the plan form. It
+/// Opens two different plans as an experiment, and otherwise the first in the plan form. It
 /// starts nothing, because the runs may be somebody else's.
 pub fn lighter_load_button(runs: &[&RunView]) -> AnyView {
     let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
@@ -19,9 +20,8 @@ pub fn lighter_load_button(runs: &[&RunView]) -> AnyView {
     let open = move |_| {
         let is_pair = matches!(&named[..], [(_, a), (_, b)] if a != b);
         if let Some(file) = is_pair.then(|| experiment_from_plans(&named)).flatten() {
-            notices.ok_or_show_error(
-                actions.open_in_experiment_form(&fwit_plan::json::to_compact_string(&file)),
-            );
+            actions.set_up_experiment(&file);
+            navigate_to(&Route::Experiment(None));
         } else if let Some((_, plan)) = named.first() {
             form.open_with_plan(plan);
         }

@@ -2,7 +2,6 @@
 
 use leptos::prelude::*;
 
-use super::import::FileDropHint;
 use super::resource::run_to_completion_resource;
 use crate::browser::document;
 use crate::browser::environment::format_local_date;
@@ -46,11 +45,7 @@ const MAX_VISIBLE_CARDS: usize = 6;
 
 /// The published runs as cards; nothing if the page has no list.
 #[component]
-pub fn PublishedRunsSection(
-    /// Whether a drop zone for the visitor's own files follows the cards.
-    #[prop(optional)]
-    has_drop_zone: bool,
-) -> impl IntoView {
+pub fn PublishedRunsSection() -> impl IntoView {
     let Some((list, folder)) = load_published_list() else { return ().into_any() };
     let cards = move || {
         match list.get() {
@@ -91,7 +86,6 @@ pub fn PublishedRunsSection(
         <section class="published" aria-labelledby="published-title" hidden=move || matches!(list.get(), Some(Ok(runs)) if runs.is_empty())>
             <h2 id="published-title">"Published results"</h2>
             {cards}
-            {has_drop_zone.then(|| view! { <FileDropHint /> })}
         </section>
     }
     .into_any()
@@ -115,9 +109,4 @@ fn render_card(
         </svg>
     });
     view! { <li><a href=href><strong>{name}</strong> <span>{text}</span> {picture} <small>{about}</small></a></li> }
-}
-
-/// Whether this page has a list of published runs.
-pub fn is_hosted_page() -> bool {
-    document::meta_content("fwit-runs").is_some()
 }

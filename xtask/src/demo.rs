@@ -68,9 +68,7 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
 
     let has_slow_leader = has_distant_leader(options);
     let mut page = page_url(server.origin(), cluster.nodes()) + &cluster.extra_ports_link_param();
-    if has_slow_leader {
-        page += &format!("&demo_rtt={LEADER_RTT_MS}");
-    }
+    page += &format!("&demo_rtt={}", if has_slow_leader { LEADER_RTT_MS } else { "0" });
     for node in cluster.nodes() {
         println!("node: {} {} {}", node.name, node.url, node.role);
     }

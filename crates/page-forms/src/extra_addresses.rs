@@ -143,20 +143,6 @@ pub fn remove_extra_addresses(draft: &mut PlanDraft, states: &mut AddressSearchO
     }
 }
 
-/// Changes a node's address. Extra addresses that were made from the old one are removed.
-pub fn set_node_address(node: &mut NodeDraft, text: &str) {
-    if let Ok(url) = BaseUrl::parse(&node.url) {
-        let generated = |extra_address: &str| {
-            let extra_address = BaseUrl::parse(extra_address).ok().filter(BaseUrl::is_loopback);
-            extra_address.is_some_and(|extra_address| extra_address.with_host(url.host()) == url)
-        };
-        if url.is_loopback() && node.extra_addresses.split_whitespace().all(generated) {
-            node.extra_addresses.clear();
-        }
-    }
-    node.url = text.to_string();
-}
-
 /// Records that the user has chosen the extra addresses of these nodes.
 pub fn mark_chosen_by_user(states: &mut AddressSearchOutcomes, nodes: &[NodeConfig]) {
     states.extend(nodes.iter().map(|n| (n.url.clone(), AddressSearchOutcome::ChosenByUser)));
@@ -348,21 +334,6 @@ mod tests {
         ));
         assert!(run_mock_search(&mut draft, &mut states, AddressSearchTrigger::BeforeRun, true));
         assert_eq!(extra_address_counts(&draft), [9, 9, 9]);
-    }
-
-    #[test]
-    fn changing_node_address_removes_derived_addresses() {
-        let mut draft = quick_preset_draft();
-        let node = &mut draft.nodes[0];
-        for kind in [LoopbackAliasKind::Names, LoopbackAliasKind::Addresses] {
-            add_loopback_addresses(node, kind, 9);
-            assert_eq!(node.extra_addresses.lines().count(), 9);
-            set_node_address(node, "http://127.0.0.1:710");
-            assert_eq!(node.extra_addresses, "");
-        }
-        node.extra_addresses = "http://127.0.0.1:710\nhttp://127.0.0.1:9".into();
-        set_node_address(node, "http://127.0.0.1:7101");
-        assert_eq!(node.extra_addresses.lines().count(), 2);
     }
 
     #[test]

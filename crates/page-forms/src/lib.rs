@@ -4,10 +4,13 @@
 //! The browser, Leptos and results are out of scope.
 
 pub mod address_messages;
-pub mod experiment_form;
+pub mod credentials;
 pub mod extra_addresses;
+pub mod load;
 pub mod node_list;
 pub mod preflights;
 pub mod protocol;
 pub mod reachability;
 pub mod request_rows;
+pub mod sentence;
+pub mod target;

@@ -3,17 +3,13 @@
 use std::collections::BTreeMap;
 
 use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeverity};
-use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
+use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::Micros;
-use fwit_view_model::run::node_status::{NodeStatusRow, notable_slowdown_factor};
 use fwit_view_model::tone::ColorTone;
 
-use fwit_view_model::page::plan_form::next_unused_node_name;
-
-/// The headers that a node must send to a page.
-const REQUIRED_CORS_HEADERS: &str = "Access-Control-Allow-Origin: *\nAccess-Control-Allow-Headers: Authorization, *\n\
-                    Access-Control-Allow-Methods: *\nTiming-Allow-Origin: *";
+use crate::sentence::{host_and_port, join_with_and};
+use crate::target::is_local_cluster;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeProbeState {
@@ -35,31 +31,63 @@ impl NodeProbe {
     fn state(&self) -> NodeProbeState {
         match &self.facts {
             None => NodeProbeState::Pending,
-            Some(facts) if matches!(facts.status, Some(401 | 403)) => {
-                if facts.has_login {
-                    NodeProbeState::Ready
-                } else {
-                    NodeProbeState::NeedsKey
-                }
+            // The root of an API is none of its requests, so any response will do.
+            Some(facts) if facts.readable && facts.path == "/" => NodeProbeState::Ready,
+            Some(facts) if matches!(facts.status, Some(401 | 403)) && facts.has_login => {
+                NodeProbeState::Ready
             }
+            Some(facts) if matches!(facts.status, Some(401 | 403)) => NodeProbeState::NeedsKey,
             Some(facts) if facts.readable && facts.protocol_fits => NodeProbeState::Ready,
             Some(_) => NodeProbeState::Unusable,
         }
     }
 
-    fn rtt_us(&self) -> Option<u64> {
-        self.facts.as_ref()?.round_trip_us.filter(|_| self.state() == NodeProbeState::Ready)
+    /// What follows the names of the nodes: the cause, and the next step.
+    fn describe_problem(&self) -> Option<String> {
+        let facts = self.facts.as_ref()?;
+        Some(match self.state() {
+            NodeProbeState::Pending | NodeProbeState::Ready => return None,
+            NodeProbeState::NeedsKey if self.with_key => {
+                "The API key is refused. Enter another one.".into()
+            }
+            NodeProbeState::NeedsKey => "An API key is needed. Enter it below.".into(),
+            _ if !facts.readable && facts.waited_us.is_some() => {
+                "No response in time. Check that it runs, and that no firewall drops the request."
+                    .into()
+            }
+            _ if facts.reachable && !facts.readable && !facts.hidden_redirect => format!(
+                "The browser blocks the responses. Add the CORS header “Access-Control-Allow-Origin: *”{}, \
+                 or use “fwit serve --native”.",
+                if self.with_key { " and allow the key's header" } else { "" }
+            ),
+            _ => {
+                facts
+                    .findings()
+                    .into_iter()
+                    .find(|finding| finding.grade == FindingSeverity::Bad)?
+                    .advice
+            }
+        })
     }
 }
 
-/// The latest probe of each node, by the node's own address.
+/// A node below the box.
+#[derive(Clone, Debug, PartialEq)]
+pub struct NodeLabel {
+    pub name: String,
+    /// Its role and round-trip time; empty before it is probed.
+    pub status: String,
+    pub tone: ColorTone,
+}
+
+/// The latest probe of each node, by the protocol's name and the node's own address.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct NodeProbeResults(BTreeMap<BaseUrl, NodeProbe>);
+pub struct NodeProbeResults(BTreeMap<(String, BaseUrl), NodeProbe>);
 
 impl NodeProbeResults {
     /// Records that a node is being probed. Returns the probe's sequence number.
-    pub fn begin_probe(&mut self, url: &BaseUrl) -> u32 {
-        let probe = self.0.entry(url.clone()).or_default();
+    pub fn begin_probe(&mut self, protocol: &str, url: &BaseUrl) -> u32 {
+        let probe = self.0.entry((protocol.into(), url.clone())).or_default();
         // The previous result stays visible, so that the form does not jump.
         probe.sequence += 1;
         probe.sequence
@@ -68,103 +96,80 @@ impl NodeProbeResults {
     /// Records a result, unless the node was probed again in the meantime.
     pub fn record_result(
         &mut self,
+        protocol: &str,
         url: &BaseUrl,
         sequence: u32,
         with_key: bool,
         facts: AddressProbeResult,
     ) {
-        if let Some(probe) = self.0.get_mut(url).filter(|probe| probe.sequence == sequence) {
+        let probe = self.0.get_mut(&(protocol.into(), url.clone()));
+        if let Some(probe) = probe.filter(|probe| probe.sequence == sequence) {
             (probe.with_key, probe.facts) = (with_key, Some(facts));
         }
     }
 
     /// `None` if the node was never probed.
-    pub fn probe_state(&self, url: &BaseUrl) -> Option<NodeProbeState> {
-        self.0.get(url).map(NodeProbe::state)
+    pub fn probe_state(&self, protocol: &str, url: &BaseUrl) -> Option<NodeProbeState> {
+        self.0.get(&(protocol.into(), url.clone())).map(NodeProbe::state)
     }
 
-    /// The probed nodes of a draft. A simulated cluster has none.
-    fn probed_nodes<'a>(
+    /// The valid nodes of a draft, each with the name to show. A simulated cluster has none.
+    fn nodes<'a>(
         &'a self,
         draft: &'a PlanDraft,
-    ) -> impl Iterator<Item = (&'a String, &'a NodeProbe)> {
-        let nodes = draft.nodes.iter().filter(|_| !draft.is_simulated());
-        nodes.filter_map(|node| Some((&node.name, self.0.get(&BaseUrl::parse(&node.url).ok()?)?)))
+    ) -> impl Iterator<Item = (&'a NodeDraft, String, Option<&'a NodeProbe>)> {
+        draft.nodes.iter().filter(|_| !draft.is_simulated()).filter_map(|node| {
+            let url = BaseUrl::parse(&node.url).ok()?;
+            let name = if draft.protocol == CUSTOM_PROTOCOL {
+                host_and_port(&url)
+            } else {
+                node.name.clone()
+            };
+            Some((node, name, self.0.get(&(draft.protocol.clone(), url))))
+        })
     }
 
     /// The names of a draft's nodes in this state.
     pub fn node_names_in_state(&self, draft: &PlanDraft, state: NodeProbeState) -> Vec<String> {
-        self.probed_nodes(draft)
-            .filter(|(_, probe)| probe.state() == state)
-            .map(|(name, _)| name.clone())
-            .collect()
+        let nodes =
+            self.nodes(draft).filter(|(.., probe)| probe.map(NodeProbe::state) == Some(state));
+        nodes.map(|(node, ..)| node.name.clone()).collect()
     }
 
-    /// Each node's state, with advice. Consecutive nodes with the same advice show it once.
-    pub fn node_status_rows(&self, draft: &PlanDraft) -> Vec<NodeStatusRow> {
-        let nearest = self.probed_nodes(draft).filter_map(|(_, probe)| probe.rtt_us()).min();
-        let mut lines: Vec<NodeStatusRow> = Vec::new();
-        for (name, probe) in self.probed_nodes(draft) {
-            let line = NodeStatusRow { name: name.clone(), ..status_row_for_probe(probe, nearest) };
-            if let Some(before) = lines
-                .last_mut()
-                .filter(|before| before.advice == line.advice && line.tone == ColorTone::Bad)
-            {
-                (before.advice, before.config_snippet) = (String::new(), "");
-            }
-            lines.push(line);
-        }
-        lines
+    pub fn node_labels(&self, draft: &PlanDraft) -> Vec<NodeLabel> {
+        let label = |(_, name, probe): (_, String, Option<&NodeProbe>)| {
+            let facts = probe.and_then(|probe| probe.facts.clone()).unwrap_or_default();
+            let role = if facts.role.as_deref() == Some("leader") { "leader, " } else { "" };
+            let round_trip = Micros(facts.round_trip_us.unwrap_or_default());
+            let (status, tone) = match probe.map(NodeProbe::state) {
+                None => (String::new(), ColorTone::Faint),
+                Some(NodeProbeState::Pending) => ("connecting…".into(), ColorTone::Faint),
+                Some(NodeProbeState::Ready) => (format!("{role}{round_trip}"), ColorTone::Good),
+                Some(_) => ("failed".into(), ColorTone::Bad),
+            };
+            NodeLabel { name, status, tone }
+        };
+        self.nodes(draft).map(label).collect()
     }
-}
 
-fn status_row_for_probe(probe: &NodeProbe, min_rtt_us: Option<u64>) -> NodeStatusRow {
-    let line = |tone, state: &str, advice: &str| NodeStatusRow {
-        tone,
-        state: state.into(),
-        advice: advice.into(),
-        ..NodeStatusRow::default()
-    };
-    let Some(facts) = &probe.facts else { return line(ColorTone::Faint, "asking…", "") };
-    match probe.state() {
-        NodeProbeState::NeedsKey if probe.with_key => {
-            line(ColorTone::Bad, "refuses this API key", "Enter another key below.")
-        }
-        NodeProbeState::NeedsKey => {
-            line(ColorTone::Bad, "needs an API key", "Enter the key below.")
-        }
-        NodeProbeState::Ready => {
-            let us = probe.rtt_us().unwrap_or_default();
-            let far = notable_slowdown_factor(us, min_rtt_us.into_iter());
-            NodeStatusRow {
-                role: if facts.role.as_deref() == Some("leader") { "leader" } else { "" },
-                requests: far
-                    .map(|times| format!("RTT {times} times that of the nearest node"))
-                    .unwrap_or_default(),
-                ..line(ColorTone::Plain, &format!("RTT {}", Micros(us)), "")
+    /// One line about the first node that can't be used, and those with the same problem.
+    pub fn describe_problem(&self, draft: &PlanDraft) -> Option<String> {
+        let problems = self
+            .nodes(draft)
+            .filter_map(|(_, name, probe)| Some((name, probe?, probe?.describe_problem()?)));
+        let problems = Vec::from_iter(problems);
+        let (_, probe, first) = problems.first()?;
+        let names =
+            problems.iter().filter(|(.., problem)| problem == first).map(|(name, ..)| name.clone());
+        let is_down =
+            probe.facts.as_ref().is_some_and(|facts| !facts.reachable && facts.page_is_loopback);
+        let problem = match is_down && is_local_cluster(draft) {
+            true => {
+                "No response. Start the local cluster with “cargo run -p fwit-cluster -- up”, or enter your own URLs."
             }
-        }
-        _ if !facts.readable && facts.waited_us.is_some() => line(
-            ColorTone::Bad,
-            "no response",
-            "It hangs or is very slow, or a firewall drops the request.",
-        ),
-        _ if facts.reachable && !facts.readable && !facts.hidden_redirect => {
-            let advice = "It responds, but the browser hides the response. Make it respond to \
-                          OPTIONS with 204 and add these headers to every response, or use `fwit \
-                          gateway`:";
-            NodeStatusRow {
-                config_snippet: REQUIRED_CORS_HEADERS,
-                ..line(ColorTone::Bad, "CORS is missing", advice)
-            }
-        }
-        _ => {
-            let finding =
-                facts.findings().into_iter().find(|finding| finding.grade == FindingSeverity::Bad);
-            finding
-                .map(|finding| line(ColorTone::Bad, &finding.subject, &finding.advice))
-                .unwrap_or_default()
-        }
+            false => first,
+        };
+        Some(format!("{}: {problem}", join_with_and(names.collect())))
     }
 }
 
@@ -178,61 +183,20 @@ pub fn format_node_list(nodes: &[NodeDraft]) -> String {
     filled.map(entry).collect::<Vec<_>>().join(", ")
 }
 
-/// Replaces the nodes of a draft by those in a text: any list of addresses. Nodes that remain keep
-/// their names and their extra addresses.
-pub fn with_nodes_from_text(mut draft: PlanDraft, text: &str) -> PlanDraft {
-    let mut list = parse_address_list(text);
-    if list.is_empty() {
-        // For example `localhost`. The form reports what is wrong with it.
-        let tokens = text.split([',', ' ', '\n']).filter(|token| !token.is_empty());
-        list = tokens.map(|token| AddressListEntry { name: None, address: token.into() }).collect();
-    }
-    let before = std::mem::take(&mut draft.nodes);
-    for AddressListEntry { name, address } in list {
-        let same = before.iter().find(|node| node.url == address);
-        let new = || NodeDraft { url: address.clone(), ..NodeDraft::default() };
-        let mut node = same.cloned().unwrap_or_else(new);
-        node.name = name.unwrap_or(node.name);
-        if node.name.is_empty() || draft.nodes.iter().any(|other| other.name == node.name) {
-            node.name = next_unused_node_name(&draft);
-        }
-        draft.nodes.push(node);
-    }
-    draft
-}
-
 #[cfg(test)]
 mod tests {
-
-    use fwit_plan::plan::preset_plan;
-
     use super::*;
+    use crate::target::tests::target_with;
 
     #[test]
-    fn node_list_round_trips_and_keeps_node_settings() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        let all = "http://127.0.0.1:7101, http://127.0.0.1:7102, http://127.0.0.1:7103";
-        assert_eq!(format_node_list(&draft.nodes), all);
-        assert_eq!(with_nodes_from_text(draft.clone(), all).nodes, draft.nodes);
-        draft.nodes[1].name = "near".into();
-        draft.nodes[1].extra_addresses = "http://a.localhost:7102".into();
-        let fewer =
-            with_nodes_from_text(draft.clone(), "near=http://127.0.0.1:7102\n10.0.0.1:7101");
-        assert_eq!(fewer.nodes[0], draft.nodes[1]);
-        assert_eq!(format_node_list(&fewer.nodes), "near=http://127.0.0.1:7102, n1=10.0.0.1:7101");
-        assert_eq!(with_nodes_from_text(draft.clone(), "localhost").nodes[0].url, "localhost");
-        assert!(with_nodes_from_text(draft, " ").nodes.is_empty());
-    }
-
-    #[test]
-    fn each_failure_has_its_own_state_and_stale_results_are_ignored() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+    fn each_failure_has_its_own_line_and_stale_results_are_ignored() {
+        let draft = target_with("127.0.0.1:7101").draft;
         let url = BaseUrl::parse(&draft.nodes[0].url).unwrap();
         let mut probes = NodeProbeResults::default();
-        assert!(probes.node_status_rows(&draft).is_empty());
-        let first = probes.begin_probe(&url);
-        assert_eq!(probes.node_status_rows(&draft)[0].state, "asking…");
-        let dead = AddressProbeResult::default;
+        let first = probes.begin_probe("insi", &url);
+        assert_eq!(probes.node_labels(&draft)[0].status, "connecting…");
+        let dead =
+            || AddressProbeResult { page_is_loopback: true, ..AddressProbeResult::default() };
         let responding = |status| AddressProbeResult {
             reachable: true,
             readable: true,
@@ -240,22 +204,24 @@ mod tests {
             round_trip_us: Some(405_000),
             ..dead()
         };
-        for (facts, with_key, state) in [
-            (AddressProbeResult { protocol_fits: true, ..responding(200) }, false, "RTT 405 ms"),
-            (responding(401), false, "needs an API key"),
-            (responding(401), true, "refuses this API key"),
-            (responding(200), false, "another protocol"),
-            (AddressProbeResult { reachable: true, ..dead() }, false, "CORS is missing"),
-            (AddressProbeResult { waited_us: Some(1), ..dead() }, false, "no response"),
-            (dead(), false, "not reachable"),
+        for (facts, with_key, expected) in [
+            (AddressProbeResult { protocol_fits: true, ..responding(200) }, false, "405 ms"),
+            (AddressProbeResult { path: "/".into(), ..responding(403) }, true, "405 ms"),
+            (responding(401), false, "n1: An API key is needed"),
+            (responding(401), true, "is refused"),
+            (responding(200), false, "does not match the selected protocol"),
+            (AddressProbeResult { reachable: true, ..dead() }, false, "fwit serve --native"),
+            (dead(), false, "Start the local cluster"),
         ] {
-            let sequence = probes.begin_probe(&url);
-            probes.record_result(&url, sequence, with_key, facts);
-            probes.record_result(&url, first, false, responding(500));
-            assert_eq!(probes.node_status_rows(&draft)[0].state, state);
+            let sequence = probes.begin_probe("insi", &url);
+            probes.record_result("insi", &url, sequence, with_key, facts);
+            probes.record_result("insi", &url, first, false, responding(500));
+            let shown = probes
+                .describe_problem(&draft)
+                .unwrap_or(probes.node_labels(&draft)[0].status.clone());
+            assert!(shown.contains(expected), "{shown}");
         }
         assert_eq!(probes.node_names_in_state(&draft, NodeProbeState::Unusable), ["n1"]);
-        fwit_view_model::page::plan_form::use_simulated_cluster(&mut draft, "busy leader");
-        assert!(probes.node_names_in_state(&draft, NodeProbeState::Unusable).is_empty());
+        assert_eq!(probes.probe_state("etcd", &url), None);
     }
 }

@@ -147,6 +147,29 @@ pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestR
     })
 }
 
+/// A row's part in the load, or why it is off.
+pub fn describe_row_use(draft: &PlanDraft, file: &ProtocolFile, (role, index): RowId) -> String {
+    let spec = match (role, file.operations.get(index)) {
+        (RequestRole::Operation, Some(spec)) => spec,
+        (RequestRole::Teardown, _) => return "After the load".into(),
+        _ => return "Before the load".into(),
+    };
+    let weight_of =
+        |(_, weight): &(String, String)| weight.trim().parse::<f64>().unwrap_or_default();
+    let weight = draft.mix.iter().find(|(name, _)| *name == spec.name).map_or(0.0, weight_of);
+    if weight > 0.0 {
+        let share = 100.0 * weight / draft.mix.iter().map(weight_of).sum::<f64>();
+        return format!("{:.0} % of the load", share.max(1.0));
+    }
+    match (draft.to_plan(), &spec.off_by_default) {
+        (Ok(plan), _) if plan.operations_in_mix().any(|sent| sent.name == spec.name) => {
+            "Still sent when another request needs an ID.".into()
+        }
+        (_, Some(risk)) => format!("Off: it {risk}."),
+        _ => "Off".into(),
+    }
+}
+
 fn edit_protocol(draft: &mut PlanDraft, edit: impl FnOnce(&mut ProtocolFile)) {
     if let Some(mut file) = parse_draft_protocol(draft) {
         edit(&mut file);
@@ -351,16 +374,11 @@ fn edit_request(request: &mut RequestSpec, edit: RowEdit) {
 
 #[cfg(test)]
 mod tests {
-    use fwit_plan::plan::preset_plan;
-    use fwit_request_import::import_selected_operations;
-
     use super::*;
-    use crate::protocol::apply_import_to_draft;
+    use crate::target::tests::target_with;
 
     fn draft_from_curl(text: &str) -> PlanDraft {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        apply_import_to_draft(&mut draft, &import_selected_operations(text, &[]).unwrap());
-        draft
+        target_with(text).draft
     }
 
     /// Each row as text. The draft must be a valid plan.

@@ -68,7 +68,7 @@ impl ImportedCredentials {
     pub(super) fn new(text: &str) -> Option<ImportedCredentials> {
         let is_literal = !text.is_empty()
             && !text.contains("${")
-            && !text.contains(['…', '<', VARIABLE_MARKERS[0]]);
+            && !text.contains(['…', '•', '<', VARIABLE_MARKERS[0]]);
         is_literal.then(|| ImportedCredentials(text.into()))
     }
 

@@ -4,7 +4,7 @@
 use serde_json::{Map, Value};
 
 use super::urls::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
-use crate::notes::Notes;
+use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::edit::{edit_body_fields, strip_query, unused_pool_name, use_pool};
 use fwit_plan::protocol::existing_records_addressed_by;
 use fwit_plan::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
@@ -194,12 +194,13 @@ pub(super) fn note_operations_that_are_off(file: &mut ProtocolFile, notes: &mut 
             None => names_by_risk.push((risk.clone(), vec![name])),
         }
     }
-    notes.extend(names_by_risk.into_iter().map(|(risk, names)| {
-        format!(
+    for (risk, names) in names_by_risk {
+        let text = format!(
             "Weight 0, because it {risk}: {}. Check the request before you give it a weight.",
             names.join(", ")
-        )
-    }));
+        );
+        notes.add(NoteKind::AboutOperation, text);
+    }
 }
 
 fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {

@@ -10,6 +10,7 @@ mod graphql;
 mod har;
 mod har_responses;
 mod login;
+mod mask;
 mod multipart;
 mod notes;
 mod openapi;
@@ -39,6 +40,7 @@ use fwit_plan::protocol::is_request_placeholder;
 use fwit_plan::protocol::{HttpMethod, OperationKind};
 use fwit_plan::secret::is_secret_name;
 use fwit_plan::yaml;
+pub use mask::SECRET_MASK;
 pub use openapi::OperationChoice;
 pub use plain_urls::{TypedUrl, is_url, protocol_for_paths};
 use response_variables::{RESPONSE_VARIABLE_PREFIX, ResponseVariable};
@@ -70,22 +72,11 @@ pub struct ImportedProtocol {
     /// What was left out, and why: one sentence each.
     pub notes: Vec<String>,
     pub credentials: Option<ImportedCredentials>,
-    /// Those of the notes that ask for the credentials.
-    credential_notes: Vec<String>,
+    /// The notes without those about credentials and single operations, which the form shows itself.
+    pub notes_for_form: Vec<String>,
 }
 
 impl ImportedProtocol {
-    /// Takes the credentials, and replaces the notes that ask for them.
-    pub fn take_credentials(&mut self) -> Option<String> {
-        let credentials = self.credentials.take()?;
-        self.notes.retain(|note| !self.credential_notes.contains(note));
-        self.notes.insert(
-            0,
-            "The key or password is now in the field below, and not in the plan.".into(),
-        );
-        Some(credentials.0)
-    }
-
     /// The writes that a run would send. fwit can't know what they do, so the user has to look.
     pub fn describe_writes(&self) -> String {
         let is_on = |spec: &&OperationSpec| spec.default_weight() > 0;
@@ -359,7 +350,7 @@ fn build_protocol(
             "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
          that requests use different ones."
         );
-        notes.push_front(text);
+        notes.0.insert(0, (NoteKind::AboutOperation, text));
     }
     let credentials = match &login {
         Some(raw @ ImportedRequest { token: Some(token), .. }) => {
@@ -380,11 +371,14 @@ fn build_protocol(
     existing_records::note_operations_that_are_off(&mut file, &mut notes);
     request::merge_header_notes(&mut notes);
 
+    let all_notes = notes.texts();
+    notes.take(NoteKind::AsksForCredentials);
+    notes.take(NoteKind::AboutOperation);
     Ok(ImportedProtocol {
         file,
         nodes,
-        notes: notes.texts(),
-        credential_notes: notes.take(NoteKind::AsksForCredentials),
+        notes: all_notes,
+        notes_for_form: notes.texts(),
         credentials: credentials.filter(|_| !is_generated),
     })
 }

@@ -5,6 +5,8 @@
 pub(crate) enum NoteKind {
     AsksForCredentials,
     NewPlaceholder,
+    /// The form has a row for each operation instead.
+    AboutOperation,
     RemovedSecret,
     /// The text is only the header's name.
     OmittedHeader,

@@ -11,7 +11,7 @@ use fwit_analysis::experiment::view::{
     ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, PeriodView, ReportedVerdict,
     VariantComparison,
 };
-use fwit_analysis::experiment::{Experiment, RequiredPairs, STICKINESS_PATHS};
+use fwit_analysis::experiment::{Experiment, STICKINESS_PATHS};
 use fwit_analysis::judgement::caveat::Cause;
 use fwit_analysis::judgement::sentence::Headline;
 use fwit_chart::axis::ChartAxis;
@@ -241,18 +241,6 @@ pub fn describe_experiment_design(experiment: &Experiment) -> String {
         design.period_s,
         design.settle_s,
         crate::run::simulated::describe_experiment_duration(experiment)
-    )
-}
-
-/// The number of pairs that a metric needs: `7.6 % in read p50 with 12 pairs (at most 20)`.
-pub fn describe_required_pairs(p: &RequiredPairs) -> String {
-    let upper_bound =
-        if p.at_most > p.pairs { format!(" (at most {})", p.at_most) } else { String::new() };
-    format!(
-        "{} % in {} with {} pairs{upper_bound}",
-        format_three_significant_digits(p.effect * 100.0),
-        p.metric,
-        p.pairs
     )
 }
 

@@ -194,14 +194,14 @@ define_queries! {
     ListOperations {
         text: String,
     } -> Option<Vec<OperationChoice>>;
-    /// Create a protocol from curl commands, a HAR file or an OpenAPI document. The reply has the
-    /// new form, sentences that describe it, and the credentials in the text.
-    ImportProtocol {
-        draft_json: String,
+    /// Apply the text of the start screen's box to a `Target`. The reply is the JSON of the new
+    /// one and of an `AppliedText`.
+    ApplyText {
+        target_json: String,
         text: String,
         /// The chosen operations of an OpenAPI document.
         only: Vec<String>,
-    } -> (String, Vec<String>, Option<String>);
+    } -> String;
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
     ExportK6Script {
         plan_json: String,

@@ -3,8 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use fwit_analysis::experiment::read_experiment;
 use fwit_analysis::grouping::entry_path;
 use fwit_analysis::grouping::source_path;
+use fwit_page_forms::target::has_requests;
+use fwit_plan::text_encoding::decode_text_file;
+use fwit_view_model::library::groups::{RunGroup, add_group};
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};
@@ -33,6 +37,11 @@ use fwit_worker_protocol::{OpenedItem, OpenedRun};
 const UNKNOWN_FORMAT: &str = "fwit does not know this kind of file";
 /// Maximum number of files whose errors are shown individually.
 const MAX_ERRORS_SHOWN: usize = 5;
+/// A larger file is not read as a HAR file or an OpenAPI document.
+const MAX_REQUESTS_FILE_BYTES: u64 = 300_000_000;
+/// Begins the name of the folder in an exported library.
+const EXPORT_FOLDER: &str = "fwit-runs";
+
 /// The outcome of importing files.
 #[derive(Default)]
 pub struct ImportOutcome {
@@ -58,9 +67,16 @@ fn has_alternative_interpretations(run: &OpenedRun) -> bool {
     run.view.file.source.as_ref().is_some_and(|source| !source.readings.is_empty())
 }
 
+/// The text of a HAR file, an OpenAPI document or a script of curl commands.
+async fn read_requests(file: &InputFile) -> Option<String> {
+    let bytes = (file.size <= MAX_REQUESTS_FILE_BYTES).then_some(file)?.read_bytes().await.ok()?;
+    let text = decode_text_file(&bytes).ok()?;
+    has_requests(&text).then(|| text.into_owned())
+}
+
 impl PageActions {
     /// Imports files that the user picked, dropped or pasted. Runs are added to the library, and a
-    /// plan fills the form. An unreadable file shows an error and does not stop the others.
+    /// plan or requests fill the form. An unreadable file shows an error and does not stop the others.
     pub fn import_and_show(self, files: Vec<InputFile>) {
         if files.len() >= MAX_FOLDER_FILES {
             self.notices.show_error(format!(
@@ -69,6 +85,12 @@ impl PageActions {
         }
         leptos::task::spawn_local(async move {
             let mut opened = self.import_files(InputFile::bundle_by_run(&files), &[], &[]).await;
+            if let ([file], [], false) = (&files[..], &opened.routes[..], opened.cancelled)
+                && let Some(text) = read_requests(file).await
+            {
+                self.plan_form.open_requests_file(text);
+                return navigate_to(&Route::Plan(PlanPrefill::default()));
+            }
             // Separate files come in any order, so the oldest run of the first folder becomes the
             // baseline.
             if files.len() > 1 {
@@ -93,6 +115,13 @@ impl PageActions {
     /// Imports pasted text. If the runs of earlier texts, whose IDs are in `pasted`, are still
     /// shown, it is compared with them.
     pub fn import_pasted_text(self, text: &str, pasted: StoredValue<Vec<String>>) {
+        let is_for_box = ["curl ", "http://", "https://"]
+            .iter()
+            .any(|start| text.trim_start().starts_with(start));
+        if is_for_box && self.route.matches_untracked(|route| matches!(route, Route::Plan(_))) {
+            self.plan_form.type_text(text.into());
+            return self.plan_form.finish_text();
+        }
         let shown = run_ids_of(&self.route.get_untracked());
         let earlier = if shown == pasted.get_value() { shown } else { Vec::new() };
         let name = if earlier.is_empty() {
@@ -298,7 +327,7 @@ impl PageActions {
     fn report_import_outcome(self, outcome: ImportOutcome) -> Option<Route> {
         let ImportOutcome { routes, errors, cancelled, folders } = outcome;
         let is_library_export = routes.len() > MAX_COMPARED_RUNS
-            && folders.values().all(|folder| folder.starts_with("fwit-runs"));
+            && folders.values().all(|folder| folder.starts_with(EXPORT_FOLDER));
         if cancelled {
             self.notices
                 .show_success("The opening was cancelled. What was opened until then is in Runs.");
@@ -322,6 +351,7 @@ impl PageActions {
         let mut seen = BTreeSet::new();
         let mut distinct: Vec<Route> =
             routes.into_iter().filter(|route| seen.insert(route.to_string())).collect();
+        self.remember_folders(&distinct, &folders);
         let id =
             |route: &Route| if let Route::Result(id) = route { Some(id.clone()) } else { None };
         match distinct.iter().map(id).collect::<Option<Vec<String>>>() {
@@ -331,6 +361,24 @@ impl PageActions {
                 self.notices.show_success(format!("{} runs opened.", distinct.len()));
                 Some(Route::LIBRARY)
             }
+        }
+    }
+
+    /// The library lists the runs of each top-level folder as one row.
+    fn remember_folders(self, routes: &[Route], folders: &BTreeMap<String, String>) {
+        let mut by_folder = BTreeMap::<&str, Vec<String>>::new();
+        for route in routes {
+            let folder = folders
+                .get(&route.to_string())
+                .and_then(|path| path.split('/').find(|part| !part.is_empty()));
+            if let Some(folder) = folder.filter(|folder| !folder.starts_with(EXPORT_FOLDER)) {
+                by_folder.entry(folder).or_default().extend(run_ids_of(route));
+            }
+        }
+        for (folder, ids) in by_folder {
+            self.list.edit_groups(|groups| {
+                add_group(groups, RunGroup { folder: Some(folder.into()), ids, headline: None });
+            });
         }
     }
 
@@ -344,7 +392,7 @@ impl PageActions {
     }
 
     /// Opens and saves a run or experiment file, and returns its route. An experiment that has not
-    /// run yet fills the form instead.
+    /// run yet is set up instead.
     pub async fn open_fwit_file(self, name: &str, bytes: Vec<u8>) -> Result<Route, String> {
         self.save_imported_item(name, self.library.parse_file_in_worker(bytes).await?).await
     }
@@ -365,7 +413,9 @@ impl PageActions {
         if let LibraryItem::Experiment(experiment) = &item
             && experiment.view.ended.is_none()
         {
-            self.experiment_form.fill_from_json(self.plan_form, &experiment.json)?;
+            let (file, _) =
+                read_experiment(experiment.json.as_bytes()).map_err(|error| error.to_string())?;
+            self.set_up_experiment(&file);
             return Ok(Route::Experiment(None));
         }
         let id = item.id().to_string();

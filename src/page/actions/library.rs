@@ -34,7 +34,7 @@ impl PageActions {
                     };
                     if let Some(id) = ids.first() {
                         // This has no effect unless the list is shown.
-                        document::focus_when_rendered(&format!("delete-{id}"));
+                        document::focus_when_rendered(&format!("row-{id}"));
                     }
                 });
             });

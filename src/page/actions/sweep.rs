@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use fwit_analysis::sweep::{SweepRun, describe_full_store, is_finished_sweep_run};
 use fwit_plan::plan::serialization::plan_to_json;
+use fwit_view_model::library::groups::{RunGroup, add_group};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::messages::existing_records_warning;
 use fwit_worker_protocol::OpenedRun;
@@ -113,6 +114,11 @@ impl PageActions {
         {
             sweep.finished.push(run.clone());
         }
+        let mut ids =
+            Vec::from_iter(sweep.finished_runs().iter().map(|run| run.view.file.id.clone()));
+        self.list.edit_groups(|groups| {
+            add_group(groups, RunGroup { ids: ids.clone(), ..RunGroup::default() });
+        });
         let (done, planned) = (sweep.finished.len(), sweep.planned.len());
         let full_store = match outcome {
             Ok(LibraryItem::Run(run)) => describe_full_store(&run.view.file),
@@ -137,8 +143,6 @@ impl PageActions {
                 Err(_) => {}
             }
         }
-        let mut ids =
-            Vec::from_iter(sweep.finished_runs().iter().map(|run| run.view.file.id.clone()));
         if done > 1 {
             Some(Route::Compare(ids.into()))
         } else {

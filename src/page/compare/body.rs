@@ -21,6 +21,7 @@ use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::blocks::DocumentInteraction;
 use crate::page::components::{DropdownMenu, MenuItem};
+use crate::page::experiment::RepeatToConfirmButton;
 use crate::page::filter_bar::FilterBar;
 use crate::page::frame::{DocumentSource, FrameParts, render_frame};
 use crate::page::intervals::{
@@ -226,12 +227,11 @@ fn computation_status(
     }
 }
 
-/// Opens the experiment form with the runs' plans. `None` if a plan is unknown.
+/// `None` if the plan of a run is unknown.
 fn repeat_as_experiment_button(
     runs: &OpenedComparisonRuns,
     names: Memo<Vec<String>>,
 ) -> Option<impl IntoView + use<>> {
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let plan =
         |view: &RunView| validate_plan(&view.file.plan).ok().filter(|_| view.file.source.is_none());
     let plans: Vec<_> = runs
@@ -239,19 +239,10 @@ fn repeat_as_experiment_button(
         .map(|run| plan(&run.view))
         .collect::<Option<_>>()
         .filter(|_| runs.len() <= MAX_VARIANTS)?;
-    let open = move |_| {
-        let named: Vec<_> = names.get_untracked().into_iter().zip(plans.clone()).collect();
-        if let Some(file) = experiment_from_plans(&named) {
-            notices.ok_or_show_error(
-                actions.open_in_experiment_form(&fwit_plan::json::to_compact_string(&file)),
-            );
-        }
-    };
-    Some(view! {
-        <button type="button" class="button" title="An experiment that alternates between these settings" on:click=open>
-            "Repeat to confirm"
-        </button>
-    })
+    let experiment = Callback::new(move |()| {
+        experiment_from_plans(&Vec::from_iter(names.get_untracked().into_iter().zip(plans.clone())))
+    });
+    Some(view! { <RepeatToConfirmButton experiment /> })
 }
 
 fn run_views(runs: &OpenedComparisonRuns) -> Vec<&RunView> {

@@ -5,11 +5,10 @@ use leptos::prelude::*;
 use super::Icon;
 use crate::browser::files::InputFile;
 
-/// `accept` is a list of file extensions and types that the dialog shows by default.
 #[component]
 pub fn FilePicker(
     label: &'static str,
-    #[prop(optional)] accept: &'static str,
+    #[prop(optional)] about: &'static str,
     #[prop(optional)] multiple: bool,
     #[prop(optional)] folder: bool,
     #[prop(default = "button-quiet")] class: &'static str,
@@ -33,12 +32,12 @@ pub fn FilePicker(
                 }
             }
         >
-            <Icon name="up" />
-            {label}
+            {(!about.is_empty()).then(|| view! { <Icon name="down" /> })}
+            <span>{label}</span>
+            {(!about.is_empty()).then(|| view! { <small>{about}</small> })}
         </button>
         <input
             type="file"
-            accept=accept
             multiple=multiple
             prop:webkitdirectory=folder
             class="visually-hidden"

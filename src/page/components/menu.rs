@@ -76,13 +76,10 @@ pub fn MenuItem(
     label: &'static str,
     #[prop(optional, into)] about: String,
     #[prop(optional, into)] disabled: Signal<bool>,
-    /// For an action that has its own button in a wide window.
-    #[prop(optional)]
-    is_narrow_only: bool,
     on_click: impl Fn(leptos::ev::MouseEvent) + 'static,
 ) -> impl IntoView {
     view! {
-        <li class:narrow-only=is_narrow_only>
+        <li>
             <button type="button" class="menu-item" disabled=move || disabled.get() on:click=on_click>
                 <span>{label}</span>
                 {(!about.is_empty()).then(|| view! { <small>{about}</small> })}

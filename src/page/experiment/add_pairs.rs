@@ -6,8 +6,10 @@ use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, Popover, StatisticalMethodLink};
-use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
+use crate::page::plan_form::ApiKeyField;
+use crate::page::state::{EngineClient, EngineStatus, NoticeQueue};
 use fwit_analysis::experiment::view::ReportedVerdict;
+use fwit_plan::plan::{PlanDraft, validate_plan};
 use fwit_quantities::units::parse_decimal;
 use fwit_view_model::statistical_methods::POWER;
 use fwit_worker_protocol::OpenedExperiment;
@@ -22,7 +24,15 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let view = &opened.view;
     let engine = expect_context::<EngineClient>();
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
-    let plan_form = expect_context::<PlanFormState>();
+    let plans = view
+        .variants
+        .iter()
+        .filter_map(|variant| Some(&variant.run.as_ref()?.file.plan))
+        .chain([&view.plan]);
+    let drafts =
+        Vec::from_iter(plans.flat_map(validate_plan).map(|plan| PlanDraft::from_plan(&plan)));
+    let key_field =
+        (!view.is_simulated()).then(|| view! { <ApiKeyField drafts=Signal::stored(drafts) /> });
     let primary_metrics = || view.comparisons.iter().flat_map(|c| &c.primaries);
     let is_inconclusive = primary_metrics().any(|m| m.verdict == ReportedVerdict::Inconclusive);
     let needed =
@@ -35,9 +45,8 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let extend = move |extra_pairs: u32| {
         let id = id.get_value();
         leptos::task::spawn_local(async move {
-            let started = actions
-                .extend_experiment(&id, extra_pairs, plan_form.entered_api_key(), None, false)
-                .await;
+            let key = actions.api_key_for_experiment(&id).await;
+            let started = actions.extend_experiment(&id, extra_pairs, key, None, false).await;
             notices.ok_or_show_error(started);
         });
     };
@@ -72,7 +81,7 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
                 {is_extendable
                     .then(|| {
                         view! {
-                            <div class="field field-small">
+                            <div class="field">
                                 <label for="pairs-to-add">"Pairs to add"</label>
                                 <input
                                     id="pairs-to-add"
@@ -93,6 +102,7 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
                         }
                     })}
             </div>
+            {key_field}
             <p class="hint">
                 {if is_extendable {
                     "The order of periods was random, so pairs can be added after you have seen \

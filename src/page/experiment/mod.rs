@@ -1,24 +1,22 @@
 //! Experiment views: setup, progress and result.
 //!
-//! The base plan is always the one in the plan form. The rules of experiments are in
-//! `fwit_analysis::experiment` and the messages in `fwit_view_model::experiment`, with their tests.
+//! The rules of experiments are in `fwit_analysis::experiment` and the messages in `fwit_view_model::experiment`, with their tests.
 //! The views are tested in tests/e2e.
 
 mod add_pairs;
-mod design;
 mod progress;
 mod result;
 mod setup;
-mod variants;
 
 use leptos::prelude::*;
 
 use self::progress::RunningExperimentView;
 pub use self::result::ExperimentResultView;
-use self::setup::ExperimentSetupForm;
+use self::setup::ExperimentSetupView;
+pub use self::setup::RepeatToConfirmButton;
 use super::state::{EngineClient, EngineStatus};
 
-/// The form, or the progress of the current experiment.
+/// The set-up, or the progress of the current experiment.
 #[component]
 pub fn ExperimentSetupOrProgress() -> impl IntoView {
     let engine = expect_context::<EngineClient>();
@@ -29,7 +27,7 @@ pub fn ExperimentSetupOrProgress() -> impl IntoView {
         if is_running.get() {
             view! { <RunningExperimentView /> }.into_any()
         } else {
-            view! { <ExperimentSetupForm /> }.into_any()
+            view! { <ExperimentSetupView /> }.into_any()
         }
     }
 }

@@ -90,7 +90,7 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> i
     };
     let files = Callback::new(move |()| vec![for_report.json.clone()]);
     let open_form = move |json: &str| {
-        notices.ok_or_show_error(actions.open_in_experiment_form(json));
+        notices.ok_or_show_error(actions.open_experiment_setup(json));
     };
     let lighter = lighter.map(|(json, load)| view! {
         <button type="button" class="button" class:button-main=has_no_pairs on:click=move |_| open_form(&json)>

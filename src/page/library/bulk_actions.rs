@@ -1,11 +1,10 @@
-//! Actions on the selected runs, or on all runs.
+//! Actions on the selected runs.
 
 use leptos::prelude::*;
 
 use super::search::SEARCH_FIELD_ID;
 use crate::browser::document;
 use crate::page::actions::PageActions;
-use crate::page::components::Icon;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary, navigate_to};
 use fwit_view_model::library::labels;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
@@ -112,16 +111,12 @@ pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
         let next = visible_ids.with_untracked(|visible_ids| {
             list.selection.with_untracked(|c| c.focus_after_delete(visible_ids))
         });
-        let next = next.map_or_else(|| "main".to_string(), |id| format!("delete-{id}"));
+        let next = next.map_or_else(|| "main".to_string(), |id| format!("row-{id}"));
         document::try_focus(&next);
         actions.delete_with_undo(untrack(|| selected_cards(library, list)));
     };
     let export = move |_| {
-        let cards = match count.get_untracked() {
-            0 => library.cards.get_untracked().unwrap_or_default(),
-            _ => untrack(|| selected_cards(library, list)),
-        };
-        actions.export_as_zip(cards, list.export_progress);
+        actions.export_as_zip(untrack(|| selected_cards(library, list)), list.export_progress);
     };
     let (typed, notices) = (RwSignal::new(String::new()), expect_context::<NoticeQueue>());
     let tag = move |event: leptos::ev::SubmitEvent| {
@@ -152,42 +147,17 @@ pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
         })
     };
     view! {
-        <div class="row chosen-acts" class:chosen-some=move || { count.get() > 0 }>
-            <span role="status">
-                {move || if count.get() > 0 { selection_text() } else { String::new() }}
-            </span>
-            <Show when=move || { count.get() > 0 }>
-                <button type="button" class="button-quiet" on:click=clear_selection>
-                    "Clear selection"
-                </button>
-            </Show>
-            <span class="spacer"></span>
+        <div class="row chosen-acts">
+            {exporting}
+            <b role="status">{move || (count.get() > 0).then(selection_text)}</b>
             <Show when=move || { count.get() > 0 }>
                 <form class="row tag-all" on:submit=tag>
                     <input type="text" id="tag-all" aria-label="Tag for the chosen runs" placeholder="Tag" required prop:value=typed on:input:target=move |event| typed.set(event.target().value()) />
-                    <button class="button"><Icon name="tag" />"Add tag"</button>
+                    <button class="button-quiet">"Add tag"</button>
                 </form>
-            </Show>
-            {exporting}
-            <Show when=move || list.export_progress.with(Option::is_none)>
-                <button
-                    type="button"
-                    class="button"
-                    title="As one zip, which this page opens again, here or in another browser"
-                    on:click=export
-                >
-                    <Icon name="down" />
-                    {move || match count.get() {
-                        0 => "Export all".to_string(),
-                        n => format!("Export {n}"),
-                    }}
-                </button>
-            </Show>
-            <Show when=move || { count.get() > 0 }>
-                <button type="button" class="button" title="Can be undone" on:click=delete>
-                    <Icon name="trash" />
-                    {move || format!("Delete {}", count.get())}
-                </button>
+                <button type="button" class="button-quiet" on:click=export>"Export"</button>
+                <button type="button" class="button-quiet" title="Can be undone" on:click=delete>"Delete"</button>
+                <button type="button" class="button-quiet" on:click=clear_selection>"Clear selection"</button>
             </Show>
         </div>
     }

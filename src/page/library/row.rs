@@ -3,28 +3,36 @@
 use leptos::prelude::*;
 
 use crate::browser::document;
-use crate::browser::environment::{format_local_date, format_local_date_time};
+use crate::browser::environment::{format_local_date, format_local_date_time, now_rfc3339};
 use crate::page::actions::PageActions;
-use crate::page::components::{Badge, BadgeTone, Icon, RenameForm, SimulatedBadge};
+use crate::page::components::{Badge, BadgeTone, DropdownMenu, MenuItem, RenameForm};
 use crate::page::labels::TagButtons;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_quantities::units::format_three_significant_digits;
+use fwit_view_model::document::Headline;
+use fwit_view_model::document::frame_html::render_headline_text;
 use fwit_view_model::library::edit::LibraryEdit;
-use fwit_view_model::library::labels;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
 use fwit_view_model::number_format;
 use fwit_view_model::run::import_source::has_start_time;
 use fwit_view_model::run::messages;
 
-/// Returns the DOM id of an element in a run's row.
-fn row_element_id(prefix: &str, id: &str) -> String {
-    format!("{prefix}-{id}")
+/// The time for today's runs, and the date for others.
+pub(super) fn render_start_time(started_at: &str) -> impl IntoView + use<> {
+    let full =
+        if has_start_time(started_at) { format_local_date_time(started_at) } else { String::new() };
+    let (date, time) = full.split_once(' ').unwrap_or_default();
+    let short = if date == format_local_date(&now_rfc3339()) {
+        time.get(..5).unwrap_or(time)
+    } else {
+        date
+    };
+    view! { <span title=full.clone()>{short.to_string()}</span> }
 }
 
-/// Formats a run's start time, or a dash if its file has none.
-fn format_start_time(started_at: &str) -> String {
-    if has_start_time(started_at) { format_local_date_time(started_at) } else { "–".into() }
+pub(super) fn render_headline(text: String) -> impl IntoView {
+    view! { <span inner_html=render_headline_text(&Headline::new(text)).into_string()></span> }
 }
 
 #[component]
@@ -32,6 +40,9 @@ pub(super) fn LibraryRow(
     id: String,
     visible_ids: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
+    /// Whether it is in an expanded group.
+    #[prop(optional)]
+    is_child: bool,
 ) -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
@@ -54,7 +65,7 @@ pub(super) fn LibraryRow(
             let index = visible_ids.iter().position(|id| *id == card.id)?;
             visible_ids.get(index + 1).or_else(|| visible_ids.get(index.checked_sub(1)?)).cloned()
         });
-        if !next.is_some_and(|next| document::try_focus(&row_element_id("delete", &next))) {
+        if !next.is_some_and(|next| document::try_focus(&format!("row-{next}"))) {
             document::try_focus("main");
         }
         actions.delete_with_undo(vec![card]);
@@ -62,7 +73,7 @@ pub(super) fn LibraryRow(
     let renamed = Callback::new(move |new: Option<String>| {
         renaming.set(false);
         let id = key.get_value();
-        document::focus_when_rendered(&row_element_id("rename", &id));
+        document::focus_when_rendered(&format!("row-{id}"));
         let Some(name) = new else { return };
         leptos::task::spawn_local(async move {
             let edit = LibraryEdit { name: Some(name), ..LibraryEdit::default() };
@@ -84,10 +95,11 @@ pub(super) fn LibraryRow(
         }
     };
     view! {
-        <tr role="row" class:chosen=move || is_selected.get() on:keydown=on_keydown>
+        <tr role="row" class:is-child=is_child class:chosen=move || is_selected.get() on:keydown=on_keydown>
             <td class="choose" role="cell">
                 <input
                     type="checkbox"
+                    id=format!("row-{id}")
                     aria-label=move || format!("Choose {}", name.get())
                     prop:checked=move || is_selected.get()
                     on:click=move |event| {
@@ -108,129 +120,66 @@ pub(super) fn LibraryRow(
                         let label = format!("New name of {name}");
                         view! { <RenameForm name label done=renamed /> }.into_any()
                     } else {
-                        view! { <RunNameCell card /> }.into_any()
+                        card.get().map(render_name).into_any()
                     }
                 }}
             </th>
-            <RunMetricCells card />
+            {move || card.get().map(render_result_cells)}
             <td class="row-acts" role="cell">
-                <RowActionButton
-                    id=row_element_id("labels", &id)
-                    icon="tag"
-                    label=Signal::derive(move || format!("Tags and note of {}", name.get()))
-                    title="Tags and note"
-                    on_click=Callback::new(move |()| labelling.set(Some(key.get_value())))
-                />
-                <RowActionButton
-                    id=row_element_id("rename", &id)
-                    icon="pen"
-                    label=Signal::derive(move || format!("Rename {}", name.get()))
-                    title="Rename (F2)"
-                    on_click=Callback::new(move |()| renaming.set(true))
-                />
-                <RowActionButton
-                    id=row_element_id("delete", &id)
-                    icon="trash"
-                    label=Signal::derive(move || format!("Delete {}", name.get()))
-                    title="Delete; can be undone"
-                    on_click=Callback::new(move |()| delete())
-                />
+                <DropdownMenu label="Rename, tag or delete" is_compact=true>
+                    <MenuItem label="Rename" on_click=move |_| renaming.set(true) />
+                    <MenuItem label="Tags and note" on_click=move |_| labelling.set(Some(key.get_value())) />
+                    <MenuItem label="Delete" on_click=move |_| delete() />
+                </DropdownMenu>
             </td>
         </tr>
     }
 }
 
-/// The run's name with its badges, tags, headline and note.
-#[component]
-fn RunNameCell(card: Memo<Option<LibraryCard>>) -> impl IntoView {
-    let text = move |get: fn(&LibraryCard) -> String| {
-        Memo::new(move |_| card.with(|c| c.as_ref().map(get).unwrap_or_default()))
-    };
-    let name = text(|c| c.name.clone());
-    let line = move |class: &'static str, text: Memo<String>| {
-        move || (!text.read().is_empty()).then(|| view! { <p class=class title=text>{text}</p> })
-    };
-    let tags = Memo::new(move |_| {
-        card.with(|c| c.as_ref().map(|c| c.labels.tags.clone()).unwrap_or_default())
+/// The run's name, its kind and its tags.
+fn render_name(card: LibraryCard) -> impl IntoView {
+    let is_run = card.kind == LibraryCardKind::Run;
+    let href = format!("#/{}/{}", if is_run { "run" } else { "experiment" }, card.id);
+    let kinds = [
+        (!is_run, "experiment"),
+        (!card.tool.is_empty(), &card.tool),
+        (card.simulated, "simulated"),
+        (card.ended != RunEndReason::Completed, messages::end_reason_label(card.ended)),
+    ];
+    let kinds =
+        Vec::from_iter(kinds.into_iter().filter_map(|(applies, word)| applies.then_some(word)))
+            .join(", ");
+    let expiry = (!card.expires_at.is_empty()).then(|| {
+        view! { <Badge text=format!("will be deleted on {}", format_local_date(&card.expires_at)) tone=BadgeTone::Warn /> }
     });
-    let href = text(|c| {
-        let route_prefix = if c.kind == LibraryCardKind::Run { "run" } else { "experiment" };
-        format!("#/{route_prefix}/{}", c.id)
-    });
-    let badges = move || {
-        card.with(|c| {
-            c.as_ref().map(|c| {
-                let kind =
-                    (c.kind == LibraryCardKind::Experiment).then(|| view! { <Badge text="experiment" /> });
-                let simulated = c.simulated.then(|| view! { <SimulatedBadge /> });
-                let tool = (!c.tool.is_empty()).then(|| view! { <Badge text=c.tool.clone() /> });
-                let ended = (c.ended != RunEndReason::Completed)
-                    .then(|| view! { <Badge text=messages::end_reason_label(c.ended) tone=BadgeTone::Warn /> });
-                let warnings =
-                    (c.warning_count > 0).then(|| view! { <Badge text="warnings" tone=BadgeTone::Warn /> });
-                let expiry = (!c.expires_at.is_empty()).then(|| {
-                    let text = format!("will be deleted on {}", format_local_date(&c.expires_at));
-                    view! { <Badge text tone=BadgeTone::Warn /> }
-                });
-                (kind, tool, simulated, ended, expiry, warnings)
-            })
-        })
-    };
     view! {
-        <a href=href title=move || name.get()>
-            {name}
-        </a>
-        {badges}
-        <TagButtons tags=tags />
-        {line("row-answer", text(|c| c.headline.clone()))}
-        {line("row-note", text(|c| c.labels.note.clone()))}
+        <a href=href title=card.name.clone()>{card.name.clone()}</a>
+        " "<small>{kinds}</small>
+        {expiry}
+        <TagButtons tags=card.labels.tags />
     }
 }
 
-/// The cells for the start time, the plan and the metrics.
-#[component]
-fn RunMetricCells(card: Memo<Option<LibraryCard>>) -> impl IntoView {
-    let text = move |get: fn(&LibraryCard) -> String| {
-        Memo::new(move |_| card.with(|c| c.as_ref().map(get).unwrap_or_default()))
+/// The headline with the note, the numbers of a single run, and the time.
+fn render_result_cells(card: LibraryCard) -> impl IntoView {
+    let is_run = card.kind == LibraryCardKind::Run;
+    let number = move |label, text: Option<String>| {
+        view! { <td class="number" role="cell" data-label=label>{is_run.then(|| text.unwrap_or("–".into()))}</td> }
     };
-    fn format_percentile_ms(us: Option<u64>) -> String {
-        us.map_or_else(|| "–".to_string(), |us| number_format::format_ms(us as f64))
-    }
-    let plan = text(labels::card_plan_summary);
-    let has_errors = Memo::new(move |_| card.with(|c| c.as_ref().is_some_and(|c| c.errors > 0)));
+    let errors = match card.errors {
+        0 => "0".into(),
+        _ => format_three_significant_digits(100.0 * card.error_share),
+    };
+    let note = (!card.labels.note.is_empty()).then(|| view! { <p class="row-note" title=card.labels.note.clone()>{card.labels.note.clone()}</p> });
     view! {
-        <td class="when" role="cell">{text(|c| format_start_time(&c.started_at))}</td>
-        <td class="name run-plan" role="cell" title=move || plan.get()>{plan}</td>
-        <td class="number" role="cell" data-label="per second">
-            {text(|c| if c.measured_s > 0.0 { format_three_significant_digits(c.rate_per_s) } else { "–".into() })}
+        <td class="row-answer" role="cell">
+            {render_headline(card.headline)}
+            {(card.warning_count > 0).then(|| view! { <span class="has-caveats" role="img" aria-label="has warnings" title="Has warnings"></span> })}
+            {note}
         </td>
-        <td class="number" role="cell" data-label="p50 ms">{text(|c| format_percentile_ms(c.p50_us))}</td>
-        <td class="number" role="cell" data-label="p99 ms">{text(|c| format_percentile_ms(c.p99_us))}</td>
-        <td class="number" role="cell" data-label="errors" class:wrong=move || has_errors.get()>
-            {text(labels::card_errors_label)}
-        </td>
-        <td class="number size" role="cell">{text(|c| number_format::format_bytes(c.bytes))}</td>
-    }
-}
-
-#[component]
-fn RowActionButton(
-    id: String,
-    icon: &'static str,
-    label: Signal<String>,
-    title: &'static str,
-    on_click: Callback<()>,
-) -> impl IntoView {
-    view! {
-        <button
-            type="button"
-            class="button-icon"
-            id=id
-            aria-label=move || label.get()
-            title=title
-            on:click=move |_| on_click.run(())
-        >
-            <Icon name=icon />
-        </button>
+        {number("per second", (card.measured_s > 0.0).then(|| format_three_significant_digits(card.rate_per_s)))}
+        {number("p50, ms", card.p50_us.map(|us| number_format::format_ms(us as f64)))}
+        {number("errors, %", Some(errors))}
+        <td class="when" role="cell">{render_start_time(&card.started_at)}</td>
     }
 }

@@ -1,21 +1,15 @@
-//! The library's search field and result count. The query is stored in the URL.
+//! The library's search field. The query is stored in the URL.
 
 use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::state::{CurrentRoute, navigate_to};
-use fwit_view_model::library::labels;
 use fwit_view_model::page::route::Route;
 
 pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
 
-/// The search field, and the number of visible runs.
 #[component]
-pub(super) fn LibrarySearchBar(
-    search: Memo<String>,
-    visible_ids: Memo<Vec<String>>,
-    count: Memo<Option<usize>>,
-) -> impl IntoView {
+pub(super) fn LibrarySearchBar(search: Memo<String>) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     // Typing creates no entries in the browser's history.
     let set_query = move |text: String| route.replace_route(Route::Library(text));
@@ -25,18 +19,14 @@ pub(super) fn LibrarySearchBar(
             set_query(String::new());
         }
     };
-    let count_text = move || {
-        let visible = visible_ids.with(Vec::len);
-        labels::visible_count_label(visible, count.get().unwrap_or_default())
-    };
     view! {
         <form class="search" role="search" on:submit=|event| event.prevent_default()>
             <input
                 type="search"
                 id=SEARCH_FIELD_ID
                 aria-label="Search runs"
-                aria-describedby="runs-search-hint"
-                placeholder="Search  ( / )"
+                placeholder="Search, or try tag:demo"
+                title="Filters: tag:x, tool:k6, is:experiment, is:simulated, is:doubtful"
                 autocomplete="off"
                 spellcheck="false"
                 maxlength="500"
@@ -44,14 +34,6 @@ pub(super) fn LibrarySearchBar(
                 on:input:target=move |event| set_query(event.target().value())
                 on:keydown=escape
             />
-            <p class="search-count" role="status">
-                {count_text}
-            </p>
-            <p class="hint" id="runs-search-hint">
-                "Name, tag, note, tool, node. Filters: "<code>"tag:x"</code>", "
-                <code>"tool:k6"</code>", "<code>"is:experiment"</code>", "
-                <code>"is:simulated"</code>", "<code>"is:doubtful"</code>
-            </p>
         </form>
     }
 }

@@ -1,56 +1,34 @@
-//! Shows how much storage the runs use, and whether it is persistent.
+//! Whether the browser keeps the runs, and the menu item that asks it to.
 
+use fwit_view_model::library::labels;
 use leptos::prelude::*;
 
 use crate::browser::{document, storage_quota};
-use crate::page::state::{NoticeQueue, RunLibrary};
-use fwit_view_model::library::labels::{self, BrowserStorageInfo};
+use crate::page::components::MenuItem;
+use crate::page::state::NoticeQueue;
 
-/// The storage usage, and a button that requests persistent storage.
 #[component]
-pub(super) fn StorageUsagePanel() -> impl IntoView {
-    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
-    let state = RwSignal::new(BrowserStorageInfo::default());
-    // Refresh the usage whenever the saved runs change.
-    Effect::new(move |_| {
-        library.cards.track();
-        leptos::task::spawn_local(async move {
-            let (usage, quota) = storage_quota::estimate_usage_and_quota().await;
-            let persistent = storage_quota::is_persistent().await;
-            // The view may no longer exist.
-            state.try_set(BrowserStorageInfo { usage, quota, persistent });
-        });
+pub(super) fn StorageItem() -> impl IntoView {
+    let notices = expect_context::<NoticeQueue>();
+    let is_persistent = RwSignal::new(None);
+    leptos::task::spawn_local(async move {
+        // The view may no longer exist.
+        is_persistent.try_set(storage_quota::is_persistent().await);
     });
     let request_persistence = move |_| {
         leptos::task::spawn_local(async move {
             let granted = storage_quota::request_persistence().await;
             let message = labels::persistence_request_message(granted);
-            if granted == Some(true) {
-                notices.show_success(message);
-            } else {
-                notices.show_error(message);
+            match granted {
+                Some(true) => notices.show_success(message),
+                _ => notices.show_error(message),
             }
-            if granted.is_some() {
-                state.try_update(|state| state.persistent = granted);
-            }
+            is_persistent.try_set(granted);
         });
     };
-    let usage_text = move || {
-        let storage = state.get();
-        library.cards.with(|cards| {
-            labels::describe_storage_usage(cards.as_deref().unwrap_or_default(), storage)
-        })
-    };
-    view! {
-        <section class="storage hint" aria-label="Storage">
-            <p>
-                {usage_text} " " {move || labels::describe_storage_persistence(state.get(), document::is_secure_context())}
-            </p>
-            <Show when=move || state.get().persistent == Some(false)>
-                <button type="button" class="button" on:click=request_persistence>
-                    "Protect saved runs"
-                </button>
-            </Show>
-        </section>
+    move || {
+        let state = is_persistent.get();
+        let about = labels::describe_storage_persistence(state, document::is_secure_context());
+        view! { <MenuItem label="Protect saved runs" about disabled=state != Some(false) on_click=request_persistence /> }
     }
 }

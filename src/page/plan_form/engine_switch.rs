@@ -22,7 +22,7 @@ pub fn EngineSwitch(form: PlanFormState) -> impl IntoView {
     };
     view! {
         <Show when=move || engine.native.read().is_some() && !form.draft.read().is_simulated()>
-            <div class="filter-bar" inert=move || engine.status.read().is_busy()>
+            <div class="field" inert=move || engine.status.read().is_busy()>
                 <span aria-hidden="true">"Send from"</span>
                 <RadioSwitch
                     name="engine"

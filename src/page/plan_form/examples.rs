@@ -2,30 +2,50 @@
 //! the form.
 
 use fwit_analysis::sweep::{Setting, plan_sweep};
+use fwit_page_forms::load::plan_capacity_search;
+use fwit_plan::plan::{Plan, preset_plan};
+use fwit_quantities::units::Micros;
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
-use crate::page::state::{NoticeQueue, RunStartOptions};
-use fwit_analysis::experiment::{Experiment, stickiness_experiment};
-use fwit_engine::load::capacity::{CapacityOptions, DEFAULT_SEARCH_DURATION};
-use fwit_plan::plan::{Plan, preset_plan};
-use fwit_quantities::units::Micros;
+use crate::page::components::FilePicker;
 
-type StartExampleFn = fn(PageActions, Plan) -> Result<(), String>;
-
-/// Each example's question, its simulation preset, and the function that starts it.
-const EXAMPLES: [(&str, &str, StartExampleFn); 5] = [
-    ("What does a distant leader cost?", "three regions", start_near_and_far_leader),
-    ("Should clients stick to the leader?", "three regions", start_example_experiment),
-    ("At what load does stickiness stop paying?", "busy leader", start_example_sweep),
-    ("How much load does a cluster sustain?", "busy leader", start_example_capacity_search),
-    ("Does this database lose values?", "loses values", start_example_run),
-];
-
-fn start_example_run(actions: PageActions, mut plan: Plan) -> Result<(), String> {
-    plan.load.duration = Micros::from_secs(60.0);
-    actions.start_run(plan, None, None, false)
+struct Example {
+    question: &'static str,
+    cluster: &'static str,
+    start: fn(PageActions, Plan) -> Result<(), String>,
+    /// A sketch of its chart: the CSS class and the points of each line, within 100 × 40.
+    lines: [(&'static str, &'static str); 2],
 }
+
+static EXAMPLES: [Example; 3] = [
+    Example {
+        question: "What does a distant leader cost?",
+        cluster: "three regions",
+        start: start_near_and_far_leader,
+        lines: [
+            ("series-2", "0,10 12,8 25,11 37,9 50,10 62,7 75,10 88,9 100,10"),
+            ("series-1", "0,34 12,31 25,35 37,33 50,30 62,35 75,33 88,34 100,32"),
+        ],
+    },
+    Example {
+        question: "At what load does stickiness stop paying?",
+        cluster: "busy leader",
+        start: start_example_sweep,
+        lines: [
+            ("series-1", "0,36 25,36 50,33 75,24 100,2"),
+            ("series-2", "0,38 25,38 50,38 75,37 100,38"),
+        ],
+    },
+    Example {
+        question: "How much load does a cluster sustain?",
+        cluster: "busy leader",
+        start: |actions, plan| {
+            actions.start_load(plan_capacity_search(plan, "cluster.p99 < 100ms", "")?, None)
+        },
+        lines: [("limit", "0,16 100,16"), ("series-1", "0,38 30,37 55,35 72,31 83,23 90,12 94,1")],
+    },
+];
 
 /// Compares the preset, whose first node leads, with the same cluster led by its last node.
 fn start_near_and_far_leader(actions: PageActions, mut plan: Plan) -> Result<(), String> {
@@ -51,49 +71,30 @@ fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), Strin
     )
 }
 
-fn start_example_experiment(actions: PageActions, plan: Plan) -> Result<(), String> {
-    let mut file = stickiness_experiment(&plan);
-    // Sticky comes first, so that it has the colour that it has in comparisons of runs.
-    file.variants.reverse();
-    let experiment = Experiment::from_file(&file);
-    let experiment =
-        experiment.map_err(|all| all.iter().map(ToString::to_string).collect::<String>())?;
-    actions.start_experiment(&experiment, None, None, false)
-}
-
-fn start_example_capacity_search(actions: PageActions, plan: Plan) -> Result<(), String> {
-    let question = CapacityOptions {
-        limit: "cluster.p99 < 100ms".into(),
-        at_most: None,
-        length: DEFAULT_SEARCH_DURATION,
-    };
-    let (plan, search) = question.prepare_search(plan)?;
-    let capacity = Some(CapacityOptions { at_most: Some(search.max_rate()), ..question });
-    actions.start_run_with_options(
-        RunStartOptions { capacity, ..RunStartOptions::default() },
-        plan,
-        None,
-        None,
-        false,
-    )
-}
-
 #[component]
-pub fn ExamplesPanel() -> impl IntoView {
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
-    let button = move |(question, cluster, start): (&'static str, &'static str, StartExampleFn)| {
-        let on_click = move |_| {
-            if let Some(plan) = preset_plan(cluster) {
-                notices.ok_or_show_error(start(actions, Plan { name: question.into(), ..plan }));
+pub fn Examples() -> impl IntoView {
+    let actions = expect_context::<PageActions>();
+    let card = move |example: &'static Example| {
+        let start = move |_| {
+            if let Some(plan) = preset_plan(example.cluster) {
+                actions.notices.ok_or_show_error((example.start)(actions, plan));
             }
         };
-        view! { <button type="button" class="button" on:click=on_click>{question}</button> }
+        view! {
+            <button type="button" class="example" on:click=start>
+                <svg viewBox="0 0 100 40" preserveAspectRatio="none" aria-hidden="true">
+                    {example.lines.map(|(class, points)| view! { <polyline class=class points=points /> })}
+                </svg>
+                {example.question}
+            </button>
+        }
     };
     view! {
-        <aside class="panel examples" aria-labelledby="examples-title">
-            <h2 id="examples-title">"Try a simulated cluster"</h2>
-            <p class="hint">"Each example takes seconds and sends nothing."</p>
-            {EXAMPLES.map(button)}
-        </aside>
+        <div class="examples">
+            <h2>"Try an example "<span>"simulated, nothing is sent"</span></h2>
+            {EXAMPLES.each_ref().map(card)}
+            <h2>"Compare saved results"</h2>
+            <FilePicker label="Drop files or a folder" about="fwit, k6, wrk, JMeter…" multiple=true class="example drop-card" on_files=move |files| actions.import_and_show(files) />
+        </div>
     }
 }

@@ -1,5 +1,6 @@
 //! Form fields with a label, hint, unit and validation messages.
 
+use fwit_view_model::page::plan_form::control_id;
 use leptos::prelude::*;
 
 use crate::page::state::FormValidation;
@@ -14,7 +15,7 @@ struct FieldIdAndErrors {
 impl FieldIdAndErrors {
     fn new(form: FormValidation, field: Signal<String>) -> FieldIdAndErrors {
         FieldIdAndErrors {
-            id: Memo::new(move |_| form.field_dom_id(&field.get())),
+            id: Memo::new(move |_| control_id(&field.get())),
             messages: Memo::new(move |_| form.visible_problem_messages(&field.get())),
         }
     }
@@ -77,27 +78,17 @@ pub fn TextField(
     /// The kind of keyboard on phones: `numeric`, `decimal`, `url`.
     #[prop(default = "text")]
     keyboard: &'static str,
-    /// Shown while the field is empty.
-    #[prop(optional, into)]
-    placeholder: Signal<String>,
-    /// The group that the field belongs to, for screen readers.
-    #[prop(optional, into)]
-    owner: String,
-    /// CSS classes; `field-wide` and `field-small` change its width.
-    #[prop(default = "field")]
-    class: &'static str,
 ) -> impl IntoView {
     let parts = FieldIdAndErrors::new(form, field);
     let has_hint = !hint.is_empty();
     view! {
-        <div class=class class:field-wrong=move || parts.aria_invalid().is_some()>
-            <label for=move || parts.id.get()>{screen_reader_prefix(owner)} {label}</label>
+        <div class="field" class:field-wrong=move || parts.aria_invalid().is_some()>
+            <label for=move || parts.id.get()>{label}</label>
             <span class="field-box">
                 <input
                     type="text"
                     id=move || parts.id.get()
                     inputmode=keyboard
-                    placeholder=move || placeholder.get()
                     spellcheck="false"
                     autocapitalize="off"
                     aria-invalid=move || parts.aria_invalid()
@@ -123,53 +114,25 @@ fn render_field_hint(parts: FieldIdAndErrors, hint: impl IntoView) -> impl IntoV
     }
 }
 
-fn screen_reader_prefix(group: String) -> Option<impl IntoView> {
-    (!group.is_empty())
-        .then(|| view! { <span class="visually-hidden">{format!("{group}, ")}</span> })
-}
-
 /// A drop-down field.
 #[component]
 pub fn SelectField(
-    #[prop(into)] form: FormValidation,
-    #[prop(into)] field: Signal<String>,
-    #[prop(into)] label: String,
-    #[prop(optional, into)] owner: String,
+    field: &'static str,
+    label: &'static str,
     /// Values and their labels.
-    #[prop(into)]
-    options: Signal<Vec<(String, String)>>,
-    #[prop(into)] value: Signal<String>,
+    options: &'static [(&'static str, &'static str)],
+    value: Signal<String>,
     #[prop(into)] set: Callback<String>,
 ) -> impl IntoView {
-    let parts = FieldIdAndErrors::new(form, field);
-    let options = move || {
-        let options = options.get().into_iter();
-        options
-            .map(|(option, option_label)| {
-                let chosen = option.clone();
-                view! {
-                    <option value=option prop:selected=move || value.with(|v| *v == chosen)>
-                        {option_label}
-                    </option>
-                }
-            })
-            .collect_view()
+    let option = move |&(option, label): &(&'static str, &'static str)| {
+        view! { <option value=option prop:selected=move || value.get() == option>{label}</option> }
     };
     view! {
-        <div class="field" class:field-wrong=move || parts.aria_invalid().is_some()>
-            <label for=move || parts.id.get()>{screen_reader_prefix(owner)} {label}</label>
-            <select
-                id=move || parts.id.get()
-                aria-invalid=move || parts.aria_invalid()
-                aria-describedby=move || parts.aria_described_by(false)
-                on:change:target=move |event| {
-                    set.run(event.target().value());
-                    mark_field_touched(form, field);
-                }
-            >
-                {options}
+        <div class="field">
+            <label for=control_id(field)>{label}</label>
+            <select id=control_id(field) on:change:target=move |event| set.run(event.target().value())>
+                {options.iter().map(option).collect_view()}
             </select>
-            <FieldErrors parts />
         </div>
     }
 }
@@ -180,7 +143,6 @@ pub fn TextAreaField(
     #[prop(into)] form: FormValidation,
     #[prop(into)] field: Signal<String>,
     #[prop(into)] label: String,
-    #[prop(optional, into)] owner: String,
     #[prop(into)] value: Signal<String>,
     #[prop(into)] set: Callback<String>,
     #[prop(optional)] hint: &'static str,
@@ -188,8 +150,8 @@ pub fn TextAreaField(
     let parts = FieldIdAndErrors::new(form, field);
     let has_hint = !hint.is_empty();
     view! {
-        <div class="field field-wide" class:field-wrong=move || parts.aria_invalid().is_some()>
-            <label for=move || parts.id.get()>{screen_reader_prefix(owner)} {label}</label>
+        <div class="field" class:field-wrong=move || parts.aria_invalid().is_some()>
+            <label for=move || parts.id.get()>{label}</label>
             <textarea
                 id=move || parts.id.get()
                 rows="3"

@@ -89,9 +89,8 @@ pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
 
 /// Triggers the browser's permission prompt if necessary, and waits for the user's decision. If the
 /// browser blocks the nodes, shows a notice and returns `false`.
-pub async fn ensure_network_access(form: PlanFormState, notices: NoticeQueue) -> bool {
-    let evaluate =
-        |permissions| form.draft.with_untracked(|d| evaluate_reachability(d, permissions));
+pub async fn ensure_network_access(draft: &PlanDraft, notices: NoticeQueue) -> bool {
+    let evaluate = |permissions| evaluate_reachability(draft, permissions);
     if evaluate(ALL_PERMISSIONS_PROMPT) == ReachabilityReport::default() {
         return true;
     }

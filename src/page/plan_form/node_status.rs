@@ -1,7 +1,7 @@
 //! Probes the status of the form's nodes.
 //!
-//! The API key is sent only when the user types it or presses a button. It therefore never goes to
-//! a half-typed address, or to one that a link has put into the form.
+//! A probe is the protocol's status request, and never one of the user's requests. It has the API
+//! key only if that was entered for these nodes.
 
 use futures_channel::oneshot;
 use futures_util::future::join_all;
@@ -10,7 +10,7 @@ use leptos::prelude::*;
 
 use super::extra_addresses::PROBE_DEBOUNCE;
 use crate::browser::document;
-use crate::page::state::{EngineClient, EngineStatus, PlanFormState};
+use crate::page::state::{BoxStatus, EngineClient, EngineStatus, PlanFormState};
 use fwit_engine::diagnostics::connection_check::AddressProbeResult;
 use fwit_page_forms::node_list::NodeProbeState;
 use fwit_plan::plan::{NodeConfig, PlanDraft, serialization};
@@ -22,12 +22,12 @@ use fwit_worker_protocol::IdentifyNode;
 pub fn probe_nodes(
     form: PlanFormState,
     engine: EngineClient,
-    api_key: Option<String>,
+    draft: &PlanDraft,
     should_probe: fn(Option<NodeProbeState>) -> bool,
-) -> impl Future {
+) -> impl Future + use<> {
     let mut completions = Vec::new();
-    let plan = form.draft.with_untracked(PlanDraft::to_plan).ok();
-    let plan = plan.filter(|plan| {
+    let api_key = form.credentials.read_untracked().key_for(std::slice::from_ref(draft));
+    let plan = draft.to_plan().ok().filter(|plan| {
         plan.cluster.sim.is_none() && !engine.status.with_untracked(EngineStatus::is_busy)
     });
     let Some(mut plan) = plan else { return join_all(completions) };
@@ -35,11 +35,12 @@ pub fn probe_nodes(
     plan.chaos.clear();
     let is_native = engine.runs_natively(&plan);
     for node in std::mem::take(&mut plan.cluster.nodes) {
-        let (url, with_key) = (node.url.clone(), api_key.is_some());
-        if !should_probe(form.node_statuses.read_untracked().probe_state(&url)) {
+        let (url, with_key, protocol) =
+            (node.url.clone(), api_key.is_some(), draft.protocol.clone());
+        if !should_probe(form.node_statuses.read_untracked().probe_state(&protocol, &url)) {
             continue;
         }
-        let probe_id = form.node_statuses.write().begin_probe(&url);
+        let probe_id = form.node_statuses.write().begin_probe(&protocol, &url);
         plan.cluster.nodes = vec![NodeConfig { extra_addresses: Vec::new(), ..node }];
         let (done, is_done) = oneshot::channel();
         completions.push(is_done);
@@ -58,6 +59,7 @@ pub fn probe_nodes(
                     }),
                 };
                 form.node_statuses.write().record_result(
+                    &protocol,
                     &url,
                     probe_id,
                     with_key,
@@ -75,30 +77,18 @@ pub fn probe_nodes(
 pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
     let inputs = Memo::new(move |_| {
         let draft = form.draft.read();
-        let urls: Vec<String> = draft.nodes.iter().map(|node| node.url.clone()).collect();
-        (
-            form.api_key.get(),
-            form.may_probe.get(),
-            urls,
-            draft.protocol.clone(),
-            draft.custom.clone(),
-            draft.native.is_some(),
-        )
+        let urls = Vec::from_iter(draft.nodes.iter().map(|node| node.url.clone()));
+        let protocol = (draft.protocol.clone(), draft.custom.clone(), draft.native.is_some());
+        // Another item of the protocol menu is not applied at once.
+        let may_probe = form.may_probe.get() && form.target.status.get() == BoxStatus::Applied;
+        may_probe.then(|| (form.credentials.get(), urls, protocol))
     });
     let timer = StoredValue::new_local(None);
-    Effect::new(move |old_key: Option<String>| {
-        let (key, may_probe, ..) = inputs.get();
-        let is_new_key = old_key.is_some_and(|old| old != key);
-        let on_debounced = move || match form.entered_api_key() {
-            Some(_) if !is_new_key => {
-                drop(probe_nodes(form, engine, None, |state| state.is_none()));
-            }
-            key => drop(probe_nodes(form, engine, key, |_| true)),
-        };
+    Effect::new(move |_| {
+        let probe = move || drop(probe_nodes(form, engine, &form.draft.get_untracked(), |_| true));
         timer.set_value(
-            may_probe.then(|| Timeout::new(PROBE_DEBOUNCE.as_millis() as u32, on_debounced)),
+            inputs.read().is_some().then(|| Timeout::new(PROBE_DEBOUNCE.as_millis() as u32, probe)),
         );
-        key
     });
     let focus_listener = window_event_listener(leptos::ev::focus, move |_| {
         // On a hosted page, probing an unresponsive node could repeat a permission prompt that the
@@ -108,8 +98,8 @@ pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
                 state == NodeProbeState::Ready || is_loopback_host(&document::page_host_and_port())
             })
         };
-        if form.entered_api_key().is_none() && form.may_probe.get_untracked() {
-            drop(probe_nodes(form, engine, None, should_probe));
+        if form.may_probe.get_untracked() {
+            drop(probe_nodes(form, engine, &form.draft.get_untracked(), should_probe));
         }
     });
     on_cleanup(move || focus_listener.remove());

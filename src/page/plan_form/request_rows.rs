@@ -1,15 +1,15 @@
 //! The requests of an HTTP API as editable rows.
 
 use fwit_page_forms::request_rows::{
-    RequestRole, RequestRow, RowEdit, RowId, add_row, edit_row, parse_draft_protocol, request_row,
-    row_field_prefix, row_ids,
+    RequestRole, RequestRow, RowEdit, RowId, add_row, describe_row_use, edit_row,
+    parse_draft_protocol, request_row, row_field_prefix, row_ids,
 };
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::ProtocolFile;
 use leptos::prelude::*;
 
 use super::trial::start_trial;
-use crate::page::components::{Icon, ManualLink};
+use crate::page::components::ManualLink;
 use crate::page::state::{EngineClient, PlanFormState, TrialState};
 
 #[component]
@@ -18,28 +18,19 @@ pub fn RequestRows(form: PlanFormState) -> impl IntoView {
     let protocol = Memo::new(move |_| form.draft.with(parse_draft_protocol));
     let notices = expect_context::<crate::page::state::NoticeQueue>();
     view! {
-        <fieldset class="requests">
-            <legend>"Requests"</legend>
+        <section class="requests" aria-label="Requests">
+            <div class="row">
+                <h2>"Requests"</h2>
+                <span class="spacer"></span>
+                <button type="button" class="button-quiet" on:click=move |_| form.edit_draft(add_row)>"Add request"</button>
+                <button type="button" class="button-quiet" disabled=move || engine.trial.get() == TrialState::Running on:click=move |_| start_trial(form, engine, notices)>
+                    "Send one of each"
+                </button>
+            </div>
             <For each=move || protocol.read().as_ref().map(row_ids).unwrap_or_default() key=|id| *id let:id>
                 <RequestRowFields form protocol id />
             </For>
-            <div class="row">
-                <button type="button" class="button" on:click=move |_| form.edit_draft(add_row)>
-                    <Icon name="add" />
-                    "Add request"
-                </button>
-                <button
-                    type="button"
-                    class="button"
-                    disabled=move || engine.trial.with(|trial| *trial == TrialState::Running)
-                    on:click=move |_| start_trial(form, engine, notices)
-                >
-                    <Icon name="check" />
-                    "Send one of each"
-                </button>
-                <ManualLink page="your-api.html" text="IDs, logins, data files and generated values" />
-            </div>
-        </fieldset>
+        </section>
     }
 }
 
@@ -54,7 +45,6 @@ fn RequestRowFields(
     });
     let edit = move |edit: RowEdit| form.edit_draft(|draft| edit_row(draft, id, edit));
     let is_operation = id.0 == RequestRole::Operation;
-    let label = move |field: &str| format!("{} request {}, {field}", id.0.label(), id.1 + 1);
     let weight_path = move || format!("mix.{}", row.read().name);
     let problems = move || {
         let prefix = row_field_prefix(id);
@@ -73,65 +63,75 @@ fn RequestRowFields(
                            get: fn(&RequestRow) -> &String,
                            to_edit: fn(String) -> RowEdit| {
         view! {
-            <label class="field field-wide">
+            <label class="field">
                 {name}
                 <textarea rows="1" spellcheck="false" placeholder=hint prop:value=move || get(&row.read()).clone() on:change:target=move |event| edit(to_edit(event.target().value()))></textarea>
             </label>
         }
     };
+    let weight = move || form.draft.read().field_text(&weight_path()).unwrap_or_default();
+    let set_weight = move |text: String| {
+        form.edit_draft(|draft| draft.set_field_text(&untrack(weight_path), text));
+    };
+    let is_on = move || !is_operation || weight().trim() != "0";
+    let usage =
+        move || protocol.read().as_ref().map(|file| describe_row_use(&form.draft.read(), file, id));
+    let title = move || format!("{} {}", row.read().method, row.read().path);
     view! {
-        <div class="request">
-            <select
-                aria-label=label("when it is sent")
-                on:change:target=move |event| {
-                    let role = RequestRole::ALL.into_iter().find(|role| role.label() == event.target().value());
-                    // This row shows another request afterwards.
-                    event.target().set_value(id.0.label());
-                    edit(RowEdit::Role(role.unwrap_or(id.0)));
-                }
-            >
-                {RequestRole::ALL.map(|role| view! { <option selected=role == id.0>{role.label()}</option> })}
-            </select>
-            <select aria-label=label("method") on:change:target=move |event| edit(RowEdit::Method(event.target().value()))>
-                {HttpMethod::ALL.map(|method| view! { <option prop:selected=move || row.read().method == method.name()>{method.name()}</option> })}
-            </select>
+        <div class="request" class:is-off=move || !is_on()>
             <input
-                type="text"
-                class="request-path"
-                spellcheck="false"
-                autocapitalize="off"
-                aria-label=label("path")
-                prop:value=move || row.read().path.clone()
-                on:change:target=move |event| edit(RowEdit::Path(event.target().value()))
+                type="checkbox"
+                role="switch"
+                disabled=!is_operation
+                aria-label=move || format!("Send {}", title())
+                prop:checked=is_on
+                on:change:target=move |event| set_weight(u8::from(event.target().checked()).to_string())
             />
-            {is_operation.then(|| view! {
-                <label class="request-weight" title="Its share of the load: 2 is sent twice as often as 1">
-                    "weight"
-                    <input
-                        type="text"
-                        inputmode="numeric"
-                        aria-label=label("weight")
-                        prop:value=move || form.draft.read().field_text(&weight_path()).unwrap_or_default()
-                        on:input:target=move |event| form.edit_draft(|draft| draft.set_field_text(&weight_path(), event.target().value()))
-                    />
-                </label>
-            })}
-            <button type="button" class="button-icon request-remove" aria-label=label("remove") title="Remove this request" on:click=move |_| edit(RowEdit::Remove)>
-                <Icon name="trash" />
-            </button>
-            <details class="request-details">
-                <summary>"Body and headers" <span class="request-summary">{move || row.read().summary.clone()}</span></summary>
-                {text_field("Body", r#"{"name": "${text(12)}", "count": "${int(1,9)}", "owner": "${users.email}"}"#, |row| &row.body, RowEdit::Body)}
-                {text_field("Headers, one per line", "X-Request-Id: ${uuid}", |row| &row.headers, RowEdit::Headers)}
-                {(id.0 == RequestRole::Login).then(|| text_field("Token in the response", "/token, or a header's name", |row| &row.capture, RowEdit::Capture))}
-                {is_operation.then(|| view! {
-                    {text_field("ID in the response", "/id, or a header such as Location", |row| &row.capture, RowEdit::Capture)}
-                    {text_field("Name in results", "", |row| &row.name, RowEdit::Name)}
-                    <label class="radio">
-                        <input type="checkbox" prop:checked=move || row.read().is_read on:change:target=move |event| edit(RowEdit::IsRead(event.target().checked())) />
-                        "It only reads"
+            <code><b>{move || row.read().method.clone()}</b>{move || row.read().path.clone()}</code>
+            <span>{usage}" "<small>{move || row.read().summary.clone()}</small></span>
+            <details class="menu">
+                <summary>"Edit"<span class="visually-hidden">{title}</span></summary>
+                <div class="request-fields">
+                    <label class="field">
+                        "When"
+                        <select on:change:target=move |event| {
+                            let role = RequestRole::ALL.into_iter().find(|role| role.label() == event.target().value());
+                            // This row shows another request afterwards.
+                            event.target().set_value(id.0.label());
+                            edit(RowEdit::Role(role.unwrap_or(id.0)));
+                        }>
+                            {RequestRole::ALL.map(|role| view! { <option selected=role == id.0>{role.label()}</option> })}
+                        </select>
                     </label>
-                })}
+                    <label class="field">
+                        "Method"
+                        <select on:change:target=move |event| edit(RowEdit::Method(event.target().value()))>
+                            {HttpMethod::ALL.map(|method| view! { <option prop:selected=move || row.read().method == method.name()>{method.name()}</option> })}
+                        </select>
+                    </label>
+                    {is_operation.then(|| view! {
+                        <label class="field">
+                            "Weight"
+                            <input type="text" inputmode="numeric" prop:value=weight on:input:target=move |event| set_weight(event.target().value()) />
+                        </label>
+                    })}
+                    {text_field("Path", "/items/{id}", |row| &row.path, RowEdit::Path)}
+                    {text_field("Body", r#"{"name": "${text(12)}", "count": "${int(1,9)}", "owner": "${users.email}"}"#, |row| &row.body, RowEdit::Body)}
+                    {text_field("Headers, one per line", "X-Request-Id: ${uuid}", |row| &row.headers, RowEdit::Headers)}
+                    {(id.0 == RequestRole::Login).then(|| text_field("Token in the response", "/token, or a header's name", |row| &row.capture, RowEdit::Capture))}
+                    {is_operation.then(|| view! {
+                        {text_field("ID in the response", "/id, or a header such as Location", |row| &row.capture, RowEdit::Capture)}
+                        {text_field("Name in results", "", |row| &row.name, RowEdit::Name)}
+                        <label class="radio">
+                            <input type="checkbox" prop:checked=move || row.read().is_read on:change:target=move |event| edit(RowEdit::IsRead(event.target().checked())) />
+                            "It only reads"
+                        </label>
+                    })}
+                    <p class="row">
+                        <button type="button" class="button" on:click=move |_| edit(RowEdit::Remove)>"Remove request"</button>
+                        <ManualLink page="your-api.html" text="IDs, logins, data files and generated values" />
+                    </p>
+                </div>
             </details>
             <div class="problems">{problems}</div>
         </div>

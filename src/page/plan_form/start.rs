@@ -1,147 +1,181 @@
-//! Starts a run from the plan form: network permission, extra addresses, node status, and a
-//! confirmation if nodes are unavailable.
+//! Start, the sentence beside it, and the checks that come before any load.
 
+use fwit_page_forms::load::PlannedLoad;
+use fwit_page_forms::node_list::NodeProbeState;
+use fwit_plan::plan::PlanDraft;
+use fwit_plan::plan::field_labels::field_label;
+use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
-use super::action_bar::check_connections;
-use super::start_prompt::{StartPromptChoice, StartPromptState, UnavailableNodes};
 use super::{extra_addresses, network_access, node_status, plan_or_show_problems};
 use crate::browser::document;
 use crate::page::actions::PageActions;
-use crate::page::state::{EngineClient, NoticeQueue, PastedText, PlanFormState};
-use fwit_page_forms::node_list::{NodeProbeState, format_node_list};
+use crate::page::state::{BoxStatus, EngineClient, NoticeQueue, PlanFormState};
 
-/// Handles the form's Start button and the answers to its confirmation prompt.
 #[derive(Clone, Copy)]
 pub(super) struct RunStarter {
-    form: PlanFormState,
-    engine: EngineClient,
-    notices: NoticeQueue,
     actions: PageActions,
-    pub(super) prompt: StartPromptState,
+    /// What Start would send, or why it can't.
+    sentence: Memo<Result<String, String>>,
     /// Ignores further clicks during the preparation. It is disposed with the form's view.
     is_preparing: StoredValue<bool>,
-    waits_for_import: StoredValue<bool>,
+    waits_for_box: StoredValue<bool>,
+}
+
+fn describe_start(form: PlanFormState) -> Result<String, String> {
+    let draft = form.draft.read();
+    match form.target.status.get() {
+        _ if draft.is_simulated() => {}
+        BoxStatus::Choosing => return Err("Choose the operations first.".into()),
+        BoxStatus::Failed(_) => return Err("Complete the text in the box first.".into()),
+        _ if draft.nodes.is_empty() => return Err("Enter a URL, or try an example.".into()),
+        _ => {}
+    }
+    if let Some(problem) = form.validation.problems.read().first() {
+        return Err(format!(
+            "{} {}.",
+            field_label(&problem.field),
+            problem.message.trim_end_matches('.')
+        ));
+    }
+    let plan = draft.to_plan().map_err(|_| "")?;
+    form.load.read().plan_load(&draft, plan, 0).map(|load| load.describe())
 }
 
 impl RunStarter {
     /// Must be called in the form's component.
     pub(super) fn new() -> RunStarter {
+        let (form, notices) = (expect_context::<PlanFormState>(), expect_context::<NoticeQueue>());
         let starter = RunStarter {
-            form: expect_context(),
-            engine: expect_context(),
-            notices: expect_context(),
             actions: expect_context(),
-            prompt: StartPromptState::new(),
+            sentence: Memo::new(move |_| describe_start(form)),
             is_preparing: StoredValue::new(false),
-            waits_for_import: StoredValue::new(false),
+            waits_for_box: StoredValue::new(false),
         };
-        starter.dismiss_prompt_on_change();
-        starter.submit_after_import();
+        // A question before the start is about what the form had then.
+        let asked_about = Memo::new(move |_| {
+            (starter.sentence.get(), form.credentials.get(), form.target.text.get())
+        });
+        Effect::watch(
+            move || asked_about.with(|_| ()),
+            move |(), _, _| notices.withdraw_question(),
+            false,
+        );
+        Effect::new(move |_| {
+            if form.target.status.get() != BoxStatus::Reading && starter.waits_for_box.get_value() {
+                starter.waits_for_box.set_value(false);
+                untrack(|| starter.submit());
+            }
+        });
         starter
     }
 
-    /// Closes the prompt when the nodes, the protocol or the key change.
-    fn dismiss_prompt_on_change(self) {
-        let inputs = Memo::new(move |_| {
-            let draft = self.form.draft.read();
-            (format_node_list(&draft.nodes), draft.protocol.clone(), self.form.api_key.get())
-        });
-        Effect::new(move |_| {
-            // A memo tracks its sources only after it has been read.
-            inputs.with(|_| ());
-            self.prompt.dismiss();
-        });
-    }
-
-    /// Starts when the text that was pasted just before Start is imported.
-    fn submit_after_import(self) {
-        Effect::new(move |_| {
-            let is_importing = self.form.pasted_text.get() == PastedText::Importing;
-            if !is_importing && self.waits_for_import.get_value() {
-                self.waits_for_import.set_value(false);
-                untrack(|| self.submit());
-            }
-        });
-    }
-
     pub(super) fn submit(self) {
-        if self.form.pasted_text.get_untracked() == PastedText::Importing {
-            return self.waits_for_import.set_value(true);
+        let (form, actions) = (self.actions.plan_form, self.actions);
+        if form.target.status.get_untracked() == BoxStatus::Reading {
+            return self.waits_for_box.set_value(true);
         }
-        if plan_or_show_problems(self.form).is_none() || self.is_preparing.get_value() {
+        if self.is_preparing.get_value() || self.planned_load().is_none() {
             return;
         }
+        form.finish_text();
         self.is_preparing.set_value(true);
+        let sentence = self.sentence.get_untracked();
         leptos::task::spawn_local(async move {
-            let may_start = self.check_access_and_probe_nodes().await;
-            // The value can't be set if the user has left the form in the meantime.
-            let is_form_shown = self.is_preparing.try_set_value(false).is_none();
-            if may_start && is_form_shown {
-                self.start_or_ask_confirmation();
-            }
+            let start = move |without: Vec<String>| {
+                // The user may have changed or left the form in the meantime.
+                if self.sentence.try_get_untracked().as_ref() == Some(&sentence) {
+                    self.start_without(&without);
+                }
+            };
+            check_nodes_then(actions, None, start).await;
+            self.is_preparing.try_set_value(false);
         });
     }
 
-    /// Finds extra addresses and the nodes' status. Returns `false` if the browser blocks the
-    /// nodes.
-    async fn check_access_and_probe_nodes(self) -> bool {
-        let RunStarter { form, engine, notices, .. } = self;
-        if !network_access::ensure_network_access(form, notices).await {
-            return false;
-        }
-        extra_addresses::find_addresses_before_start(form, engine, notices).await;
-        let is_not_ready = |state| state != Some(NodeProbeState::Ready);
-        node_status::probe_nodes(form, engine, form.entered_api_key(), is_not_ready).await;
-        form.may_probe.set(true);
-        true
+    fn planned_load(self) -> Option<PlannedLoad> {
+        let form = self.actions.plan_form;
+        let plan = plan_or_show_problems(form)?;
+        let order_seed = js_sys::Math::random().to_bits();
+        let load =
+            form.load.read_untracked().plan_load(&form.draft.read_untracked(), plan, order_seed);
+        load.inspect_err(|_| document::reveal_and_focus("start-sentence")).ok()
     }
 
-    /// Asks for confirmation if a node is unavailable, because its errors would affect all metrics.
-    fn start_or_ask_confirmation(self) {
-        let draft = self.form.draft.get_untracked();
-        let names =
-            |state| self.form.node_statuses.read_untracked().node_names_in_state(&draft, state);
-        let (needing_key, unresponsive) =
-            (names(NodeProbeState::NeedsKey), names(NodeProbeState::Unusable));
-        if !needing_key.is_empty() {
-            self.prompt.show_prompt(UnavailableNodes::NeedKey(needing_key));
-        } else if unresponsive.is_empty() {
-            self.start_run();
-        } else if unresponsive.len() == draft.nodes.len() {
-            self.prompt.show_prompt(UnavailableNodes::All);
-        } else {
-            self.prompt.show_prompt(UnavailableNodes::Some(unresponsive));
+    fn start_without(self, nodes: &[String]) {
+        let (form, actions) = (self.actions.plan_form, self.actions);
+        if !nodes.is_empty() {
+            form.remove_nodes_by_name(nodes);
         }
-    }
-
-    pub(super) fn handle_prompt_choice(self, choice: StartPromptChoice) {
-        match choice {
-            StartPromptChoice::StartWithout(nodes) => {
-                if !nodes.is_empty() {
-                    self.form.remove_nodes_by_name(&nodes);
-                }
-                self.start_run();
-            }
-            StartPromptChoice::CheckConnections => check_connections(self.form, self.engine),
-            StartPromptChoice::EnterKey => document::reveal_and_focus("f-api-key"),
-        }
-    }
-
-    fn start_run(self) {
-        let Some(plan) = plan_or_show_problems(self.form) else { return };
-        self.form.save_as_last_plan(&plan);
-        let sweep = self.form.sweep.read_untracked().plan_runs(
-            &self.form.draft.read_untracked(),
-            &plan,
-            js_sys::Math::random().to_bits(),
-        );
-        let started = match sweep {
-            Some(runs) => {
-                runs.and_then(|runs| self.actions.start_sweep(runs, self.form.entered_api_key()))
-            }
-            None => self.actions.start_run(plan, self.form.entered_api_key(), None, false),
+        let (Some(plan), Some(load)) = (plan_or_show_problems(form), self.planned_load()) else {
+            return;
         };
-        self.notices.ok_or_show_error(started);
+        form.save_as_last_plan(&plan);
+        actions.notices.ok_or_show_error(actions.start_load(load, form.entered_api_key()));
+    }
+}
+
+/// Gets the browser's permission and probes the nodes of `drafts`, or else of the form. If one can't
+/// be used, asks first, because its errors would affect all metrics. `start` gets the names of the
+/// nodes to leave out.
+pub async fn check_nodes_then(
+    actions: PageActions,
+    drafts: Option<Vec<PlanDraft>>,
+    start: impl Fn(Vec<String>) + Clone + Send + Sync + 'static,
+) {
+    let PageActions { plan_form: form, engine, notices, .. } = actions;
+    let is_form = drafts.is_none();
+    let drafts = drafts.unwrap_or_else(|| vec![form.draft.get_untracked()]);
+    for draft in &drafts {
+        if !network_access::ensure_network_access(draft, notices).await {
+            return;
+        }
+        if is_form {
+            extra_addresses::find_addresses_before_start(form, engine, notices).await;
+        }
+        node_status::probe_nodes(form, engine, draft, |state| state != Some(NodeProbeState::Ready))
+            .await;
+    }
+    let statuses = form.node_statuses.get_untracked();
+    let Some((draft, problem)) =
+        drafts.iter().find_map(|draft| Some((draft, statuses.describe_problem(draft)?)))
+    else {
+        return start(Vec::new());
+    };
+    let choice = |label: &str, without: Vec<String>| {
+        let start = start.clone();
+        (label.to_string(), Callback::new(move |()| start(without.clone())))
+    };
+    let unusable = statuses.node_names_in_state(draft, NodeProbeState::Unusable);
+    let can_leave_out = is_form && (1..draft.nodes.len()).contains(&unusable.len());
+    let mut choices = Vec::from_iter(
+        can_leave_out.then(|| choice(&format!("Start without {}", unusable.join(", ")), unusable)),
+    );
+    choices.extend([choice("Start anyway", Vec::new()), ("Cancel".into(), Callback::new(|()| {}))]);
+    notices.show_question(format!("{problem} Starting anyway sends the whole load."), choices);
+}
+
+#[component]
+pub(super) fn StartBar(starter: RunStarter) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let is_busy = Memo::new(move |_| engine.status.read().is_busy());
+    let is_wrong = move || {
+        starter.sentence.read().is_err()
+            && starter.actions.plan_form.validation.submit_attempted.get()
+    };
+    let sentence = move || match is_busy.get() {
+        true => {
+            view! { "A run is in progress. " <a href=Route::Live.to_string()>"See it live"</a> }
+                .into_any()
+        }
+        false => starter.sentence.get().unwrap_or_else(|problem| problem).into_any(),
+    };
+    view! {
+        <div class="start-bar">
+            <button type="submit" class="button button-main" disabled=move || is_busy.get() || engine.calibration.read().running title="Ctrl + Enter" aria-describedby="start-sentence">
+                "Start"
+            </button>
+            <p id="start-sentence" tabindex="-1" class:wrong=is_wrong>{sentence}</p>
+        </div>
     }
 }

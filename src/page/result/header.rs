@@ -16,10 +16,9 @@ use crate::page::share::RunLink;
 use crate::page::share::ShareButton;
 use crate::page::state::ResultFilters;
 use crate::page::state::{
-    EngineClient, EngineStatus, ExperimentFormState, NoticeQueue, PlanFormState, RunLibrary,
-    RunStartOptions, navigate_to,
+    EngineClient, EngineStatus, NoticeQueue, PlanFormState, RunLibrary, RunStartOptions,
+    navigate_to,
 };
-use fwit_analysis::experiment::ExperimentTemplate;
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_plan::plan::validate_plan;
 use fwit_view_model::comparison::compared_runs::RunStyle;
@@ -28,16 +27,6 @@ use fwit_view_model::library::{LibraryCard, LibraryCardKind, run_file_name};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
 use fwit_worker_protocol::OpenedRun;
-
-/// Returns a click handler that opens the “Sticky or not?” experiment form with this plan.
-fn sticky_experiment_click_handler(plan: fwit_plan::plan::Plan) -> impl Fn(leptos::ev::MouseEvent) {
-    let (form, experiment_form) =
-        (expect_context::<PlanFormState>(), expect_context::<ExperimentFormState>());
-    move |_| {
-        form.fill_from_plan(&plan);
-        experiment_form.open_with_template(form, ExperimentTemplate::Sticky);
-    }
-}
 
 /// Shows when a recovered run will be deleted, and a button to keep it.
 #[component]
@@ -274,9 +263,6 @@ pub(super) fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> i
                     let used = plan.clone();
                     let use_plan = move |_| form.open_with_plan(&used);
                     view! {
-                        {has_leader(&plan).then(|| view! {
-                            <MenuItem label="Sticky or not?" on_click=sticky_experiment_click_handler(plan.clone()) />
-                        })}
                         <MenuItem label="Use this plan" on_click=use_plan />
                         <MenuItem
                             label="Copy plan link"

@@ -5,16 +5,12 @@ use std::collections::BTreeSet;
 use leptos::prelude::*;
 
 use fwit_plan::plan::ValidationProblem;
-use fwit_view_model::page::plan_form::{
-    control_id, control_path_for_field, problem_messages_for_field,
-};
+use fwit_view_model::page::plan_form::{control_path_for_field, problem_messages_for_field};
 
 /// A form's validation state. A field's problems are shown once the user has left the field or has
 /// tried to start.
 #[derive(Clone, Copy)]
 pub struct FormValidation {
-    /// The prefix of the DOM ids of the form's controls.
-    id_prefix: &'static str,
     /// All problems of the form.
     pub problems: Memo<Vec<ValidationProblem>>,
     /// Whether the user has tried to start. All problems are shown then.
@@ -23,18 +19,12 @@ pub struct FormValidation {
 }
 
 impl FormValidation {
-    pub fn new(prefix: &'static str, problems: Memo<Vec<ValidationProblem>>) -> FormValidation {
+    pub fn new(problems: Memo<Vec<ValidationProblem>>) -> FormValidation {
         FormValidation {
-            id_prefix: prefix,
             problems,
             submit_attempted: RwSignal::new(false),
             touched: RwSignal::new(BTreeSet::new()),
         }
-    }
-
-    /// Returns the DOM id of a field's control.
-    pub fn field_dom_id(self, field: &str) -> String {
-        control_id(self.id_prefix, field)
     }
 
     /// Records that the user has left a field, so that its problems are shown.
@@ -44,18 +34,13 @@ impl FormValidation {
         });
     }
 
-    /// Forgets which fields the user has left, because the form has other fields now.
-    pub fn clear_touched(self) {
-        self.touched.update(BTreeSet::clear);
-    }
-
     /// Clears the touched fields and the submit attempt.
     pub fn reset(self) {
-        self.clear_touched();
+        self.touched.update(BTreeSet::clear);
         self.submit_attempted.set(false);
     }
 
-    pub fn should_show_problems(self, field: &str) -> bool {
+    fn should_show_problems(self, field: &str) -> bool {
         self.submit_attempted.get()
             || self.touched.with(|t| t.contains(&control_path_for_field(field)))
     }

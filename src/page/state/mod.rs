@@ -9,7 +9,6 @@
 
 mod analysis;
 mod engine;
-mod experiment_form;
 mod form_validation;
 mod imports;
 mod item;
@@ -20,6 +19,7 @@ mod notices;
 mod plan_form;
 mod published_urls;
 mod result_filters;
+mod target_box;
 mod theme;
 
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};
@@ -27,7 +27,6 @@ pub use self::engine::{
     ConnectionCheckState, EngineClient, EngineStatus, NativeStart, ProgressCheckpoint, RunOutcome,
     RunStartOptions, TrialState, read_data_file, run_lock_name, run_name_from_lock,
 };
-pub use self::experiment_form::ExperimentFormState;
 pub use self::form_validation::FormValidation;
 pub use self::imports::{AmbiguousImportFile, FileImportProgress, ImportItemResult, ImportQueue};
 pub use self::item::LibraryItem;
@@ -36,9 +35,10 @@ pub use self::library::edit::LibraryEditError;
 pub use self::library_list::LibraryListState;
 pub use self::navigation::{CurrentRoute, navigate_to, with_current_filters};
 pub use self::notices::{Notice, NoticeKind, NoticeQueue};
-pub use self::plan_form::{PastedText, PlanFormState};
+pub use self::plan_form::PlanFormState;
 pub use self::published_urls::{
     file_path, published_url, remember_file_path, remember_published_url,
 };
 pub use self::result_filters::ResultFilters;
+pub use self::target_box::{BOX_FIELD, BoxStatus};
 pub use self::theme::{Theme, ThemeSetting};

@@ -67,7 +67,7 @@ fn main() -> Result<()> {
     Ok(())
 }
 
-/// Saves the screenshots for the manual: results of simulated clusters.
+/// Saves the screenshots for the manual: the start screen, and results of simulated clusters.
 fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &Path) -> Result<()> {
     let compare = "const ids = [];
         for (const sticky of [true, false]) {
@@ -78,6 +78,7 @@ fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &P
         }
         location.hash = `#/compare/${ids}`;";
     for (name, route, script) in [
+        ("start", "", ""),
         (
             "result",
             "#/run/",
@@ -86,7 +87,8 @@ fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &P
         (
             "experiment",
             "#/experiment/",
-            "document.querySelectorAll('.examples button')[1].click();",
+            "await fwit.experiment({ name: 'Sticky or not?', base: fwit.preset('three regions'), design: { period_s: 8, settle_s: 2 }, arms: [
+                { name: 'sticky', changes: {} }, { name: 'not sticky', changes: { disable_leader_stickiness: true } }] });",
         ),
         ("compare", "#/compare/", compare),
     ] {
@@ -94,7 +96,7 @@ fn save_user_manual_screenshots(browser: &Browser, page: &PageServer, folder: &P
         browser.open(&page.url("#/"))?;
         browser.wait_for("window.fwit && document.querySelector('.examples')", WAIT_TIMEOUT)?;
         browser.eval(script, &[])?;
-        let drawn = "document.querySelector('.board .chart-data-canvas[width]') && !document.querySelector('.busy-line')";
+        let drawn = "document.querySelector('.examples, .board .chart-data-canvas[width]') && !document.querySelector('.busy-line')";
         browser
             .wait_for(&format!("location.hash.startsWith('{route}') && {drawn}"), WAIT_TIMEOUT)?;
         for scheme in [ColorScheme::Light, ColorScheme::Dark] {

@@ -91,7 +91,7 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     // Two status requests to the node for its state; then one each to the node and two extra
     // addresses.
     browser
-        .wait_for("/RTT/.test(document.querySelector('.node-states').textContent)", RUN_TIMEOUT)
+        .wait_for("/\\d.*s$/.test(document.querySelector('.node-states').textContent)", RUN_TIMEOUT)
         .unwrap();
     let counts = server.request_counts();
     assert_eq!((counts.status, counts.requests, counts.with_key), (5, 5, 0), "{counts:?}");
@@ -158,7 +158,7 @@ fn start_button_finds_addresses_but_scripted_and_loaded_plans_are_unchanged() {
         const files = new DataTransfer();
         files.items.add(new File([JSON.stringify(plan)], 'plan.json'));
         location.hash = '#/';
-        const form = () => document.querySelector('input[aria-label=\"Load plan\"]');
+        const form = () => document.getElementById('f-name') && document.querySelector('input[aria-label=\"Open files\"]');
         while (!form()) await new Promise(requestAnimationFrame);
         const input = form();
         input.files = files.files;
@@ -200,7 +200,7 @@ fn every_node_of_a_cluster_gets_addresses_of_its_own() {
 
     // When the window regains the focus, the form shows the current leader.
     let leader_name = "[...document.querySelectorAll('.node-states li')]
-        .find((node) => node.textContent.includes('leader'))?.querySelector('strong').textContent";
+        .find((node) => node.textContent.includes('leader'))?.querySelector('b').textContent";
     let before = browser.wait_for(leader_name, RUN_TIMEOUT).unwrap();
     cluster.kill_node(before.as_str().unwrap()).unwrap();
     let after = format!(

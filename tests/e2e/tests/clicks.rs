@@ -26,6 +26,18 @@ pub fn open_detail(browser: &Browser, id: &str) {
     browser.eval("document.getElementById(args[0]).open = true;", &[id.into()]).unwrap();
 }
 
+/// The ID of the start screen's box.
+pub const BOX: &str = "f-cluster-nodes";
+
+/// Chooses a part of a segmented control.
+pub fn choose(browser: &Browser, label: &str) {
+    let found = format!(
+        "[...document.querySelectorAll('.switch label')].find((l) => l.innerText === '{label}')"
+    );
+    browser.wait_for(&found, RUN_TIMEOUT).unwrap();
+    browser.eval(&format!("{found}.click();"), &[]).unwrap();
+}
+
 /// Fills in a field, or selects an option.
 pub fn fill_field(browser: &Browser, id: &str, text: &str) {
     let script = "const field = document.getElementById(args[0]);

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex};
 use fwit_e2e::{Browser, PageServer};
 use fwit_run_file::format::OutcomeCounts;
 
-use crate::clicks::{click_button, fill_field};
+use crate::clicks::{BOX, click_button, fill_field};
 use crate::plain_server::{self, PlainRequest};
 use crate::runs::RUN_TIMEOUT;
 
@@ -58,11 +58,6 @@ fn click_containing(browser: &Browser, selector: &str, text: &str) {
     browser.eval(&format!("{element}.click();"), &[]).unwrap();
 }
 
-fn choose_http_api(browser: &Browser) {
-    click_containing(browser, "label", "My HTTP API");
-    browser.wait_for("document.getElementById('f-custom-import')", RUN_TIMEOUT).unwrap();
-}
-
 /// Presses Start, and returns the saved run's JSON.
 fn run_from_form(browser: &Browser) -> String {
     click_button(browser, "Start");
@@ -78,12 +73,12 @@ fn a_protocol_made_of_curl_commands_in_the_page_loads_a_plain_server() {
     let page = PageServer::serve().unwrap();
     let browser = Browser::from_pool().unwrap();
     browser.open(&page.url(&format!("#/?nodes=n1={url}"))).unwrap();
-    choose_http_api(&browser);
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let curl = format!(
         "curl -X PUT '{url}/items/${{key}}' -H 'Content-Type: text/plain' -d '${{value}}'\n\
          curl '{url}/items/${{key}}'\ncurl -X DELETE '{url}/items/${{key}}'"
     );
-    fill_field(&browser, "f-custom-import", &curl);
+    fill_field(&browser, BOX, &curl);
     browser.wait_for("document.querySelectorAll('.request').length === 3", RUN_TIMEOUT).unwrap();
     click_button(&browser, "Send one of each");
     browser
@@ -129,11 +124,12 @@ fn the_id_is_picked_in_a_response_and_the_run_logs_in_and_cleans_up() {
     let page = PageServer::serve().unwrap();
     let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/")).unwrap();
-    choose_http_api(&browser);
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     // The filter is wrong, so the user has to pick the ID.
     let curl = fwit_test_support::rest_api::curl_commands(&url).replace("jq -r .id", "jq -r .uid");
-    fill_field(&browser, "f-custom-import", &curl);
+    fill_field(&browser, BOX, &curl);
     browser.wait_for("document.querySelectorAll('.request').length === 4", RUN_TIMEOUT).unwrap();
+    browser.wait_for("document.getElementById('f-api-key')", RUN_TIMEOUT).unwrap();
     fill_field(&browser, "f-api-key", CREDENTIALS);
     click_button(&browser, "Send one of each");
     click_containing(&browser, ".response-field", "/id");
@@ -241,14 +237,10 @@ fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
     assert!(api.state().requests.iter().all(|request| request.method == "GET"));
 
     browser.open(&page.url(&format!("?again#/?nodes=n1={url}"))).unwrap();
-    choose_http_api(&browser);
-    fill_field(
-        &browser,
-        "f-custom-import",
-        &format!("{}/health?a=1&b=2", url.replace("//", "//me:hunter2@")),
-    );
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    fill_field(&browser, BOX, &format!("{}/health?a=1&b=2", url.replace("//", "//me:hunter2@")));
     browser
-        .wait_for("document.body.innerText.includes('is now in the field below')", RUN_TIMEOUT)
+        .wait_for("document.body.innerText.includes('kept in memory, never saved')", RUN_TIMEOUT)
         .unwrap();
     fill_field(&browser, "f-load-duration_s", "1");
     assert!(!run_from_form(&browser).contains("hunter2"));
@@ -257,38 +249,4 @@ fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
         server.requests_to("GET", "/health?a=1&b=2")[0].headers["authorization"],
         "Basic bWU6aHVudGVyMg=="
     );
-}
-
-#[test]
-fn start_sends_only_the_pasted_requests_and_only_to_the_pasted_host() {
-    let (earlier, pasted) = (RestApi::default(), RestApi::default());
-    for api in [&earlier, &pasted] {
-        api.respond_instead(|_, _| Some((200, json!({}))));
-    }
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
-    browser.open(&page.url("#/")).unwrap();
-    choose_http_api(&browser);
-    let methods = "return [...document.querySelectorAll('.request select:nth-of-type(2)')].map((s) => s.value);";
-    assert_eq!(browser.eval(methods, &[]).unwrap(), json!(["GET"]));
-    for (id, text) in [("f-load-duration_s", "1"), ("f-load-warmup_s", "0")] {
-        fill_field(&browser, id, text);
-    }
-    let write =
-        format!("curl {}/items -d a -H 'Authorization: Bearer earlier-key'", earlier.serve());
-    fill_field(&browser, "f-custom-import", &write);
-    let shows = |text: &str| format!("document.body.innerText.includes('{text}')");
-    browser.wait_for(&shows("switched on: POST /items"), RUN_TIMEOUT).unwrap();
-
-    fill_field(&browser, "f-custom-import", "no command");
-    click_button(&browser, "Start");
-    browser.wait_for("document.activeElement.id === 'f-custom-import'", RUN_TIMEOUT).unwrap();
-
-    fill_field(&browser, "f-custom-import", &format!("{}/health", pasted.serve()));
-    run_from_form(&browser);
-    assert!(earlier.state().requests.is_empty());
-    let server = pasted.state();
-    assert!(!server.requests_to("GET", "/health").is_empty());
-    assert!(server.requests.iter().all(|request| {
-        request.method == "GET" && !request.headers.contains_key("authorization")
-    }));
 }

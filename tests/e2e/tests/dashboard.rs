@@ -4,7 +4,7 @@
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::{Value, json};
 
-use crate::clicks::{click_button, fill_field, open_detail};
+use crate::clicks::{choose, click_button, fill_field, open_detail};
 use crate::runs::{RUN_TIMEOUT, open_library, wait_for_successes};
 
 /// True when the comparison matches the filter bar, and has its confidence intervals.
@@ -31,11 +31,6 @@ pub fn text_of(browser: &Browser, selector: &str) -> String {
 pub fn content_with(browser: &Browser, parameter: &str) -> Vec<String> {
     wait(browser, &format!("location.hash.includes('{parameter}') && {IS_READY_JS}"));
     serde_json::from_value(browser.eval(CONTENT_JS, &[]).unwrap()).unwrap()
-}
-
-pub fn choose(browser: &Browser, label: &str) {
-    let script = "[...document.querySelectorAll('.filter-bar label')].find((l) => l.innerText === args[0]).click();";
-    browser.eval(script, &[label.into()]).unwrap();
 }
 
 /// Compares two simulated runs, of which the second is not sticky and loses its leader.
@@ -116,9 +111,6 @@ fn comparison_and_run_fit_the_first_screen() {
     fill_field(&browser, "filter-op", "set");
     wait(&browser, "document.querySelector('.answer').innerText.includes('(set)')");
     assert_eq!(layout_of(&browser), layout);
-    browser.eval("location.hash = '#/';", &[]).unwrap();
-    wait(&browser, "document.querySelector('[role=switch]')");
-    assert_eq!(is_on_first_screen(&browser, &["#f-disable_leader_stickiness"]), json!([true]));
 }
 
 #[test]
@@ -167,7 +159,8 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     browser.resize_viewport(1280, 800).unwrap();
     let nodes = cluster.nodes_link_param();
     browser.open(&page.url(&format!("#/?nodes={nodes}&demo_rtt=100"))).unwrap();
-    assert!(text_of(&browser, ".demo-note").contains("n1 is slow on purpose"));
+    assert!(text_of(&browser, ".lead").contains("the leader is far away"));
+    choose(&browser, "Yes");
     fill_field(&browser, "f-load-entities", "12");
     click_button(&browser, "Start");
     let finish = || {

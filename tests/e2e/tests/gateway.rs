@@ -11,8 +11,8 @@ const API_KEY: &str = "gateway-key-that-no-page-may-see";
 
 /// The nodes that the gateway's URL filled into the form, in the format of a plan's JSON.
 pub fn read_nodes_from_form(browser: &Browser) -> Value {
-    let script = "return [...document.querySelectorAll('[id$=\"-url\"][id^=\"f-cluster-nodes\"]')]\
-                  .map((field, i) => ({ name: `n${i + 1}`, url: field.value }));";
+    let script = "return [...document.querySelectorAll('.node > legend')]\
+                  .map((legend, i) => ({ name: `n${i + 1}`, url: legend.textContent }));";
     browser.eval(script, &[]).unwrap()
 }
 

@@ -31,10 +31,10 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
     // The run must still be in progress when it is stopped, even on a slow machine.
     keys.tab_to("Duration").unwrap();
     keys.replace_text("600").unwrap();
-    keys.tab_to("Name").unwrap();
-    keys.replace_text("by keyboard").unwrap();
     keys.tab_to("More settings").unwrap();
     keys.press_combination(&[Key::Enter]).unwrap();
+    keys.tab_to("Name").unwrap();
+    keys.replace_text("by keyboard").unwrap();
     keys.tab_to("Warm-up").unwrap();
     keys.replace_text("0").unwrap();
     keys.tab_to("Start").unwrap();
@@ -67,7 +67,7 @@ fn page_is_usable_by_keyboard_from_setup_to_comparison() {
 
     // Start another run with the page's keyboard shortcuts.
     keys.type_text("n").unwrap();
-    wait_for_focused_view(&browser, "New run");
+    wait_for_focused_view(&browser, "What do you want to test?");
     keys.tab_to("Clients").unwrap();
     keys.press_combination(&[Key::Control, Key::Enter]).unwrap();
     browser

@@ -40,15 +40,27 @@ fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
     serde_json::from_str(names.as_str().unwrap()).unwrap()
 }
 
-/// Clicks a button in a row: `labels`, `rename` or `delete`.
-fn click_row_button(browser: &Browser, action: &str, id: &str) {
-    let button = format!("document.getElementById('{action}-{id}')");
-    browser.wait_for(&button, WAIT_TIMEOUT).unwrap();
-    browser.eval(&format!("{button}.focus(); {button}.click();"), &[]).unwrap();
+/// Clicks an item in the menu of a row.
+fn click_row_button(browser: &Browser, label: &str, id: &str) {
+    let row = format!("document.getElementById('row-{id}')?.closest('tr')");
+    browser
+        .wait_for(
+            &format!(
+                "{row}?.querySelector('summary').click() ?? {row}?.querySelector('details[open]')"
+            ),
+            WAIT_TIMEOUT,
+        )
+        .unwrap();
+    let script = format!(
+        "await new Promise(requestAnimationFrame);
+        const item = [...{row}.querySelectorAll('.menu-item')].find((b) => b.innerText === args[0]);
+        item.focus(); item.click();"
+    );
+    browser.eval(&script, &[label.into()]).unwrap();
 }
 
 fn set_tags_and_note(browser: &Browser, id: &str, tags: &str, note: &str) {
-    click_row_button(browser, "labels", id);
+    click_row_button(browser, "Tags and note", id);
     browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     fill_field(browser, "labels-tags", tags);
     fill_field(browser, "labels-note", note);
@@ -57,7 +69,7 @@ fn set_tags_and_note(browser: &Browser, id: &str, tags: &str, note: &str) {
 }
 
 fn rename_run(browser: &Browser, id: &str, name: &str) {
-    click_row_button(browser, "rename", id);
+    click_row_button(browser, "Rename", id);
     browser.wait_for("document.querySelector('.table-runs .rename input')", WAIT_TIMEOUT).unwrap();
     let script = "const field = document.querySelector('.table-runs .rename input');
         field.value = args[0];
@@ -93,7 +105,7 @@ fn runs_are_found_labelled_sorted_and_renamed() {
 
     // Tags and a note. Too long ones are reported, and Escape changes nothing.
     set_tags_and_note(&browser, &ids[0], "Größe, base line", "After the update");
-    click_row_button(&browser, "labels", &ids[1]);
+    click_row_button(&browser, "Tags and note", &ids[1]);
     browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     fill_field(&browser, "labels-tags", &"x".repeat(41));
     click_button(&browser, "Save");
@@ -102,7 +114,12 @@ fn runs_are_found_labelled_sorted_and_renamed() {
     browser.wait_for(shows_message, WAIT_TIMEOUT).unwrap();
     press_key(&browser, "Escape");
     browser.wait_for("!document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
-    wait_for_focus(&browser, &format!("labels-{}", ids[1]));
+    browser
+        .wait_for(
+            &format!("document.activeElement.closest('tr')?.querySelector('#row-{}')", ids[1]),
+            WAIT_TIMEOUT,
+        )
+        .unwrap();
     set_tags_and_note(&browser, &ids[1], "base line", "");
 
     // Search, filters, and the address that contains them.
@@ -119,7 +136,7 @@ fn runs_are_found_labelled_sorted_and_renamed() {
         fill_field(&browser, "runs-search", search);
         wait_for_run_names(&browser, count);
     }
-    let count = "document.querySelector('.search-count').innerText === '1 of 3 runs'";
+    let count = "document.querySelector('.search-count').innerText.startsWith('1 of 3 runs')";
     browser.wait_for(count, WAIT_TIMEOUT).unwrap();
     let linked = location_hash(&browser);
     assert!(linked.as_str().unwrap().starts_with("#/runs?q=tag"), "{linked}");
@@ -154,12 +171,12 @@ fn runs_are_found_labelled_sorted_and_renamed() {
         browser.wait_for(&format!("({button}).closest('th').ariaSort"), WAIT_TIMEOUT).unwrap();
         browser.eval(&sort, &[]).unwrap()
     };
-    assert_eq!(head("name"), json!("ascending"));
+    assert_eq!(head("Name"), json!("ascending"));
     let names = wait_for_run_names(&browser, 3);
     let mut sorted = names.clone();
     sorted.sort_by_key(|name| name.to_lowercase());
     assert_eq!(names, sorted);
-    assert_eq!(head("name"), json!("descending"));
+    assert_eq!(head("Name"), json!("descending"));
     sorted.reverse();
     assert_eq!(wait_for_run_names(&browser, 3), sorted);
     assert_eq!(head("per second"), json!("descending"));
@@ -168,12 +185,12 @@ fn runs_are_found_labelled_sorted_and_renamed() {
     // name, with tags and note.
     let f2 = "document.getElementById(args[0]).dispatchEvent(
         new KeyboardEvent('keydown', { key: 'F2', bubbles: true }));";
-    browser.eval(f2, &[json!(format!("delete-{}", ids[0]))]).unwrap();
+    browser.eval(f2, &[json!(format!("row-{}", ids[0]))]).unwrap();
     browser.wait_for("document.activeElement?.closest('.rename')", WAIT_TIMEOUT).unwrap();
     press_key(&browser, "Escape");
-    wait_for_focus(&browser, &format!("rename-{}", ids[0]));
+    wait_for_focus(&browser, &format!("row-{}", ids[0]));
     rename_run(&browser, &ids[0], "Of the night");
-    wait_for_focus(&browser, &format!("rename-{}", ids[0]));
+    wait_for_focus(&browser, &format!("row-{}", ids[0]));
     let file = browser.eval("return fwit.run(args[0]);", &[json!(ids[0])]).unwrap();
     assert_eq!(file["name"], "Of the night");
     let labels = json!({ "tags": ["Größe", "base line"], "note": "After the update" });
@@ -196,11 +213,10 @@ fn runs_can_be_deleted_restored_exported_and_reimported() {
 
     // Delete one run. The focus moves to the next row, and Undo restores the run.
     let first = browser
-        .eval("return document.querySelector('[id^=delete-]').id.slice('delete-'.length);", &[])
+        .eval("return document.querySelector('[id^=row-]').id.slice('row-'.length);", &[])
         .unwrap();
-    let next =
-        browser.eval("return document.querySelectorAll('[id^=delete-]')[1].id;", &[]).unwrap();
-    click_row_button(&browser, "delete", first.as_str().unwrap());
+    let next = browser.eval("return document.querySelectorAll('[id^=row-]')[1].id;", &[]).unwrap();
+    click_row_button(&browser, "Delete", first.as_str().unwrap());
     wait_for_run_names(&browser, 2);
     wait_for_focus(&browser, next.as_str().unwrap());
     click_button(&browser, "Undo");
@@ -213,7 +229,7 @@ fn runs_can_be_deleted_restored_exported_and_reimported() {
             new MouseEvent('click', { bubbles: true, cancelable: true, shiftKey: args[1] }));";
     browser.eval(click, &[json!(1), json!(false)]).unwrap();
     browser.eval(click, &[json!(2), json!(true)]).unwrap();
-    click_button(&browser, "Delete 2");
+    click_button(&browser, "Delete");
     assert_eq!(wait_for_run_names(&browser, 1), names[..1]);
     let shows_message = "[...document.querySelectorAll('.notice')].some((n) => n.innerText.includes('2 runs deleted.'))";
     browser.wait_for(shows_message, WAIT_TIMEOUT).unwrap();
@@ -243,7 +259,7 @@ fn runs_can_be_deleted_restored_exported_and_reimported() {
     // Delete all runs. Importing the zip file restores them unchanged.
     let all = "document.querySelector('.table-runs thead .choose input').click();";
     browser.eval(all, &[]).unwrap();
-    click_button(&browser, "Delete 3");
+    click_button(&browser, "Delete");
     browser
         .wait_for("document.querySelector('.empty h2')?.innerText === 'No runs yet'", WAIT_TIMEOUT)
         .unwrap();
@@ -266,7 +282,7 @@ fn edits_in_two_tabs_do_not_overwrite_each_other() {
     let ids = import_three_runs(&browser, &page);
     // The first tab has the run open, with its labels in the dialog.
     browser.eval("return fwit.run(args[0]).then(() => 1);", &[json!(ids[0])]).unwrap();
-    click_row_button(&browser, "labels", &ids[0]);
+    click_row_button(&browser, "Tags and note", &ids[0]);
     browser.wait_for("document.querySelector('.labels-dialog[open]')", WAIT_TIMEOUT).unwrap();
     fill_field(&browser, "labels-tags", "first");
 
@@ -289,7 +305,7 @@ fn edits_in_two_tabs_do_not_overwrite_each_other() {
     );
 
     // Both tabs change the same field. The second one to save gets a warning.
-    click_row_button(&browser, "labels", &ids[1]);
+    click_row_button(&browser, "Tags and note", &ids[1]);
     browser
         .wait_for("document.getElementById('labels-tags').value === 'second'", WAIT_TIMEOUT)
         .unwrap();
@@ -355,4 +371,36 @@ fn database_upgrade_blocked_by_another_tab_is_reported_and_retried() {
     let error = browser.eval(error, &[]).unwrap();
     assert!(error.as_str().unwrap().contains("newer fwit"), "{error}");
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
+}
+
+#[test]
+fn a_library_of_the_previous_release_is_listed_completely() {
+    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    browser.open(&page.url("null")).unwrap();
+    // The records of the database's version 2, as that release's page has written them.
+    let stores = include_bytes!("../fixtures/library-2.json.gz");
+    let restore = "const unpacked = new Blob([new Uint8Array(args[0])]).stream().pipeThrough(new DecompressionStream('gzip'));
+        const stores = await new Response(unpacked).json();
+        const opening = indexedDB.open('fwit', 2);
+        opening.onupgradeneeded = () => Object.entries(stores).forEach(([name, records]) => {
+            const store = opening.result.createObjectStore(name);
+            records.forEach(([key, value]) => store.put(value, key));
+        });
+        await new Promise((done) => opening.onsuccess = done);
+        opening.result.close();
+        return stores.runs.map(([, text]) => JSON.parse(text)).map(({ name, labels }) => [name, ...labels?.tags ?? [], labels?.note ?? '']);";
+    let expected: Vec<Vec<String>> =
+        serde_json::from_value(browser.eval(restore, &[json!(stores.as_slice())]).unwrap())
+            .unwrap();
+    assert_eq!((expected.len(), expected.iter().filter(|texts| texts.len() > 2).count()), (6, 3));
+    browser.open(&page.url("#/runs")).unwrap();
+    wait_for_run_names(&browser, expected.len());
+    let rows = browser.eval("return [...document.querySelectorAll('.table-runs tbody tr')].map((row) => row.innerText);", &[]);
+    let rows: Vec<String> = serde_json::from_value(rows.unwrap()).unwrap();
+    for texts in expected {
+        assert!(
+            rows.iter().any(|row| texts.iter().all(|text| row.contains(text))),
+            "{texts:?} in {rows:?}"
+        );
+    }
 }

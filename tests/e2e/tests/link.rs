@@ -91,7 +91,7 @@ fn shared_link_reproduces_result_and_selection() {
     click_button(&other, "Details");
     other.wait_for("document.querySelector('.result .labels')", RUN_TIMEOUT).unwrap();
     other.eval("location.hash = '#/runs';", &[]).unwrap();
-    other.wait_for(&format!("document.getElementById('delete-{id}')"), RUN_TIMEOUT).unwrap();
+    other.wait_for(&format!("document.getElementById('row-{id}')"), RUN_TIMEOUT).unwrap();
 
     // A truncated link, and an invalid one.
     for (cut, reason) in

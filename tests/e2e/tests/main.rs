@@ -51,6 +51,7 @@ mod result;
 mod runs;
 mod smoke;
 mod soak;
+mod start;
 mod storage;
 mod streams;
 mod sweeps;

@@ -75,7 +75,10 @@ fn the_form_checks_and_runs_without_cors_and_a_link_sends_nothing() {
     setup.open_link_to_plan(2);
     // Timers fire in order, so a probe of the link's nodes would have begun by now.
     setup.eval("await new Promise((done) => setTimeout(done, 1000));");
-    assert_eq!(setup.eval("return document.querySelector('.node-states').innerText.trim();"), "");
+    assert_eq!(
+        setup.eval("return document.querySelector('.node-states li').dataset.tone;"),
+        "faint"
+    );
     assert!(api.state().requests.is_empty());
     click_button(browser, "Check connections");
     setup.wait_for_text("The address is ready");
@@ -95,7 +98,7 @@ fn the_form_checks_and_runs_without_cors_and_a_link_sends_nothing() {
     wait(browser, "document.querySelector('.trial-step')");
     assert_eq!(setup.reads(), before + 1);
     setup.eval("document.querySelector('[name=engine]').click();");
-    setup.wait_for_text("CORS is missing");
+    setup.wait_for_text("Add the CORS header");
 }
 
 #[test]

@@ -19,23 +19,13 @@ fn element_text(browser: &Browser, selector: &str) -> String {
     browser.eval(script, &[selector.into()]).unwrap().as_str().unwrap_or_default().into()
 }
 
-/// Clicks "Sticky or not?", fills in the experiment's design, and starts it. Returns the saved
-/// experiment.
-fn run_stickiness_experiment(
-    browser: &Browser,
-    pairs: &str,
-    period_s: &str,
-    settle_s: &str,
-) -> Value {
-    click_button(browser, "Sticky or not?");
-    for (id, value) in [
-        ("x-design-pairs", pairs),
-        ("x-design-period_s", period_s),
-        ("x-design-settle_s", settle_s),
-    ] {
-        browser.wait_for(&format!("document.getElementById('{id}')"), WAIT_TIMEOUT).unwrap();
-        fill_field(browser, id, value);
-    }
+/// Starts the experiment "Sticky or not?" for the form's plan. Returns the saved experiment.
+pub fn run_stickiness_experiment(browser: &Browser, pairs: &str, period_s: &str) -> Value {
+    browser.wait_for("location.hash === '#/'", WAIT_TIMEOUT).unwrap();
+    browser.eval("location.hash = '#/experiment';", &[]).unwrap();
+    browser.wait_for("document.getElementById('x-pairs')", WAIT_TIMEOUT).unwrap();
+    fill_field(browser, "x-pairs", pairs);
+    fill_field(browser, "x-period_s", period_s);
     click_button(browser, "Start");
     let over = "location.hash.startsWith('#/experiment/')";
     browser.wait_for(over, Duration::from_secs(900)).unwrap();
@@ -64,7 +54,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
 
     // On a simulated cluster, the result does not depend on this machine.
     browser.open(&page.url("#/?preset=three regions")).unwrap();
-    let experiment = run_stickiness_experiment(&browser, "6", "10", "2");
+    let experiment = run_stickiness_experiment(&browser, "6", "10");
     assert_eq!(experiment["periods"].as_array().unwrap().len(), 12);
     let metrics = experiment["comparisons"][0]["primaries"].as_array().unwrap();
     let reads = metrics.iter().find(|metric| metric["name"] == "read p50").unwrap();
@@ -90,7 +80,7 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
 
     browser.eval("location.hash = '#/';", &[]).unwrap();
     let period_s = std::env::var("FWIT_NEWCOMER_PERIOD_S").unwrap_or_else(|_| "10".into());
-    run_stickiness_experiment(&browser, "8", &period_s, "2");
+    run_stickiness_experiment(&browser, "8", &period_s);
     show_all_tabs(&browser);
     let page = element_text(&browser, "article.experiment");
     println!("{}", page.lines().take(12).collect::<Vec<_>>().join("\n"));
@@ -105,7 +95,7 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     assert!(two && alike, "{page}");
 }
 
-/// The headline of the comparison after Start and “Run again with stickiness off” in `fwit demo`.
+/// The headline of the comparison after Start in `fwit demo`.
 fn compare_stickiness_in_demo(cluster_flags: &[&str]) -> String {
     let port = fwit_e2e::cluster::find_free_port_range(3).unwrap().to_string();
     let mut demo = Command::new(fwit_e2e::fwit_binary_path().unwrap());
@@ -120,8 +110,6 @@ fn compare_stickiness_in_demo(cluster_flags: &[&str]) -> String {
     browser.open(&link).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     click_button(&browser, "Start");
-    browser.wait_for("document.querySelector('.result')", WAIT_TIMEOUT).unwrap();
-    click_button(&browser, "Run again with stickiness off");
     browser.wait_for("document.querySelector('.compare .answer')", WAIT_TIMEOUT).unwrap();
     let text = element_text(&browser, ".compare .answer");
     println!("{text}");

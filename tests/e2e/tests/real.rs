@@ -90,18 +90,7 @@ fn busy_leader_experiment_is_conclusive_and_matches_node_counts() {
     };
     let before = handled();
     let began = Instant::now();
-    click_button(&browser, "Sticky or not?");
-    for (id, value) in
-        [("x-design-pairs", "10"), ("x-design-period_s", "8"), ("x-design-settle_s", "2")]
-    {
-        let field = format!("document.getElementById('{id}')");
-        browser.wait_for(&field, RUN_TIMEOUT).unwrap();
-        fill_field(&browser, id, value);
-    }
-    click_button(&browser, "Start");
-    browser
-        .wait_for("location.hash.startsWith('#/experiment/')", Duration::from_secs(600))
-        .unwrap();
+    crate::newcomer::run_stickiness_experiment(&browser, "10", "8");
     let took = began.elapsed().as_secs_f64();
     let handled = handled() - before;
     let file = "return JSON.stringify(await fwit.run(location.hash.split('/').pop()));";

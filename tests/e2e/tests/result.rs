@@ -165,11 +165,11 @@ fn capacity_search_runs_from_the_form() {
     let page = PageServer::serve().unwrap();
     let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/?preset=busy leader")).unwrap();
-    click_button(&browser, "Find capacity…");
-    browser.wait_for("document.getElementById('capacity-limit')", RUN_TIMEOUT).unwrap();
+    crate::clicks::choose(&browser, "Find capacity");
+    browser.wait_for("document.getElementById('f-limit')", RUN_TIMEOUT).unwrap();
     // Nothing is sent before this.
     assert_eq!(browser.eval("return fwit.live();", &[]).unwrap(), serde_json::Value::Null);
-    click_button(&browser, "Start the search");
+    click_button(&browser, "Start");
     let has_headline =
         "document.querySelector('.answer')?.innerText.startsWith('The cluster sustains ')";
     browser

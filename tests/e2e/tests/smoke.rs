@@ -73,13 +73,13 @@ impl Drop for TempPageCopy {
 fn page_frame_renders_before_wasm_without_layout_shift() {
     let built = PageServer::dist_folder().unwrap();
     let browser = Browser::start().unwrap();
-    let frame = "return [...document.querySelectorAll('header, header :is(a, .button-icon), \
+    let frame = "return [...document.querySelectorAll('header, header :is(a, .button-quiet, .button-icon), \
                  main')].map((element) => {
         const { x, y, width, height } = element.getBoundingClientRect();
         const isMain = element.localName === 'main';
         return [element.localName === 'a' && element.innerText, x, y, width, isMain || height];
     });";
-    for (route, width) in [("#/?preset=quick", 1280), ("#/runs", 1280), ("#/experiment", 400)] {
+    for (route, width) in [("#/?preset=quick", 1280), ("#/runs", 1280), ("#/", 400)] {
         browser.resize_viewport(width, 800).unwrap();
         // Without the WebAssembly module, the page shows only the frame.
         let copy = TempPageCopy::new(&built);

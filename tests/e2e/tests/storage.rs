@@ -29,7 +29,7 @@ fn assert_run_in_library(browser: &Browser, id: &str) {
     browser.eval("location.hash = args[0];", &[json!(format!("#/run/{id}"))]).unwrap();
     browser.wait_for("document.querySelector('.result .tiles')", RUN_TIMEOUT).unwrap();
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
-    browser.wait_for(&format!("document.getElementById('delete-{id}')"), RUN_TIMEOUT).unwrap();
+    browser.wait_for(&format!("document.getElementById('row-{id}')"), RUN_TIMEOUT).unwrap();
 }
 
 #[test]
@@ -45,8 +45,8 @@ fn persistent_storage_request_reports_denial_and_grant() {
     browser.send_devtools_command("Browser.grantPermissions", &grant).unwrap();
     click_button(&browser, "Protect saved runs");
     wait_for_notice(&browser, "keeps your runs until you delete them");
-    let gone = "![...document.querySelectorAll('button')]
-        .some((b) => b.textContent.trim() === 'Protect saved runs')";
+    let gone = "[...document.querySelectorAll('button')]
+        .find((b) => b.textContent.startsWith('Protect saved runs')).disabled";
     browser.wait_for(gone, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
 }
@@ -103,8 +103,8 @@ fn cancelled_and_restarted_export_downloads_once() {
         };
         const press = async (label) => {
             for (let i = 0; i < 1000; i++) {
-                const all = [...document.querySelectorAll('.chosen-acts button')];
-                const button = all.find((b) => b.textContent.trim() === label);
+                const all = [...document.querySelectorAll('main button')];
+                const button = all.find((b) => b.textContent.startsWith(label));
                 if (button) return button.click();
                 await null;
             }

@@ -8,7 +8,7 @@ use fwit_e2e::{Browser, PageServer};
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::clicks::{click_button, fill_field};
+use crate::clicks::{choose, click_button, fill_field};
 use crate::dashboard::{content_with, is_on_first_screen, shared_link, text_of, wait};
 use crate::dist::build_hosted_site;
 use crate::import::drag_and_drop_files;
@@ -48,8 +48,8 @@ fn lists_in_the_form_run_a_sweep_whose_curve_grows_until_stop() {
     let browser = open(&page, "#/?preset=busy%20leader");
     fill_field(&browser, "f-load-entities", "2, 4, 8");
     fill_field(&browser, "f-load-duration_s", "60");
-    browser.eval("document.getElementById('f-sticky-both').click();", &[]).unwrap();
-    wait(&browser, "document.body.innerText.includes('A sweep of 18 runs')");
+    choose(&browser, "Compare both");
+    wait(&browser, "document.body.innerText.includes('18 runs, ')");
     click_button(&browser, "Start");
     wait(&browser, "/Run ([7-9]|1.) of 18[^]*Throughput by clients/.test(document.body.innerText)");
     click_button(&browser, "Stop");
@@ -106,6 +106,19 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
     assert!(text_of(&browser, ".context").contains("3 repeats each"));
     click_button(&browser, "All rows");
     wait(&browser, "document.querySelector('.grouping summary')?.innerText === 'By clients'");
+
+    // Each folder is one row of the library, also after a reload.
+    browser.open(&page.url("?again#/runs")).unwrap();
+    let rows = "[...document.querySelectorAll('.table-runs tbody tr')].map((row) => row.innerText)";
+    wait(
+        &browser,
+        &format!(
+            "{rows}.filter((row) => /v[12] folder, 9 runs[^]*peaks at/.test(row)).length === 2"
+        ),
+    );
+    assert_eq!(wait(&browser, &format!("{rows}.length")), 2);
+    fill_field(&browser, "runs-search", "v2");
+    wait(&browser, &format!("{rows}.length >= 9"));
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
 

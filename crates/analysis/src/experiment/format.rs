@@ -89,6 +89,22 @@ pub struct ExperimentFile {
 }
 
 impl ExperimentFile {
+    /// Its settings as a file to edit and start. After a run, the order of the periods is drawn anew.
+    pub fn to_setup_json(&self) -> String {
+        const SETTINGS: [&str; 9] =
+            ["format", "version", "name", "labels", "seed", "base", "arms", "design", "margins"];
+        let mut file = ExperimentFile { periods: Vec::new(), ..self.clone() };
+        if self.ended.is_some() {
+            file.design.order.clear();
+            file.labels = UserLabels::default();
+        }
+        let mut json = serde_json::to_value(file).unwrap_or_default();
+        json.as_object_mut()
+            .into_iter()
+            .for_each(|fields| fields.retain(|name, _| SETTINGS.contains(&name.as_str())));
+        fwit_plan::json::to_pretty_string(&json)
+    }
+
     /// Sets the lowest version that supports everything in this file. Version 4 adds plans of
     /// version 2, and benchmarks with zeros, absent values, or more than 32 metrics.
     pub fn set_required_version(&mut self) {

@@ -1,15 +1,22 @@
-//! Default names of experiments: the template's question, followed by a description of the plan.
+//! Default names of experiments: the question, followed by a description of the plan.
 
-use super::draft::ExperimentTemplate;
 use super::model::Experiment;
 use fwit_plan::plan::name::GeneratedNameParts;
 
+/// The names that experiment files got from the page's templates.
+const QUESTIONS: [&str; 5] = [
+    "Sticky or not?",
+    "Twice the clients?",
+    "Think time or none?",
+    "Two clusters?",
+    "The same twice (A-A)",
+];
+
 impl Experiment {
-    /// Gives the experiment a descriptive name, if it has none or only its template's label.
+    /// Gives the experiment a descriptive name, if it has none or only a question.
     pub fn with_default_name(mut self) -> Experiment {
         let name = self.file.name.trim();
-        let question =
-            ExperimentTemplate::ALL.into_iter().map(ExperimentTemplate::label).find(|l| *l == name);
+        let question = QUESTIONS.into_iter().find(|question| *question == name);
         if !name.is_empty() && question.is_none() {
             return self;
         }
@@ -33,23 +40,18 @@ impl Experiment {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::experiment::{ExperimentDraft, stickiness_experiment};
+    use crate::experiment::stickiness_experiment;
     use fwit_plan::plan::preset_plan;
-
-    fn default_name_for(template: ExperimentTemplate, preset_name: &str) -> String {
-        let preset_name = preset_plan(preset_name).unwrap();
-        let draft = ExperimentDraft::from_template(template, &preset_name);
-        draft.to_experiment(&preset_name).unwrap().with_default_name().file.name
-    }
 
     #[test]
     fn default_name_describes_the_plan() {
-        let sticky = default_name_for(ExperimentTemplate::Sticky, "quick");
-        assert_eq!(sticky, "Sticky or not? 50 clients, 3 nodes");
-        let simulated = default_name_for(ExperimentTemplate::Sticky, "busy leader");
-        assert_eq!(simulated, "Sticky or not? busy leader, 50 clients");
-        let same = default_name_for(ExperimentTemplate::Same, "quick");
-        assert_eq!(same, "The same twice (A-A): 50 clients, sticky, 3 nodes");
+        for (preset, name) in [
+            ("quick", "Sticky or not? 50 clients, 3 nodes"),
+            ("busy leader", "Sticky or not? busy leader, 50 clients"),
+        ] {
+            let file = stickiness_experiment(&preset_plan(preset).unwrap());
+            assert_eq!(Experiment::from_file(&file).unwrap().with_default_name().file.name, name);
+        }
     }
 
     #[test]

@@ -132,10 +132,6 @@ fn render_node_status(node: &NodeStatusRow) -> Markup {
             " " (render_span("node-state", &node.state))
             " " @if let Some(share) = node.share { (render_inline_bar(share, 0)) }
             (render_span("node-requests", &node.requests))
-            " " (render_span("node-advice", &node.advice))
-            @if !node.config_snippet.is_empty() {
-                code.node-advice.code { (node.config_snippet) }
-            }
         }
     }
 }

@@ -30,25 +30,13 @@ pub fn card_plan_summary(card: &LibraryCard) -> String {
     }
 }
 
-/// The failed requests and their share.
-pub fn card_errors_label(card: &LibraryCard) -> String {
-    match card.errors {
-        0 => "0".to_string(),
-        n => format!(
-            "{} ({})",
-            number_format::format_integer(n),
-            number_format::format_percent(card.error_share)
-        ),
-    }
-}
-
 /// `1 run`, `2 runs`.
 pub fn run_count_label(n: usize) -> String {
     if n == 1 { "1 run".into() } else { format!("{n} runs") }
 }
 
 /// How many of all runs are shown.
-pub fn visible_count_label(visible: usize, all: usize) -> String {
+fn visible_count_label(visible: usize, all: usize) -> String {
     match (visible, all) {
         (0, _) => "None found".into(),
         _ if visible == all => run_count_label(all),
@@ -72,40 +60,22 @@ pub fn deleted_message(cards: &[LibraryCard]) -> String {
     }
 }
 
-/// What the browser reports about the page's storage.
-#[derive(Clone, Copy, Debug, Default, PartialEq)]
-pub struct BrowserStorageInfo {
-    /// Bytes used by the page's data.
-    pub usage: Option<f64>,
-    /// Maximum number of bytes that the page may use.
-    pub quota: Option<f64>,
-    /// Whether the browser keeps the data until the user deletes it; `None` if unknown.
-    pub persistent: Option<bool>,
-}
-
-/// The size of the runs, and the limit that the browser sets for the page.
-pub fn describe_storage_usage(cards: &[LibraryCard], storage: BrowserStorageInfo) -> String {
-    let sum = cards.iter().fold(0_u64, |sum, card| sum.saturating_add(card.bytes));
-    let summary = format!("{}, {}", run_count_label(cards.len()), number_format::format_bytes(sum));
-    match (storage.usage, storage.quota) {
-        (Some(usage), Some(quota)) if quota > 0.0 => {
-            let text = |bytes: f64| number_format::format_bytes(bytes as u64);
-            format!(
-                "{summary}. The browser has {} stored, of {} at most.",
-                text(usage),
-                text(quota)
-            )
-        }
-        _ => format!("{summary}."),
-    }
+/// `57 runs · 18 MB`, or how many of them a search finds.
+pub fn describe_library(cards: &[LibraryCard], visible: usize) -> String {
+    let bytes = cards.iter().fold(0_u64, |sum, card| sum.saturating_add(card.bytes));
+    format!(
+        "{} · {}",
+        visible_count_label(visible, cards.len()),
+        number_format::format_bytes(bytes)
+    )
 }
 
 /// How long the browser keeps the page's data.
 pub fn describe_storage_persistence(
-    storage: BrowserStorageInfo,
+    is_persistent: Option<bool>,
     is_secure_context: bool,
 ) -> &'static str {
-    match (storage.persistent, is_secure_context) {
+    match (is_persistent, is_secure_context) {
         (Some(true), _) => "The browser keeps them until you delete them.",
         (Some(false), _) => {
             "The browser may delete them when the disk is full, or when the page was not visited \
@@ -156,17 +126,14 @@ mod tests {
     }
 
     #[test]
-    fn summarizes_card_plan_and_errors() {
+    fn summarizes_card_plan() {
         let run = sample_card();
         assert_eq!(card_plan_summary(&run), "50 clients, 3 nodes, 20 s, sticky");
         let tool = LibraryCard { tool: "k6".into(), clients: 0, ..run.clone() };
         assert_eq!(card_plan_summary(&tool), "20 s");
         let experiment =
-            LibraryCard { kind: LibraryCardKind::Experiment, about: "A / B".into(), ..run.clone() };
+            LibraryCard { kind: LibraryCardKind::Experiment, about: "A / B".into(), ..run };
         assert_eq!(card_plan_summary(&experiment), "A / B");
-        assert_eq!(card_errors_label(&LibraryCard { errors: 0, ..run.clone() }), "0");
-        let failed = card_errors_label(&LibraryCard { errors: 12, error_share: 0.05, ..run });
-        assert_eq!(failed, format!("12 ({})", number_format::format_percent(0.05)));
     }
 
     #[test]
@@ -193,18 +160,9 @@ mod tests {
     #[test]
     fn describes_storage_with_available_details() {
         let cards = [sample_card(), sample_card()];
-        assert_eq!(
-            describe_storage_usage(&cards, BrowserStorageInfo::default()),
-            "2 runs, 4.00 MB."
-        );
-        let known =
-            BrowserStorageInfo { usage: Some(5e6), quota: Some(1e10), persistent: Some(false) };
-        let text = describe_storage_usage(&cards, known);
-        assert!(text.contains("5.00 MB stored, of 10.0 GB at most"), "{text}");
-        assert!(describe_storage_persistence(known, true).contains("may delete"));
-        assert!(
-            describe_storage_persistence(BrowserStorageInfo::default(), false).contains("https")
-        );
+        assert_eq!(describe_library(&cards, 2), "2 runs · 4.00 MB");
+        assert!(describe_storage_persistence(Some(false), true).contains("may delete"));
+        assert!(describe_storage_persistence(None, false).contains("https"));
         assert_ne!(persistence_request_message(Some(false)), persistence_request_message(None));
     }
 

@@ -1,6 +1,7 @@
 //! Library cards: the summary of a saved run that the list shows without opening the run.
 
 pub mod edit;
+pub mod groups;
 pub mod labels;
 pub mod order;
 pub mod published;

@@ -14,12 +14,8 @@ pub enum LibrarySortColumn {
     Rate,
     /// The median.
     P50,
-    /// The 99th percentile.
-    P99,
     /// Failed requests.
     Errors,
-    /// Size of the file.
-    Size,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -72,9 +68,9 @@ impl LibrarySortOrder {
                 self.sort_cards_by_key(cards, |c| Some(TotalOrderF64(c.rate_per_s)));
             }
             LibrarySortColumn::P50 => self.sort_cards_by_key(cards, |c| c.p50_us),
-            LibrarySortColumn::P99 => self.sort_cards_by_key(cards, |c| c.p99_us),
-            LibrarySortColumn::Errors => self.sort_cards_by_key(cards, |c| Some(c.errors)),
-            LibrarySortColumn::Size => self.sort_cards_by_key(cards, |c| Some(c.bytes)),
+            LibrarySortColumn::Errors => {
+                self.sort_cards_by_key(cards, |c| Some(TotalOrderF64(c.error_share)));
+            }
         }
     }
 
@@ -151,7 +147,6 @@ mod tests {
     #[test]
     fn sort_ignores_case_and_accents_and_is_stable() {
         assert_eq!(sorted_ids(LibrarySortColumn::Name, false), "dacb");
-        assert_eq!(sorted_ids(LibrarySortColumn::Size, true), "abcd");
         assert_eq!(sorted_ids(LibrarySortColumn::Rate, false), "abcd");
     }
 

@@ -6,6 +6,5 @@ pub mod plan_form;
 pub mod route;
 pub mod share_link_messages;
 pub mod snapshot_buffer;
-pub mod sweep_form;
 pub mod view_state;
 pub mod watch;

@@ -8,7 +8,6 @@ use fwit_plan::plan::{
     BaseUrl, NodeConfig, NodeDraft, PlanDraft, PlanFieldKind, SIM_PRESETS, ValidationProblem,
     default_nodes, preset_sim_cluster, sim_cluster_to_json, sim_node_index, stages,
 };
-use fwit_plan::protocol::SIMULATED_PROTOCOL;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LEADERLESS_PROTOCOLS, file::ProtocolFile};
 
 pub const DISABLE_STICKINESS_FIELD: &str = "disable_leader_stickiness";
@@ -19,6 +18,7 @@ pub fn control_path_for_field(field: &str) -> String {
     let parts: Vec<&str> = field.split('.').collect();
     match parts.as_slice() {
         ["cluster", "nodes", i, "lanes", _] => format!("cluster.nodes.{i}.lanes"),
+        ["cluster", "nodes", _, "url"] => "cluster.nodes".into(),
         ["format" | "version"] => String::new(),
         ["thresholds", ..] => "thresholds".into(),
         ["chaos", ..] => "chaos".into(),
@@ -29,9 +29,9 @@ pub fn control_path_for_field(field: &str) -> String {
     }
 }
 
-/// The ID of a control in the page. `form_id`: the ID of its form.
-pub fn control_id(form_id: &str, field: &str) -> String {
-    let mut id = String::from(form_id);
+/// The ID of a control in the page.
+pub fn control_id(field: &str) -> String {
+    let mut id = String::from("f");
     for part in control_path_for_field(field).split('.').filter(|p| !p.is_empty()) {
         id.push('-');
         id.extend(
@@ -187,18 +187,6 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
     Some(new)
 }
 
-/// Switches a draft to the simulated cluster with this name. The addresses of the real cluster are
-/// kept in the draft.
-pub fn use_simulated_cluster(draft: &mut PlanDraft, preset_name: &str) {
-    if let Some(sim) = preset_sim_cluster(preset_name) {
-        edit_draft_updating_name(draft, |draft| {
-            select_protocol(draft, SIMULATED_PROTOCOL);
-            draft.sim = sim_cluster_to_json(&sim);
-            draft.nodes.retain(|n| sim_node_index(&n.url).is_none());
-        });
-    }
-}
-
 /// Switches a draft back to the user's cluster: to its previous addresses, or to those of the local
 /// cluster.
 pub fn use_own_cluster(draft: &mut PlanDraft) {
@@ -283,21 +271,14 @@ mod tests {
     }
 
     #[test]
-    fn switching_to_simulation_and_back_preserves_draft() {
-        let mut original = quick_preset_draft();
-        edit_draft_updating_name(&mut original, PlanDraft::reset_cleanup_to_default);
-        let mut changed = original.clone();
-        use_simulated_cluster(&mut changed, "busy leader");
-        assert_eq!(
-            (changed.is_simulated(), simulated_cluster_preset_name(&changed)),
-            (true, Some("busy leader"))
-        );
+    fn switching_to_simulation_and_back_preserves_the_nodes() {
+        let mut changed = apply_preset(&quick_preset_draft(), "busy leader").unwrap();
+        assert_eq!(simulated_cluster_preset_name(&changed), Some("busy leader"));
         let plan = changed.to_plan().unwrap();
         assert_eq!(plan.cluster.nodes.len(), 3);
         assert_eq!(PlanDraft::from_plan(&plan).to_plan(), Ok(plan.clone()));
-        assert!(matches_preset(&changed, "quick"));
         use_own_cluster(&mut changed);
-        assert_eq!(changed.to_plan(), original.to_plan());
+        assert_eq!(changed.to_plan().unwrap().cluster.nodes, default_nodes());
         // A simulated plan from a link has no addresses of a real cluster.
         let mut linked = PlanDraft::from_plan(&plan);
         use_own_cluster(&mut linked);
@@ -317,9 +298,9 @@ mod tests {
     #[test]
     fn maps_fields_to_controls_and_labels() {
         assert_eq!(control_path_for_field("cluster.nodes.0.lanes.3"), "cluster.nodes.0.lanes");
-        assert_eq!(control_id("f", "cluster.nodes.0.lanes.3"), "f-cluster-nodes-0-lanes");
-        assert_eq!(control_id("f", "mix.fly \"<"), "f-mix-fly---");
-        assert_eq!(control_id("f", ""), "f");
+        assert_eq!(control_id("cluster.nodes.0.lanes.3"), "f-cluster-nodes-0-lanes");
+        assert_eq!(control_id("mix.fly \"<"), "f-mix-fly---");
+        assert_eq!(control_id(""), "f");
         assert_eq!(field_label("cluster.nodes.1.url"), "Node 2, address");
         assert_eq!(field_label("cluster.nodes.0.lanes.3"), "Node 1, extra address 4");
     }
@@ -354,9 +335,9 @@ mod tests {
     fn field_shows_only_its_own_problems() {
         let problems = [
             ValidationProblem::new("cluster.nodes.0.lanes.1", "is empty"),
-            ValidationProblem::new("cluster.nodes.0.url", "is empty"),
+            ValidationProblem::new("cluster.nodes.0.name", "is empty"),
         ];
-        assert_eq!(problem_messages_for_field(&problems, "cluster.nodes.0.url"), ["Is empty"]);
+        assert_eq!(problem_messages_for_field(&problems, "cluster.nodes.0.name"), ["Is empty"]);
         assert_eq!(
             problem_messages_for_field(&problems, "cluster.nodes.0.lanes"),
             ["Node 1, extra address 2 is empty"]
@@ -379,7 +360,7 @@ mod tests {
             d.set_field_text(DISABLE_STICKINESS_FIELD, "true");
         });
         assert_eq!(draft.name, "50 clients, not sticky, 3 nodes");
-        use_simulated_cluster(&mut draft, "busy leader");
+        draft = apply_preset(&draft, "busy leader").unwrap();
         assert_eq!(draft.name, "busy leader, 50 clients, not sticky");
         assert_eq!(
             draft

@@ -7,6 +7,7 @@ use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
 };
+use fwit_analysis::sweep::{SweepRun, total_duration};
 use fwit_plan::plan::{
     ArrivalDistribution, LoadModel, Plan, SIM_PRESETS, preset_sim_cluster, stages,
 };
@@ -96,6 +97,26 @@ pub fn describe_trial(count: usize, failed: usize, not_found: usize) -> String {
         (0, _) => format!("{all} received a response, {not_found} of them with “not found”."),
         _ => format!("{failed} of {count} operations failed."),
     }
+}
+
+pub fn describe_sweep(runs: &[SweepRun]) -> String {
+    let kind = if runs.iter().all(|run| run.plan.cluster.sim.is_some()) {
+        "simulated load"
+    } else {
+        "load"
+    };
+    // The duration of a run with a number of requests is only a limit.
+    let requests: Option<u64> = runs.iter().map(|run| run.plan.load.requests.map(u64::from)).sum();
+    let total = match requests {
+        Some(count) => {
+            format!("at most {}", number_format::format_count_with_noun(count, "request"))
+        }
+        None => format!("{} of {kind}", format_planned_duration(total_duration(runs))),
+    };
+    format!(
+        "A sweep of {}, with {total} in total.",
+        number_format::format_count_with_noun(runs.len() as u64, "run")
+    )
 }
 
 /// A plan in one sentence.

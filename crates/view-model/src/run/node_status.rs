@@ -17,7 +17,7 @@ const SLOW_NODE_MIN_EXCESS_US: u64 = 10_000;
 /// A node needs this many successful requests to be reported as slow.
 const SLOW_NODE_MIN_SUCCESSES: u64 = 20;
 
-/// A node in the form, the live view or a result.
+/// A node in the live view or a result.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct NodeStatusRow {
     pub name: String,
@@ -30,10 +30,6 @@ pub struct NodeStatusRow {
     /// A description of its requests and errors.
     pub requests: String,
     pub tone: ColorTone,
-    /// What its state means, or what to do.
-    pub advice: String,
-    /// Lines to add to its configuration.
-    pub config_snippet: &'static str,
 }
 
 /// How many times longer a time is than the shortest of all, if that is worth a warning.
@@ -158,7 +154,6 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
             share: Some(row.issued as f64 / run.total.issued.max(1) as f64),
             requests,
             tone: if row.error_share() > 0.5 { ColorTone::Bad } else { tone },
-            ..NodeStatusRow::default()
         }
     };
     let mut all: Vec<NodeStatusRow> = run.file.nodes.iter().map(line).collect();

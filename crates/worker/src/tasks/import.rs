@@ -1,6 +1,7 @@
 //! Imports a file that the user picked. It is read in chunks, because the worker has the blob, not
 //! its content.
 
+use fwit_page_forms::target::Target;
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
 use web_sys::Blob;
@@ -60,17 +61,15 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
     FromWorker::Imported { name, item }
 }
 
-pub(super) fn import_protocol_into_draft_json(
-    draft_json: &str,
+pub(super) fn apply_text_to_target(
+    target_json: &str,
     text: &str,
     only: &[String],
-) -> Result<(String, Vec<String>, Option<String>), String> {
-    let mut draft =
-        fwit_plan::json::parse_json(draft_json.as_bytes()).map_err(|error| error.to_string())?;
-    let mut imported = fwit_request_import::import_selected_operations(text, only)?;
-    let credentials = imported.take_credentials();
-    let notes = fwit_page_forms::protocol::apply_import_to_draft(&mut draft, &imported);
-    Ok((fwit_plan::json::to_compact_string(&draft), notes, credentials))
+) -> Result<String, String> {
+    let mut target: Target =
+        fwit_plan::json::parse_json(target_json.as_bytes()).map_err(|error| error.to_string())?;
+    let applied = target.apply_text(text, only)?;
+    Ok(fwit_plan::json::to_compact_string(&(target, applied)))
 }
 
 /// Returns the file's entry in a plan, as JSON.

@@ -33,8 +33,8 @@ use fwit_tasks::{RunHandle, check, to_opened_run, trial};
 use fwit_worker_protocol::RunFailure;
 
 use fwit_worker_protocol::{
-    CalibrateBrowser, CheckConnections, EncodeLink, ExportK6Script, ExportRun, ExtractComparedPart,
-    FindAddresses, FromWorker, IdentifyNode, ImportProtocol, OpenFile, OpenedExperiment,
+    ApplyText, CalibrateBrowser, CheckConnections, EncodeLink, ExportK6Script, ExportRun,
+    ExtractComparedPart, FindAddresses, FromWorker, IdentifyNode, OpenFile, OpenedExperiment,
     OpenedItem, OpenedRun, PackForReport, QueryRequest, RecoverRun, SummarizeSelection, ToWorker,
     TryProtocol, WorkerQuery,
 };
@@ -247,10 +247,10 @@ fn handle_query(
                 fwit_request_import::list_openapi_operations(&text),
             );
         }
-        QueryRequest::ImportProtocol(ImportProtocol { draft_json, text, only }) => {
-            port.send_reply::<ImportProtocol>(
+        QueryRequest::ApplyText(ApplyText { target_json, text, only }) => {
+            port.send_reply::<ApplyText>(
                 query_id,
-                import::import_protocol_into_draft_json(&draft_json, &text, &only),
+                import::apply_text_to_target(&target_json, &text, &only),
             );
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {

@@ -9,29 +9,31 @@ use super::StateWalker;
 const THREE_NODES_ROUTE: &str =
     "#/?nodes=n1=http://127.0.0.1:7101,n2=http://127.0.0.1:7102,n3=http://127.0.0.1:7103";
 
+const HAS_PROBLEM: &str = "document.querySelector('#start-sentence.wrong')";
+
 /// The initial form, and the form with each preset.
 pub(super) fn visit_preset_states(walker: &mut StateWalker<'_>) -> Result<()> {
     walker.load_with_empty_storage("")?;
-    walker.capture_when_text("first-visit", "Try a simulated cluster")?;
-    walker.run_user_script("click('Find capacity');", &[])?;
-    walker.capture_when("capacity", "document.getElementById('capacity-limit')")?;
+    walker.capture_when_text("first-visit", "Try an example")?;
+    walker.run_user_script("field('Find capacity').click();", &[])?;
+    walker.capture_when("capacity", "document.getElementById('f-limit')")?;
     walker.load_with_empty_storage(THREE_NODES_ROUTE)?;
     walker.capture_when("own-cluster", "states.all('.node').length === 3")?;
     for preset in ["quick", "fwit-t"] {
         walker.load_with_empty_storage(&format!("#/?preset={preset}"))?;
         walker.capture_when(&format!("preset-{preset}"), "location.hash === '#/'")?;
     }
-    walker.run_user_script("field('Simulated cluster').click();", &[])?;
+    walker.run_user_script("choose('Protocol', 'sim');", &[])?;
     walker.wait_for("document.getElementById('f-sim-preset')")?;
     for preset in ["three regions", "busy leader", "drifting", "no difference"] {
-        walker.run_user_script("choose('What is simulated', args[0]);", &[json!(preset)])?;
-        let chosen = format!("states.field('What is simulated').value === {}", json!(preset));
+        walker.run_user_script("choose('Simulated cluster', args[0]);", &[json!(preset)])?;
+        let chosen = format!("states.field('Simulated cluster').value === {}", json!(preset));
         walker.capture_when(&format!("sim-{}", preset.replace(' ', "-")), &chosen)?;
     }
-    walker.run_user_script("click('Parameters');", &[])?;
+    walker.run_user_script("click('More settings');", &[])?;
     walker.capture_when("sim-parameters", "states.field('Parameters, JSON').checkVisibility()")?;
     walker.run_user_script("type('Parameters, JSON', '{ \"nodes\": 3 }'); click('Start');", &[])?;
-    walker.capture_when_text("sim-problem", "The run can't start yet")?;
+    walker.capture_when("sim-problem", HAS_PROBLEM)?;
     // The next visit restores the plan that was used last.
     walker.load_with_empty_storage("#/?preset=busy leader")?;
     walker.load_route("")?;
@@ -44,32 +46,32 @@ pub(super) fn visit_preset_states(walker: &mut StateWalker<'_>) -> Result<()> {
 /// The form while its fields are edited.
 pub(super) fn visit_field_editing_states(walker: &mut StateWalker<'_>) -> Result<()> {
     walker.load_with_empty_storage(THREE_NODES_ROUTE)?;
-    walker.run_user_script("click('Names and connections'); click('Add node');", &[])?;
-    walker.capture_when("node-added", "states.all('.node').length === 4")?;
-    walker.run_user_script("click('Remove node n2');", &[])?;
-    walker.capture_when("node-removed", "states.all('.node').length === 3")?;
     walker
         .run_user_script("type('Clients', '0'); type('Duration', 'long'); click('Start');", &[])?;
-    walker.capture_when_text("problems", "The run can't start yet")?;
-    walker.run_user_script("click('Addresses', all('.node')[0]);", &[])?;
-    walker.capture_when("lanes-open", "states.all('.node details')[0].open")?;
+    walker.capture_when("problems", HAS_PROBLEM)?;
+    walker.run_user_script("click('More settings'); click('Names and connections');", &[])?;
     walker.run_user_script("click('Add *.localhost addresses', all('.node')[0]);", &[])?;
-    walker.capture_when_text("lanes-added", "Addresses: ")?;
+    walker.capture_when(
+        "lanes-added",
+        "states.field('All addresses of this node').value.includes('localhost')",
+    )?;
     walker.run_user_script("type('All addresses of this node, one per line', 'nonsense');", &[])?;
     walker.capture_when(
         "lanes-problem",
         "states.field('All addresses of this node').value === 'nonsense'",
     )?;
-    for left in (0..3).rev() {
-        walker.run_user_script("click('Remove node');", &[])?;
-        walker.wait_for(&format!("states.all('.node').length === {left}"))?;
-    }
-    walker.capture_when("no-node", "states.field('Node URLs').value === ''")?;
+    walker.run_user_script("click('More settings'); type('URLs or curl', '');", &[])?;
+    walker.capture_when_text("no-node", "Enter a URL")?;
+    let curl = "curl 127.0.0.1:1/a -H 'Authorization: Bearer abc'\ncurl -X DELETE 127.0.0.1:1/b/17";
+    walker.run_user_script("type('URLs or curl', args[0]);", &[json!(curl)])?;
+    walker.wait_for("states.all('.request').length === 2")?;
+    walker.run_user_script("click('Edit', all('.request')[0]);", &[])?;
+    walker.capture_when_text("requests", "No response")?;
 
     walker.load_with_empty_storage(THREE_NODES_ROUTE)?;
     walker.run_user_script("type('API key', 'secret');", &[])?;
     walker.capture_when("api-key", "states.field('API key').value === 'secret'")?;
-    walker.run_user_script("type('Node URLs', 'localhost:7101 10.0.0.300:7102'); ", &[])?;
+    walker.run_user_script("type('URLs or curl', '127.0.0.1:7101 127.0.0.1:7102');", &[])?;
     walker.capture_when("addresses", "states.all('.node').length === 2")?;
     walker.run_user_script("click('More settings');", &[])?;
     walker.capture_when("more-settings", "states.field('Thresholds').checkVisibility()")?;
@@ -89,12 +91,9 @@ pub(super) fn visit_field_editing_states(walker: &mut StateWalker<'_>) -> Result
     )?;
     walker
         .run_user_script("field('Fixed clients').click(); click('all 0'); click('Start');", &[])?;
-    walker.capture_when_text("mix-problem", "The run can't start yet")?;
-    // A click on a problem moves the focus to its field.
-    walker.run_user_script("click('Operation weights');", &[])?;
     walker.capture_when("problem-shown", "document.activeElement.id === 'f-mix'")?;
     walker.run_user_script(
-        "click('All equal'); field('Check correctness').click(); field('Leader-sticky').click();",
+        "click('All equal'); field('Check correctness').click(); field('Compare both').click();",
         &[],
     )?;
     walker.capture_when("verify-not-sticky", "states.field('Check correctness').checked")
@@ -109,13 +108,11 @@ pub(super) fn visit_connection_check_states(walker: &mut StateWalker<'_>) -> Res
     walker.add_text_replacement(&dead, "http://dead");
     walker.load_with_empty_storage(&format!("#/?nodes=n1={dead}"))?;
     // Results for the previous nodes disappear when the form has the nodes of the link.
-    walker.wait_for(&format!(
-        "document.getElementById('f-cluster-nodes-0-url')?.value === '{dead}'"
-    ))?;
+    walker.wait_for(&format!("document.getElementById('f-cluster-nodes')?.value === '{dead}'"))?;
     walker.run_user_script("click('Check connections');", &[])?;
     walker.capture_when("nothing-there", "states.says('The browser says')")?;
     walker.run_user_script("click('Start');", &[])?;
-    walker.wait_for("states.says('No node responds')")?;
+    walker.wait_for("states.says('Starting anyway')")?;
     walker.run_user_script("click('Start anyway');", &[])?;
     walker.capture_when("cannot-start", "document.documentElement.dataset.fwit === 'error'")?;
     walker.navigate("#/run")?;
@@ -168,8 +165,8 @@ pub(super) fn visit_app_shell_states(walker: &mut StateWalker<'_>) -> Result<()>
     walker.capture_when("notice-closed", "!states.notice('')")?;
     walker.load_route("#/?preset=slow")?;
     walker.capture_when("unknown-preset", "states.notice('unknown preset')")?;
-    walker.run_user_script("give('Load plan', [['a.json', JSON.stringify({ ...fwit.preset('busy leader'), name: 'from a file' })]]);", &[])?;
+    walker.run_user_script("give('Open files', [['a.json', JSON.stringify({ ...fwit.preset('busy leader'), name: 'from a file' })]]);", &[])?;
     walker.capture_when("plan-from-a-file", "states.notice('is in the form')")?;
-    walker.run_user_script("give('Load plan', [['b.json', '{ \"format\": \"fwit-plan\", \"cluster\": {} }'], ['c.json', 'no json']]);", &[])?;
+    walker.run_user_script("give('Open files', [['b.json', '{ \"format\": \"fwit-plan\", \"cluster\": {} }'], ['c.json', 'no json']]);", &[])?;
     walker.capture_when("broken-files", "states.notice('b.json') && states.notice('c.json')")
 }

@@ -125,6 +125,9 @@ pub(super) fn visit_comparison_states(walker: &mut StateWalker<'_>) -> Result<()
     let is_ready = "document.querySelector('.dashboard[aria-busy=false] #summary') && !document.querySelector('.busy-line')";
     walker.navigate(&format!("#/compare/{},{}", ids[0], ids[1]))?;
     walker.capture_when("two-runs", is_ready)?;
+    walker.run_user_script("click('Repeat to confirm');", &[])?;
+    walker.capture_when("repeat", "document.querySelector('#repeat[open] form')")?;
+    walker.run_user_script("click('Close', document.getElementById('repeat'));", &[])?;
     walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
     walker.capture_when("all-tabs", "states.all('.interval').length > 4")?;
     walker.run_user_script(
@@ -162,15 +165,9 @@ fn parse_file_id(text: &str) -> Result<String> {
 pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()> {
     walker.load_with_empty_storage("#/?preset=busy leader")?;
     walker.navigate("#/experiment")?;
-    walker.capture_when_text("set-up", "Question")?;
-    walker.run_user_script("all('.presets button')[1].click();", &[])?;
-    walker.capture_when("other-question", "true")?;
-    walker.run_user_script("click('Add a variant');", &[])?;
-    walker.capture_when_text("three-arms", "Variant 3")?;
-    walker.run_user_script("type('Pairs', '1'); type('p50', 'half'); click('Start');", &[])?;
-    walker.capture_when_text("problems", "The experiment can't start yet")?;
-    walker.run_user_script("click('Remove variant 3');", &[])?;
-    walker.capture_when("arm-removed", "!states.says('Variant 3')")?;
+    walker.capture_when_text("set-up", "10 pairs")?;
+    walker.run_user_script("type('p50', 'half'); click('Start');", &[])?;
+    walker.capture_when("problems", "document.querySelector('#start-sentence.wrong')")?;
 
     let mut base: Value = walker.run_user_script("return fwit.preset('busy leader');", &[])?;
     base["name"] = json!("base");
@@ -202,7 +199,7 @@ pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.run_user_script("click('Use this set-up');", &[])?;
     walker.capture_when(
         "set-up-used",
-        "location.hash === '#/experiment' && states.says('Variant 3')",
+        "location.hash === '#/experiment' && states.says('against half')",
     )?;
     walker.navigate("#/runs")?;
     walker.capture_when("in-the-library", "states.all('main tbody tr').length === 1")?;

@@ -30,8 +30,6 @@ pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()>
     walker.capture_dynamic_when("warm-up", begun)?;
     walker.navigate("#/")?;
     walker.capture_when("form-meanwhile", "states.says('A run is in progress')")?;
-    walker.navigate("#/experiment")?;
-    walker.capture_when("experiment-meanwhile", "states.says('see it live')")?;
     walker.navigate("#/run")?;
     walker.wait_for("states.says('Stop')")?;
     walker.run_user_script("click('Stop');", &[])?;

@@ -204,7 +204,6 @@ fn page_asks_before_sending_key_to_untrusted_leader() {
     browser.open(&page.url(&format!("#/?plan={}", encode_plan_link(&plan)))).unwrap();
     browser.wait_for("document.querySelector('#f-api-key')", RUN_TIMEOUT).unwrap();
     browser.wait_for("location.hash === '#/'", RUN_TIMEOUT).unwrap();
-    assert_eq!(browser.eval(&format!("return {field};"), &[]).unwrap(), Value::Null);
     let script = "const key = document.querySelector('#f-api-key');
         key.value = args[0];
         key.dispatchEvent(new Event('input', { bubbles: true }));";

@@ -179,7 +179,7 @@ fn connection_check_reports_redirect_targets() {
     }
     let nodes = [&seen, &hidden, &lost].map(|s| s.url("127.0.0.1")).join(",");
     browser.open(&page.url(&format!("#/?nodes={nodes}"))).unwrap();
-    let press = "[...document.querySelectorAll('.actions button')]
+    let press = "[...document.querySelectorAll('.plan-actions button')]
         .find((b) => b.textContent === 'Check connections' && !b.disabled)";
     browser.wait_for(press, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("{press}.click();"), &[]).unwrap();

@@ -1,0 +1,85 @@
+//! An API key, and the origins that it was entered for. No other origin gets it.
+
+use std::collections::BTreeSet;
+
+use fwit_plan::plan::{BaseUrl, PlanDraft};
+
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct Credentials {
+    key: String,
+    origins: BTreeSet<String>,
+    /// Whether it came from the text in the box, and so ends with that text.
+    pub is_pasted: bool,
+}
+
+impl std::fmt::Debug for Credentials {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Credentials").field("origins", &self.origins).finish_non_exhaustive()
+    }
+}
+
+impl Credentials {
+    pub fn new(key: String, drafts: &[PlanDraft]) -> Credentials {
+        let origins = drafts.iter().flat_map(receiving_origins).collect();
+        Credentials { key, origins, is_pasted: false }
+    }
+
+    /// `None` if it is blank, or if these plans could send it to another origin.
+    pub fn key_for(&self, drafts: &[PlanDraft]) -> Option<String> {
+        let mut origins = drafts.iter().flat_map(receiving_origins);
+        let is_allowed = origins.all(|origin| self.origins.contains(&origin));
+        (is_allowed && !self.key.trim().is_empty()).then(|| self.key.clone())
+    }
+
+    /// For when the user has given the same nodes other addresses or trusted origins.
+    pub fn follow_edit(&mut self, before: &PlanDraft, after: &PlanDraft) {
+        if self.key_for(std::slice::from_ref(before)).is_some() {
+            self.origins.extend(receiving_origins(after));
+        }
+    }
+}
+
+/// The nodes, and those of their extra addresses that are more than another name for a port of this
+/// machine.
+pub fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
+    let mut addresses = Vec::new();
+    for node in draft.nodes.iter().filter(|_| !draft.is_simulated()) {
+        let Ok(url) = BaseUrl::parse(&node.url) else { continue };
+        let is_alias = |other: &BaseUrl| {
+            url.is_loopback() && other.is_loopback() && other.port() == url.port()
+        };
+        let extra = node.extra_addresses.split_whitespace().flat_map(BaseUrl::parse);
+        addresses.push(url.clone());
+        addresses.extend(extra.filter(|other| !is_alias(other)));
+    }
+    addresses
+}
+
+fn receiving_origins(draft: &PlanDraft) -> impl Iterator<Item = String> {
+    let trusted = draft.trusted_origins.split_whitespace().flat_map(BaseUrl::parse);
+    node_addresses(draft).into_iter().chain(trusted).map(|url| url.origin())
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_plan::plan::preset_plan;
+
+    use super::*;
+
+    #[test]
+    fn a_key_goes_only_to_the_origins_that_it_was_entered_for() {
+        let draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+        let credentials = Credentials::new("key".into(), std::slice::from_ref(&draft));
+        let gets_key = |change: fn(&mut PlanDraft)| {
+            let mut other = draft.clone();
+            change(&mut other);
+            credentials.key_for(&[other]).is_some()
+        };
+        assert!(gets_key(|draft| draft.nodes.truncate(1)));
+        assert!(gets_key(|draft| draft.nodes[0].extra_addresses = "l1.localhost:7101".into()));
+        assert!(!gets_key(|draft| draft.nodes[0].url = "127.0.0.1:7104".into()));
+        assert!(!gets_key(|draft| draft.nodes[0].url = "https://127.0.0.1:7101".into()));
+        assert!(!gets_key(|draft| draft.nodes[0].extra_addresses = "other.test:7101".into()));
+        assert!(!gets_key(|draft| draft.trusted_origins = "http://other.test".into()));
+    }
+}

@@ -1,0 +1,197 @@
+//! The sentence beside Start: what will be sent, and to which hosts.
+
+use fwit_analysis::sweep::total_duration;
+use fwit_plan::plan::chaos::ChaosAction;
+use fwit_plan::plan::{BaseUrl, Plan, PlanDraft};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, HttpMethod, Operation, OperationKind};
+use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
+use fwit_view_model::number_format::format_count_with_noun;
+use fwit_view_model::run::messages;
+
+use crate::credentials::node_addresses;
+use crate::load::PlannedLoad;
+
+impl PlannedLoad {
+    pub fn describe(&self) -> String {
+        let (size, plan) = match self {
+            PlannedLoad::Run(plan) => (describe_size(plan, 1, plan.load.total_duration()), plan),
+            PlannedLoad::Sweep(runs) => {
+                let Some(first) = runs.first() else { return String::new() };
+                (describe_size(&first.plan, runs.len(), total_duration(runs)), &first.plan)
+            }
+            PlannedLoad::Capacity(plan, options) => {
+                let rate = format_three_significant_digits(options.at_most.unwrap_or_default());
+                let length = format_planned_duration(options.length);
+                (format!("Up to {rate} requests/s, for at most {length}."), plan)
+            }
+        };
+        format!("{size} {}", describe_traffic(&[plan]))
+    }
+}
+
+fn describe_size(plan: &Plan, runs: usize, total: Micros) -> String {
+    let count = match runs {
+        1 => "One run".into(),
+        2 => "Two runs".into(),
+        _ => format!("{runs} runs"),
+    };
+    // The duration of a run with a number of requests is only a limit.
+    match plan.load.requests {
+        Some(requests) => {
+            format!("{count} of {}.", format_count_with_noun(requests.into(), "request"))
+        }
+        None => format!("{count}, {}.", format_planned_duration(total)),
+    }
+}
+
+/// Of one plan, or of the variants of an experiment.
+pub fn describe_traffic(plans: &[&Plan]) -> String {
+    let mut sentences = Vec::new();
+    for sentence in plans.iter().flat_map(|plan| traffic_sentences(plan)) {
+        if !sentences.contains(&sentence) {
+            sentences.push(sentence);
+        }
+    }
+    sentences.extend(messages::literal_secrets_warning(plans, &[]));
+    sentences.join(" ")
+}
+
+fn traffic_sentences(plan: &Plan) -> Vec<String> {
+    if plan.cluster.sim.is_some() {
+        return vec!["Simulated: nothing is sent.".into()];
+    }
+    let hosts = describe_hosts(plan);
+    let creates = |operation: &&Operation| operation.cleanup != CleanupRule::CreatesNothing;
+    let preload = plan.cluster.protocol.preload_operation().filter(|_| plan.keys.preload);
+    let preload = preload.map(|(index, _)| &plan.cluster.protocol.operations()[index]);
+    let operations = Vec::from_iter(plan.operations_in_mix().chain(preload));
+    let writers = Vec::from_iter(operations.iter().copied().filter(creates));
+    let deleted =
+        writers.iter().filter(|writer| deleting_operation(plan, writer).is_some()).count();
+    let has_kind = |kind| operations.iter().any(|operation| operation.kind == kind);
+    let mut sentences = if plan.cluster.protocol.name() == CUSTOM_PROTOCOL {
+        let mut sentences = vec![format!("Sends {} to {hosts}.", list_methods(plan, &operations))];
+        sentences.extend((!writers.is_empty()).then(|| match deleted == writers.len() {
+            true => "Then deletes the created records.".into(),
+            false => "Created records may remain.".into(),
+        }));
+        sentences
+    } else if has_kind(OperationKind::Write) {
+        let end = match deleted {
+            _ if writers.is_empty() => "",
+            0 => ", and leaves them there",
+            _ if deleted == writers.len() => ", then deletes them",
+            _ => ", then deletes those that it can",
+        };
+        vec![format!("Writes test keys to {hosts}{end}.")]
+    } else if has_kind(OperationKind::Publish) {
+        vec![format!("Publishes test events to {hosts}.")]
+    } else {
+        vec![format!("Reads test keys from {hosts}.")]
+    };
+    let trusted = Vec::from_iter(plan.cluster.trusted_origins.iter().map(ToString::to_string));
+    sentences.extend(
+        (!trusted.is_empty()).then(|| format!("The leader may be at {}.", trusted.join(" or "))),
+    );
+    let faults = plan.chaos.iter().filter(|step| matches!(step.action, ChaosAction::Fault { .. }));
+    sentences.extend(faults.map(|fault| format!("Injects “{}”.", fault.text)));
+    sentences.extend(messages::describe_unmeasured_requests(plan));
+    sentences.extend(messages::describe_resource_estimate(plan));
+    sentences
+}
+
+/// The index of the operation with which the plan's cleanup deletes what `writer` creates.
+fn deleting_operation(plan: &Plan, writer: &Operation) -> Option<usize> {
+    match writer.cleanup {
+        CleanupRule::DeleteWith(index) if plan.cleanup => Some(index),
+        _ => None,
+    }
+}
+
+/// Those of the load, of the cleanup, and of reading keys back.
+fn list_methods(plan: &Plan, operations: &[&Operation]) -> String {
+    let protocol = &plan.cluster.protocol;
+    let mut indexes = Vec::new();
+    for operation in operations {
+        indexes.extend(protocol.operations().iter().position(|known| known.name == operation.name));
+        indexes.extend(deleting_operation(plan, operation));
+        let pool = operation.written_key_pool().filter(|_| plan.verify);
+        indexes.extend(pool.and_then(|pool| protocol.read_back_operation_index(pool)));
+    }
+    let specs = &protocol.source_file().operations;
+    let is_sent =
+        |method: &HttpMethod| indexes.iter().any(|index| specs[*index].request.method == *method);
+    join_with_and(
+        HttpMethod::ALL.into_iter().filter(is_sent).map(|method| method.name().into()).collect(),
+    )
+}
+
+/// `api.example`, `10.0.0.1:8080`, `127.0.0.1 (ports 7101, 7102)`.
+fn describe_hosts(plan: &Plan) -> String {
+    let nodes = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.url.clone()));
+    let mut hosts = Vec::<(String, Vec<BaseUrl>)>::new();
+    for url in node_addresses(&PlanDraft::from_plan(plan)) {
+        match hosts.iter_mut().find(|(host, _)| host == url.host()) {
+            // Extra ports lead to the same node.
+            Some((_, urls)) => urls.extend(nodes.contains(&url).then_some(url)),
+            None => hosts.push((url.host().into(), vec![url])),
+        }
+    }
+    let describe = |(host, urls): (String, Vec<BaseUrl>)| {
+        let mut ports = Vec::from_iter(urls.iter().map(|url| url.port().to_string()));
+        ports.dedup();
+        match ports.len() {
+            1 => host_and_port(&urls[0]),
+            _ => format!("{host} (ports {})", ports.join(", ")),
+        }
+    };
+    join_with_and(hosts.into_iter().map(describe).collect())
+}
+
+/// Without the scheme's default port.
+pub(crate) fn host_and_port(url: &BaseUrl) -> String {
+    url.origin().split_once("://").unwrap_or_default().1.into()
+}
+
+pub(crate) fn join_with_and(mut parts: Vec<String>) -> String {
+    let last = parts.pop().unwrap_or_default();
+    if parts.is_empty() { last } else { format!("{} and {last}", parts.join(", ")) }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::load::{LoadDraft, LoadKind};
+    use crate::target::tests::target_with;
+
+    #[test]
+    fn names_the_runs_the_methods_and_the_hosts() {
+        let describe = |text: &str, kind, settings: &[(&str, &str)]| {
+            let mut draft = target_with(text).draft;
+            settings.iter().for_each(|(path, value)| draft.set_field_text(path, *value));
+            let mut load = LoadDraft::default();
+            load.compares_stickiness = true;
+            load.select_kind(kind, &draft);
+            load.plan_load(&draft, draft.to_plan().unwrap(), 0).unwrap().describe()
+        };
+        assert_eq!(
+            describe("127.0.0.1:7101, 127.0.0.1:7102", LoadKind::Steady, &[("cleanup", "true")]),
+            "Two runs, 44 s. Writes test keys to 127.0.0.1 (ports 7101, 7102), then deletes them."
+        );
+        assert_eq!(
+            describe("https://a/x b:1/x", LoadKind::Sweep, &[]),
+            "9 runs, 3 min 18 s. Sends GET to a and b:1."
+        );
+        // The create provides the IDs, so it is sent even without a weight.
+        let api = "curl a:1/items --json '{}'\ncurl a:1/items/17\ncurl -X DELETE a:1/items/17";
+        let only_reads = [("mix.post_items", "0"), ("mix.delete_items", "0")];
+        assert_eq!(
+            describe(api, LoadKind::Steady, &only_reads),
+            "One run, 22 s. Sends GET and POST to a:1. Created records may remain."
+        );
+        let text = describe(api, LoadKind::Capacity, &[only_reads[1], ("cleanup", "true")]);
+        assert!(
+            text.ends_with("GET, POST and DELETE to a:1. Then deletes the created records."),
+            "{text}"
+        );
+    }
+}

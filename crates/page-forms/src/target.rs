@@ -1,0 +1,396 @@
+//! Turns the text in the start screen's box into nodes and requests.
+//!
+//! Invariant: a URL gets only GET requests, unless a protocol was chosen for that address.
+
+use fwit_plan::json::to_pretty_string;
+use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
+use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
+use fwit_plan::protocol::CUSTOM_PROTOCOL;
+use fwit_request_import::{
+    ImportedProtocol, TypedUrl, auth_spec_from_header, import_selected_operations,
+};
+use fwit_view_model::page::plan_form::{
+    edit_draft_updating_name, next_unused_node_name, select_protocol,
+};
+use serde::{Deserialize, Serialize};
+
+/// The protocol of fwit's local cluster.
+pub const DEFAULT_PROTOCOL: &str = "insi";
+/// In the protocol menu: the requests of a file or a link.
+pub const OWN_PROTOCOL: &str = "own";
+
+/// The addresses for which the user, a file or a link has chosen a protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProtocolChoice {
+    /// Empty if it is for the next addresses that the user enters.
+    addresses: Vec<String>,
+    /// `false` if the user has chosen plain HTTP requests for them.
+    has_protocol: bool,
+    /// The form with that protocol, while the box has another text. Half-typed addresses must not
+    /// reset its settings.
+    suspended: Option<PlanDraft>,
+}
+
+/// What the text in the box changes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Target {
+    pub draft: PlanDraft,
+    pub choice: ProtocolChoice,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[expect(missing_debug_implementations, reason = "it has credentials")]
+pub struct AppliedText {
+    pub masked_text: String,
+    pub credentials: Option<String>,
+    /// What was changed or left out.
+    pub notes: Vec<String>,
+}
+
+impl AppliedText {
+    fn from_import(imported: ImportedProtocol, text: &str) -> AppliedText {
+        AppliedText {
+            masked_text: imported.mask_secrets(text),
+            credentials: imported.credentials.map(|credentials| credentials.0),
+            notes: imported.notes_for_form,
+        }
+    }
+}
+
+/// Whether a text is a HAR file or an OpenAPI document.
+pub fn is_document(text: &str) -> bool {
+    let has_key = |key: &str| {
+        text.trim_start().starts_with('{') && text.contains(&format!("\"{key}\""))
+            || text.lines().any(|line| line.starts_with(&format!("{key}: ")))
+    };
+    ["log", "openapi", "swagger"].into_iter().any(has_key)
+}
+
+/// Whether a text has requests, and not only addresses.
+pub fn has_requests(text: &str) -> bool {
+    let is_command = |word: &str| {
+        let program = word.rsplit(['(', '`', '"']).find(|part| !part.is_empty());
+        program.is_some_and(|name| name == "curl" || name.ends_with("bin/curl"))
+            || ["curl.exe", "Invoke-", "fetch("].iter().any(|start| word.starts_with(start))
+    };
+    is_document(text) || text.split_whitespace().any(is_command)
+}
+
+/// A list in any form. The path and the query of a URL may contain its separators.
+fn parse_addresses(text: &str) -> Vec<AddressListEntry> {
+    let entries_of = |word: &str| {
+        let address = word.trim_end_matches([',', ';']);
+        let is_one_url = address.starts_with("http")
+            && address.matches("://").count() == 1
+            && address.matches(['/', '?']).count() > 2;
+        // A lone word such as `localhost` has neither a dot nor a colon.
+        if is_one_url || address == text.trim() && address.chars().all(char::is_alphanumeric) {
+            return vec![AddressListEntry { name: None, address: address.into() }];
+        }
+        parse_address_list(word)
+    };
+    text.split_whitespace().flat_map(entries_of).collect()
+}
+
+fn normalize(address: &str) -> String {
+    BaseUrl::parse(address).map_or_else(|_| address.into(), |url| url.to_string())
+}
+
+fn normalized_addresses(text: &str) -> Vec<String> {
+    parse_addresses(text).iter().map(|entry| normalize(&entry.address)).collect()
+}
+
+/// Whether all nodes are those of fwit's local cluster.
+pub fn is_local_cluster(draft: &PlanDraft) -> bool {
+    !draft.is_simulated() && are_local_nodes(draft.nodes.iter().map(|node| normalize(&node.url)))
+}
+
+fn are_local_nodes(mut addresses: impl ExactSizeIterator<Item = String>) -> bool {
+    let local = Vec::from_iter(default_nodes().iter().map(|node| node.url.to_string()));
+    addresses.len() > 0 && addresses.all(|address| local.contains(&address))
+}
+
+impl ProtocolChoice {
+    /// The draft's protocol, for its nodes.
+    pub fn from_draft(draft: &PlanDraft) -> ProtocolChoice {
+        let addresses = draft.nodes.iter().map(|node| normalize(&node.url)).collect();
+        ProtocolChoice { addresses, has_protocol: true, suspended: None }
+    }
+
+    /// Limits a choice that was made with an empty box to the addresses that followed.
+    pub fn bind_to_text(&mut self, text: &str) {
+        if self.addresses.is_empty() && self.is_active() {
+            self.addresses = normalized_addresses(text);
+        }
+    }
+
+    /// Whether the form has the chosen protocol, and not the requests of the text.
+    pub fn is_active(&self) -> bool {
+        self.has_protocol && self.suspended.is_none()
+    }
+
+    /// The title of the requests that a file or a link has supplied.
+    pub fn own_protocol_title(&self, draft: &PlanDraft) -> Option<String> {
+        let chosen = self.suspended.as_ref().or(self.has_protocol.then_some(draft))?;
+        let file = crate::request_rows::parse_draft_protocol(chosen);
+        (chosen.protocol == CUSTOM_PROTOCOL).then(|| file.map_or("JSON".into(), |file| file.title))
+    }
+
+    fn is_for(&self, addresses: &[String]) -> bool {
+        !addresses.is_empty() && addresses.iter().all(|address| self.addresses.contains(address))
+    }
+}
+
+impl Target {
+    /// Chooses an item of the protocol menu for the addresses in `text`, which must be applied next.
+    pub fn choose_protocol(&mut self, name: &str, text: &str) {
+        match name {
+            CUSTOM_PROTOCOL => self.suspend_choice(),
+            OWN_PROTOCOL => self.resume_choice(),
+            _ => {
+                self.choice.suspended = None;
+                select_protocol(&mut self.draft, name);
+            }
+        }
+        self.choice.addresses = normalized_addresses(text);
+        self.choice.has_protocol = name != CUSTOM_PROTOCOL;
+    }
+
+    /// `only` selects operations of an OpenAPI document.
+    pub fn apply_text(&mut self, text: &str, only: &[String]) -> Result<AppliedText, String> {
+        let mut changed = self.clone();
+        let applied = match has_requests(text) {
+            true => changed.apply_requests(text, only),
+            false => changed.apply_addresses(text),
+        }?;
+        edit_draft_updating_name(&mut self.draft, |draft| *draft = changed.draft);
+        self.choice = changed.choice;
+        Ok(applied)
+    }
+
+    fn apply_requests(&mut self, text: &str, only: &[String]) -> Result<AppliedText, String> {
+        let imported = import_selected_operations(text, only)?;
+        self.use_import(&imported);
+        Ok(AppliedText::from_import(imported, text))
+    }
+
+    fn apply_addresses(&mut self, text: &str) -> Result<AppliedText, String> {
+        let (entries, addresses) = (parse_addresses(text), normalized_addresses(text));
+        if entries.is_empty() && !text.trim().is_empty() {
+            return Err("This is neither a URL nor a curl command.".into());
+        }
+        let is_decided = self.choice.is_for(&addresses);
+        if self.choice.has_protocol && (is_decided || self.choice.addresses.is_empty()) {
+            self.resume_choice();
+        } else if !is_decided && are_local_nodes(addresses.into_iter()) {
+            self.choose_protocol(DEFAULT_PROTOCOL, text);
+        } else {
+            return self.apply_urls(&entries, text);
+        }
+        // The form is stored, and these parts may be secret.
+        if entries.iter().any(|entry| entry.address.contains(['@', '?'])) {
+            return Err("The address of a node has no password and no query. Enter a key under \
+                        More settings, or choose the protocol “HTTP requests”."
+                .into());
+        }
+        self.replace_nodes(entries);
+        Ok(AppliedText { masked_text: text.into(), ..AppliedText::default() })
+    }
+
+    /// One GET request for each path, as in `fwit run URL`.
+    fn apply_urls(
+        &mut self,
+        entries: &[AddressListEntry],
+        text: &str,
+    ) -> Result<AppliedText, String> {
+        let (mut nodes, mut urls) = (Vec::<AddressListEntry>::new(), Vec::new());
+        for AddressListEntry { name, address } in entries {
+            let url =
+                TypedUrl::parse(address).ok_or("Only http:// and https:// URLs can be tested.")?;
+            if nodes.iter().all(|node| node.address != url.origin) {
+                nodes.push(AddressListEntry { name: name.clone(), address: url.origin.clone() });
+            }
+            urls.push(url);
+        }
+        let has_path = |node: &AddressListEntry, path: &str| {
+            urls.iter().any(|url| url.origin == node.address && url.path == path)
+        };
+        if !urls.iter().all(|url| nodes.iter().all(|node| has_path(node, &url.path))) {
+            return Err("Every host gets every request, so URLs may differ in their host or in \
+                        their path, but not in both."
+                .into());
+        }
+        let of_first_host =
+            entries.iter().zip(&urls).filter(|(_, url)| url.origin == urls[0].origin);
+        let command = |address: &str| format!("curl -g '{}'\n", address.replace('\'', "%27"));
+        let commands = match entries.is_empty() {
+            true => command("http://localhost"),
+            false => of_first_host.map(|(entry, _)| command(&entry.address)).collect(),
+        };
+        let mut imported = import_selected_operations(&commands, &[])?;
+        imported.file.title = "HTTP".into();
+        imported.file.no_status_requests = true;
+        imported.file.auth.get_or_insert(auth_spec_from_header("Authorization", "Bearer key"));
+        imported.nodes = nodes.iter().map(|node| node.address.clone()).collect();
+        self.use_import(&imported);
+        self.replace_nodes(nodes);
+        let mut applied = AppliedText::from_import(imported, text);
+        let lapsed =
+            self.choice.own_protocol_title(&self.draft).filter(|_| self.choice.has_protocol);
+        applied.notes.extend(lapsed.map(|title| {
+            format!("To send the requests of “{title}” here, choose it under Protocol.")
+        }));
+        Ok(applied)
+    }
+
+    /// Replaces the requests, the nodes and the trusted origins, so that no earlier host gets the
+    /// new requests.
+    pub fn use_import(&mut self, imported: &ImportedProtocol) {
+        self.suspend_choice();
+        let draft = &mut self.draft;
+        draft.custom = to_pretty_string(&imported.file);
+        if draft.protocol != CUSTOM_PROTOCOL {
+            select_protocol(draft, CUSTOM_PROTOCOL);
+        }
+        // An earlier operation of the same name must not pass on its weight.
+        draft.mix.clear();
+        draft.adapt_to_new_protocol();
+        draft.trusted_origins.clear();
+        let entry = |url: &String| AddressListEntry { name: None, address: url.clone() };
+        self.replace_nodes(imported.nodes.iter().map(entry).collect());
+    }
+
+    /// Nodes that remain keep their names and their extra addresses.
+    fn replace_nodes(&mut self, entries: Vec<AddressListEntry>) {
+        let draft = &mut self.draft;
+        let before = std::mem::take(&mut draft.nodes);
+        for AddressListEntry { name, address } in entries {
+            let same = before.iter().find(|node| normalize(&node.url) == normalize(&address));
+            let mut node = NodeDraft { url: address, ..same.cloned().unwrap_or_default() };
+            node.name = name.unwrap_or(node.name);
+            if node.name.is_empty() || draft.nodes.iter().any(|other| other.name == node.name) {
+                node.name = next_unused_node_name(draft);
+            }
+            draft.nodes.push(node);
+        }
+    }
+
+    fn suspend_choice(&mut self) {
+        if self.choice.is_active() {
+            self.choice.suspended = Some(self.draft.clone());
+        }
+    }
+
+    fn resume_choice(&mut self) {
+        let Some(chosen) = self.choice.suspended.take() else { return };
+        let draft = &mut self.draft;
+        for path in ["subscribers", "keys.preload", "cleanup"] {
+            draft.set_field_text(path, chosen.field_text(path).unwrap_or_default());
+        }
+        draft.protocol = chosen.protocol;
+        draft.custom = chosen.custom;
+        draft.mix = chosen.mix;
+        draft.nodes = chosen.nodes;
+        draft.trusted_origins = chosen.trusted_origins;
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use fwit_plan::plan::preset_plan;
+
+    use super::*;
+
+    /// The first form, after this text was entered.
+    pub(crate) fn target_with(text: &str) -> Target {
+        let draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+        let mut target = Target { choice: ProtocolChoice::from_draft(&draft), draft };
+        target.apply_text(text, &[]).unwrap();
+        target
+    }
+
+    /// The protocol or its requests, and the nodes.
+    fn describe(target: &Target) -> String {
+        let plan = target.draft.to_plan().unwrap();
+        let protocol = &plan.cluster.protocol;
+        let labels = protocol.source_file().operations.iter().map(|spec| spec.request.label());
+        let sent = match protocol.name() {
+            CUSTOM_PROTOCOL => Vec::from_iter(labels).join(", "),
+            name => name.into(),
+        };
+        let nodes = plan.cluster.nodes.iter().map(|node| format!(" {}={}", node.name, node.url));
+        sent + &String::from_iter(nodes).replace("http://", "")
+    }
+
+    #[test]
+    fn urls_get_only_get_requests() {
+        for (text, expected) in [
+            ("http://127.0.0.1:7101/health", "GET /health n1=127.0.0.1:7101"),
+            ("127.0.0.1:7102", "insi n2=127.0.0.1:7102"),
+            ("localhost", "GET / n1=localhost"),
+            ("http://a:1/x\nhttp://a:1/y", "GET /x, GET /y n1=a:1"),
+            ("ETCD_ENDPOINTS=\"a:1,b:2\"", "GET / n1=a:1 n2=b:2"),
+            ("[\"far=a:1\", \"b:2\"]", "GET / far=a:1 n1=b:2"),
+            ("curl -X POST a:1/x", "POST /x n1=a:1"),
+        ] {
+            assert_eq!(describe(&target_with(text)), expected);
+        }
+        assert!(target_with("http://a:1/x?ids=1,2").draft.custom.contains("/x?ids=1,2"));
+        for text in ["a:1/x b:1/y", "ftp://a/x", "no command", "curl"] {
+            let mut target = target_with("a:1");
+            assert!(
+                target.apply_text(text, &[]).is_err() && target == target_with("a:1"),
+                "{text}"
+            );
+        }
+    }
+
+    #[test]
+    fn a_chosen_protocol_applies_only_to_its_addresses_and_keeps_its_settings() {
+        let mut target = target_with("a:1, b:1");
+        target.choose_protocol("etcd", "a:1, b:1");
+        target.draft.mix[0].1 = "7".into();
+        for (text, expected) in [
+            ("a:1, b:1", "etcd n1=a:1 n2=b:1"),
+            ("a:1, b:12", "GET / n1=a:1 n2=b:12"),
+            ("curl -d x a:1", "POST / n1=a:1"),
+            ("http://b:1", "etcd n2=b:1"),
+        ] {
+            target.apply_text(text, &[]).unwrap();
+            assert_eq!(describe(&target), expected);
+            assert_eq!(target.draft.is_switch_on("cleanup"), expected.starts_with("etcd"));
+        }
+        assert_eq!(target.draft.mix[0].1, "7");
+    }
+
+    #[test]
+    fn a_protocol_that_is_chosen_first_is_for_the_next_addresses() {
+        let mut target = target_with("");
+        target.choose_protocol("etcd", "");
+        target.apply_text("a:1", &[]).unwrap();
+        target.choice.bind_to_text("a:1");
+        assert_eq!(describe(&target), "etcd n1=a:1");
+        target.apply_text("b:1", &[]).unwrap();
+        assert_eq!(describe(&target), "GET / n1=b:1");
+        target.choose_protocol(CUSTOM_PROTOCOL, "127.0.0.1:7101");
+        target.apply_text("127.0.0.1:7101", &[]).unwrap();
+        assert_eq!(describe(&target), "GET / n1=127.0.0.1:7101");
+    }
+
+    #[test]
+    fn the_requests_of_a_file_can_be_chosen_for_other_hosts() {
+        let mut target = target_with("curl -d x a:1/items -H 'X-Api-Key: s3cret'");
+        assert!(!target.draft.custom.contains("s3cret"));
+        target.draft.trusted_origins = "http://trusted:1".into();
+        target.choice = ProtocolChoice::from_draft(&target.draft);
+        let applied = target.apply_text("b:1", &[]).unwrap();
+        assert!(applied.notes[0].contains("choose it under Protocol"));
+        assert_eq!(
+            (describe(&target), &*target.draft.trusted_origins),
+            ("GET / n1=b:1".into(), "")
+        );
+        target.choose_protocol(OWN_PROTOCOL, "b:1");
+        target.apply_text("b:1", &[]).unwrap();
+        assert_eq!(describe(&target), "POST /items n1=b:1");
+    }
+}

@@ -1,0 +1,225 @@
+//! The start screen's box: its text, and how the form follows it. A worker reads the text.
+
+use std::sync::Arc;
+
+use fwit_page_forms::credentials::Credentials;
+use fwit_page_forms::node_list::format_node_list;
+use fwit_page_forms::target::{AppliedText, ProtocolChoice, Target, has_requests, is_document};
+use fwit_plan::json;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, MAX_OPERATIONS};
+use fwit_request_import::{OperationChoice, SECRET_MASK};
+use fwit_worker_protocol::{ApplyText, ListOperations};
+use leptos::prelude::*;
+
+use super::PlanFormState;
+
+/// The path under which the box shows problems.
+pub const BOX_FIELD: &str = "cluster.nodes";
+
+/// Nothing is sent unless the text is applied.
+#[derive(Clone, PartialEq, Eq)]
+pub enum BoxStatus {
+    Applied,
+    Reading,
+    /// The user has yet to choose the operations of an OpenAPI document.
+    Choosing,
+    Failed(String),
+}
+
+/// The text without its secrets, and the choice that goes with it.
+pub(super) type StoredBox = (String, ProtocolChoice);
+
+#[derive(Clone, Copy)]
+pub struct TargetBox {
+    pub text: RwSignal<String>,
+    pub status: RwSignal<BoxStatus>,
+    /// Until the user pastes or leaves the box, an address may be half typed.
+    pub is_typing: RwSignal<bool>,
+    pub notes: RwSignal<Vec<String>>,
+    /// The operations of an OpenAPI document, and whether each is chosen.
+    pub operations: RwSignal<Vec<(OperationChoice, bool)>>,
+    pub choice: RwSignal<ProtocolChoice>,
+    masked_text: RwSignal<String>,
+    /// Whether the user has finished the text that the worker reads.
+    is_finished: StoredValue<bool>,
+    /// What the worker reads. Replies about earlier texts are ignored.
+    source: StoredValue<Source>,
+}
+
+#[derive(Clone, Default)]
+struct Source {
+    text: Arc<str>,
+    /// A file or a document is too long for the box, which gets its servers instead.
+    is_file: bool,
+}
+
+impl TargetBox {
+    pub(super) fn new((text, choice): StoredBox) -> TargetBox {
+        TargetBox {
+            text: RwSignal::new(text.clone()),
+            status: RwSignal::new(BoxStatus::Applied),
+            is_typing: RwSignal::new(false),
+            notes: RwSignal::default(),
+            operations: RwSignal::default(),
+            choice: RwSignal::new(choice),
+            masked_text: RwSignal::new(text),
+            is_finished: StoredValue::new(false),
+            source: StoredValue::default(),
+        }
+    }
+
+    /// Tracks it.
+    pub(super) fn to_stored_json(self) -> String {
+        json::to_compact_string::<StoredBox>(&(self.masked_text.get(), self.choice.get()))
+    }
+
+    fn is_reading(self, source: &Source) -> bool {
+        Arc::ptr_eq(&self.source.read_value().text, &source.text)
+    }
+}
+
+impl PlanFormState {
+    /// Called after every change of the box.
+    pub fn type_text(self, text: String) {
+        self.restore_own_cluster();
+        self.may_probe.set(false);
+        self.target.is_typing.set(true);
+        self.read_text(Source { is_file: is_document(&text), text: text.as_str().into() });
+        self.target.text.set(text);
+    }
+
+    /// Called when the user pastes, leaves the box, or starts. Hides the secrets, and allows a
+    /// connection check.
+    pub fn finish_text(self) {
+        let target = self.target;
+        target.is_typing.set(false);
+        if target.status.get_untracked() == BoxStatus::Applied {
+            let text = target.masked_text.get_untracked();
+            target.choice.update(|choice| choice.bind_to_text(&text));
+            target.text.set(text);
+            self.may_probe.set(true);
+        }
+        self.validation.mark_touched(BOX_FIELD);
+        self.target.is_finished.set_value(true);
+    }
+
+    /// Reads a HAR file, an OpenAPI document or a script, without contacting its servers.
+    pub fn open_requests_file(self, text: String) {
+        self.restore_own_cluster();
+        self.may_probe.set(false);
+        self.target.is_typing.set(false);
+        self.read_text(Source { text: text.into(), is_file: true });
+    }
+
+    /// Chooses an item of the protocol menu for the addresses in the box.
+    pub fn choose_protocol(self, name: &str) {
+        self.restore_own_cluster();
+        // Results obtained with another protocol are not valid for this one.
+        self.address_cache.write().clear();
+        let mut target = self.current_target();
+        let text = match self.target.text.get_untracked() {
+            text if has_requests(&text) && name != CUSTOM_PROTOCOL => {
+                format_node_list(&target.draft.nodes)
+            }
+            text => text,
+        };
+        target.choose_protocol(name, &text);
+        self.replace_draft(target.draft);
+        self.target.choice.set(target.choice);
+        self.read_text(Source { text: text.as_str().into(), is_file: false });
+        self.target.text.set(text);
+    }
+
+    /// Shows the draft's nodes in the box. Its protocol counts as chosen for them.
+    pub fn show_nodes_in_box(self) {
+        let (draft, target) = (self.draft.read_untracked(), self.target);
+        let text = format_node_list(&draft.nodes);
+        target.source.set_value(Source::default());
+        target.status.set(BoxStatus::Applied);
+        target.notes.write().clear();
+        target.choice.set(ProtocolChoice::from_draft(&draft));
+        target.masked_text.set(text.clone());
+        target.text.set(text);
+    }
+
+    fn current_target(self) -> Target {
+        Target { draft: self.draft.get_untracked(), choice: self.target.choice.get_untracked() }
+    }
+
+    /// The user first chooses from an OpenAPI document.
+    fn read_text(self, source: Source) {
+        let target = self.target;
+        self.target.is_finished.set_value(false);
+        target.source.set_value(source.clone());
+        if !source.is_file {
+            return self.apply_text(Vec::new());
+        }
+        target.status.set(BoxStatus::Reading);
+        self.engine.get_value().send_request(
+            ListOperations { text: source.text.to_string() },
+            move |reply| match reply {
+                _ if !target.is_reading(&source) => {}
+                Ok(Some(operations)) if !operations.is_empty() => {
+                    let harmless =
+                        operations.iter().filter(|operation| operation.risk.is_none()).count();
+                    let with_default = |operation: OperationChoice| {
+                        let is_chosen = harmless <= MAX_OPERATIONS && operation.risk.is_none();
+                        (operation, is_chosen)
+                    };
+                    target.operations.set(operations.into_iter().map(with_default).collect());
+                    target.status.set(BoxStatus::Choosing);
+                }
+                _ => self.apply_text(Vec::new()),
+            },
+        );
+    }
+
+    /// `only` has the chosen operations of an OpenAPI document.
+    pub fn apply_text(self, only: Vec<String>) {
+        let (source, before) = (self.target.source.get_value(), self.current_target());
+        let request = ApplyText {
+            target_json: json::to_compact_string(&before),
+            text: source.text.to_string(),
+            only: only.clone(),
+        };
+        self.target.status.set(BoxStatus::Reading);
+        self.engine.get_value().send_request(request, move |reply| {
+            if !self.target.is_reading(&source) {
+                return;
+            }
+            // The reply would undo an edit that was made in the meantime.
+            if self.current_target() != before {
+                return self.apply_text(only);
+            }
+            match reply.and_then(|reply| {
+                json::parse_json(reply.as_bytes()).map_err(|error| error.to_string())
+            }) {
+                Ok((target, applied)) => self.use_applied_text(&source, target, applied),
+                Err(error) => self.target.status.set(BoxStatus::Failed(error)),
+            }
+        });
+    }
+
+    fn use_applied_text(self, source: &Source, target: Target, applied: AppliedText) {
+        if let Some(key) = applied.credentials {
+            let mut credentials = Credentials::new(key, std::slice::from_ref(&target.draft));
+            credentials.is_pasted = true;
+            self.credentials.set(credentials);
+        } else if self.credentials.read_untracked().is_pasted && !source.text.contains(SECRET_MASK)
+        {
+            self.credentials.set(Credentials::default());
+        }
+        self.replace_draft(target.draft);
+        if source.is_file {
+            self.show_nodes_in_box();
+        } else {
+            self.target.choice.set(target.choice);
+            self.target.masked_text.set(applied.masked_text);
+            self.target.status.set(BoxStatus::Applied);
+        }
+        self.target.notes.set(applied.notes);
+        if self.target.is_finished.get_value() {
+            self.finish_text();
+        }
+    }
+}

@@ -1,0 +1,215 @@
+//! The start screen: its box, the sentence beside Start, and the shortest ways to a result.
+
+use std::collections::BTreeSet;
+
+use fwit_e2e::{Browser, PageServer, TestCluster};
+use fwit_stats::random::RandomStream;
+use fwit_test_support::rest_api::RestApi;
+use serde_json::json;
+
+use crate::clicks::{BOX, click_button, fill_field};
+use crate::dashboard::{is_on_first_screen, text_of, wait};
+use crate::import::drag_and_drop_files;
+
+const TOKEN: &str = "pasted-t0ken-12345";
+
+fn open_form(page: &PageServer, route: &str) -> Browser {
+    let browser = Browser::start_headless_shell().unwrap();
+    browser.resize_viewport(1280, 800).unwrap();
+    browser.open(&page.url(route)).unwrap();
+    wait(&browser, "document.getElementById('f-load-warmup_s')");
+    browser
+}
+
+fn shorten_load(browser: &Browser) {
+    fill_field(browser, "f-load-duration_s", "1");
+    fill_field(browser, "f-load-warmup_s", "0");
+}
+
+fn start_api() -> (RestApi, String) {
+    let api = RestApi::default();
+    api.respond_instead(|_, _| Some((200, json!({ "id": 7 }))));
+    let url = api.serve();
+    (api, url)
+}
+
+fn wait_until_read(browser: &Browser) {
+    wait(browser, "!document.querySelector('form [aria-busy=true]')");
+}
+
+fn box_text(browser: &Browser) -> String {
+    let text = browser.eval("return document.getElementById(args[0]).value;", &[BOX.into()]);
+    text.unwrap().as_str().unwrap().into()
+}
+
+#[test]
+fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let browser =
+        open_form(&page, &format!("#/?nodes={}&demo_rtt=400", cluster.nodes_link_param()));
+    wait(&browser, "document.querySelector('.node-states').innerText.includes('leader')");
+    // A closed menu shows one of its items.
+    let words = "const count = (element) => element.innerText.trim().split(/\\s+/).length;
+        const menu = document.getElementById('f-cluster-dialect');
+        return count(document.body) - count(menu) + count(menu.selectedOptions[0]);";
+    assert!(browser.eval(words, &[]).unwrap().as_u64().unwrap() <= 150);
+    assert_eq!(is_on_first_screen(&browser, &[".examples"]), json!([true]));
+    assert!(
+        text_of(&browser, "#start-sentence")
+            .starts_with("Two runs, 44 s. Writes test keys to 127.0.0.1")
+    );
+    shorten_load(&browser);
+    wait(&browser, "document.querySelector('.more > summary').innerText.includes('(1 changed)')");
+    click_button(&browser, "Start");
+    wait(
+        &browser,
+        "document.querySelector('.compare .answer') && !document.querySelector('.busy-line')",
+    );
+    assert!(text_of(&browser, ".keys").starts_with("sticky"));
+    let headline = text_of(&browser, ".answer");
+
+    click_button(&browser, "Repeat to confirm");
+    wait(&browser, "document.querySelector('#repeat[open] #x-pairs')");
+    fill_field(&browser, "x-pairs", "2");
+    fill_field(&browser, "x-period_s", "2");
+    wait(
+        &browser,
+        "/2 pairs of 2 s[^]*test keys to 127.0.0.1/.test(document.getElementById('start-sentence').innerText)",
+    );
+    click_button(&browser, "Start");
+    wait(&browser, "location.hash.startsWith('#/experiment/')");
+
+    browser.eval("location.hash = '#/runs';", &[]).unwrap();
+    wait(&browser, "document.querySelectorAll('.table-runs tbody tr').length === 2");
+    assert_eq!(wait(&browser, "document.querySelector('.group .row-answer').innerText"), headline);
+    browser.eval("document.querySelector('.group button').click();", &[]).unwrap();
+    wait(&browser, "document.querySelectorAll('.is-child').length === 2");
+    assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+/// Pastes, edits or switches something. `token_url` is the server that the token was pasted for.
+fn change_form(
+    browser: &Browser,
+    random: &mut RandomStream,
+    urls: [&str; 2],
+    token_url: &mut String,
+) {
+    let first = random.uniform_below(2) as usize;
+    let (url, other) = (urls[first], urls[1 - first]);
+    let click = |selector: &str, index: u32| {
+        let script =
+            "const all = document.querySelectorAll(args[0]); all[args[1] % all.length]?.click();";
+        browser.eval(script, &[selector.into(), index.into()]).unwrap();
+    };
+    match random.uniform_below(8) {
+        0 => fill_field(browser, BOX, &format!("{url}/health")),
+        1 => fill_field(browser, BOX, &format!("{url}/a, {other}/a")),
+        2 | 3 => {
+            let curl = format!("curl -H 'Authorization: Bearer {TOKEN}' {url}/items");
+            fill_field(browser, BOX, &format!("{curl}\n{curl} --json '{{}}'\n{curl}/17 -X DELETE"));
+            *token_url = url.into();
+        }
+        4 => fill_field(browser, BOX, &box_text(browser).replace(other, url)),
+        5 => click("#f-cleanup", 0),
+        6 => {
+            fill_field(browser, "f-cluster-dialect", "etcd");
+            wait_until_read(browser);
+            fill_field(browser, BOX, &format!("{other}/b"));
+        }
+        _ => click(".request [role=switch]", random.uniform_below(3)),
+    }
+    wait_until_read(browser);
+}
+
+#[test]
+fn the_servers_get_what_the_sentence_says_and_the_token_stays_with_its_own() {
+    let (page, servers) = (PageServer::serve().unwrap(), [start_api(), start_api()]);
+    let browser = open_form(&page, "#/");
+    let (mut random, mut token_url) = (RandomStream::new(1, "start", 0), String::new());
+    let (mut sentences, mut saw_token) = (BTreeSet::new(), false);
+    shorten_load(&browser);
+    fill_field(&browser, BOX, &servers[0].1);
+    for _ in 0..14 {
+        let mut token_urls = BTreeSet::from([token_url.clone()]);
+        for _ in 0..3 {
+            change_form(&browser, &mut random, [&servers[0].1, &servers[1].1], &mut token_url);
+            token_urls.insert(token_url.clone());
+        }
+        let sentence = text_of(&browser, "#start-sentence");
+        let Some((_, sent)) = sentence.split_once("Sends ") else { continue };
+        let (methods, hosts) = sent.split_once(" to ").unwrap();
+        let methods = BTreeSet::from_iter(
+            methods.split([' ', ',']).filter(|word| !["", "and"].contains(word)),
+        );
+        assert!(!box_text(&browser).contains(TOKEN));
+        click_button(&browser, "Start");
+        let confirm = "[...document.querySelectorAll('.notice button')].find((b) => b.innerText === 'Start anyway')?.click()";
+        wait(&browser, &format!("({confirm}, location.hash.startsWith('#/run/'))"));
+        let mut logged = BTreeSet::new();
+        for (api, url) in &servers {
+            let requests = std::mem::take(&mut api.state().requests);
+            let has_token = requests.iter().any(|request| {
+                request.headers.get("authorization").is_some_and(|value| value.contains(TOKEN))
+            });
+            assert!(!has_token || token_urls.contains(url), "{sentence}");
+            saw_token |= has_token;
+            // The others are connection checks.
+            let load = requests.into_iter().filter(|request| {
+                request.path != "/"
+                    && !request.path.starts_with("/v3/")
+                    && request.method != "OPTIONS"
+            });
+            let load = Vec::from_iter(load.map(|request| request.method));
+            assert_eq!(
+                hosts.contains(url.rsplit(':').next().unwrap()),
+                !load.is_empty(),
+                "{sentence}"
+            );
+            logged.extend(load);
+        }
+        assert_eq!(BTreeSet::from_iter(logged.iter().map(String::as_str)), methods, "{sentence}");
+        sentences.insert(sentence.clone());
+        browser.eval("location.hash = '#/';", &[]).unwrap();
+        wait(&browser, "document.getElementById('start-sentence')");
+    }
+    assert!(sentences.len() >= 5 && saw_token, "{sentences:?}");
+    let stored = wait(&browser, "JSON.stringify([localStorage, sessionStorage])");
+    assert!(!stored.to_string().contains(TOKEN));
+    assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+#[test]
+fn only_a_finished_text_is_checked_and_never_with_its_requests() {
+    let (page, (api, url)) = (PageServer::serve().unwrap(), start_api());
+    api.state().omits_cors = true;
+    let browser = open_form(&page, "#/");
+    let folder = tempfile::tempdir().unwrap();
+    let har = json!({ "log": { "entries": [{ "request": { "method": "POST", "url": format!("{url}/orders"), "headers": [] } }] } });
+    std::fs::write(folder.path().join("a.har"), har.to_string()).unwrap();
+    drag_and_drop_files(&browser, &[&folder.path().join("a.har")]);
+    // Timers fire in order, and that of the check is shorter.
+    let pass_check_delay =
+        || browser.eval("await new Promise((done) => setTimeout(done, 700));", &[]).unwrap();
+    wait(&browser, "document.querySelector('.request')?.innerText.includes('/orders')");
+    pass_check_delay();
+    assert_eq!(box_text(&browser), url);
+
+    browser.eval("document.getElementById(args[0]).focus();", &[BOX.into()]).unwrap();
+    fill_field(&browser, BOX, &format!("curl -d x {url}/typed"));
+    wait(&browser, "document.querySelector('.request')?.innerText.includes('/typed')");
+    pass_check_delay();
+    assert!(api.state().requests.is_empty());
+
+    browser.eval("document.getElementById(args[0]).blur();", &[BOX.into()]).unwrap();
+    wait(
+        &browser,
+        "/Access-Control-Allow-Origin.*fwit serve --native/.test(document.getElementById('node-problem').innerText)",
+    );
+    assert!(
+        api.state().requests.iter().all(|request| request.path == "/" && request.method == "GET")
+    );
+
+    fill_field(&browser, BOX, "no command");
+    click_button(&browser, "Start");
+    wait(&browser, &format!("document.activeElement.id === '{BOX}'"));
+}
