@@ -330,7 +330,7 @@ pub(crate) mod tests {
             ("localhost", "GET / n1=localhost"),
             ("http://a:1/x\nhttp://a:1/y", "GET /x, GET /y n1=a:1"),
             ("ETCD_ENDPOINTS=\"a:1,b:2\"", "GET / n1=a:1 n2=b:2"),
-            ("[\"far=a:1\", \"b:2\"]", "GET / far=a:1 n1=b:2"),
+            ("[\"far=a:1\", \"b:2\"]", "GET / far=a:1 n2=b:2"),
             ("curl -X POST a:1/x", "POST /x n1=a:1"),
         ] {
             assert_eq!(describe(&target_with(text)), expected);

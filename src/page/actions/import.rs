@@ -8,7 +8,7 @@ use fwit_analysis::grouping::entry_path;
 use fwit_analysis::grouping::source_path;
 use fwit_page_forms::target::has_requests;
 use fwit_plan::text_encoding::decode_text_file;
-use fwit_view_model::library::groups::{RunGroup, add_group};
+use fwit_view_model::library::groups::{add_group, group_by_folder};
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};
@@ -366,19 +366,11 @@ impl PageActions {
 
     /// The library lists the runs of each top-level folder as one row.
     fn remember_folders(self, routes: &[Route], folders: &BTreeMap<String, String>) {
-        let mut by_folder = BTreeMap::<&str, Vec<String>>::new();
-        for route in routes {
-            let folder = folders
-                .get(&route.to_string())
-                .and_then(|path| path.split('/').find(|part| !part.is_empty()));
-            if let Some(folder) = folder.filter(|folder| !folder.starts_with(EXPORT_FOLDER)) {
-                by_folder.entry(folder).or_default().extend(run_ids_of(route));
-            }
-        }
-        for (folder, ids) in by_folder {
-            self.list.edit_groups(|groups| {
-                add_group(groups, RunGroup { folder: Some(folder.into()), ids, headline: None });
-            });
+        let paths = routes.iter().filter_map(|route| {
+            Some((run_ids_of(route).pop()?, folders.get(&route.to_string())?.as_str()))
+        });
+        for group in group_by_folder(paths.filter(|(_, path)| !path.starts_with(EXPORT_FOLDER))) {
+            self.list.edit_groups(|groups| add_group(groups, group));
         }
     }
 

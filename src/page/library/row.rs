@@ -60,14 +60,16 @@ pub(super) fn LibraryRow(
     let renaming = RwSignal::new(false);
     let delete = move || {
         let Some(card) = card.get_untracked() else { return };
-        // Move the focus before the row is removed.
         let next = visible_ids.with_untracked(|visible_ids| {
             let index = visible_ids.iter().position(|id| *id == card.id)?;
             visible_ids.get(index + 1).or_else(|| visible_ids.get(index.checked_sub(1)?)).cloned()
         });
-        if !next.is_some_and(|next| document::try_focus(&format!("row-{next}"))) {
-            document::try_focus("main");
-        }
+        // The menu takes the focus back when it closes.
+        request_animation_frame(move || {
+            if !next.is_some_and(|next| document::try_focus(&format!("row-{next}"))) {
+                document::try_focus("main");
+            }
+        });
         actions.delete_with_undo(vec![card]);
     };
     let renamed = Callback::new(move |new: Option<String>| {

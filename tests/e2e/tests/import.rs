@@ -28,9 +28,10 @@ pub fn drag_and_drop_files(browser: &Browser, paths: &[&Path]) {
 
 /// Waits until the library has this number of runs, and returns their names.
 fn wait_for_run_names(browser: &Browser, count: usize) -> Vec<String> {
-    let rows = "[...document.querySelectorAll('.table-runs tbody th a')].map((a) => a.innerText)";
+    let rows = "[...document.querySelectorAll('.table-runs tbody tr:not(.group) th a')].map((a) => a.innerText)";
     // An import that ends later opens its own view, so return to the list until it is complete.
-    let condition = format!("(location.hash = '#/runs') && {rows}.length === {count} && {rows}");
+    let expand = "document.querySelectorAll('.group [aria-expanded=false]').forEach((b) => b.click())";
+    let condition = format!("(location.hash = '#/runs', {expand}, true) && {rows}.length === {count} && {rows}");
     serde_json::from_value(browser.wait_for(&condition, WAIT_TIMEOUT).unwrap()).unwrap()
 }
 

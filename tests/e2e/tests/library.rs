@@ -75,7 +75,7 @@ fn rename_run(browser: &Browser, id: &str, name: &str) {
         field.value = args[0];
         field.dispatchEvent(new Event('input', { bubbles: true }));";
     browser.eval(script, &[json!(name)]).unwrap();
-    click_button(browser, "Rename");
+    browser.eval("document.querySelector('.rename button').click();", &[]).unwrap();
     browser.wait_for(&format!("{RUN_NAMES_JS}.includes({})", json!(name)), WAIT_TIMEOUT).unwrap();
 }
 

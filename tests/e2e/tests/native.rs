@@ -41,7 +41,7 @@ impl Setup {
         self.eval(&format!("location.hash = '#/?plan={}';", encode_plan_link(&plan)));
         wait(
             &self.browser,
-            &format!("document.getElementById('f-addresses')?.value.includes('{}')", self.url),
+            &format!("document.getElementById('f-cluster-nodes')?.value.includes('{}')", self.url),
         );
     }
 

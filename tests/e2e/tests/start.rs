@@ -1,6 +1,7 @@
 //! The start screen: its box, the sentence beside Start, and the shortest ways to a result.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU32, Ordering};
 
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use fwit_stats::random::RandomStream;
@@ -28,7 +29,11 @@ fn shorten_load(browser: &Browser) {
 
 fn start_api() -> (RestApi, String) {
     let api = RestApi::default();
-    api.respond_instead(|_, _| Some((200, json!({ "id": 7 }))));
+    let next_id = AtomicU32::new(1);
+    api.respond_instead(move |request, _| {
+        let status = if request.method == "POST" { 201 } else { 200 };
+        Some((status, json!({ "id": next_id.fetch_add(1, Ordering::Relaxed) })))
+    });
     let url = api.serve();
     (api, url)
 }

@@ -36,6 +36,26 @@ pub fn add_group(groups: &mut Vec<RunGroup>, new: RunGroup) {
     groups.retain(|group| group.ids.len() > 1);
 }
 
+/// One group for each top-level folder, named after the deepest folder that has all its runs.
+/// `runs` are IDs with the paths of their folders.
+pub fn group_by_folder<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
+    let mut folders = Vec::<(Vec<&str>, Vec<String>)>::new();
+    for (id, path) in runs {
+        let path = Vec::from_iter(path.split('/').filter(|part| !["", ".", ".."].contains(part)));
+        match folders.iter_mut().find(|(known, _)| known.first() == path.first()) {
+            Some((known, ids)) => {
+                known.truncate(known.iter().zip(&path).take_while(|(a, b)| a == b).count());
+                ids.push(id);
+            }
+            None => folders.push((path, vec![id])),
+        }
+    }
+    let group = |(path, ids): (Vec<&str>, _)| {
+        Some(RunGroup { folder: Some((*path.last()?).into()), ids, headline: None })
+    };
+    folders.into_iter().filter_map(group).collect()
+}
+
 impl RunGroup {
     /// The folder, or what the names of a sweep's runs have in common.
     pub fn name(&self, cards: &[LibraryCard]) -> String {
@@ -110,5 +130,13 @@ mod tests {
             Vec::from_iter(entries.iter().map(|entry| entry.ids().concat())),
             ["f", "dc", "ba", "e"]
         );
+    }
+
+    #[test]
+    fn each_opened_folder_is_a_group() {
+        let paths = ["/tmp/v1/a", "", "/tmp/v1/b", "./v2", "", "./v2/x"];
+        let groups = group_by_folder(paths.into_iter().map(|path| (String::new(), path)));
+        let found = groups.iter().map(|group| (group.folder.as_deref().unwrap(), group.ids.len()));
+        assert_eq!(Vec::from_iter(found), [("v1", 2), ("v2", 2)]);
     }
 }

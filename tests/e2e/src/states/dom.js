@@ -147,8 +147,8 @@ window.states = (() => {
     input.focus();
     input.value = value;
     input.dispatchEvent(new Event("input", { bubbles: true }));
-    input.dispatchEvent(new Event("change", { bubbles: true }));
     input.blur();
+    input.dispatchEvent(new Event("change", { bubbles: true }));
   };
   const choose = (label, value) => {
     const select = field(label);
