@@ -20,7 +20,9 @@ use super::components::{DropdownMenu, FilePicker, MenuItem};
 use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;
 use super::state::{CurrentRoute, LibraryListState, RunLibrary};
-use fwit_view_model::library::groups::{ListEntry, list_entries};
+use crate::browser::document;
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::groups::{ListEntry, folder_path, list_entries};
 use fwit_view_model::library::labels::describe_library;
 use fwit_view_model::library::search::LibraryQuery;
 
@@ -32,25 +34,15 @@ pub fn LibraryView() -> impl IntoView {
     let search = Memo::new(move |_| route.library_search_text());
     // A search lists single runs, because a group's result is that of all its runs.
     let entries = Memo::new(move |_| {
-        let (text, groups, cards) =
-            (search.read().trim().to_lowercase(), list.groups.read(), library.cards.read());
+        let (groups, cards) = (list.groups.read(), library.cards.read());
         let query = LibraryQuery::parse(&search.read());
-        let is_in_named_folder = |id: &String| {
-            let mut named = groups.iter().filter(|group| {
-                group.folder.as_ref().is_some_and(|name| name.to_lowercase().contains(&text))
-            });
-            named.any(|group| group.ids.contains(id))
-        };
-        let mut found = Vec::from_iter(
-            cards
-                .iter()
-                .flatten()
-                .filter(|card| query.matches(card) || is_in_named_folder(&card.id)),
-        );
+        let matches =
+            |card: &&LibraryCard| query.matches_in_folder(card, &folder_path(&groups, &card.id));
+        let mut found = Vec::from_iter(cards.iter().flatten().filter(matches));
         list.order.get().sort_cards(&mut found);
         list_entries(
             found.into_iter().map(|card| card.id.clone()).collect(),
-            if text.is_empty() { &groups } else { &[] },
+            if search.read().trim().is_empty() { &groups } else { &[] },
         )
     });
     let visible_ids =
@@ -67,6 +59,15 @@ pub fn LibraryView() -> impl IntoView {
         });
     });
     let labelling = RwSignal::new(None::<String>);
+    Effect::watch(
+        move || labelling.get(),
+        |now, before, _| {
+            if let (None, Some(Some(id))) = (now, before) {
+                document::focus_when_rendered(&format!("row-{id}"));
+            }
+        },
+        false,
+    );
     let actions = expect_context::<PageActions>();
     let export_all = move |_| {
         actions

@@ -145,7 +145,14 @@ fn UnresponsiveWorkerWarning(engine: EngineClient) -> impl IntoView {
 fn RunningView(engine: EngineClient) -> impl IntoView {
     let actions = expect_context::<PageActions>();
     let findings = memo_without_eq(move || sweep_progress_blocks(actions));
-    let style = Signal::derive(move || RunStyle::for_run(&engine.live.read().view));
+    let style = Signal::derive(move || {
+        let style = RunStyle::for_run(&engine.live.read().view);
+        // The name is known before the first snapshot.
+        RunStyle {
+            name: engine.plan.read().as_ref().map_or(style.name, |plan| plan.name.clone()),
+            ..style
+        }
+    });
     render_live_frame(engine, style, findings, view! { <RunProgressBar engine /> }.into_any())
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use fwit_plan::plan::{BaseUrl, PlanDraft};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, LoginCredentials};
 
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Credentials {
@@ -31,11 +32,29 @@ impl Credentials {
         (is_allowed && !self.key.trim().is_empty()).then(|| self.key.clone())
     }
 
+    /// The end of the sentence beside Start. Empty unless these plans lack a key that they need.
+    pub fn describe_missing_key(&self, drafts: &[PlanDraft]) -> &'static str {
+        let is_missing = drafts.iter().any(expects_key) && self.key_for(drafts).is_none();
+        if is_missing { " No key is entered for these hosts." } else { "" }
+    }
+
     /// For when the user has given the same nodes other addresses or trusted origins.
     pub fn follow_edit(&mut self, before: &PlanDraft, after: &PlanDraft) {
         if self.key_for(std::slice::from_ref(before)).is_some() {
             self.origins.extend(receiving_origins(after));
         }
+    }
+}
+
+/// Whether the user's own requests have a place for a key. Plain URLs can send one, but need none.
+pub fn expects_key(draft: &PlanDraft) -> bool {
+    let Some(protocol) = draft.resolve_protocol().filter(|_| draft.protocol == CUSTOM_PROTOCOL)
+    else {
+        return false;
+    };
+    match protocol.login() {
+        Some(login) => login.credentials() != LoginCredentials::None,
+        None => protocol.source_file().auth.is_some() && protocol.sends_status_requests(),
     }
 }
 
@@ -81,5 +100,16 @@ mod tests {
         assert!(!gets_key(|draft| draft.nodes[0].url = "https://127.0.0.1:7101".into()));
         assert!(!gets_key(|draft| draft.nodes[0].extra_addresses = "other.test:7101".into()));
         assert!(!gets_key(|draft| draft.trusted_origins = "http://other.test".into()));
+    }
+
+    #[test]
+    fn says_when_requests_have_lost_their_key() {
+        let draft = |text| crate::target::tests::target_with(text).draft;
+        let [a, b] = ["curl a:1 -H 'X-Api-Key: k'", "curl b:1 -H 'X-Api-Key: k'"].map(draft);
+        let credentials = Credentials::new("k".into(), std::slice::from_ref(&a));
+        let is_missing =
+            |drafts: &[PlanDraft]| !credentials.describe_missing_key(drafts).is_empty();
+        assert!(!is_missing(std::slice::from_ref(&a)) && !is_missing(&[draft("b:1")]));
+        assert!(is_missing(&[a, b]));
     }
 }

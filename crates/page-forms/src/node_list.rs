@@ -8,8 +8,11 @@ use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::Micros;
 use fwit_view_model::tone::ColorTone;
 
+use crate::request_rows::parse_draft_protocol;
 use crate::sentence::{host_and_port, join_with_and};
 use crate::target::is_local_cluster;
+
+const LOCAL_CLUSTER_ADVICE: &str = "No response. Start the local cluster with “cargo run -p fwit-cluster -- up”, or enter your own URLs.";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeProbeState {
@@ -42,15 +45,37 @@ impl NodeProbe {
         }
     }
 
+    /// Also if only the root of an API does so, which does not prevent a start.
+    fn asks_for_key(&self) -> bool {
+        let is_unauthorized =
+            self.facts.as_ref().is_some_and(|facts| facts.status == Some(401) && !facts.has_login);
+        self.state() == NodeProbeState::NeedsKey || is_unauthorized && !self.with_key
+    }
+
+    /// The error status of `GET /`, if that is all that the draft would send.
+    fn root_error(&self, draft: &PlanDraft) -> Option<u16> {
+        let status = self.facts.as_ref()?.status.filter(|status| *status > 401)?;
+        let file = parse_draft_protocol(draft).filter(|_| draft.protocol == CUSTOM_PROTOCOL)?;
+        file.operations.iter().all(|spec| spec.request.label() == "GET /").then_some(status)
+    }
+
     /// What follows the names of the nodes: the cause, and the next step.
-    fn describe_problem(&self) -> Option<String> {
+    fn describe_problem(&self, draft: &PlanDraft) -> Option<String> {
         let facts = self.facts.as_ref()?;
+        if let Some(status) = self.root_error(draft) {
+            return Some(format!(
+                "GET / gives {status}. Add a path, or choose your system under Protocol."
+            ));
+        }
         Some(match self.state() {
             NodeProbeState::Pending | NodeProbeState::Ready => return None,
             NodeProbeState::NeedsKey if self.with_key => {
                 "The API key is refused. Enter another one.".into()
             }
             NodeProbeState::NeedsKey => "An API key is needed. Enter it below.".into(),
+            _ if !facts.reachable && facts.page_is_loopback && is_local_cluster(draft) => {
+                LOCAL_CLUSTER_ADVICE.into()
+            }
             _ if !facts.readable && facts.waited_us.is_some() => {
                 "No response in time. Check that it runs, and that no firewall drops the request."
                     .into()
@@ -136,6 +161,10 @@ impl NodeProbeResults {
         nodes.map(|(node, ..)| node.name.clone()).collect()
     }
 
+    pub fn asks_for_key(&self, draft: &PlanDraft) -> bool {
+        self.nodes(draft).any(|(.., probe)| probe.is_some_and(NodeProbe::asks_for_key))
+    }
+
     pub fn node_labels(&self, draft: &PlanDraft) -> Vec<NodeLabel> {
         let label = |(_, name, probe): (_, String, Option<&NodeProbe>)| {
             let facts = probe.and_then(|probe| probe.facts.clone()).unwrap_or_default();
@@ -144,32 +173,34 @@ impl NodeProbeResults {
             let (status, tone) = match probe.map(NodeProbe::state) {
                 None => (String::new(), ColorTone::Faint),
                 Some(NodeProbeState::Pending) => ("connecting…".into(), ColorTone::Faint),
-                Some(NodeProbeState::Ready) => (format!("{role}{round_trip}"), ColorTone::Good),
-                Some(_) => ("failed".into(), ColorTone::Bad),
+                _ if probe.is_some_and(|probe| probe.describe_problem(draft).is_some()) => {
+                    ("failed".into(), ColorTone::Bad)
+                }
+                _ if probe.is_some_and(NodeProbe::asks_for_key) => {
+                    ("GET / asks for a key".into(), ColorTone::Warn)
+                }
+                Some(_) => (format!("{role}{round_trip}"), ColorTone::Good),
             };
             NodeLabel { name, status, tone }
         };
         self.nodes(draft).map(label).collect()
     }
 
-    /// One line about the first node that can't be used, and those with the same problem.
-    pub fn describe_problem(&self, draft: &PlanDraft) -> Option<String> {
-        let problems = self
-            .nodes(draft)
-            .filter_map(|(_, name, probe)| Some((name, probe?, probe?.describe_problem()?)));
-        let problems = Vec::from_iter(problems);
-        let (_, probe, first) = problems.first()?;
-        let names =
-            problems.iter().filter(|(.., problem)| problem == first).map(|(name, ..)| name.clone());
-        let is_down =
-            probe.facts.as_ref().is_some_and(|facts| !facts.reachable && facts.page_is_loopback);
-        let problem = match is_down && is_local_cluster(draft) {
-            true => {
-                "No response. Start the local cluster with “cargo run -p fwit-cluster -- up”, or enter your own URLs."
+    /// One line for each cause, with the nodes that it affects. `None` if all can be used.
+    pub fn describe_problems(&self, draft: &PlanDraft) -> Option<String> {
+        let mut causes = Vec::<(String, Vec<String>)>::new();
+        for (_, name, probe) in self.nodes(draft) {
+            let Some(cause) = probe.and_then(|probe| probe.describe_problem(draft)) else {
+                continue;
+            };
+            match causes.iter_mut().find(|(known, _)| *known == cause) {
+                Some((_, names)) => names.push(name),
+                None => causes.push((cause, vec![name])),
             }
-            false => first,
-        };
-        Some(format!("{}: {problem}", join_with_and(names.collect())))
+        }
+        let lines =
+            causes.into_iter().map(|(cause, names)| format!("{}: {cause}", join_with_and(names)));
+        lines.reduce(|text, line| text + "\n" + &line)
     }
 }
 
@@ -207,6 +238,7 @@ mod tests {
         for (facts, with_key, expected) in [
             (AddressProbeResult { protocol_fits: true, ..responding(200) }, false, "405 ms"),
             (AddressProbeResult { path: "/".into(), ..responding(403) }, true, "405 ms"),
+            (AddressProbeResult { path: "/".into(), ..responding(401) }, false, "asks for a key"),
             (responding(401), false, "n1: An API key is needed"),
             (responding(401), true, "is refused"),
             (responding(200), false, "does not match the selected protocol"),
@@ -217,11 +249,26 @@ mod tests {
             probes.record_result("insi", &url, sequence, with_key, facts);
             probes.record_result("insi", &url, first, false, responding(500));
             let shown = probes
-                .describe_problem(&draft)
+                .describe_problems(&draft)
                 .unwrap_or(probes.node_labels(&draft)[0].status.clone());
             assert!(shown.contains(expected), "{shown}");
         }
         assert_eq!(probes.node_names_in_state(&draft, NodeProbeState::Unusable), ["n1"]);
         assert_eq!(probes.probe_state("etcd", &url), None);
+    }
+
+    #[test]
+    fn an_error_at_the_root_matters_only_if_the_load_goes_there() {
+        let (url, mut probes) = (BaseUrl::parse("a:1").unwrap(), NodeProbeResults::default());
+        let facts = AddressProbeResult {
+            readable: true,
+            path: "/".into(),
+            status: Some(404),
+            ..AddressProbeResult::default()
+        };
+        let sequence = probes.begin_probe(CUSTOM_PROTOCOL, &url);
+        probes.record_result(CUSTOM_PROTOCOL, &url, sequence, false, facts);
+        assert!(probes.describe_problems(&target_with("a:1").draft).unwrap().contains("gives 404"));
+        assert_eq!(probes.describe_problems(&target_with("a:1/health").draft), None);
     }
 }

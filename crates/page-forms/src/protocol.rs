@@ -2,13 +2,20 @@
 
 use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, built_in_protocol};
 
+use crate::target::DEFAULT_PROTOCOL;
+
 /// The built-in protocols: names in plans, and titles.
 pub fn protocol_options() -> Vec<(&'static str, String)> {
     let built_in =
         BUILT_IN_PROTOCOLS.iter().filter_map(|name| Some((*name, built_in_protocol(name)?)));
     let title = |d: &fwit_plan::protocol::Protocol| {
         let mark = if d.source_file().tested.is_empty() { " (untested)" } else { "" };
-        format!("{}{mark}", d.source_file().title)
+        let title = if d.name() == DEFAULT_PROTOCOL {
+            "insi (demo cluster)"
+        } else {
+            &d.source_file().title
+        };
+        format!("{title}{mark}")
     };
     built_in.map(|(name, d)| (name, title(&d))).collect()
 }

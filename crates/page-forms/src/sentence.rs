@@ -40,7 +40,7 @@ fn describe_size(plan: &Plan, runs: usize, total: Micros) -> String {
         Some(requests) => {
             format!("{count} of {}.", format_count_with_noun(requests.into(), "request"))
         }
-        None => format!("{count}, {}.", format_planned_duration(total)),
+        None => format!("{count}, {} of load.", format_planned_duration(total)),
     }
 }
 
@@ -175,18 +175,18 @@ mod tests {
         };
         assert_eq!(
             describe("127.0.0.1:7101, 127.0.0.1:7102", LoadKind::Steady, &[("cleanup", "true")]),
-            "Two runs, 44 s. Writes test keys to 127.0.0.1 (ports 7101, 7102), then deletes them."
+            "Two runs, 44 s of load. Writes test keys to 127.0.0.1 (ports 7101, 7102), then deletes them."
         );
         assert_eq!(
             describe("https://a/x b:1/x", LoadKind::Sweep, &[]),
-            "9 runs, 3 min 18 s. Sends GET to a and b:1."
+            "9 runs, 3 min 18 s of load. Sends GET to a and b:1."
         );
         // The create provides the IDs, so it is sent even without a weight.
         let api = "curl a:1/items --json '{}'\ncurl a:1/items/17\ncurl -X DELETE a:1/items/17";
         let only_reads = [("mix.post_items", "0"), ("mix.delete_items", "0")];
         assert_eq!(
             describe(api, LoadKind::Steady, &only_reads),
-            "One run, 22 s. Sends GET and POST to a:1. Created records may remain."
+            "One run, 22 s of load. Sends GET and POST to a:1. Created records may remain."
         );
         let text = describe(api, LoadKind::Capacity, &[only_reads[1], ("cleanup", "true")]);
         assert!(

@@ -335,7 +335,11 @@ pub(crate) mod tests {
         ] {
             assert_eq!(describe(&target_with(text)), expected);
         }
+        assert_eq!(target_with("a:1/x").draft.name, "GET http://a:1/x");
         assert!(target_with("http://a:1/x?ids=1,2").draft.custom.contains("/x?ids=1,2"));
+        for named in ["auth=http://a:1/x", "token=b:1 auth:2"] {
+            assert_eq!(target_with("").apply_text(named, &[]).unwrap().masked_text, named);
+        }
         for text in ["a:1/x b:1/y", "ftp://a/x", "no command", "curl"] {
             let mut target = target_with("a:1");
             assert!(

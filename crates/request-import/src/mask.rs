@@ -17,10 +17,13 @@ impl ImportedProtocol {
     /// The imported text without its credentials, and without the other secrets that the import
     /// has left out.
     pub fn mask_secrets(&self, text: &str) -> String {
-        let protocol = to_compact_string(&self.file);
+        let protocol = to_compact_string(&(&self.file, &self.nodes));
         let mut ranges = find_named_secrets(text);
-        // What the protocol has is data, which the next import of the text must still find.
-        ranges.retain(|range| !protocol.contains(&text[range.clone()]));
+        // The next import of the text must still find the data and the addresses.
+        ranges.retain(|range| {
+            let value = &text[range.clone()];
+            !protocol.contains(value) && !value.contains("://")
+        });
         if let Some(credentials) = &self.credentials {
             let secret = credentials.0.split_once(':').map_or(&*credentials.0, |parts| parts.1);
             let found = text.match_indices(secret).map(|(start, _)| start..start + secret.len());

@@ -5,6 +5,7 @@ use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::{
     Experiment, min_pairs_for_period_order, read_experiment, stickiness_experiment,
 };
+use fwit_page_forms::credentials::expects_key;
 use fwit_page_forms::sentence::describe_traffic;
 use fwit_plan::json;
 use fwit_plan::plan::PlanDraft;
@@ -153,6 +154,11 @@ fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl IntoView {
         drafts
     });
     let is_real = Memo::new(move |_| !drafts.read().iter().all(PlanDraft::is_simulated));
+    let needs_key = Memo::new(move |before| {
+        let is_asked =
+            |draft: &PlanDraft| expects_key(draft) || form.node_statuses.read().asks_for_key(draft);
+        before == Some(&true) || drafts.read().iter().any(is_asked)
+    });
     let has_data = Memo::new(move |_| drafts.read().iter().any(|draft| !draft.data.is_empty()));
     let start = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
@@ -197,7 +203,10 @@ fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl IntoView {
         <form class="plan" novalidate autocomplete="off" on:submit=start>
             <div class="plan-main">
                 <div class="load-fields">{FIELDS.map(|field| number_field(text, field))}<EngineSwitch form /></div>
-                <Show when=move || is_real.get()><ApiKeyField drafts /></Show>
+                <details class="fold" hidden=move || !is_real.get() open=move || needs_key.get()>
+                    <summary>"Credentials"</summary>
+                    <ApiKeyField drafts />
+                </details>
                 <Show when=move || has_data.get()><HttpApiInputs form /></Show>
                 <details class="fold" open=shows_text>
                     <summary>"Edit as text"</summary>
@@ -211,6 +220,7 @@ fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl IntoView {
                 <button type="submit" class="button button-main" disabled=move || engine.status.read().is_busy()>"Start"</button>
                 <p id="start-sentence" tabindex="-1" class:wrong=move || experiment.read().is_err()>
                     {move || experiment.read().as_ref().map_or_else(Clone::clone, describe_experiment)}
+                    {move || form.credentials.read().describe_missing_key(&drafts.read())}
                 </p>
             </div>
         </form>

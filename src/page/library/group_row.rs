@@ -10,15 +10,17 @@ use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::document::BuiltTabs;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::library::groups::fingerprint;
-use fwit_view_model::page::route::Route;
+use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::page::view_state::ResultTab;
 use leptos::prelude::*;
 
 use super::row::{LibraryRow, render_headline, render_start_time};
 use super::table::SelectAllCheckbox;
+use crate::page::actions::PageActions;
 use crate::page::compare::group_runs;
+use crate::page::components::{DropdownMenu, MenuItem};
 use crate::page::intervals::compare_with_intervals;
-use crate::page::state::{EngineClient, LibraryListState, RunLibrary};
+use crate::page::state::{EngineClient, LibraryListState, RunLibrary, navigate_to};
 
 /// The headline that the comparison of these runs shows.
 async fn compute_headline(library: RunLibrary, ids: Vec<String>) -> Result<String, String> {
@@ -58,7 +60,7 @@ pub(super) fn GroupRows(
     labelling: RwSignal<Option<String>>,
 ) -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
-    let engine = expect_context::<EngineClient>();
+    let (engine, actions) = (expect_context::<EngineClient>(), expect_context::<PageActions>());
     let ids = Signal::stored(ids);
     let group = Memo::new(move |_| {
         list.groups
@@ -125,7 +127,12 @@ pub(super) fn GroupRows(
             </th>
             <td class="row-answer" role="cell" colspan="4">{move || headline.get().map(render_headline)}</td>
             <td class="when" role="cell">{latest}</td>
-            <td class="row-acts" role="cell"></td>
+            <td class="row-acts" role="cell">
+                <DropdownMenu label="Trend or delete" is_compact=true>
+                    <MenuItem label="Show trend" on_click=move |_| navigate_to(&Route::Trend(TrendQuery { ids: ids.get_untracked(), ..TrendQuery::default() })) />
+                    <MenuItem label="Delete these runs" on_click=move |_| actions.delete_with_undo(cards.get_untracked()) />
+                </DropdownMenu>
+            </td>
         </tr>
         <Show when=move || is_open.get()>
             <For each=move || ids.get() key=Clone::clone let:id><LibraryRow id visible_ids labelling is_child=true /></For>

@@ -13,6 +13,7 @@ use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::document::Headline;
 use fwit_view_model::document::frame_html::render_headline_text;
 use fwit_view_model::library::edit::LibraryEdit;
+use fwit_view_model::library::groups::folder_path;
 use fwit_view_model::library::{LibraryCard, LibraryCardKind};
 use fwit_view_model::number_format;
 use fwit_view_model::run::import_source::has_start_time;
@@ -122,7 +123,7 @@ pub(super) fn LibraryRow(
                         let label = format!("New name of {name}");
                         view! { <RenameForm name label done=renamed /> }.into_any()
                     } else {
-                        card.get().map(render_name).into_any()
+                        card.get().map(|card| render_name(&folder_path(&list.groups.read(), &card.id), card)).into_any()
                     }
                 }}
             </th>
@@ -138,13 +139,15 @@ pub(super) fn LibraryRow(
     }
 }
 
-/// The run's name, its kind and its tags.
-fn render_name(card: LibraryCard) -> impl IntoView {
+/// The run's name, its subfolder, its kind and its tags.
+fn render_name(folder: &str, card: LibraryCard) -> impl IntoView + use<> {
     let is_run = card.kind == LibraryCardKind::Run;
     let href = format!("#/{}/{}", if is_run { "run" } else { "experiment" }, card.id);
     let kinds = [
+        (folder.contains('/'), folder.split_once('/').unwrap_or_default().1),
         (!is_run, "experiment"),
-        (!card.tool.is_empty(), &card.tool),
+        (!card.name.contains(&card.tool), &card.tool),
+        (!card.name.contains(&card.host), &card.host),
         (card.simulated, "simulated"),
         (card.ended != RunEndReason::Completed, messages::end_reason_label(card.ended)),
     ];
@@ -165,8 +168,8 @@ fn render_name(card: LibraryCard) -> impl IntoView {
 /// The headline with the note, the numbers of a single run, and the time.
 fn render_result_cells(card: LibraryCard) -> impl IntoView {
     let is_run = card.kind == LibraryCardKind::Run;
-    let number = move |label, text: Option<String>| {
-        view! { <td class="number" role="cell" data-label=label>{is_run.then(|| text.unwrap_or("–".into()))}</td> }
+    let number = move |label, text: Option<String>, is_wrong: bool| {
+        view! { <td class="number" class:wrong=is_wrong role="cell" data-label=label>{is_run.then(|| text.unwrap_or("–".into()))}</td> }
     };
     let errors = match card.errors {
         0 => "0".into(),
@@ -179,9 +182,9 @@ fn render_result_cells(card: LibraryCard) -> impl IntoView {
             {(card.warning_count > 0).then(|| view! { <span class="has-caveats" role="img" aria-label="has warnings" title="Has warnings"></span> })}
             {note}
         </td>
-        {number("per second", (card.measured_s > 0.0).then(|| format_three_significant_digits(card.rate_per_s)))}
-        {number("p50, ms", card.p50_us.map(|us| number_format::format_ms(us as f64)))}
-        {number("errors, %", Some(errors))}
+        {number("per second", (card.measured_s > 0.0).then(|| format_three_significant_digits(card.rate_per_s)), false)}
+        {number("p50, ms", card.p50_us.map(|us| number_format::format_ms(us as f64)), false)}
+        {number("errors, %", Some(errors), card.errors > 0)}
         <td class="when" role="cell">{render_start_time(&card.started_at)}</td>
     }
 }

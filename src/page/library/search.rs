@@ -25,7 +25,7 @@ pub(super) fn LibrarySearchBar(search: Memo<String>) -> impl IntoView {
                 type="search"
                 id=SEARCH_FIELD_ID
                 aria-label="Search runs"
-                placeholder="Search, or try tag:demo"
+                placeholder="Search names, tags and notes"
                 title="Filters: tag:x, tool:k6, is:experiment, is:simulated, is:doubtful"
                 autocomplete="off"
                 spellcheck="false"

@@ -21,6 +21,12 @@ fn describe_key(protocol: Option<&Protocol>) -> (&'static str, &'static str) {
         None if protocol.is_some_and(Protocol::has_optional_login) => {
             ("API key", "token or user:password")
         }
+        None if protocol
+            .and_then(|protocol| protocol.source_file().auth.as_ref())
+            .is_some_and(|auth| auth.prefix == "Bearer ") =>
+        {
+            ("API key", "sent as a Bearer token")
+        }
         None => ("API key", ""),
     }
 }

@@ -39,7 +39,8 @@ fn describe_start(form: PlanFormState) -> Result<String, String> {
         ));
     }
     let plan = draft.to_plan().map_err(|_| "")?;
-    form.load.read().plan_load(&draft, plan, 0).map(|load| load.describe())
+    let missing_key = form.credentials.read().describe_missing_key(std::slice::from_ref(&draft));
+    form.load.read().plan_load(&draft, plan, 0).map(|load| load.describe() + missing_key)
 }
 
 impl RunStarter {
@@ -138,7 +139,7 @@ pub async fn check_nodes_then(
     }
     let statuses = form.node_statuses.get_untracked();
     let Some((draft, problem)) =
-        drafts.iter().find_map(|draft| Some((draft, statuses.describe_problem(draft)?)))
+        drafts.iter().find_map(|draft| Some((draft, statuses.describe_problems(draft)?)))
     else {
         return start(Vec::new());
     };

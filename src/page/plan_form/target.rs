@@ -1,8 +1,8 @@
 //! The box for URLs or curl commands, and what was found in it: the nodes, the protocol, the token
 //! and the requests.
 
-use fwit_page_forms::node_list::{NodeLabel, NodeProbeState};
-use fwit_page_forms::request_rows::parse_draft_protocol;
+use fwit_page_forms::credentials::expects_key;
+use fwit_page_forms::node_list::NodeLabel;
 use fwit_plan::plan::{PlanDraft, SIM_PRESETS};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_view_model::page::plan_form::{control_id, simulated_cluster_preset_name};
@@ -31,15 +31,7 @@ pub fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
     let has_token = move || has_key.get() && form.credentials.read().is_pasted;
     let needs_key = move || {
         let draft = form.draft.read();
-        // Plain URLs can send a key, but don't need one.
-        let file = parse_draft_protocol(&draft)
-            .filter(|file| draft.protocol == CUSTOM_PROTOCOL && !file.no_status_requests);
-        file.is_some_and(|file| file.auth.is_some() || file.login.is_some()) && !has_token()
-            || !form
-                .node_statuses
-                .read()
-                .node_names_in_state(&draft, NodeProbeState::NeedsKey)
-                .is_empty()
+        expects_key(&draft) && !has_token() || form.node_statuses.read().asks_for_key(&draft)
     };
     // The field stays while it has a key, so that it does not vanish while the user types.
     Effect::new(move |_| {
@@ -62,7 +54,7 @@ pub fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
     let problem = move || {
         form.node_statuses
             .read()
-            .describe_problem(&form.draft.read())
+            .describe_problems(&form.draft.read())
             .filter(|_| !target.is_typing.get())
     };
     view! {

@@ -116,6 +116,8 @@ impl PlanFormState {
         self.restore_own_cluster();
         // Results obtained with another protocol are not valid for this one.
         self.address_cache.write().clear();
+        // It is preselected only for the demo's question.
+        self.load.write().compares_stickiness = false;
         let mut target = self.current_target();
         let text = match self.target.text.get_untracked() {
             text if has_requests(&text) && name != CUSTOM_PROTOCOL => {

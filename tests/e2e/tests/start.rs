@@ -61,7 +61,7 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
     assert_eq!(is_on_first_screen(&browser, &[".examples"]), json!([true]));
     assert!(
         text_of(&browser, "#start-sentence")
-            .starts_with("Two runs, 44 s. Writes test keys to 127.0.0.1")
+            .starts_with("Two runs, 44 s of load. Writes test keys to 127.0.0.1")
     );
     shorten_load(&browser);
     wait(&browser, "document.querySelector('.more > summary').innerText.includes('(1 changed)')");
@@ -87,6 +87,8 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
     browser.eval("location.hash = '#/runs';", &[]).unwrap();
     wait(&browser, "document.querySelectorAll('.table-runs tbody tr').length === 2");
     assert_eq!(wait(&browser, "document.querySelector('.group .row-answer').innerText"), headline);
+    let is_box_free = "((box, { x, y } = box.getBoundingClientRect()) => document.elementFromPoint(x + 12, y + 8) === box)";
+    wait(&browser, &format!("{is_box_free}(document.querySelector('.group input'))"));
     browser.eval("document.querySelector('.group button').click();", &[]).unwrap();
     wait(&browser, "document.querySelectorAll('.is-child').length === 2");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);

@@ -338,7 +338,7 @@ pub(super) fn numeric_field_default(path: &str) -> f64 {
 }
 
 /// All nodes in one field, to replace the plan's cluster by another.
-pub static NODES_FIELD: PlanField = define_field(
+static NODES_FIELD: PlanField = define_field(
     ("cluster.nodes", "Cluster", ""),
     ("Nodes", "", "Addresses of another cluster, in any list."),
     Nodes,
@@ -361,16 +361,6 @@ fn mix_weight_field(operation: &str) -> PlanField {
     }
 }
 
-/// The fields of a plan with these operations whose values can be compared, in the form's order.
-pub fn comparable_plan_fields<'a>(operations: impl IntoIterator<Item = &'a str>) -> Vec<PlanField> {
-    let in_form = |field: &&PlanField| {
-        !field.group.is_empty() && field.kind != Switch && field.path != "load.requests"
-    };
-    let (after, before): (Vec<PlanField>, Vec<PlanField>) =
-        FIELDS.iter().filter(in_form).cloned().partition(|field| field.group == SECTION_KEYS);
-    before.into_iter().chain(operations.into_iter().map(mix_weight_field)).chain(after).collect()
-}
-
 /// The field with this path.
 pub fn find_plan_field(path: &str) -> Option<PlanField> {
     match path.strip_prefix("mix.") {
@@ -381,11 +371,6 @@ pub fn find_plan_field(path: &str) -> Option<PlanField> {
 }
 
 impl PlanField {
-    /// The hint shown in the form. Choices need none.
-    pub fn form_hint(&self) -> &'static str {
-        if matches!(self.kind, Choice(_)) { "" } else { self.description }
-    }
-
     /// Whether the field applies to this load model.
     pub fn applies_to_model(&self, load_model: &str) -> bool {
         self.model.is_empty() || self.model == load_model
@@ -470,9 +455,7 @@ mod tests {
             let draft = PlanDraft::from_plan(&plan);
             let file =
                 serde_json::to_value(super::super::serialization::to_plan_file(&plan)).unwrap();
-            let weights =
-                comparable_plan_fields(plan.mix.iter().map(|(op, _)| op.as_str())).into_iter();
-            let weights = weights.filter(|field| field.group == SECTION_MIX);
+            let weights = plan.mix.iter().map(|(op, _)| mix_weight_field(op));
             let mut in_file = 0;
             for field in FIELDS.iter().cloned().chain(weights) {
                 assert_eq!(find_plan_field(&field.path), Some(field.clone()));

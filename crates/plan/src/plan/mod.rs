@@ -37,8 +37,8 @@ pub use base_url::BaseUrl;
 pub use chaos::ChaosRule;
 pub use draft::{NativeFaults, NodeDraft, PlanDraft, sim_cluster_to_json};
 pub use fields::{
-    CLOSED_MODEL, NODES_FIELD, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
-    SECTION_LOAD_MODEL, comparable_plan_fields, field_range, fields_in_section, find_plan_field,
+    CLOSED_MODEL, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
+    SECTION_LOAD_MODEL, field_range, fields_in_section, find_plan_field,
 };
 pub use file::{DataFileEntry, KeyDistribution, KeyValueConfig, RowOrder};
 pub use link::{decode_plan_link, encode_plan_link};

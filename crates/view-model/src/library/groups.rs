@@ -1,6 +1,6 @@
 //! Runs that the library lists as one row: a sweep, or a folder that was opened.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
@@ -16,6 +16,8 @@ pub struct RunGroup {
     pub folder: Option<String>,
     /// In the order of their comparison.
     pub ids: Vec<String>,
+    /// The path of each run's folder below `folder`, by the run's ID.
+    pub subfolders: BTreeMap<String, String>,
     /// That of the comparison, for the runs with this [`fingerprint`].
     pub headline: Option<(u64, String)>,
 }
@@ -39,21 +41,37 @@ pub fn add_group(groups: &mut Vec<RunGroup>, new: RunGroup) {
 /// One group for each top-level folder, named after the deepest folder that has all its runs.
 /// `runs` are IDs with the paths of their folders.
 pub fn group_by_folder<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
-    let mut folders = Vec::<(Vec<&str>, Vec<String>)>::new();
+    let mut by_top_folder = BTreeMap::<&str, Vec<(String, Vec<&str>)>>::new();
     for (id, path) in runs {
         let path = Vec::from_iter(path.split('/').filter(|part| !["", ".", ".."].contains(part)));
-        match folders.iter_mut().find(|(known, _)| known.first() == path.first()) {
-            Some((known, ids)) => {
-                known.truncate(known.iter().zip(&path).take_while(|(a, b)| a == b).count());
-                ids.push(id);
-            }
-            None => folders.push((path, vec![id])),
+        if let Some(top) = path.first() {
+            by_top_folder.entry(top).or_default().push((id, path));
         }
     }
-    let group = |(path, ids): (Vec<&str>, _)| {
-        Some(RunGroup { folder: Some((*path.last()?).into()), ids, headline: None })
+    let group = |runs: Vec<(String, Vec<&str>)>| {
+        let first = &runs[0].1;
+        let is_common =
+            |depth: &usize| runs.iter().all(|(_, path)| path.get(*depth) == first.get(*depth));
+        let depth = (0..first.len()).take_while(is_common).count();
+        RunGroup {
+            folder: Some(first[depth - 1].into()),
+            ids: runs.iter().map(|(id, _)| id.clone()).collect(),
+            subfolders: runs
+                .iter()
+                .map(|(id, path)| (id.clone(), path[depth..].join("/")))
+                .collect(),
+            headline: None,
+        }
     };
-    folders.into_iter().filter_map(group).collect()
+    by_top_folder.into_values().map(group).collect()
+}
+
+/// The path from its group's folder on; empty for other runs.
+pub fn folder_path(groups: &[RunGroup], id: &str) -> String {
+    let path = |group: &RunGroup| {
+        Some(format!("{}/{}", group.folder.as_ref()?, group.subfolders.get(id)?))
+    };
+    groups.iter().rev().find_map(path).unwrap_or_default().trim_end_matches('/').into()
 }
 
 impl RunGroup {
@@ -135,8 +153,9 @@ mod tests {
     #[test]
     fn each_opened_folder_is_a_group() {
         let paths = ["/tmp/v1/a", "", "/tmp/v1/b", "./v2", "", "./v2/x"];
-        let groups = group_by_folder(paths.into_iter().map(|path| (String::new(), path)));
+        let groups = group_by_folder(paths.into_iter().map(|path| (path.into(), path)));
         let found = groups.iter().map(|group| (group.folder.as_deref().unwrap(), group.ids.len()));
         assert_eq!(Vec::from_iter(found), [("v1", 2), ("v2", 2)]);
+        assert_eq!(folder_path(&groups, "/tmp/v1/b"), "v1/b");
     }
 }

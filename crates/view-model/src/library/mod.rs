@@ -21,7 +21,7 @@ use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 9;
+pub const CARD_VERSION: u32 = 10;
 
 /// The kind of file that a card describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -99,6 +99,9 @@ pub struct LibraryCard {
     /// The tool that the file was imported from; empty for fwit's own runs.
     #[serde(default)]
     pub tool: String,
+    /// Of the first node, with its port. Empty for simulated and imported runs.
+    #[serde(default)]
+    pub host: String,
     /// A key that is equal for runs with the same setting (`run::intervals::settings_hash`).
     pub setting: u64,
     /// The run's plan as JSON text, to show how it differs from others. Empty for an experiment.
@@ -125,6 +128,8 @@ impl LibraryCard {
         let cluster = &view.total.cluster;
         let problems =
             view.file.checks.iter().filter(|check| check.is_failed_or_unchecked()).count();
+        let first_node =
+            view.file.nodes.first().filter(|_| view.file.source.is_none() && !view.is_simulated());
         let card = LibraryCard {
             kind: LibraryCardKind::Run,
             about: String::new(),
@@ -159,6 +164,7 @@ impl LibraryCard {
                 .any(|check| check.status == CheckStatus::Failed),
             bytes: file_size_bytes,
             tool: view.file.source.as_ref().map(|s| s.tool.clone()).unwrap_or_default(),
+            host: first_node.and_then(|node| node.url.split('/').nth(2)).unwrap_or_default().into(),
             setting: settings_hash(&view.file.plan),
             plan: fwit_plan::json::to_compact_string(&view.file.plan.with_defaults()),
             expires_at: String::new(),
@@ -222,6 +228,7 @@ impl LibraryCard {
             setting: 0,
             plan: String::new(),
             tool: String::new(),
+            host: first.as_ref().map(|first| first.host.clone()).unwrap_or_default(),
             bytes: file_size_bytes,
             expires_at: String::new(),
             labels: view.labels.clone(),

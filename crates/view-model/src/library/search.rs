@@ -41,6 +41,11 @@ impl LibraryQuery {
     }
 
     pub fn matches(&self, card: &LibraryCard) -> bool {
+        self.matches_in_folder(card, "")
+    }
+
+    /// Terms may also match the path of the run's folder.
+    pub fn matches_in_folder(&self, card: &LibraryCard, folder: &str) -> bool {
         let tags =
             || card.labels.tags.iter().map(|tag| fold_case_and_accents(&tag.replace('"', "")));
         let tool = fold_case_and_accents(if card.tool.is_empty() { "fwit" } else { &card.tool });
@@ -48,8 +53,8 @@ impl LibraryQuery {
             && self.tools.iter().all(|required| tool.contains(required))
             && self.kinds.iter().all(|kind| card_has_kind(card, kind))
             && (self.terms.is_empty() || {
-                let text = searchable_text(card);
-                self.terms.iter().all(|term| text.contains(term))
+                let text = searchable_text(card) + "\n" + &fold_case_and_accents(folder);
+                self.terms.iter().all(|term| contains_term(&text, term))
             })
     }
 }
@@ -62,6 +67,17 @@ pub fn add_tag_filter(search: &str, tag: &str) -> String {
     }
     let quoted = if tag.contains(char::is_whitespace) { format!("\"{tag}\"") } else { tag };
     format!("{search} tag:{quoted}").trim().to_string()
+}
+
+/// A short number matches only as a word, because IDs, times and figures have every digit.
+fn contains_term(text: &str, term: &str) -> bool {
+    let is_short_number = term.len() <= 3 && term.bytes().all(|byte| byte.is_ascii_digit());
+    match is_short_number {
+        true => {
+            text.split(|c: char| c.is_whitespace() || ",/=_".contains(c)).any(|word| word == term)
+        }
+        false => text.contains(term),
+    }
 }
 
 fn card_has_kind(card: &LibraryCard, kind: &str) -> bool {
@@ -237,5 +253,10 @@ mod tests {
             ..sample_card()
         };
         assert!(LibraryQuery::parse(&add_tag_filter("", "a\"b")).matches(&quotes));
+    }
+
+    #[test]
+    fn short_numbers_match_only_whole_words() {
+        assert!(contains_term("a, 8 clients", "8") && !contains_term("18 clients, 4.8 ms", "8"));
     }
 }

@@ -127,6 +127,13 @@ fn apply_preset_mix(draft: &mut PlanDraft, preset_name: &str) -> Option<()> {
 /// The automatic name of a draft, which is the name that its plan would get. It also works for
 /// drafts that are not valid plans yet.
 pub fn automatic_plan_name(draft: &PlanDraft) -> String {
+    // Plain URLs are named as in `fwit run URL`.
+    if draft.protocol == CUSTOM_PROTOCOL
+        && let Ok(plan) = draft.to_plan()
+        && !plan.cluster.protocol.sends_status_requests()
+    {
+        return plan.name_from_urls();
+    }
     let level = if draft.is_open_model() { "load.rate_per_s" } else { "load.entities" };
     let level = draft.field_text(level).unwrap_or_default();
     let stages = stages::parse_stages(&draft.stages).unwrap_or_default();
