@@ -112,7 +112,9 @@ pub(super) fn place_line_labels(
         };
         let free = positions.into_iter().enumerate().filter(is_free);
         let best = free.min_by_key(|(index, rect)| {
-            (*index >= beside_line, hides_line(*rect), is_nearer_to_other(*rect))
+            // A single point has no line that leads the eye to its label.
+            let misleads = line.points.len() == 1 && is_nearer_to_other(*rect);
+            (*index >= beside_line, misleads, hides_line(*rect), is_nearer_to_other(*rect))
         });
         let Some((_, rect)) = best else { continue };
         taken.push(rect);
