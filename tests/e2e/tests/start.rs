@@ -163,7 +163,7 @@ fn the_servers_get_what_the_sentence_says_and_the_token_stays_with_its_own() {
             // The others are connection checks.
             let load = requests.into_iter().filter(|request| {
                 request.path != "/"
-                    && !request.path.starts_with("/v3/")
+                    && !request.path.ends_with("/v3/maintenance/status")
                     && request.method != "OPTIONS"
             });
             let load = Vec::from_iter(load.map(|request| request.method));
