@@ -322,6 +322,12 @@ fn build_protocol(
         let kind = if reads { OperationKind::Read } else { OperationKind::Write };
         let pool = if has_key { VALUES_POOL } else { NO_POOL };
         let name = unique_operation_name(&raw.name, &request, &mut names);
+        let first_word = raw.body.as_deref().and_then(|body| body.split_whitespace().next());
+        if !reads && first_word.is_some_and(|word| word.eq_ignore_ascii_case("select")) {
+            notes.push(format!(
+                "“{name}” sends a SELECT, but counts as a write. If it only reads, set its “kind” to “read”."
+            ));
+        }
         let reference = raw.reference_name.zip(raw.id_place.clone());
         creates.extend(reference.map(|reference| (name.clone(), reference)));
         id_places.extend(raw.id_place.map(|place| (name.clone(), place)));

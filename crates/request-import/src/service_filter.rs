@@ -75,6 +75,8 @@ pub(super) fn keep_main_service_requests(
     keep_best_ranked_service(requests, notes, any, |raw, origin, paths| {
         raw.origin.is_empty()
             || looks_like_same_cluster(&raw.origin, origin)
+            || have_adjacent_ports(&raw.origin, origin)
+                && paths.iter().any(|path| path == strip_query(&raw.path))
             || paths.iter().any(|path| {
                 are_paths_in_same_folder(
                     path,
@@ -163,6 +165,14 @@ fn looks_like_same_cluster(a: &str, b: &str) -> bool {
     port_a == port_b
         && (!COMMON_WEB_PORTS.contains(&port_a.1)
             || host_name_pattern(origin_host(a)) == host_name_pattern(origin_host(b)))
+}
+
+/// Nodes on one machine usually count their ports up.
+fn have_adjacent_ports(a: &str, b: &str) -> bool {
+    const MAX_DISTANCE: u16 = 9;
+    let port = |origin| scheme_and_port(origin).1.parse::<u16>().ok();
+    origin_host(a) == origin_host(b)
+        && port(a).zip(port(b)).is_some_and(|(a, b)| a.abs_diff(b) <= MAX_DISTANCE)
 }
 
 /// A host's name without numbers and single letters: `node-.test` for `node-a.test`.

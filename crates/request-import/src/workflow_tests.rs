@@ -249,3 +249,17 @@ fn a_login_keeps_its_settings_and_may_have_a_second_secret() {
         assert_eq!(import_protocol(&text).unwrap().credentials.unwrap().0, credentials);
     }
 }
+
+#[test]
+fn sql_keeps_its_key_and_its_replicas() {
+    let imported = import_protocol(
+        r#"curl http://a:8123/ -d "INSERT INTO kv VALUES ('${key}', '${value}')"
+        curl -G http://a:8124/ --data-urlencode "query=SELECT v FROM kv WHERE k = '${key}'"
+        curl http://a:8123/ -d "SELECT 1"
+        curl http://a:9090/"#,
+    )
+    .unwrap();
+    assert_eq!(imported.nodes, ["http://a:8123", "http://a:8124"]);
+    assert!(imported.file.operations[1].request.path.ends_with("%27${key}%27"));
+    assert_eq!(imported.notes.iter().filter(|note| note.contains("set its “kind”")).count(), 1);
+}

@@ -482,7 +482,7 @@ impl CurlOptions {
                 }
                 raw.path.push_str(&variables_to_placeholders(
                     &substitute_non_secret_variables(&mark_postman_variables(part), variables),
-                    |_| VALUE_PLACEHOLDER,
+                    |name| if name == "key" { "${key}" } else { VALUE_PLACEHOLDER },
                     notes,
                 ));
             }
