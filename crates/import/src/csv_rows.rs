@@ -176,7 +176,9 @@ impl SkippedLineCounter {
     pub fn add_warning(&self, draft: &mut RunDraft, subject: &str, unit: &str) {
         if self.count > 0 {
             let SkippedLineCounter { first, count, .. } = self;
-            draft.warn(format!("{subject} were left out: {count}, the first in {unit} {first}."));
+            draft.warn_of_loss(format!(
+                "{subject} were left out: {count}, the first in {unit} {first}."
+            ));
         }
     }
 }

@@ -12,7 +12,7 @@ use fwit_run_file::format::{
 };
 use fwit_run_file::histogram_codec;
 use fwit_run_file::import_source::file_stem;
-use fwit_run_file::import_source::{IMPORTED_PROTOCOL, ImportSource};
+use fwit_run_file::import_source::{IMPORTED_PROTOCOL, ImportSource, ReportedSummary};
 
 use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
 use crate::error::ImportError;
@@ -35,6 +35,16 @@ impl RunDraft {
                 "It has {pauses} of {length} without requests: the file may have several runs, of which \
                  the first is {from} long. Rates include the time without requests."
             ));
+        }
+        // Tools round percentiles up, but not that far.
+        let exceeds_max = |summary: &ReportedSummary| {
+            summary
+                .max_us
+                .zip(summary.percentiles.last())
+                .is_some_and(|(max, (_, us))| *us / 2 > max.saturating_add(1_000))
+        };
+        if self.reported_summaries.iter().any(exceeds_max) {
+            self.warn_of_loss("A percentile is above the maximum, which is shown instead.");
         }
         let (start_us, shift) = self.start_us_and_shift_s();
         let measured_s = self.measured_duration_s();
@@ -171,9 +181,8 @@ impl RunDraft {
     /// Mean number of requests in flight, by Little's law: the sum of latencies over the time.
     fn mean_in_flight(&self, measured_s: f64) -> f64 {
         let recorded_sum = self.measurements.exact_cluster_latency_sum_us();
-        let reported_sum = |g: &fwit_run_file::import_source::ReportedSummary| {
-            g.mean_us.map_or(0.0, |mean| mean * g.count as f64)
-        };
+        let reported_sum =
+            |g: &ReportedSummary| g.mean_us.map_or(0.0, |mean| mean * g.count as f64);
         let overall = self.reported_summaries.iter().find(|g| g.op.is_none() && g.node.is_none());
         let sum = if recorded_sum > 0.0 { recorded_sum } else { overall.map_or(0.0, reported_sum) };
         if measured_s > 0.0 { sum / 1e6 / measured_s } else { 0.0 }

@@ -45,6 +45,8 @@ fn runs_have_the_printed_figures_also_after_copying() {
             "oha-half-500",
             json!({ "errors": 250, "duration_s": 1.0035, "mean_ms": 3.9561, "p50_ms": 3.1573, "p999_ms": 15.8378 }),
         ),
+        ("oha-ten-seconds", json!({ "mean_ms": 161, "p50_ms": 51, "max_ms": 11002 })),
+        ("oha-breakdown", json!({ "errors": 10, "p50_ms": 100.7485, "p95_ms": 102.2785 })),
         ("oha-refused", json!({ "requests": 5, "errors": 5 })),
         (
             "ab-half-500",
@@ -106,8 +108,12 @@ fn headings_name_the_runs_of_one_text() {
         "ab-ok",
         "pgbench-scripts",
         "sysbench-oltp",
+        "../fixtures/wrk/latency",
     ] {
         let text = read_fixture(name);
+        let fenced = |name| format!("For {name}:\n```sh\n[me@box](main)$ ./load\n{text}```\n");
+        let runs = import(&format!("## Results\n{}{}", fenced("oak"), fenced("pine")));
+        assert!(runs[0].name.ends_with(": oak") && runs[1].name.ends_with(": pine"), "{name}");
         let runs = import(&format!("# before\n{text}{text}\nafter:\n$ run it\n{text}"));
         let names = Vec::from_iter(runs.iter().map(|run| run.name.split_once(": ").unwrap().1));
         assert_eq!(names, ["before", "before", "after"], "{name}");
@@ -199,4 +205,30 @@ fn the_mean_of_pgbench_includes_failures_if_it_says_so() {
     let text = read_fixture("pgbench-including-failures");
     let includes = |text: &str| build_run_view(&import(text)[0]).latencies_include_failures();
     assert!(includes(&text) && !includes(&text.replace("(including failures)", "")));
+}
+
+#[test]
+fn the_mean_of_hey_counts_the_responses_beyond_its_first_million() {
+    // Five million responses of 4 ms, whose sum hey has divided by one million.
+    let text = read_fixture("hey-half-500")
+        .replace("\t244 responses", "\t500000 responses")
+        .replace("1.0045 secs", "100.0000 secs")
+        .replace("485.8331", "50000.0000")
+        .replace("0.0040 secs", "0.0200 secs");
+    assert_eq!(build_run_view(&import(&text)[0]).total.cluster.mean_us, 4_000.0);
+}
+
+#[test]
+fn sysbench_without_transactions_counts_its_events() {
+    let text = read_fixture("sysbench-oltp").replace("(138.33 per sec.)", "(0.00 per sec.)");
+    assert!((build_run_view(&import(&text)[0]).total.rate_per_s - 138.3).abs() < 1.0);
+}
+
+#[test]
+fn older_redis_benchmark_gives_upper_bounds() {
+    let text = "====== GET ======\n  800 requests completed in 0.04 seconds\n\n10.00% <= 0.3 milliseconds\n\
+        60.00% <= 0.4 milliseconds\n100.00% <= 2 milliseconds\n20000.00 requests per second\n";
+    let figures: ExpectedFigures =
+        serde_json::from_value(json!({ "p50_ms": 0.4, "p99_ms": 2 })).unwrap();
+    figures.assert_matches_run("redis", &import(text)[0]);
 }

@@ -7,6 +7,7 @@
     reason = "a test fails by panicking"
 )]
 
+mod accounting;
 mod benchmark_output;
 mod common;
 mod fixtures;

@@ -10,6 +10,9 @@ pub const IMPORTED_PROTOCOL: &str = "imported";
 /// The entry of an imported run's environment that names failures which are not among its errors.
 pub const UNCOUNTED_FAILURES: &str = "uncounted failures";
 
+/// The entry of an imported run's environment that says which part of its file could not be read.
+pub const UNREAD_DATA: &str = "not read";
+
 /// The entry of an imported run's environment that says why its count and duration are not known.
 pub const ASSUMED_DURATION: &str = "assumed duration";
 
@@ -131,4 +134,26 @@ pub fn file_stem(file: &str) -> &str {
         stem = before;
     }
     stem
+}
+
+/// The ends of the names of the files that Locust and Gatling write for one run.
+const RUN_FILE_SUFFIXES: [&str; 9] = [
+    "_stats_history.csv",
+    "_stats.csv",
+    "_failures.csv",
+    "_exceptions.csv",
+    "_requests.csv",
+    "_distribution.csv",
+    "simulation.log",
+    "js/stats.json",
+    "js/global_stats.json",
+];
+
+/// The start of a path that all files of a run share: `out/oak` for `out/oak_stats.csv`, and
+/// `oak/` for `oak/js/stats.json`. `None` if its tool writes a single file.
+pub fn path_of_run(file: &str) -> Option<&str> {
+    RUN_FILE_SUFFIXES.iter().find_map(|suffix| {
+        let run = file.strip_suffix(suffix)?;
+        (suffix.starts_with('_') || run.is_empty() || run.ends_with('/')).then_some(run)
+    })
 }

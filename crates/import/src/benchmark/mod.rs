@@ -4,16 +4,18 @@
 //!
 //! The fixtures in tests/benchmarks are the output of the real programs.
 
+mod headings;
 mod lines;
 mod metric;
 mod runs;
+mod split;
 mod text;
 mod tools;
 mod units;
 
 pub use lines::{MetricLineParser, ParsedLines};
 pub use metric::{MEDIAN_QUANTILE, MetricValue};
-pub(crate) use runs::{TEXT_IMPORTERS, has_program_output};
+pub(crate) use runs::{TEXT_IMPORTERS, WRK_IMPORTER};
 pub use text::strip_terminal_codes;
 pub use tools::{ClassifiedOutput, ToolNumbers, classify_output};
 pub use units::CommaUse;

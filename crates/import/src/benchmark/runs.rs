@@ -2,9 +2,11 @@
 
 use fwit_run_file::import_source::file_stem;
 
-use super::text::{Line, Pattern, split_lines, strip_terminal_codes};
+use super::headings::name_by_headings;
+use super::split::split_runs;
+use super::text::{split_lines, strip_terminal_codes};
 use super::tools::{
-    APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, split_runs,
+    APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, WRK, is_wrk_output,
 };
 use crate::draft::RunDraft;
 use crate::error::{ImportError, truncate_to_line};
@@ -36,29 +38,14 @@ pub(crate) static TEXT_IMPORTERS: [Importer; 7] = [
     importer!(REDIS_BENCHMARK),
 ];
 
-/// Whether the beginning of a file has output that is imported here.
-pub(crate) fn has_program_output(head: &[u8]) -> bool {
-    TEXT_IMPORTERS.iter().any(|importer| (importer.recognizes)(head))
-}
+/// Scripts of wrk may print JSON, so its output is recognized before other formats.
+pub(crate) const WRK_IMPORTER: Importer = Importer { recognizes: is_wrk_output, ..importer!(WRK) };
 
 /// A result in JSON has more detail than the text around it.
 fn has_marker(tool: &Tool, head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     tool.has_marker_in(&text)
         && !text.lines().any(|line| line.starts_with("{\"") || line.trim_end() == "{")
-}
-
-/// The heading above a run, such as `# before` or `after:`. A command or a banner may follow it.
-fn find_heading(before: &[Line]) -> Option<&str> {
-    let heading = Pattern::new(
-        r"(?:#+|==+|--+) ?(\w[^=#]{0,40}?) ?[#=-]*$|([\w][\w .=-]{0,40}):$|(before|after|old|new|baseline|Before|After|Old|New|Baseline)$",
-    );
-    let skipped = Pattern::new(
-        r"[$%>] |\S*[$#] \S*(hey|oha|ab|k6|bench\w*) |[^a-zA-Z0-9]*(Grafana[^a-z]*|\.io)?$|.test.,.rps|WARNING",
-    );
-    let line = before.iter().rev().find(|line| !skipped.matches(line))?;
-    let title = heading.groups(line)?.into_iter().find(|group| !group.is_empty())?;
-    Some(title).filter(|title| !title.ends_with("distribution"))
 }
 
 fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
@@ -68,40 +55,56 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
     }
     let text = strip_terminal_codes(&text);
     let lines = split_lines(&text);
-    let (mut drafts, mut heading, mut offset, mut left_out) = (Vec::new(), None, 0, Vec::new());
-    let runs = split_runs(&text, &lines);
-    for (tool, run) in runs.iter().take(MAX_RUNS_PER_FILE + 1) {
-        heading = find_heading(&lines[..offset + tool.find_start(*run)]).or(heading);
-        offset += run.0.len();
-        let read =
-            tool.read_run(*run).map_err(|reason| ImportError::no_requests(&format, &reason))?;
-        let Some(mut draft) = read.draft else {
-            left_out.push(tool.name);
-            continue;
-        };
-        let test = draft
-            .environment
-            .iter()
-            .find(|(name, _)| name == "test")
-            .map(|(_, test)| test.as_str());
-        let name = heading.filter(|_| runs.len() > 1).unwrap_or(file_stem(input.name()));
-        let test =
-            test.filter(|_| tool.name == REDIS_BENCHMARK.name).map(|test| format!(" ({test})"));
-        draft.name =
-            truncate_to_line(&format!("{}: {name}{}", tool.name, test.unwrap_or_default()));
-        drafts.push(draft);
+    let runs = split_runs(&text, &lines, MAX_RUNS_PER_FILE + 1);
+    let results = runs.iter().map(|run| (run.tool.read)(&run.lines));
+    let results: Vec<_> = results
+        .collect::<Result<_, _>>()
+        .map_err(|reason| ImportError::no_requests(&format, &reason))?;
+    let headings = name_by_headings(runs.iter().map(|run| run.lines.above));
+    let (mut drafts, mut without_results) = (Vec::new(), Vec::new());
+    for ((run, result), heading) in runs.iter().zip(results).zip(&headings) {
+        if result.drafts.is_empty() {
+            without_results.push(format!(
+                "The output of {} from line {} on was left out: it gives no run.",
+                run.tool.name, lines[run.start].number
+            ));
+        }
+        let has_heading = runs.len() > 1 && !heading.is_empty();
+        let name = if has_heading { heading } else { file_stem(input.name()) };
+        for mut draft in result.drafts {
+            if draft.name.is_empty() {
+                draft.name =
+                    truncate_to_line(&format!("{}: {name}{}", run.tool.name, test_suffix(&draft)));
+            }
+            if run.inherits_settings {
+                draft
+                    .warn("Its settings are not printed. They are taken from the output above it.");
+            }
+            run.lines
+                .all
+                .iter()
+                .filter_map(|line| line.describe_loss())
+                .for_each(|loss| draft.warn_of_loss(loss));
+            drafts.push(draft);
+        }
     }
     if drafts.is_empty() {
-        return Err(ImportError::no_requests(
-            &format,
-            "it has no summary with their number and rate. Copy the output to its end",
-        ));
+        let advice = "it has no summary with their number and rate. Copy the output to its end";
+        let loss = lines.iter().find_map(|line| line.describe_loss());
+        return Err(match loss {
+            Some(loss) => ImportError::Unsupported(format!("This {format} gives no run. {loss}")),
+            None => ImportError::no_requests(&format, advice),
+        });
     }
-    for draft in drafts.iter_mut().filter(|_| !left_out.is_empty()) {
-        draft.warn(format!(
-            "The text has other output that gave no run, of: {}.",
-            truncate_to_line(&left_out.join(", "))
-        ));
+    for draft in &mut drafts {
+        without_results.iter().for_each(|loss| draft.warn_of_loss(loss));
     }
     Ok(drafts)
+}
+
+/// One output of redis-benchmark has several tests.
+fn test_suffix(draft: &RunDraft) -> String {
+    let test = draft.environment.iter().find(|(name, _)| name == "test");
+    let test = test.filter(|_| draft.source_info.tool == REDIS_BENCHMARK.name);
+    test.map(|(_, test)| format!(" ({test})")).unwrap_or_default()
 }

@@ -16,7 +16,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationSecondStats;
 use fwit_run_file::import_source::{
-    LatencyDetail, OmissionCorrection, ReportedSummary, UNCOUNTED_FAILURES,
+    LatencyDetail, OmissionCorrection, ReportedSummary, UNCOUNTED_FAILURES, UNREAD_DATA,
 };
 use fwit_run_file::measurements::{Measurements, OperationNodeStats, RequestCounts, RunPhase};
 use fwit_stats::histogram::record_latency;
@@ -227,6 +227,15 @@ impl RunDraft {
         } else if has_capacity {
             self.warnings.insert(text, 1);
         }
+    }
+
+    /// Warns that the run lacks or overrules a part of the file. Comparisons show the first such warning.
+    pub(crate) fn warn_of_loss(&mut self, text: impl Into<String>) {
+        let text = text.into();
+        if self.environment.iter().all(|(name, _)| name != UNREAD_DATA) {
+            self.environment.push((UNREAD_DATA.into(), text.clone()));
+        }
+        self.warn(text);
     }
 
     pub(crate) fn remove_warning(&mut self, text: &str) {

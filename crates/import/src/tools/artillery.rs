@@ -273,7 +273,7 @@ fn spread_periods_over_seconds(
         let (Some(first), Some(last)) =
             (parse_timestamp_ms(&period.first), parse_timestamp_ms(&period.last))
         else {
-            draft.warn("Periods without a time were left out.");
+            draft.warn_of_loss("Periods without a time were left out.");
             continue;
         };
         if run_range.is_some_and(|(from, to)| first < from || last > to || first > last) {

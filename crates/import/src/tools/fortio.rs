@@ -158,7 +158,7 @@ fn add_return_code_counts(
     let mut all = 0_u64;
     for (code, n) in codes.iter().take(MAX_LIST_ENTRIES) {
         let Some(n) = json_summary::parse_count(n) else {
-            draft.warn("Statuses without a count were left out.");
+            draft.warn_of_loss("Statuses without a count were left out.");
             continue;
         };
         all = all.saturating_add(n);

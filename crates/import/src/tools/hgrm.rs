@@ -15,7 +15,6 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::percentile_table::{PercentileTable, is_percentile_header};
-use super::wrk::is_wrk_output;
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
 use crate::draft::{RunDraft, SourceInfo};
 use crate::error::ImportError;
@@ -37,7 +36,8 @@ const MAX_PLAUSIBLE_LATENCY_MS: f64 = 600_000.0;
 
 fn is_percentile_distribution(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
-    !is_wrk_output(head) && text.lines().take(60).any(is_percentile_header)
+    !(crate::benchmark::WRK_IMPORTER.recognizes)(head)
+        && text.lines().take(60).any(is_percentile_header)
 }
 
 /// The unit of a table, and the reason for the choice. `stated_unit`: the unit that a text in the

@@ -243,7 +243,7 @@ impl HistogramLogRun {
         let mut successes = vec![0; parts as usize];
         for bucket in buckets {
             let Some(high) = to_micros(bucket.high as f64, self.unit_us) else {
-                self.draft.warn("Values longer than a week were left out.");
+                self.draft.warn_of_loss("Values longer than a week were left out.");
                 continue;
             };
             let n = bucket.count;

@@ -251,7 +251,7 @@ fn add_phase_metric(
 ) {
     let summary = &entry.total.summary;
     let Some(counts) = summary.outcome_counts() else {
-        draft.warn("Metrics with invalid counts were left out.");
+        draft.warn_of_loss("Metrics with invalid counts were left out.");
         return;
     };
     let op_node = draft.op_node_index(op, OperationKind::Read, "");
@@ -272,7 +272,7 @@ fn add_phase_metric(
     for second in &entry.series {
         let (Some(at), Some(counts)) = (epoch_ms_to_us(second.start_time), second.outcome_counts())
         else {
-            draft.warn("Seconds without a time or with impossible counts were left out.");
+            draft.warn_of_loss("Seconds without a time or with impossible counts were left out.");
             continue;
         };
         draft.add_counts_to_second(
@@ -300,7 +300,7 @@ fn add_histogram_latencies(draft: &mut RunDraft, op_node: OpNodeIndex, entry: &P
         let (Some(to), Some(from), Some(count)) =
             (nanos_to_micros(bucket.to), nanos_to_micros(bucket.from), count)
         else {
-            draft.warn("Invalid histogram buckets were left out.");
+            draft.warn_of_loss("Invalid histogram buckets were left out.");
             continue;
         };
         // The first bucket has a single value, although it starts at 0.

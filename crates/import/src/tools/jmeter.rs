@@ -308,7 +308,7 @@ pub(super) fn try_start_next_run(runs: &mut Vec<JmeterRun>, format: &'static str
         return true;
     }
     if let Some(run) = runs.last_mut() {
-        run.draft.warn(format!(
+        run.draft.warn_of_loss(format!(
             "The file has more than {MAX_RUNS_PER_FILE} runs: the rest was left out."
         ));
     }

@@ -154,7 +154,7 @@ impl ReportedLatency {
             match percentiles.last() {
                 Some((last, _)) if *last >= p => {}
                 Some((_, below)) if *below > us => {
-                    draft.warn("Percentiles that are below a lower one were left out.");
+                    draft.warn_of_loss("Percentiles that are below a lower one were left out.");
                 }
                 _ => percentiles.push((p, us)),
             }
@@ -216,7 +216,7 @@ pub(super) fn add_status_counts(
     for (status, n) in statuses.iter().take(MAX_LIST_ENTRIES) {
         let code: Option<u16> = status.trim().parse().ok();
         let (Some(code), Some(n)) = (code.filter(|c| *c < 1_000), parse_count(n)) else {
-            draft.warn("Counts with an invalid status were left out.");
+            draft.warn_of_loss("Counts with an invalid status were left out.");
             continue;
         };
         add_status_count(draft, op_node, code, n);

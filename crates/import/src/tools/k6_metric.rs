@@ -73,7 +73,7 @@ pub(super) fn trend_to_summary(
     let mut rising: Vec<(f64, u64)> = Vec::with_capacity(points.len());
     for point in points {
         if rising.last().is_some_and(|last| point.1 < last.1) {
-            draft.warn("Percentiles that are below smaller ones were left out.");
+            draft.warn_of_loss("Percentiles that are below smaller ones were left out.");
         } else {
             rising.push(point);
         }

@@ -11,16 +11,16 @@
 //! - Timestamps: a point's time is the end of its request (wall clock). It has ns in JSON, and
 //!   whole seconds in CSV unless a time format was set.
 //! - Latency: from sending the request, without the wait for a connection.
-//! - Not in the file: the results of thresholds.
+//! - Not in the file: the results of thresholds. Those without tags are computed from the points.
 
 use std::borrow::Cow;
 use std::collections::HashSet;
 
-use fwit_analysis::run::view::ThresholdResult;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
+use super::k6_thresholds::K6Thresholds;
 use super::{
     Importer, MAX_RUNS_TO_PARSE, RecordLayout, find_column, header_has_columns, k6_script,
     timestamps,
@@ -211,6 +211,7 @@ struct K6RunCollector {
     /// The latest time in the current run.
     last_us: Option<i64>,
     pending: Option<RequestAwaitingOutcome>,
+    thresholds: K6Thresholds,
     format: &'static str,
 }
 
@@ -222,6 +223,7 @@ impl K6RunCollector {
             dropped_iterations: 0.0,
             last_us: None,
             pending: None,
+            thresholds: K6Thresholds::default(),
             format,
         }
     }
@@ -282,6 +284,7 @@ impl K6RunCollector {
         self.resolve_pending_request("");
         warn_about_dropped_iterations(&mut self.current, self.dropped_iterations);
         self.dropped_iterations = 0.0;
+        self.current.thresholds.extend(self.thresholds.take_results());
         k6_script::finish_script_run(&mut self.current, self.last_us.take());
         let finished = std::mem::replace(&mut self.current, new_k6_draft(self.format));
         if !finished.is_empty() {
@@ -320,6 +323,8 @@ struct MetricOrPointPayload<'a> {
     tags: Option<PointTags<'a>>,
     #[serde(borrow, default)]
     metadata: Option<PointMetadata<'a>>,
+    #[serde(rename = "type", borrow, default)]
+    metric_kind: Cow<'a, str>,
     thresholds: Option<Vec<ThresholdDeclaration>>,
 }
 
@@ -416,23 +421,17 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             if declared.len() < MAX_METRIC_NAMES {
                 declared.insert(line.metric.to_string());
             }
-            let expressions = line.data.thresholds.unwrap_or_default();
-            runs.current.thresholds.extend(expressions.iter().take(20).map(|expression| {
-                let (ThresholdDeclaration::Text(expression)
-                | ThresholdDeclaration::Long { threshold: expression }) = expression;
-                ThresholdResult {
-                    text: crate::error::truncate_to_line(&format!("{} {expression}", line.metric)),
-                    value: None,
-                    value_text: "this file does not say".into(),
-                    pass: None,
-                    stopped: false,
-                }
-            }));
+            let expressions = line.data.thresholds.into_iter().flatten().map(
+                |(ThresholdDeclaration::Text(text)
+                 | ThresholdDeclaration::Long { threshold: text })| text,
+            );
+            runs.thresholds.declare(&line.metric, &line.data.metric_kind, expressions.collect());
             continue;
         }
         let (ended_us, value) =
             (parse_rfc3339_to_epoch_us(&line.data.time), line.data.value.unwrap_or(f64::NAN));
         runs.last_us = runs.last_us.max(ended_us);
+        runs.thresholds.add_point(&line.metric, value);
         let (tags, metadata) =
             (line.data.tags.unwrap_or_default(), line.data.metadata.unwrap_or_default());
         if line.metric == "fwit_run" {

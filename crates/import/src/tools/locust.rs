@@ -128,7 +128,7 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
         latency: LATENCY_DESCRIPTION,
     });
     if matches!(lists.next(), Some(Ok(_))) {
-        draft.warn(
+        draft.warn_of_loss(
             "The file has another run, which was left out: save each run in a file of its own.",
         );
     }
@@ -167,7 +167,7 @@ fn add_stats_entry(
     let (name, kind) = (op_name(method, &entry.name), kind_from_method(method));
     let counts = parse_count(&entry.num_requests).zip(parse_count(&entry.num_failures));
     let Some((requests, failures)) = counts else {
-        draft.warn(format!("“{name}” was left out: its counts are invalid."));
+        draft.warn_of_loss(format!("“{name}” was left out: its counts are invalid."));
         return;
     };
     let op_node = draft.op_node_index(&name, kind, "");
@@ -176,7 +176,7 @@ fn add_stats_entry(
     for (ms, n) in &entry.response_times {
         let us = ms.parse().ok().and_then(millis_to_micros);
         let (Some(us), Some(n)) = (us, parse_count(n)) else {
-            draft.warn("Invalid response times were left out.");
+            draft.warn_of_loss("Invalid response times were left out.");
             continue;
         };
         draft.add_latencies(op_node, us, n);
@@ -213,7 +213,7 @@ fn add_per_second_counts(
     for (second, n) in &entry.num_reqs_per_sec {
         let failed = entry.num_fail_per_sec.get(second).and_then(parse_count).unwrap_or_default();
         let (Some(at), Some(n)) = (at(second), parse_count(n)) else {
-            draft.warn("Seconds with invalid data were left out.");
+            draft.warn_of_loss("Seconds with invalid data were left out.");
             continue;
         };
         draft.add_counts_to_second(at, op, n.saturating_sub(failed), failed, None);

@@ -188,6 +188,15 @@ impl LocustColumnIndexes {
         })
     }
 
+    /// Whether a time is neither a number nor marked as missing.
+    fn has_unreadable_time(&self, row: &csv::StringRecord) -> bool {
+        let percentiles = self.percentiles.iter().map(|(_, column)| *column);
+        [self.mean, self.max, self.median].into_iter().flatten().chain(percentiles).any(|column| {
+            let is_missing = row.get(column).is_none_or(|cell| ["", "N/A"].contains(&cell.trim()));
+            !is_missing && LocustColumnIndexes::parse_number_cell(row, Some(column)).is_none()
+        })
+    }
+
     /// The percentiles of a row, without those that are below a lower one.
     fn parse_percentiles(&self, row: &csv::StringRecord) -> Vec<(f64, u64)> {
         let mut list: Vec<(f64, u64)> = Vec::new();
@@ -299,6 +308,11 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
         &mut skipped,
         |columns, row| {
             let Some(stats) = columns.parse_row_stats(row) else { return false };
+            if columns.has_unreadable_time(row) {
+                let line = row.position().map_or(1, csv::Position::line);
+                draft
+                    .warn_of_loss(format!("A time in line {line} was left out: it can't be read."));
+            }
             let [method, name] = columns.method_and_name(row);
             let rate = LocustColumnIndexes::parse_number_cell(row, columns.rate)
                 .filter(|rate| *rate > 0.0);
@@ -308,7 +322,7 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
         },
     )?;
     if has_too_many {
-        draft.warn(format!("It has more than {MAX_NAMES} names: the rest were left out."));
+        draft.warn_of_loss(format!("It has more than {MAX_NAMES} names: the rest were left out."));
     }
     let (by_op, all) = totals.into_operations_and_aggregate(&mut draft);
     let rate = all.as_ref().and_then(|all| all.rate);
@@ -389,7 +403,7 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
                     seconds.add_aggregate_row(&mut draft, at, users, (&before, &stats));
                 }
                 Some((op, _)) if names.len() >= MAX_NAMES && !names.contains_key(&op) => {
-                    draft.warn("It has too many names: the rest were left out.");
+                    draft.warn_of_loss("It has too many names: the rest were left out.");
                 }
                 Some((op, kind)) => {
                     seconds.is_full_history = true;

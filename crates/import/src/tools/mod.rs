@@ -28,6 +28,7 @@ pub(crate) mod k6_metric;
 mod k6_points;
 mod k6_script;
 pub(crate) mod k6_summary;
+mod k6_thresholds;
 mod locust;
 mod locust_csv;
 mod locust_failures;
@@ -35,13 +36,12 @@ pub(crate) mod locust_files;
 mod locust_history;
 mod locust_totals;
 mod oha;
-mod percentile_table;
+pub(crate) mod percentile_table;
 mod response_csv;
 mod skipped_rows;
 mod timestamps;
 mod vegeta;
 mod vegeta_report;
-mod wrk;
 
 use fwit_plan::protocol::OperationKind;
 
@@ -72,7 +72,7 @@ pub(crate) const FILE_IMPORTERS: &[&Importer] = &[
     &fortio::JSON_IMPORTER,
     &hgrm::PERCENTILES_IMPORTER,
     &hlog::LOG_IMPORTER,
-    &wrk::OUTPUT_IMPORTER,
+    &crate::benchmark::WRK_IMPORTER,
     &locust::JSON_IMPORTER,
     &locust_csv::STATS_IMPORTER,
     &locust_csv::HISTORY_IMPORTER,

@@ -94,7 +94,7 @@ fn parse_oha_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportEr
         file.statuses.values().take(MAX_LIST_ENTRIES).filter_map(json_summary::parse_count).sum();
     for (text, n) in file.errors.iter().take(MAX_LIST_ENTRIES) {
         let Some(n) = json_summary::parse_count(n) else {
-            draft.warn("Errors without a count were left out.");
+            draft.warn_of_loss("Errors without a count were left out.");
             continue;
         };
         if text == DEADLINE_ERROR_MESSAGE {
@@ -135,7 +135,7 @@ fn parse_oha_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     let mut first_bad = None;
     let on_skipped = |draft: &mut RunDraft, line| {
         let first = *first_bad.get_or_insert(line);
-        draft.warn(format!(
+        draft.warn_of_loss(format!(
             "Rows without a duration or a status were left out, the first in line {first}."
         ));
     };

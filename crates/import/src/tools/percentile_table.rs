@@ -4,7 +4,7 @@ use super::skipped_rows::SkippedRows;
 use crate::draft::{OpNodeIndex, RunDraft};
 use crate::units::{MAX_LATENCY_US, to_micros};
 
-pub(super) const HEADER_COLUMNS: [&str; 4] =
+pub(crate) const HEADER_COLUMNS: [&str; 4] =
     ["Value", "Percentile", "TotalCount", "1/(1-Percentile)"];
 
 /// Real files have a few hundred rows.
@@ -16,7 +16,7 @@ const MAX_COUNT: u64 = 1 << 53;
 const INTERPOLATION_STEPS: u64 = 16;
 
 /// Whether a line is the header above the columns. vegeta (`-type=hdrplot`) adds the unit.
-pub(super) fn is_percentile_header(line: &str) -> bool {
+pub(crate) fn is_percentile_header(line: &str) -> bool {
     split_cells(line)
         .map(|cell| if cell == "Value(ms)" { "Value" } else { cell })
         .eq(HEADER_COLUMNS)
@@ -34,8 +34,8 @@ fn parse_decimal(text: &str) -> Option<f64> {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct PercentileRow {
-    pub(super) value: f64,
+pub(crate) struct PercentileRow {
+    pub(crate) value: f64,
     percentile: f64,
     /// Number of values since the row before.
     n: u64,
@@ -43,12 +43,12 @@ pub(super) struct PercentileRow {
 
 /// One table of percentiles, in its own unit.
 #[derive(Clone, Debug, Default)]
-pub(super) struct PercentileTable {
-    pub(super) rows: Vec<PercentileRow>,
+pub(crate) struct PercentileTable {
+    pub(crate) rows: Vec<PercentileRow>,
     total: u64,
     /// Whether the table has its last row.
     is_complete: bool,
-    pub(super) has_only_integers: bool,
+    pub(crate) has_only_integers: bool,
     mean: Option<f64>,
     max: Option<f64>,
     footer_total: Option<f64>,
@@ -56,17 +56,17 @@ pub(super) struct PercentileTable {
 }
 
 impl PercentileTable {
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.rows.is_empty()
     }
 
     /// Number of requests.
-    pub(super) fn total_count(&self) -> u64 {
+    pub(crate) fn total_count(&self) -> u64 {
         self.total
     }
 
     /// Reads a row, or a line of the footer. Returns `false` if it is neither.
-    pub(super) fn try_parse_row_or_footer(&mut self, line: &str, line_number: u64) -> bool {
+    pub(crate) fn try_parse_row_or_footer(&mut self, line: &str, line_number: u64) -> bool {
         if let Some(footer) = line.trim().strip_prefix("#[") {
             self.parse_footer(footer.trim_end_matches(']'));
             return true;
@@ -102,7 +102,7 @@ impl PercentileTable {
     }
 
     /// Adds a percentile (0 to 1) that is known from elsewhere, if it lies between two rows.
-    pub(super) fn insert_percentile(&mut self, percentile: f64, value: f64) {
+    pub(crate) fn insert_percentile(&mut self, percentile: f64, value: f64) {
         let rank = (percentile * self.total as f64).ceil() as u64;
         let Some(at) = self.rows.iter().position(|row| row.percentile >= percentile) else {
             return;
@@ -132,7 +132,7 @@ impl PercentileTable {
     }
 
     /// Records the table's latencies for an operation. `unit_us` is the table's unit in µs.
-    pub(super) fn add_to_draft(&self, draft: &mut RunDraft, op_node: OpNodeIndex, unit_us: f64) {
+    pub(crate) fn add_to_draft(&self, draft: &mut RunDraft, op_node: OpNodeIndex, unit_us: f64) {
         let (mut out_of_range, mut before, mut counted) = (0, None, 0);
         let mut add = |value: f64, n: u64| match to_micros(value, unit_us) {
             Some(us) if n > 0 => draft.add_latencies(op_node, us, n),
@@ -154,7 +154,7 @@ impl PercentileTable {
             add(*value, n - spread);
         }
         if out_of_range > 0 {
-            draft.warn(format!(
+            draft.warn_of_loss(format!(
                 "{out_of_range} latencies are longer than a week: they were left out."
             ));
         }

@@ -4,7 +4,7 @@ use crate::draft::RunDraft;
 
 /// Warns that a second run starts at this line and was ignored.
 pub(super) fn warn_about_ignored_run(draft: &mut RunDraft, line: u64) {
-    draft.warn(format!(
+    draft.warn_of_loss(format!(
         "Another run begins in line {line}. It was left out: save each run in a file of its own."
     ));
 }
@@ -33,8 +33,8 @@ impl SkippedRows {
         }
         match self.count {
             0 => {}
-            1 => draft.warn(format!("Line {} was left out: {reason}.", self.first)),
-            n => draft.warn(format!(
+            1 => draft.warn_of_loss(format!("Line {} was left out: {reason}.", self.first)),
+            n => draft.warn_of_loss(format!(
                 "{n} lines were left out, the first of them line {}: {reason}.",
                 self.first
             )),

@@ -111,8 +111,9 @@ impl VegetaResultCollector {
 
     fn record_invalid_line(&mut self, line: u64) {
         let first = *self.first_invalid_line.get_or_insert(line);
-        self.draft
-            .warn(format!("Lines that can't be read were left out, the first is line {first}."));
+        self.draft.warn_of_loss(format!(
+            "Lines that can't be read were left out, the first is line {first}."
+        ));
     }
 
     fn add_result(

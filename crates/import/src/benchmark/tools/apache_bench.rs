@@ -3,17 +3,21 @@
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
-use super::{Tool, ToolRun, US_PER_MS, failed_fraction, mean_us, new_draft, whole_us};
+use super::{
+    Tool, ToolRun, US_PER_MS, failed_fraction, mean_us, new_draft, whole_percentiles, whole_us,
+};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, parse_decimal};
+use crate::benchmark::text::{Lines, first_number};
 use crate::draft::RunDraft;
 use crate::tools::json_summary::{ReportedLatency, op_name_from_url};
 
 pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
     name: "ApacheBench",
     markers: &["Complete requests:", "This is ApacheBench"],
-    signature: r"Complete requests: \d",
-    starts: "This is ApacheBench|Server Software:|Concurrency Level:",
+    signature: "Complete requests:",
+    starts: "This is ApacheBench|Server (Software|Hostname):|Document Path:|Concurrency Level:|Time taken for tests:",
+    sections: "",
+    header: "Server (Hostname|Port):|SSL/TLS Protocol:|Document Path:|Concurrency Level:",
     settings: r"This is ApacheBench|Copyright |Benchmarking |(Completed|Finished) \d+ requests|Server |SSL/TLS|TLS Server|Document |Concurrency Level:|Time taken for tests:",
     details: r"(Keep-Alive requests|Total transferred|Total body sent|HTML transferred|Time per request|Transfer rate|Connect|Processing|Waiting|Total): |\d+% \d|[\d.]+ kb/s ",
     has_several_tests: false,
@@ -23,17 +27,17 @@ pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
 /// Percentiles are whole milliseconds, so a smaller one may be off by more than 10 %.
 const MIN_PRECISE_MS: f64 = 5.0;
 
-fn read_apache_bench(lines: Lines<'_>) -> Result<ToolRun, String> {
-    let count = |pattern| lines.take_number(pattern).unwrap_or_default();
-    let total = count(r"Complete requests: (\d+)");
+fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
+    let compared = lines.compared();
+    let count = |label| compared.number(label).unwrap_or_default();
+    let total = count("Complete requests:");
     // ApacheBench counts a body as failed if its length differs from that of the first one.
-    let other_lengths = count(r"\(Connect: .*Length: (\d+)");
-    let rejected = count(r"Non-2xx responses: (\d+)").min(total);
-    let lost = (count(r"Failed requests: (\d+)") - other_lengths + count(r"Write errors: (\d+)"))
+    let other_lengths = count(r"\(Connect: .*Length:");
+    let rejected = count("Non-2xx responses:").min(total);
+    let lost = (count("Failed requests:") - other_lengths + count("Write errors:"))
         .clamp(0.0, total - rejected);
-    let rate = lines.take_number(r"Requests per second: (\S+)");
-    let mean =
-        lines.take_number(r"Time per request: (\S+) \[ms\] \(mean\)").map(|ms| ms * US_PER_MS);
+    let rate = compared.number("Requests per second:");
+    let mean = compared.except(".*across all concurrent").time_us("Time per request:");
     let latency = "from connecting to the last byte of the response; responses of any status. The mean is computed from the duration";
     let mut draft =
         new_draft("ApacheBench", "whole ms", latency, [total, rate.unwrap_or_default()]);
@@ -52,43 +56,38 @@ fn read_apache_bench(lines: Lines<'_>) -> Result<ToolRun, String> {
         values: vec![
             rate.map(|rate| MetricValue::rate("Requests per second", rate)),
             mean.map(|us| MetricValue::latency("Time per request", us, MEDIAN_QUANTILE)),
-            lines
-                .take_number(r"95% (\d+)")
-                .map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
+            compared.number("95%").map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
             // They may be closed connections, so they are compared, but do not fail the period.
             failed_fraction(other_lengths, total)
                 .filter(|share| *share > 0.0)
                 .map(|share| MetricValue::failure_percentage("responses of another length", share)),
         ],
         failed_share: failed_fraction(rejected + lost, total),
-        draft,
+        drafts: Vec::from_iter(draft),
         ..ToolRun::default()
     })
 }
 
 fn add_results(
     draft: &mut RunDraft,
-    lines: Lines<'_>,
+    lines: &Lines<'_>,
     [total, rejected, lost]: [u64; 3],
     mean: Option<f64>,
 ) {
-    let text = |pattern| lines.find(pattern).map(|found| found[0]);
-    let scheme = if lines.find("SSL/TLS Protocol:").is_some() { "https" } else { "http" };
-    let origin = text(r"Server Hostname: (\S+)").zip(text(r"Server Port: (\d+)"));
+    let scheme = if lines.has("SSL/TLS Protocol:") { "https" } else { "http" };
+    let origin = lines.text("Server Hostname:").zip(lines.number("Server Port:"));
     let origin = origin.map(|(host, port)| format!("{scheme}://{host}:{port}")).unwrap_or_default();
-    let kind = if lines.find("Total body sent:").is_some() {
-        OperationKind::Write
-    } else {
-        OperationKind::Read
-    };
+    let kind =
+        if lines.has("Total body sent:") { OperationKind::Write } else { OperationKind::Read };
     let op = crate::error::truncate_to_line(op_name_from_url(
-        text(r"Document Path: (\S+)").unwrap_or_default(),
+        lines.text("Document Path:").unwrap_or_default(),
     ));
     let op_node = draft.op_node_index(&op, kind, &origin);
-    draft.clients_planned = lines.find_number(r"Concurrency Level: (\d+)").map(|n| n as u32);
+    super::check_duration(draft, lines.number("Time taken for tests:"));
+    draft.clients_planned = lines.number("Concurrency Level:").map(|n| n as u32);
     draft.environment.push((
         "keep-alive".into(),
-        if lines.find("Keep-Alive requests:").is_some() { "on" } else { "off" }.into(),
+        if lines.has("Keep-Alive requests:") { "on" } else { "off" }.into(),
     ));
     draft.add_requests(op_node, RequestOutcome::Ok, total.saturating_sub(rejected + lost));
     for (outcome, count, text) in [
@@ -100,10 +99,9 @@ fn add_results(
             draft.add_error_details(op_node, outcome, text, count, None);
         }
     }
-    let rows = lines.find_all(r"(\d+)% (\d+)").into_iter();
-    let (precise, coarse): (Vec<_>, Vec<_>) = rows
-        .filter_map(|(_, row)| Some((parse_decimal(row[0])?, parse_decimal(row[1])?)))
-        .partition(|(_, ms)| *ms >= MIN_PRECISE_MS);
+    let rows = lines.rows(r"\d+% ", |percent, ms| first_number(percent).zip(first_number(ms)));
+    let (precise, coarse): (Vec<_>, Vec<_>) =
+        rows.into_iter().partition(|(_, ms)| *ms >= MIN_PRECISE_MS);
     if coarse.is_empty() && precise.iter().any(|(_, ms)| *ms < 2.0 * MIN_PRECISE_MS) {
         super::note_coarse_latencies(draft, US_PER_MS);
     }
@@ -114,14 +112,12 @@ fn add_results(
         count: total,
         mean_us: mean_us(mean),
         max_us: lines
-            .find_number(r"Total: .* (\d+)$")
+            .value("Total:", |columns| first_number(columns.rsplit(' ').next()?))
             .filter(|ms| *ms >= MIN_PRECISE_MS)
             .and_then(|ms| whole_us(ms * US_PER_MS)),
-        percentiles: precise
-            .into_iter()
-            .filter(|(p, _)| *p < 100.0)
-            .filter_map(|(p, ms)| Some((p, whole_us(ms * US_PER_MS)?)))
-            .collect(),
+        percentiles: whole_percentiles(
+            precise.into_iter().filter(|(p, _)| *p < 100.0).map(|(p, ms)| (p, ms * US_PER_MS)),
+        ),
         ..ReportedLatency::default()
     };
     reported.add_for_sole_operation(draft, op_node);

@@ -13,6 +13,8 @@ pub(super) const GO_TEST: Tool = Tool {
     markers: &[" ns/op"],
     signature: r"Benchmark\S* \d+ [\d.]+ ns/op|goarch: ",
     starts: "",
+    sections: ".",
+    header: "",
     settings: r"(goos|goarch|pkg|cpu): |ok \S+ [\d.]+s|Benchmark\S*$|--- BENCH: ",
     details: "Benchmark",
     has_several_tests: false,
@@ -21,7 +23,7 @@ pub(super) const GO_TEST: Tool = Tool {
 
 /// The package, the name and the columns of each result. What a benchmark logs comes between its
 /// name and its result.
-fn list_results(lines: Lines<'_>) -> Vec<[&str; 3]> {
+fn list_results<'a>(lines: &Lines<'a>) -> Vec<[&'a str; 3]> {
     let [package_line, name_line, result] = [
         r"pkg: (\S+)",
         r"(Benchmark[^a-z ]\S*|Benchmark)(?: |$)",
@@ -29,23 +31,24 @@ fn list_results(lines: Lines<'_>) -> Vec<[&str; 3]> {
     ]
     .map(Pattern::new);
     let (mut package, mut name, mut results) = ("", "", Vec::new());
-    for line in lines.0 {
+    for line in &lines.all {
         package = package_line.groups(line).map_or(package, |found| found[0]);
         name = name_line.groups(line).map_or(name, |found| found[0]);
         if let Some(found) = result.groups(line).filter(|_| !name.is_empty()) {
-            line.is_used.set(true);
+            line.is_compared.set(true);
             results.push([package, name, found[0]]);
         }
     }
     results
 }
 
-fn read_go_test(lines: Lines<'_>) -> Result<ToolRun, String> {
-    if let Some((_, failure)) = lines.find_all(r"(--- FAIL: \S+|FAIL\b)").first() {
-        return Err(format!("go test reports “{}”", failure[0]));
+fn read_go_test(lines: &Lines<'_>) -> Result<ToolRun, String> {
+    let failure = Pattern::new(r"--- FAIL: \S+|FAIL\b");
+    if let Some((failure, _)) = lines.all.iter().find_map(|line| failure.split(line)) {
+        return Err(format!("go test reports “{failure}”"));
     }
     let results = list_results(lines);
-    let has_several_packages = lines.find_all("pkg: ").len() > 1;
+    let has_several_packages = lines.sections("pkg: ").1.len() > 1;
     // The suffix is the number of CPUs only if all names have it: with one CPU there is none.
     let suffix = results.first().and_then(|[_, name, _]| Some(&name[name.rfind('-')?..]));
     let suffix = suffix.filter(|suffix| {

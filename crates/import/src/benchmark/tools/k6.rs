@@ -15,6 +15,8 @@ pub(in crate::benchmark) const K6: Tool = Tool {
     markers: &["iteration_duration..", "http_req_duration..", "execution: local"],
     signature: r"\W*(iteration_duration|http_req_duration)\.+: \S+=",
     starts: r"execution: local|█ (THRESHOLDS|TOTAL RESULTS)|\W*(checks|data_received)\.+: ",
+    sections: "█ SCENARIO:|↳ GROUP:",
+    header: "",
     settings: r"(execution|script|output|scenarios): |\* \S+: |running \(|\S+ (. )?\[.*\] |Init |Run |█ |↳ GROUP|\W*(vus|vus_max|checks_total|checks_succeeded)\.+: ",
     details: r"\W*[^.]+\.{2,}: |\{.*\}|[✓✗↳] |time=",
     has_several_tests: false,
@@ -23,7 +25,7 @@ pub(in crate::benchmark) const K6: Tool = Tool {
 
 /// The legacy summary, whose lines are indented by five, begins with the data. Later ones end with
 /// it.
-pub(super) fn is_after_results(line: &Line) -> bool {
+pub(in crate::benchmark) fn is_after_k6_results(line: &Line) -> bool {
     line.text.starts_with("data_received.") && line.indent != 5
 }
 
@@ -54,16 +56,32 @@ fn parse_values(text: &str) -> BTreeMap<String, f64> {
     values
 }
 
+/// Whether a metric from which the run is made has all of its values.
+fn is_readable(name: &str, text: &str, values: &BTreeMap<String, f64>) -> bool {
+    match name {
+        "http_reqs" | "dropped_iterations" | "http_req_failed" | "checks" | "checks_failed" => {
+            values.contains_key("rate") && values.len() == 2
+                || !text.contains(' ') && text.ends_with('%')
+        }
+        "http_req_duration" => {
+            text.split(' ').filter_map(|word| word.split_once('=')).all(|(name, value)| {
+                values.contains_key(name) || parse_go_duration_us(value).is_some()
+            })
+        }
+        _ => true,
+    }
+}
+
 /// `tag` is added to each name.
 fn read_metrics<'a>(
-    lines: Lines<'a>,
+    lines: &Lines<'a>,
     tag: &str,
     metrics: &mut K6MetricMap,
     sources: &mut BTreeMap<String, &'a Line>,
 ) {
     let (pattern, mut parent) = (Pattern::new(r"(?:([✓✗]) )?(?:(\w+)|\{ (.*) \})\.+: (.*)"), "");
-    for (line, found) in lines.0.iter().filter_map(|line| Some((line, pattern.groups(line)?))) {
-        let [mark, name, own_tag, values] = found[..] else { continue };
+    let fields = lines.read_fields(|line| {
+        let [mark, name, own_tag, text] = pattern.groups(line)?[..] else { return None };
         parent = if name.is_empty() { parent } else { name };
         let name = if name.is_empty() {
             format!("{parent}{{{own_tag}}}{tag}")
@@ -73,15 +91,20 @@ fn read_metrics<'a>(
         let thresholds = Vec::from_iter(
             (!mark.is_empty()).then(|| ("(its thresholds)".into(), Some(mark == "✓"))),
         );
+        let values = parse_values(text);
+        let is_readable = is_readable(parent, text, &values);
+        Some((name.clone(), is_readable.then_some((name, line, K6Metric { values, thresholds }))))
+    });
+    for (name, line, metric) in fields {
         sources.insert(name.clone(), line);
-        metrics.insert(name, K6Metric { values: parse_values(values), thresholds });
+        metrics.insert(name, metric);
     }
 }
 
-fn read_thresholds(lines: Lines<'_>, metrics: &mut K6MetricMap) {
+fn read_thresholds(lines: &Lines<'_>, metrics: &mut K6MetricMap) {
     let (pattern, mut parent, mut tag) =
         (Pattern::new(r"(\w+(?:\{.*\})?)$|(\{.*\})$|([✓✗]) '(.*)' ?(.*)"), "", "");
-    for found in lines.0.iter().filter_map(|line| pattern.groups(line)) {
+    for found in lines.all.iter().filter_map(|line| pattern.groups(line)) {
         match found[..] {
             [name, "", "", "", _] => (parent, tag) = (name, ""),
             ["", own_tag, "", "", _] => tag = own_tag,
@@ -98,32 +121,33 @@ fn read_thresholds(lines: Lines<'_>, metrics: &mut K6MetricMap) {
     }
 }
 
-fn read_k6(lines: Lines<'_>) -> ToolRun {
+fn read_k6(lines: &Lines<'_>) -> ToolRun {
     let (mut metrics, mut sources, mut scenarios) =
         (K6MetricMap::new(), BTreeMap::new(), Vec::new());
     // The legacy summary has its groups first, and they have no metrics.
-    let has_sections = lines.find("█ (TOTAL RESULTS|SCENARIO:)").is_some();
+    let has_sections = lines.has("█ (TOTAL RESULTS|SCENARIO:)");
     let (totals, sections) = lines.sections(if has_sections { "█ |↳ GROUP:" } else { "" });
-    read_metrics(totals, "", &mut metrics, &mut sources);
+    read_metrics(&totals, "", &mut metrics, &mut sources);
     for section in &sections {
-        match section.0[0].text.split_once("SCENARIO: ") {
+        match section.all[0].text.split_once("SCENARIO: ") {
             Some((_, name)) => {
-                read_metrics(*section, &format!("{{scenario:{name}}}"), &mut metrics, &mut sources);
+                read_metrics(section, &format!("{{scenario:{name}}}"), &mut metrics, &mut sources);
                 scenarios.push(name);
             }
-            None if section.0[0].text.ends_with("TOTAL RESULTS") => {
-                read_metrics(*section, "", &mut metrics, &mut sources);
+            None if section.all[0].text.ends_with("TOTAL RESULTS") => {
+                read_metrics(section, "", &mut metrics, &mut sources);
             }
             None => {}
         }
     }
-    if let Some(section) = sections.iter().find(|section| section.0[0].text.ends_with("THRESHOLDS"))
+    if let Some(section) =
+        sections.iter().find(|section| section.all[0].text.ends_with("THRESHOLDS"))
     {
-        read_thresholds(*section, &mut metrics);
+        read_thresholds(section, &mut metrics);
     }
     let take = |name: &str, statistic: &str| {
         let value = metrics.get(name)?.first_value_named(&[statistic])?;
-        sources.get(name)?.is_used.set(true);
+        sources.get(name)?.is_compared.set(true);
         Some(value)
     };
     let mut values = Vec::from(
@@ -174,9 +198,9 @@ fn read_k6(lines: Lines<'_>) -> ToolRun {
                 format!("{:.2} % of the script's checks failed.", 100.0 * share),
             );
         }
-        if lines.find(r".*http_req_duration\.+: .*=0\.0\ds").is_some() {
+        if lines.has(r".*http_req_duration\.+: .*=0\.0\ds") {
             super::note_coarse_latencies(draft, 10_000.0);
         }
     }
-    ToolRun { values, failed_share, draft, ..ToolRun::default() }
+    ToolRun { values, failed_share, drafts: Vec::from_iter(draft), ..ToolRun::default() }
 }

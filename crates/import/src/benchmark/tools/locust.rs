@@ -2,25 +2,33 @@
 
 use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, parse_decimal};
+use crate::benchmark::text::{Lines, Pattern, parse_decimal};
 
 pub(super) const LOCUST: Tool = Tool {
     name: "Locust",
     markers: &["# fails"],
     signature: r".*# reqs # fails \|",
     starts: "",
+    // It prints its tables again and again, and the last ones count.
+    sections: ".",
+    header: "",
     settings: r"Type Name |\[\d{4}-\d\d-\d\d ",
     details: r".* \d+ \d+\([\d.]+%\) \||.*( \d+){12}$",
     has_several_tests: false,
     read: |lines| Ok(read_locust(lines)),
 };
 
-fn read_locust(lines: Lines<'_>) -> ToolRun {
+fn read_locust(lines: &Lines<'_>) -> ToolRun {
+    let last_row = |pattern| {
+        let pattern = Pattern::new(pattern);
+        let rows =
+            lines.compared().read_fields(|line| Some((line.number, Some(pattern.groups(line)?))));
+        rows.into_iter().next_back().unwrap_or_default()
+    };
     // Requests, failures, average, and requests per second.
-    let totals = r"Aggregated (\d+) (\d+)\([\d.]+%\) \| (\d+) \d+ \d+ \d+ \| ([\d.]+)";
-    let totals = lines.take_all(totals).pop().unwrap_or_default();
+    let totals = last_row(r"Aggregated (\d+) (\d+)\([\d.]+%\) \| (\d+) \d+ \d+ \d+ \| ([\d.]+)");
     let column = |index: usize| parse_decimal(totals.get(index)?);
-    let p95 = lines.take_number(r"Aggregated(?: \d+){5} (\d+)(?: \d+){6}$");
+    let p95 = last_row(r"Aggregated(?: \d+){5} (\d+)(?: \d+){6}$").pop().and_then(parse_decimal);
     ToolRun {
         values: vec![
             column(3).map(|rate| MetricValue::rate("req/s", rate)),

@@ -11,48 +11,45 @@ mod locust;
 mod pgbench;
 mod redis;
 mod sysbench;
+mod wrk;
 
 use fwit_run_file::import_source::{LATENCY_STEP_US, LatencyDetail, OmissionCorrection};
 
 use super::metric::MetricValue;
+use super::split::split_runs;
 use super::text::{Line, Lines, Pattern, split_lines};
 use crate::draft::{RunDraft, SourceInfo};
 
 const US_PER_MS: f64 = 1e3;
 
+/// Its patterns match the beginning of a line.
 pub(super) struct Tool {
     pub name: &'static str,
     /// Texts of which its output has one. Searching for them is quick.
     markers: &'static [&'static str],
-    /// The patterns of a line that only its results have, and of the lines that can begin a run.
-    signature: &'static str,
-    starts: &'static str,
-    /// The patterns of its settings and progress, and of its results that are not compared.
-    settings: &'static str,
+    /// Fields that only its results have, once in each run.
+    pub signature: &'static str,
+    /// The lines that can begin a run.
+    pub starts: &'static str,
+    /// Headings below which a run repeats its fields.
+    pub sections: &'static str,
+    /// The settings that a shortened run takes from the one before it.
+    pub header: &'static str,
+    /// All of its settings, and its progress.
+    pub settings: &'static str,
+    /// Its results that are not compared.
     details: &'static str,
     /// Whether its runs are different tests, which are all compared.
     has_several_tests: bool,
-    read: fn(Lines<'_>) -> Result<ToolRun, String>,
+    pub read: fn(&Lines<'_>) -> Result<ToolRun, String>,
 }
 
-/// wrk has an importer of its own, so only its lines are described here.
-const WRK: Tool = Tool {
-    name: "wrk",
-    markers: &[" test @ "],
-    signature: r"\d+ threads and \d+ connections",
-    starts: "",
-    settings: r"Running \S+ test @ |\d+ threads and |Thread calibration|Latency |[\d.]+% |\d+ requests in |Requests/sec:|Socket errors:|Non-2xx or 3xx|[\d. ]+(inf)?$|#\[",
-    details: "Req/Sec |Transfer/sec:",
-    has_several_tests: true,
-    read: |_| Ok(ToolRun::default()),
-};
-
 pub(super) use {
-    apache_bench::APACHE_BENCH, hey::HEY, hey::OHA, k6::K6, pgbench::PGBENCH,
-    redis::REDIS_BENCHMARK, sysbench::SYSBENCH,
+    apache_bench::APACHE_BENCH, hey::HEY, hey::OHA, k6::K6, k6::is_after_k6_results,
+    pgbench::PGBENCH, redis::REDIS_BENCHMARK, sysbench::SYSBENCH, wrk::WRK, wrk::is_wrk_output,
 };
 
-const TOOLS: [&Tool; 10] = [
+pub(super) const TOOLS: [&Tool; 10] = [
     &PGBENCH,
     &SYSBENCH,
     &REDIS_BENCHMARK,
@@ -72,46 +69,8 @@ pub(super) struct ToolRun {
     /// Numbers whose direction is unknown.
     undirected: Vec<MetricValue>,
     failed_share: Option<f64>,
-    /// `None` if its results are not those of requests.
-    pub draft: Option<RunDraft>,
-}
-
-/// Splits an output into the runs of the known programs. The lines before a run belong to the
-/// previous one.
-pub(super) fn split_runs<'a>(text: &str, lines: &'a [Line]) -> Vec<(&'static Tool, Lines<'a>)> {
-    let tools = Vec::from_iter(TOOLS.into_iter().filter(|tool| tool.has_marker_in(text)));
-    let patterns =
-        Vec::from_iter(tools.iter().map(|tool| [tool.signature, tool.starts].map(Pattern::new)));
-    // For each program, where its next run begins if its results follow.
-    let (mut pending, mut starts) = (vec![None; tools.len()], Vec::<(usize, usize)>::new());
-    let mut is_in_checkpoint = false;
-    for (index, line) in lines.iter().enumerate() {
-        // sysbench prints complete results at each checkpoint, and then continues the run.
-        if is_in_checkpoint || line.text.ends_with("] Checkpoint report:") {
-            is_in_checkpoint = !line.text.starts_with(SYSBENCH.signature);
-            continue;
-        }
-        for (tool, [signature, start]) in patterns.iter().enumerate() {
-            if pending[tool].is_none() && start.matches(line) && !k6::is_after_results(line) {
-                pending[tool] = Some(index);
-            }
-            let is_current = starts.last().is_some_and(|(current, _)| *current == tool);
-            if (pending[tool].is_some() || !is_current) && signature.matches(line) {
-                starts.push((
-                    tool,
-                    if starts.is_empty() { 0 } else { pending[tool].unwrap_or(index) },
-                ));
-                pending.fill(None);
-                break;
-            }
-        }
-    }
-    let ends = starts.iter().skip(1).map(|(_, start)| *start).chain([lines.len()]);
-    starts
-        .iter()
-        .zip(ends)
-        .map(|((tool, start), end)| (tools[*tool], Lines(&lines[*start..end])))
-        .collect()
+    /// Empty if its results are not those of requests.
+    pub drafts: Vec<RunDraft>,
 }
 
 impl Tool {
@@ -119,18 +78,8 @@ impl Tool {
         self.markers.iter().any(|marker| text.contains(marker))
     }
 
-    pub fn read_run(&self, lines: Lines<'_>) -> Result<ToolRun, String> {
-        (self.read)(lines)
-    }
-
-    /// The index of the line with which a run begins.
-    pub fn find_start(&self, run: Lines<'_>) -> usize {
-        let starts = Pattern::new(self.starts);
-        run.0.iter().position(|line| starts.matches(line)).unwrap_or_default()
-    }
-
-    fn read_numbers(&self, runs: &[Lines<'_>]) -> Result<ToolNumbers, String> {
-        let read = runs.iter().map(|run| self.read_run(*run)).collect::<Result<Vec<_>, _>>()?;
+    fn read_numbers(&self, runs: &[&Lines<'_>]) -> Result<ToolNumbers, String> {
+        let read = runs.iter().map(|run| (self.read)(run)).collect::<Result<Vec<_>, _>>()?;
         let mut numbers = ToolNumbers { tool: self.name.into(), ..ToolNumbers::default() };
         // If the program ran several times, the last run counts.
         let skipped = if self.has_several_tests { 0 } else { read.len().saturating_sub(1) };
@@ -170,6 +119,8 @@ pub struct ClassifiedOutput {
     pub details: Vec<String>,
     /// The lines of no known program, such as a script's own.
     pub other_lines: Vec<String>,
+    /// One sentence for each known field that was left out.
+    pub losses: Vec<String>,
 }
 
 /// # Errors
@@ -177,10 +128,10 @@ pub struct ClassifiedOutput {
 pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
     let (lines, mut output) = (split_lines(text), ClassifiedOutput::default());
     let (mut settings, mut details) = (Vec::new(), Vec::new());
-    let all = split_runs(text, &lines);
+    let all = split_runs(text, &lines, usize::MAX);
     for tool in TOOLS {
         let runs = Vec::from_iter(
-            all.iter().filter(|(other, _)| other.name == tool.name).map(|(_, run)| *run),
+            all.iter().filter(|run| run.tool.name == tool.name).map(|run| &run.lines),
         );
         if !runs.is_empty() {
             output.tools.push(tool.read_numbers(&runs)?);
@@ -188,9 +139,11 @@ pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
             details.push(Pattern::new(tool.details));
         }
     }
+    output.losses = lines.iter().filter_map(Line::describe_loss).collect();
+    // The numbers of wrk are those of its imported run.
     output.tools.retain(|numbers| numbers.tool != WRK.name);
     let is_any = |patterns: &[Pattern], line| patterns.iter().any(|pattern| pattern.matches(line));
-    for line in lines.iter().filter(|line| !line.is_used.get() && !is_any(&settings, line)) {
+    for line in lines.iter().filter(|line| !line.is_compared.get() && !is_any(&settings, line)) {
         if is_any(&details, line) { &mut output.details } else { &mut output.other_lines }
             .push(line.text.clone());
     }
@@ -220,6 +173,18 @@ fn new_draft(
     (1e-6..1e8).contains(&(count / rate)).then_some(draft)
 }
 
+/// Warns if the duration differs from the one that other lines give. An output may be cut off in
+/// the middle of a number.
+fn check_duration(draft: &mut RunDraft, other_s: Option<f64>) {
+    const MAX_RATIO: f64 = 1.5;
+    let Some((own_s, other_s)) = draft.duration_s.zip(other_s) else { return };
+    if own_s.max(other_s) > MAX_RATIO * own_s.min(other_s) + 0.1 {
+        draft.warn_of_loss(format!(
+            "Its count, rate and duration disagree: it has lasted {own_s:.1} s or {other_s:.1} s. The first is used."
+        ));
+    }
+}
+
 fn note_coarse_latencies(draft: &mut RunDraft, step_us: f64) {
     draft.environment.push((LATENCY_STEP_US.into(), step_us.to_string()));
     draft.warn(format!(
@@ -231,6 +196,11 @@ fn note_coarse_latencies(draft: &mut RunDraft, step_us: f64) {
 /// A latency in whole µs. One that was rounded to zero is unknown.
 fn whole_us(us: f64) -> Option<u64> {
     crate::units::to_micros(us, 1.0).filter(|us| *us > 0)
+}
+
+/// Pairs of a percentile and its latency in µs, without those that were rounded to zero.
+fn whole_percentiles(points: impl IntoIterator<Item = (f64, f64)>) -> Vec<(f64, u64)> {
+    points.into_iter().filter_map(|(percent, us)| Some((percent, whole_us(us)?))).collect()
 }
 
 fn mean_us(us: Option<f64>) -> Option<f64> {

@@ -4,105 +4,115 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::OmissionCorrection;
 
-use super::{Tool, ToolRun, US_PER_MS, mean_us, new_draft, whole_us};
+use super::{Tool, ToolRun, mean_us, new_draft, whole_percentiles, whole_us};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, parse_decimal};
+use crate::benchmark::text::{Lines, first_number, parse_time_us};
 use crate::tools::json_summary::ReportedLatency;
 
 pub(in crate::benchmark) const SYSBENCH: Tool = Tool {
     name: "sysbench",
     markers: &["Threads fairness:", "Running the test with following options:"],
     signature: "Threads fairness:",
-    starts: r"sysbench \d|Running the test with|SQL statistics:|General statistics:",
+    starts: r"sysbench \d|Running the test with|Number of threads:|(SQL|OLTP test|General) statistics:|CPU speed:|File operations:|Total operations:",
+    sections: "",
+    header: "Number of threads:|Target transaction rate:|Running memory",
     settings: r"sysbench \d|Number of (threads|IO requests):|Report (intermediate|checkpoint)|Target transaction rate:|Warmup time:|Warming up|Prime numbers limit:|(block|total) size:|\d+ files, |\S+ total file size|Block size |Read/Write ratio|Periodic FSYNC|\[ \d+s \]",
     details: r"(read|write|other|total|reconnects|min|max|sum|events per second|events/s \(eps\)|Total operations):|(read|written), MiB/s:|\S+ MiB transferred|(events|execution time) \(avg/stddev\):|[\d.]+ \|",
     has_several_tests: false,
     read: read_sysbench,
 };
 
-fn read_sysbench(lines: Lines<'_>) -> Result<ToolRun, String> {
-    let rate =
-        |name: &str, pattern: &str| Some(MetricValue::rate(name, lines.take_number(pattern)?));
-    let events = lines.take_number(r"total number of events: (\d+)").unwrap_or_default();
-    // A checkpoint resets all figures except the total time.
-    let times = lines.take_all(r"(?:total time|time elapsed): ([\d.]+)s");
-    let mut times = times.iter().rev().filter_map(|found| parse_decimal(found[0]));
-    let (end_s, checkpoint_s) = (times.next(), times.next());
-    let seconds = end_s.map(|s| s - checkpoint_s.unwrap_or_default()).filter(|s| *s > 0.0);
-    let per_second = rate("transactions", r"transactions: \d+ \(([\d.]+) per sec")
-        .or_else(|| Some(MetricValue::rate("events per second", events / seconds?)));
-    let tail = lines.take_all(r"((\d+)th percentile): ([\d.]+)").pop();
-    let tail = tail.and_then(|found| {
-        Some((found[0], parse_decimal(found[1])?, parse_decimal(found[2])? * US_PER_MS))
-    });
-    let mean = lines.take_number(r"avg: ([\d.]+)").map(|ms| ms * US_PER_MS);
-    // sysbench retries these transactions, so they are compared, but do not fail the period.
-    let errors = rate("ignored errors", r"ignored errors: \d+ \(([\d.]+) per sec");
-    let latency = "of an event, such as a transaction with its retries";
-    let mut draft = new_draft(
-        "sysbench",
-        "two decimals of ms",
-        latency,
-        [events, per_second.as_ref().map_or(0.0, |rate| rate.value)],
-    );
-    if let Some(draft) = &mut draft {
-        if let Some(s) = checkpoint_s {
+fn read_sysbench(lines: &Lines<'_>) -> Result<ToolRun, String> {
+    // Each checkpoint has a report, and resets all figures except the total time.
+    let (first, mut others) = lines.sections(SYSBENCH.signature);
+    others.pop();
+    let mut checkpoint_s = None;
+    let mut run = ToolRun::default();
+    for report in [first].iter().chain(&others) {
+        let end_s = report.compared().time_us("total time:|time elapsed:").map(|us| us / 1e6);
+        run = read_report(lines, report, end_s.map(|s| s - checkpoint_s.unwrap_or(0.0)));
+        if let Some((draft, s)) = run.drafts.first_mut().zip(checkpoint_s) {
             draft.warn(format!(
                 "These figures cover only the time after the last checkpoint, at {s:.0} s."
             ));
         }
-        let test = lines
-            .find("(SQL|CPU|File|Running memory) (?:statistics|speed|operations)")
-            .map(|found| found[0].trim_start_matches("Running "));
-        let is_write = lines.find(r"(?:write|writes/s): [1-9]|operation: write").is_some();
-        let op_node = draft.op_node_index(
-            "event",
-            if is_write { OperationKind::Write } else { OperationKind::Read },
-            "",
-        );
+        checkpoint_s = end_s;
+    }
+    Ok(run)
+}
+
+/// `143 (138.33 per sec.)`
+fn parse_count_and_rate(text: &str) -> Option<(f64, f64)> {
+    first_number(text).zip(first_number(text.split_once('(')?.1))
+}
+
+fn read_report(lines: &Lines<'_>, report: &Lines<'_>, seconds: Option<f64>) -> ToolRun {
+    let compared = report.compared();
+    let counted = |name: &str| compared.value(&format!("{name}:"), parse_count_and_rate);
+    let rate_of = |name: &str| Some(MetricValue::rate(name, counted(name)?.1));
+    let file_rate =
+        |name: &str| Some(MetricValue::rate(name, compared.number(&format!("{name}:"))?));
+    let time_us = |text| parse_time_us(text, "ms");
+    let events = compared.number("total number of events:").unwrap_or_default();
+    // Older versions count no transactions if the test skips them.
+    let per_second = rate_of("transactions").filter(|rate| rate.value > 0.0).or_else(|| {
+        Some(MetricValue::rate("events per second", events / seconds.filter(|s| *s > 0.0)?))
+    });
+    let tail = compared.rows(r"(approx\. )?\d+(th)? percentile:", |label, text| {
+        let percent = label.trim_matches(|c: char| !c.is_ascii_digit());
+        Some((label.trim_end_matches(':'), first_number(percent)?, time_us(text)?))
+    });
+    let mean = compared.value("avg:", time_us);
+    let latency = "of an event, such as a transaction with its retries";
+    let rate = per_second.as_ref().map_or(0.0, |rate| rate.value);
+    let mut draft = new_draft("sysbench", "two decimals of ms", latency, [events, rate]);
+    if let Some(draft) = &mut draft {
+        let test = ["SQL", "CPU", "File", "memory"]
+            .into_iter()
+            .rfind(|test| lines.has(&format!("(Running )?{test} (statistics|speed|operations)")));
+        let is_write = lines.has("(write|writes/s): [1-9]|operation: write");
+        let kind = if is_write { OperationKind::Write } else { OperationKind::Read };
+        let op_node = draft.op_node_index("event", kind, "");
         draft.add_requests(op_node, RequestOutcome::Ok, events as u64);
-        draft.version = lines.find(r"sysbench (\d\S*)").map(|found| found[0].into());
-        draft.clients_planned = lines.find_number(r"Number of threads: (\d+)").map(|n| n as u32);
-        draft.offered_per_s = lines.find_number(r"Target transaction rate: (\d+)");
+        draft.version = lines
+            .rows(r"sysbench \d[^ :]*", |banner, _| banner.rsplit(' ').next().map(String::from))
+            .pop();
+        draft.clients_planned = lines.number("Number of threads:").map(|n| n as u32);
+        draft.offered_per_s = lines.number("Target transaction rate:");
         if draft.offered_per_s.is_some() {
             // With a rate, an event's latency includes its time in the queue.
             draft.source_info.corrected = OmissionCorrection::Corrected;
         }
         draft.environment.extend(test.map(|test| ("test".into(), test.into())));
-        let us = |pattern| lines.find_number(pattern).map(|ms| ms * US_PER_MS);
-        let points = [us(r"min: ([\d.]+)").map(|us| (0.0, us)), tail.map(|(_, p, us)| (p, us))];
+        let min = report.value("min:", time_us).map(|us| (0.0, us));
         let reported = ReportedLatency {
             count: events as u64,
             // The sum has more digits than the mean.
-            mean_us: mean_us(us(r"sum: ([\d.]+)").map(|sum| sum / events).or(mean)),
-            max_us: us(r"max: ([\d.]+)").and_then(whole_us),
-            percentiles: points
-                .into_iter()
-                .flatten()
-                .filter_map(|(p, us)| Some((p, whole_us(us)?)))
-                .collect(),
+            mean_us: mean_us(report.value("sum:", time_us).map(|sum| sum / events).or(mean)),
+            max_us: report.value("max:", time_us).and_then(whole_us),
+            percentiles: whole_percentiles(tail.iter().map(|(_, p, us)| (*p, *us)).chain(min)),
             ..ReportedLatency::default()
         };
         reported.add_for_sole_operation(draft, op_node);
-        for found in lines.find_all(r"(ignored errors|reconnects): ([1-9]\d*)") {
-            draft.add_uncounted_failures(
-                "retried errors",
-                format!(
-                    "sysbench reports {} {}. It retried those events, which count as successful.",
-                    found.1[1], found.1[0]
-                ),
-            );
+        for name in ["ignored errors", "reconnects"] {
+            if let Some(count) = report.number(&format!("{name}:")).filter(|count| *count > 0.0) {
+                draft.add_uncounted_failures(
+                    "retried errors",
+                    format!("sysbench reports {count} {name}. It retried those events, which count as successful."),
+                );
+            }
         }
     }
     let values = vec![
         per_second,
-        rate("queries", r"queries: \d+ \(([\d.]+) per sec"),
-        rate("reads/s", r"reads/s: ([\d.]+)"),
-        rate("writes/s", r"writes/s: ([\d.]+)"),
-        rate("fsyncs/s", r"fsyncs/s: ([\d.]+)"),
+        rate_of("queries"),
+        file_rate("reads/s"),
+        file_rate("writes/s"),
+        file_rate("fsyncs/s"),
         mean.map(|us| MetricValue::latency("avg", us, MEDIAN_QUANTILE)),
-        tail.map(|(name, p, us)| MetricValue::latency(name, us, p / 100.0)),
-        errors.map(MetricValue::into_failure_metric),
+        tail.first().map(|(name, p, us)| MetricValue::latency(*name, *us, p / 100.0)),
+        // sysbench retries these transactions, so they are compared, but do not fail the period.
+        rate_of("ignored errors").map(MetricValue::into_failure_metric),
     ];
-    Ok(ToolRun { values, draft, ..ToolRun::default() })
+    ToolRun { values, drafts: Vec::from_iter(draft), ..ToolRun::default() }
 }

@@ -396,7 +396,7 @@ impl FwitTRun {
         }
         if self.malformed_rows.0 > 0 {
             let (count, line) = self.malformed_rows;
-            draft.warn(format!(
+            draft.warn_of_loss(format!(
                 "Rows of the table that can't be read, or are there twice, were left out: \
                  {count}, the first in line {line}."
             ));

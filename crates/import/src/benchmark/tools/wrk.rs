@@ -1,11 +1,11 @@
-//! Imports the output of wrk and wrk2. A file may contain several tests. Format:
+//! The output of wrk and wrk2. Format:
 //! <https://github.com/wg/wrk>, <https://github.com/giltene/wrk2>, `src/wrk.c`. Fixtures: `wrk -t2
 //! -c8 -d4s --latency URL`, version 4.1.0 (Debian); those for wrk2 are synthetic.
 //!
 //! - Imported: URL, connections, mean and maximum latency, its percentiles or wrk2's detailed
 //!   spectrum, requests, errors, duration.
 //! - Ignored: per-thread values, standard deviations and byte counts, which a run does not store;
-//!   Requests/sec, which follows from requests and duration.
+//!   Requests/sec is only checked against requests and duration.
 //! - Latency: wrk measures from sending, and since 4.0 adds latencies that it assumes were omitted.
 //!   wrk2 measures from the scheduled time, and with `-U` also from sending; such a file yields two
 //!   runs.
@@ -16,26 +16,29 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
-use super::percentile_table::{PercentileTable, is_percentile_header};
-use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
+use super::{Tool, ToolRun};
+use crate::benchmark::text::{Lines, Pattern, first_number, parse_decimal};
 use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
-use crate::error::ImportError;
-use crate::input::ImportInput;
+use crate::tools::percentile_table::{PercentileTable, is_percentile_header};
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, to_micros};
 
-pub const OUTPUT_IMPORTER: Importer = Importer {
-    tool: "wrk",
-    format: "output",
-    layout: RecordLayout::Whole,
-    recognizes: is_wrk_output,
-    read: parse_wrk_output,
+pub(in crate::benchmark) const WRK: Tool = Tool {
+    name: "wrk",
+    markers: &[" test @ ", "Thread Stats"],
+    signature: r"\d+ threads and \d+ connections|Thread Stats|\d+ requests in \S+, \S+ read",
+    starts: TITLE,
+    sections: "",
+    header: r".*Running \S+ test @ |\d+ threads and |Thread calibration",
+    settings: r"Running \S+ test @ |\d+ threads and |Thread calibration|Latency |[\d.]+% |\d+ requests in |Requests/sec:|Socket errors:|Non-2xx or 3xx|[\d. ]+(inf)?$|#\[",
+    details: "Req/Sec |Transfer/sec:",
+    has_several_tests: true,
+    read: |lines| Ok(ToolRun { drafts: read_test(lines).to_drafts(), ..ToolRun::default() }),
 };
 
-const FORMAT_NAME: &str = "wrk output";
+const TITLE: &str = r".*Running \S+ test @ ";
 /// After ten seconds, wrk2 calibrates and discards what it has measured. Runs shorter than this are
 /// not calibrated.
 const MIN_CALIBRATED_DURATION_S: f64 = 10.5;
-const MAX_COUNT: u64 = 1 << 50;
 
 /// Latencies, measured either from the scheduled time or from sending.
 #[derive(Debug, Default)]
@@ -60,9 +63,6 @@ struct WrkTestOutput {
     url: String,
     connections: Option<(u32, u32)>,
     is_wrk2: bool,
-    /// Whether the current block has uncorrected latencies.
-    in_uncorrected_block: bool,
-    in_spectrum: bool,
     mean_us: Option<f64>,
     max_us: Option<u64>,
     main: LatencyDistribution,
@@ -72,60 +72,70 @@ struct WrkTestOutput {
     /// Numbers of errors: connect, read, write, timeout.
     socket_errors: [u64; 4],
     status_errors: u64,
-    is_complete: bool,
+    rate: Option<f64>,
+}
+
+fn read_distribution(lines: &Lines<'_>) -> LatencyDistribution {
+    let rows = lines.rows(r"[\d.]+% ", |percent, time| {
+        let percent = first_number(percent).filter(|percent| *percent <= 100.0)?;
+        Some((percent / 100.0, to_micros(parse_go_duration_us(time)?, 1.0)?))
+    });
+    let mut distribution = LatencyDistribution::default();
+    for (p, us) in rows {
+        if distribution.percentiles.last().is_none_or(|last| last.0 < p && last.1 <= us) {
+            distribution.percentiles.push((p, us));
+        }
+    }
+    let table = lines.all.iter().skip_while(|line| !is_percentile_header(&line.text)).skip(1);
+    for line in table.take_while(|line| !line.text.starts_with("---")) {
+        distribution.spectrum.try_parse_row_or_footer(&line.text, line.number);
+    }
+    distribution
+}
+
+/// `connect 0, read 3, write 0, timeout 12`
+fn parse_socket_errors(list: &str) -> Option<[u64; 4]> {
+    let count =
+        |name: &str| parse_decimal(list.split(", ").find_map(|part| part.strip_prefix(name))?);
+    Some([count("connect")?, count("read")?, count("write")?, count("timeout")?].map(|n| n as u64))
+}
+
+fn read_test(lines: &Lines<'_>) -> WrkTestOutput {
+    let title = Pattern::new(TITLE);
+    let mut before = lines.above.iter().rev().take_while(|line| !title.matches(line));
+    let command = before.find(|line| line.text.contains("wrk"));
+    let latency = lines.except("Latency [A-Za-z]").value("Latency ", |columns| {
+        let columns = Vec::from_iter(columns.split(' ').map(parse_go_duration_us));
+        let [Some(mean), _, Some(max), ..] = columns[..] else { return None };
+        Some((mean, max))
+    });
+    let totals = lines.rows(r"\S+ requests in ", |count, rest| {
+        first_number(count).zip(parse_go_duration_us(rest.split(',').next()?))
+    });
+    let connections =
+        lines.rows(r"\S+ threads and .*", |row, _| parse_threads_and_connections(row));
+    let (distributions, _) = lines.sections(r"\S+ requests in ");
+    let (corrected, uncorrected) = distributions.sections("Latency Distribution.*Uncorrected");
+    WrkTestOutput {
+        url: lines.text(TITLE).unwrap_or_default().into(),
+        connections: connections.first().copied(),
+        // Without a calibration, wrk2 has no rates to average.
+        is_wrk2: lines
+            .has(r"Latency Distribution.*HdrHistogram|Thread calibration|Req/Sec .*\bnan\b")
+            || command.is_some_and(|line| is_wrk2_command(&line.text)),
+        mean_us: latency.map(|(mean, _)| mean).filter(|us| *us <= MAX_LATENCY_US),
+        max_us: latency.and_then(|(_, max)| to_micros(max, 1.0)),
+        main: read_distribution(&corrected),
+        uncorrected: uncorrected.first().map(read_distribution).unwrap_or_default(),
+        requests: totals.first().map(|(count, _)| *count as u64),
+        duration_s: totals.first().map(|(_, us)| us / 1e6),
+        socket_errors: lines.value("Socket errors:", parse_socket_errors).unwrap_or_default(),
+        status_errors: lines.number("Non-2xx or 3xx responses:").unwrap_or_default() as u64,
+        rate: lines.number("Requests/sec:"),
+    }
 }
 
 impl WrkTestOutput {
-    fn current_distribution_mut(&mut self) -> &mut LatencyDistribution {
-        if self.in_uncorrected_block { &mut self.uncorrected } else { &mut self.main }
-    }
-
-    fn parse_line(&mut self, line: &str, line_number: u64) {
-        let text = line.trim();
-        if is_percentile_header(text) {
-            self.in_spectrum = true;
-        } else if text.starts_with("---") {
-            self.in_spectrum = false;
-        } else if self.in_spectrum
-            && self.current_distribution_mut().spectrum.try_parse_row_or_footer(text, line_number)
-        {
-        } else if let Some(found) = parse_threads_and_connections(text) {
-            self.connections = Some(found);
-        } else if text.starts_with("Latency Distribution") {
-            self.is_wrk2 |= text.contains("HdrHistogram");
-            self.in_uncorrected_block = text.contains("Uncorrected");
-            self.in_spectrum = false;
-        } else if text.starts_with("Thread calibration") {
-            self.is_wrk2 = true;
-        } else if let Some(rate) = text.strip_prefix("Req/Sec ") {
-            // Without a calibration, wrk2 has no rates to average.
-            self.is_wrk2 |= rate.split_whitespace().any(|word| word.trim_matches('-') == "nan");
-        } else if let Some(figures) = text.strip_prefix("Latency ") {
-            let mut figures = figures.split_whitespace().map(parse_go_duration_us);
-            self.mean_us = figures.next().flatten().filter(|us| *us <= MAX_LATENCY_US);
-            self.max_us = figures.nth(1).flatten().and_then(|us| to_micros(us, 1.0));
-        } else if let Some((p, value)) = parse_percentile_row(text) {
-            let list = &mut self.current_distribution_mut().percentiles;
-            if list.len() < 100 && list.last().is_none_or(|last| last.0 < p && last.1 <= value) {
-                list.push((p, value));
-            }
-        } else if let Some((requests, rest)) = text.split_once(" requests in ") {
-            let time = rest.split(',').next().and_then(parse_go_duration_us);
-            self.duration_s = time.map(|us| us / 1e6);
-            self.requests = parse_count(requests);
-        } else if let Some(list) = text.strip_prefix("Socket errors: ") {
-            let names = ["connect", "read", "write", "timeout"];
-            for (counter, name) in self.socket_errors.iter_mut().zip(names) {
-                let line_number = list.split(", ").find_map(|part| part.strip_prefix(name));
-                *counter = line_number.and_then(|n| parse_count(n.trim())).unwrap_or_default();
-            }
-        } else if let Some(n) = text.strip_prefix("Non-2xx or 3xx responses: ") {
-            self.status_errors = parse_count(n.trim()).unwrap_or_default();
-        } else if text.starts_with("Requests/sec:") {
-            self.is_complete = true;
-        }
-    }
-
     fn to_drafts(&self) -> Vec<RunDraft> {
         if self.is_wrk2 && !self.uncorrected.spectrum.is_empty() {
             let mut sent = self.build_draft(&self.uncorrected, OmissionCorrection::Uncorrected);
@@ -202,8 +212,10 @@ impl WrkTestOutput {
         if carries == LatencyDetail::Means {
             draft.warn("wrk ran without --latency: there are no percentiles.");
         }
-        if !self.is_complete {
-            draft.warn("It is cut off before “Requests/sec”: figures are missing.");
+        let by_rate = self.requests.zip(self.rate.filter(|rate| *rate > 0.0));
+        super::check_duration(&mut draft, by_rate.map(|(count, rate)| count as f64 / rate));
+        if self.rate.is_none() {
+            draft.warn_of_loss("It is cut off before “Requests/sec”: figures are missing.");
         }
         draft
     }
@@ -252,12 +264,13 @@ impl WrkTestOutput {
 }
 
 /// Whether a file that begins like this is output of wrk.
-pub(super) fn is_wrk_output(head: &[u8]) -> bool {
+pub(crate) fn is_wrk_output(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
     let mut lines = text.lines();
     let has_title = lines.any(|line| url_from_title_line(line).is_some());
     let next = lines.find(|line| !line.trim().is_empty());
     has_title && next.is_some_and(|next| parse_threads_and_connections(next).is_some())
+        || text.contains("Thread Stats") && text.contains(" requests in ")
 }
 
 /// Whether a line is a command of wrk2: `wrk2 …`, or `wrk` with a rate (`-R1000`, `--rate 1000`),
@@ -290,19 +303,6 @@ fn parse_threads_and_connections(line: &str) -> Option<(u32, u32)> {
     Some((threads.parse().ok()?, rest.strip_suffix(" connections")?.parse().ok()?))
 }
 
-/// Reads a row such as `99% 5.80ms` or `99.900% 5.80ms`.
-fn parse_percentile_row(text: &str) -> Option<(f64, u64)> {
-    let mut cells = text.split_whitespace();
-    let percent: f64 = cells.next()?.strip_suffix('%')?.parse().ok()?;
-    let us = parse_go_duration_us(cells.next()?).and_then(|us| to_micros(us, 1.0))?;
-    let fits = (0.0..=100.0).contains(&percent) && cells.next().is_none();
-    fits.then_some((percent / 100.0, us))
-}
-
-fn parse_count(text: &str) -> Option<u64> {
-    text.parse().ok().filter(|n| *n <= MAX_COUNT)
-}
-
 /// The path of an address, without its query, which may contain secrets.
 fn url_path(url: &str) -> &str {
     let after = url.split_once("://").map_or(url, |(_, rest)| rest);
@@ -315,44 +315,14 @@ fn redacted_url(url: &str) -> String {
     format!("{}{}", crate::draft::url_origin(url), url_path(url))
 }
 
-fn parse_wrk_output(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let mut drafts = Vec::new();
-    let has_other_output = crate::benchmark::has_program_output(input.head());
-    let mut test = None::<WrkTestOutput>;
-    // Whether the command above the next test is wrk2's.
-    let mut is_wrk2 = false;
-    while drafts.len() < MAX_RUNS_TO_PARSE {
-        let line_number = input.line_number() + 1;
-        let Some(line) = input.next_line()? else { break };
-        // Copied text may have other spaces.
-        let line = line.replace('\u{a0}', " ");
-        if let Some(url) = url_from_title_line(&line) {
-            let is_wrk2 = std::mem::take(&mut is_wrk2);
-            let next = WrkTestOutput { url: url.to_string(), is_wrk2, ..WrkTestOutput::default() };
-            drafts.extend(test.replace(next).iter().flat_map(WrkTestOutput::to_drafts));
-        } else if line.contains("wrk") {
-            is_wrk2 = is_wrk2_command(&line);
-        } else if let Some(test) = &mut test {
-            test.parse_line(&line, line_number);
-        }
-    }
-    drafts.extend(test.iter().flat_map(WrkTestOutput::to_drafts));
-    if drafts.is_empty() {
-        return Err(ImportError::no_requests(FORMAT_NAME, "it has no test"));
-    }
-    for draft in drafts.iter_mut().filter(|_| has_other_output) {
-        draft.warn("The output of another program in this text was left out. Open it separately.");
-    }
-    Ok(drafts)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn parse_drafts(text: &str) -> Vec<RunDraft> {
         assert!(is_wrk_output(text.as_bytes()), "{text}");
-        parse_wrk_output(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap()
+        let mut input = crate::input::ImportInput::new("x", text.as_bytes()).unwrap();
+        (crate::benchmark::WRK_IMPORTER.read)(&mut input).unwrap()
     }
 
     #[test]
