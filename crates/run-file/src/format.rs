@@ -727,6 +727,14 @@ pub struct ErrorGroup {
 }
 
 impl ErrorGroup {
+    /// The label of its outcome. Failures for which another tool gives no reason are stored as
+    /// network errors, but may be anything.
+    pub fn kind_label(&self) -> &'static str {
+        let is_unexplained =
+            self.text.ends_with("does not say why") || self.text == "failed, says Locust";
+        if is_unexplained { "failed" } else { self.outcome.label() }
+    }
+
     /// The node at which the requests failed.
     pub fn failing_node(&self) -> &String {
         self.last_node.as_ref().unwrap_or(&self.node)

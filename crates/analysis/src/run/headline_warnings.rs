@@ -214,7 +214,7 @@ fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<Stri
             100.0 * share,
             most_frequent.text,
             most_frequent.failing_node(),
-            most_frequent.outcome.label()
+            most_frequent.kind_label()
         )
     })
 }
@@ -230,7 +230,7 @@ fn all_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> String {
         most_frequent.text,
         most_frequent.failing_node()
     );
-    let class = most_frequent.outcome.label();
+    let class = most_frequent.kind_label();
     if most_frequent.count == total.errors() {
         format!("Every request failed: {times} ({class}).")
     } else {

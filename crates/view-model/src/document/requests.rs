@@ -327,7 +327,7 @@ pub(super) fn error_messages_table(groups: &[&ErrorGroup]) -> Block {
     let mut alike = std::collections::BTreeMap::<_, Vec<&ErrorGroup>>::new();
     for group in groups {
         alike
-            .entry((group.outcome.label(), &group.text, group.failing_node()))
+            .entry((group.kind_label(), &group.text, group.failing_node()))
             .or_default()
             .push(group);
     }

@@ -178,7 +178,7 @@ fn error_bars(groups: &[&ErrorGroup], names_nodes: bool) -> Block {
     for group in groups {
         let status =
             group.samples.first().map(|sample| sample.status).filter(|status| *status >= 400);
-        let kind = status.map_or(group.outcome.label().into(), |status| format!("HTTP {status}"));
+        let kind = status.map_or(group.kind_label().into(), |status| format!("HTTP {status}"));
         let name = match group.failing_node() {
             node if names_nodes && !node.is_empty() => {
                 format!("{} {kind}", traffic::shorten_name(node))
