@@ -1,11 +1,13 @@
 //! `fwit compare`: compares runs, with a confidence interval for each change.
 
+use std::path::PathBuf;
 use std::rc::Rc;
 
 use anyhow::bail;
 use anyhow::{Result, ensure};
-use fwit_analysis::grouping::entry_path;
-use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
+use fwit_analysis::grouping::{
+    GIVEN_FOLDER_END, Grouping, GroupingChoice, NO_DIMENSION, entry_path,
+};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
@@ -17,12 +19,13 @@ use fwit_analysis::run::operation_aliases::{
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
+use fwit_import::{ImportError, MAX_RESULT_FILES};
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::comparison::json::comparison_json;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{BuiltTabs, Document};
 
-use crate::file_groups::{FileGroup, report_skipped_file};
+use crate::file_groups::{FileGroup, report_skipped_files, with_slashes};
 use crate::files::{self, LoadedRun};
 use crate::flags::CompareFlags;
 use crate::show;
@@ -33,33 +36,42 @@ use crate::terminal::{self, TerminalTextBuilder};
 /// # Errors
 /// When there are fewer than two runs, or a file can't be opened.
 pub fn run_compare(flags: &CompareFlags) -> Result<()> {
-    let mut runs = Vec::new();
-    for group in FileGroup::from_paths(&flags.files)? {
-        let opened =
-            group.open(&flags.read).and_then(|items| files::expect_runs(group.first_path(), items));
-        if let (Err(error), false) = (&opened, group.is_named_in(&flags.files)) {
-            report_skipped_file(error);
-            continue;
-        }
-        for mut run in opened? {
-            run.source_name = entry_path(&group.first_path().to_string_lossy(), &run.source_name);
-            runs.push(run);
-        }
-    }
+    let mut runs = open_compared_runs(flags)?;
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
-    rename_paired_operations(&mut runs, &flags.pair)?;
-    let [by, across, baseline, repeats] =
-        [&flags.by, &flags.across, &flags.baseline, &flags.repeats]
-            .map(|name| name.clone().unwrap_or_default());
     // The page's menus call it “nothing”.
-    let [by, across] =
-        [by, across].map(|name| if name == "nothing" { NO_DIMENSION.into() } else { name });
-    let choice = GroupingChoice { by, across, baseline, repeats, row: String::new() };
-    let (views, paths): (Vec<_>, Vec<_>) =
-        runs.iter().map(|run| (&run.view, run.source_name.clone())).unzip();
-    let grouping = Grouping::new(&views, &paths, &choice);
+    let dimension = |name: &Option<String>| match name.as_deref() {
+        Some("nothing") => NO_DIMENSION.into(),
+        name => name.unwrap_or_default().into(),
+    };
+    let choice = GroupingChoice {
+        by: dimension(&flags.by),
+        across: dimension(&flags.across),
+        baseline: flags.baseline.clone().unwrap_or_default(),
+        repeats: flags.repeats.clone().unwrap_or_default(),
+        pattern: flags.pattern.clone().unwrap_or_default(),
+        row: String::new(),
+    };
+    // Only the user's own order of arguments says which run is the baseline.
+    if let ([_], Some(order)) = (&flags.files[..], group_runs(&runs, &choice).order_by_names()) {
+        runs = take_in_order(runs, &order);
+    }
+    rename_paired_operations(&mut runs, &flags.pair)?;
+    let mut grouping = group_runs(&runs, &choice);
     if let Some(problem) = &grouping.problem {
         bail!("{problem}");
+    }
+    let runs = grouping.keep_selected(runs);
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    if flags.csv {
+        let losses = runs
+            .iter()
+            .filter_map(|run| Some(format!("{}: {}", run.source_name, run.unread_data()?)));
+        grouping
+            .left_out
+            .iter()
+            .cloned()
+            .chain(losses)
+            .for_each(|line| terminal::print_stderr_line(&line));
     }
     if flags.json || flags.csv {
         // The JSON output labels the runs A, B and so on.
@@ -81,6 +93,50 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         terminal::print_stdout(&sheet.into_text())?;
     }
     Ok(())
+}
+
+fn open_compared_runs(flags: &CompareFlags) -> Result<Vec<LoadedRun>> {
+    let (mut runs, mut skipped, mut result_files) = (Vec::new(), Vec::new(), 0);
+    for group in FileGroup::from_paths(&flags.files)? {
+        let path = group.first_path();
+        let opened = match group.open(&flags.read).and_then(|items| files::expect_runs(path, items))
+        {
+            Err(error) if !group.is_named_in(&flags.files) => {
+                skipped.push(group.skipped(&error));
+                continue;
+            }
+            opened => opened?,
+        };
+        result_files += 1;
+        ensure!(result_files <= MAX_RESULT_FILES, ImportError::too_many_results());
+        let below = |folder: &PathBuf| {
+            Some((with_slashes(folder), with_slashes(path.strip_prefix(folder).ok()?)))
+        };
+        let path = match flags.files.iter().find_map(below) {
+            Some((folder, rest)) if !rest.is_empty() => {
+                format!("{}{GIVEN_FOLDER_END}{rest}", folder.trim_end_matches('/'))
+            }
+            _ => with_slashes(path),
+        };
+        runs.extend(
+            opened
+                .into_iter()
+                .map(|run| LoadedRun { source_name: entry_path(&path, &run.source_name), ..run }),
+        );
+    }
+    report_skipped_files(&skipped);
+    Ok(runs)
+}
+
+fn group_runs(runs: &[LoadedRun], choice: &GroupingChoice) -> Grouping {
+    let (views, paths): (Vec<_>, Vec<_>) =
+        runs.iter().map(|run| (&run.view, run.source_name.clone())).unzip();
+    Grouping::new(&views, &paths, choice)
+}
+
+pub fn take_in_order<T>(items: Vec<T>, order: &[usize]) -> Vec<T> {
+    let mut items = Vec::from_iter(items.into_iter().map(Some));
+    order.iter().filter_map(|index| items.get_mut(*index)?.take()).collect()
 }
 
 pub fn build_document(runs: &[LoadedRun], grouping: &Grouping) -> Document {

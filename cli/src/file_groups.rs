@@ -5,8 +5,9 @@ use std::io::Cursor;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
+use fwit_import::error::{SkippedFile, describe_skipped_files};
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
-use fwit_import::{ImportError, MAX_ARCHIVE_FILES};
+use fwit_import::{ImportError, MAX_SCANNED_FILES};
 
 use crate::files::{self, OpenedItem};
 use crate::flags::ImportFlags;
@@ -22,8 +23,7 @@ impl FileGroup {
     /// When a folder can't be read, is empty, or has too many files.
     pub fn from_paths(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
         let file_paths = expand_folders(paths)?;
-        let names: Vec<String> =
-            file_paths.iter().map(|path| path.to_string_lossy().into()).collect();
+        let names: Vec<String> = file_paths.iter().map(|path| with_slashes(path)).collect();
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         let group = |group: Vec<usize>| {
             FileGroup(group.into_iter().filter_map(|i| file_paths.get(i).cloned()).collect())
@@ -46,41 +46,52 @@ impl FileGroup {
     /// # Errors
     /// When a file can't be read, or nothing in them can be opened.
     pub fn open(&self, flags: &ImportFlags) -> Result<Vec<OpenedItem>> {
-        let [first, _, ..] = self.0.as_slice() else {
-            let path = self.0.first().context("no file")?;
-            return files::open_items_with_flags(path, flags);
-        };
+        if let [only] = &self.0[..] {
+            return files::open_items_with_flags(only, flags);
+        }
+        let name = self.first_path().to_string_lossy();
+        files::import_items(&name, Cursor::new(self.read()?), &files::import_options(flags))
+    }
+
+    /// The content of its only file, or an archive of all.
+    pub fn read(&self) -> Result<Vec<u8>> {
         let mut archive = Vec::new();
         for path in &self.0 {
             let bytes =
                 fs::read(path).with_context(|| format!("cannot open {}", path.display()))?;
-            let (head, zeros) = tar_header_and_padding(&path.to_string_lossy(), bytes.len() as u64);
+            if self.0.len() == 1 {
+                return Ok(bytes);
+            }
+            let (head, zeros) = tar_header_and_padding(&with_slashes(path), bytes.len() as u64);
             archive.extend(head);
             archive.extend(bytes);
             archive.resize(archive.len() + zeros, 0);
         }
-        files::import_items(
-            &first.to_string_lossy(),
-            Cursor::new(archive),
-            &files::import_options(flags),
-        )
+        Ok(archive)
+    }
+
+    /// Its path, and the error without the file's name.
+    pub fn skipped(&self, error: &anyhow::Error) -> SkippedFile {
+        let message =
+            error.downcast_ref().map_or_else(|| format!("{error:#}"), ImportError::to_string);
+        (self.first_path().display().to_string(), message)
     }
 }
 
-/// A folder may hold unrelated files.
-pub fn report_skipped_file(error: &anyhow::Error) {
-    // The list of the known formats is too long to repeat for each file.
-    let text = match error.downcast_ref() {
-        Some(ImportError::UnknownFormat { reason, .. }) => format!(
-            "{error}: {}",
-            ImportError::UnknownFormat { reason: reason.clone(), advice: String::new() }
-        ),
-        _ => format!("{error:#}"),
-    };
-    crate::terminal::print_stderr_line(&format!("Skipped {text}"));
+pub fn with_slashes(path: &Path) -> String {
+    path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
 }
 
-pub fn expand_folders(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
+pub fn is_unrelated(error: &anyhow::Error) -> bool {
+    error.downcast_ref().is_some_and(ImportError::is_unrelated)
+}
+
+pub fn report_skipped_files(skipped: &[SkippedFile]) {
+    let (unrelated, errors) = describe_skipped_files(skipped);
+    unrelated.iter().chain(&errors).for_each(|line| crate::terminal::print_stderr_line(line));
+}
+
+fn expand_folders(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {
     let mut file_paths = Vec::new();
     for path in paths {
         if path.is_dir() {
@@ -111,9 +122,8 @@ fn collect_files_recursively(folder: &Path, file_paths: &mut Vec<PathBuf>) -> Re
             file_paths.push(entry.path());
         }
         ensure!(
-            file_paths.len() <= MAX_ARCHIVE_FILES,
-            "{} has more than {MAX_ARCHIVE_FILES} files",
-            folder.display()
+            file_paths.len() <= MAX_SCANNED_FILES,
+            "there are more than {MAX_SCANNED_FILES} files: name the folders with the results"
         );
     }
     Ok(())

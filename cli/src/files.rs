@@ -18,7 +18,9 @@ use fwit_analysis::run::view::RunView;
 use fwit_import::{ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_plan::plan::{Plan, ValidationProblem, serialization};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::import_source::UNREAD_DATA;
 
+use crate::file_groups::{is_unrelated, report_skipped_files};
 use crate::flags::ImportFlags;
 
 const STDIO_PATH: &str = "-";
@@ -52,6 +54,11 @@ impl LoadedRun {
     pub fn new(source_name: &str, file: RunFile) -> Result<LoadedRun> {
         let view = summary::build_run_view(&file);
         Ok(LoadedRun { source_name: source_name.to_string(), file, view })
+    }
+
+    /// Which part of its file is missing from an imported run.
+    pub fn unread_data(&self) -> Option<&String> {
+        self.file.environment.get(UNREAD_DATA)
     }
 }
 
@@ -117,18 +124,20 @@ pub fn import_items(
             .and_then(|item| open_imported_item(&found.name, item))
         {
             Ok(item) => opened.push(item),
-            Err(error) => errors.push(error.context(found.name)),
+            Err(error) => errors.push((found.name, error)),
         }
     });
-    match (opened.is_empty(), errors.into_iter().next()) {
-        (true, Some(error)) => Err(error),
-        (true, None) => bail!("{name} has nothing in it that fwit can open"),
-        (false, Some(error)) => {
-            crate::terminal::print_stderr_line(&format!("fwit: {error:#}"));
-            Ok(opened)
-        }
-        (false, None) => Ok(opened),
+    if opened.is_empty() {
+        errors.sort_by_key(|(_, error)| is_unrelated(error));
+        let Some((file, error)) = errors.into_iter().next() else {
+            bail!("{name} has nothing in it that fwit can open");
+        };
+        return Err(error.context(file));
     }
+    report_skipped_files(&Vec::from_iter(
+        errors.into_iter().map(|(file, error)| (file, format!("{error:#}"))),
+    ));
+    Ok(opened)
 }
 
 /// Prints every few seconds that a file is still being read, until the returned sender is dropped.

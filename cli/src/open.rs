@@ -1,31 +1,33 @@
 //! `fwit open`: opens files in the page.
 
 use std::fs::File;
-use std::io::Read as _;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use axum::Router;
 use axum::body::Body;
 use axum::extract::Path;
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
+use fwit_analysis::grouping::order_of_names;
 use fwit_http_server::page as page_server;
 use fwit_http_server::shutdown::shutdown_signal;
+use fwit_import::{ImportError, MAX_RESULT_FILES};
 use fwit_view_model::page::route::Route;
 
-use crate::flags::OpenFlags;
+use crate::compare::take_in_order;
+use crate::file_groups::{FileGroup, is_unrelated, report_skipped_files, with_slashes};
+use crate::flags::{ImportFlags, OpenFlags};
 use crate::{page, serve};
 
 /// Serves the page and the files, and opens them in the browser, until Ctrl-C.
 pub fn run_open(flags: &OpenFlags) -> Result<()> {
-    let files = Arc::new(crate::file_groups::expand_folders(&flags.files)?);
-    for path in files.iter() {
-        File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
-    }
-    let link = url_fragment_for_files(&files);
+    let files = Arc::new(list_files(&flags.files)?);
+    let link = url_fragment_for_files(&Vec::from_iter(
+        files.iter().map(|group| group.first_path().into()),
+    ));
     let handler = move |Path((index, _)): Path<(usize, String)>| serve_file(files.clone(), index);
     let file_routes = Router::new().route("/files/{place}/{name}", get(handler));
     let router = page_server::with_page_headers_and_null_route(
@@ -42,6 +44,30 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
         stopped.await;
         Ok(())
     })
+}
+
+/// Without the unrelated files of folders, which would make the link too long.
+fn list_files(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
+    const MAX_INSPECTED_BYTES: u64 = 1_000_000;
+    let (mut files, mut skipped) = (Vec::new(), Vec::new());
+    for group in FileGroup::from_paths(paths)? {
+        let path = group.first_path();
+        let size = File::open(path).and_then(|file| file.metadata());
+        let size = size.with_context(|| format!("cannot open {}", path.display()))?.len();
+        let is_inspected = size <= MAX_INSPECTED_BYTES && !group.is_named_in(paths);
+        match is_inspected.then(|| group.open(&ImportFlags::default())) {
+            Some(Err(error)) if is_unrelated(&error) => skipped.push(group.skipped(&error)),
+            _ => files.push(group),
+        }
+    }
+    report_skipped_files(&skipped);
+    ensure!(!files.is_empty(), "there are no results to open");
+    ensure!(files.len() <= MAX_RESULT_FILES, ImportError::too_many_results());
+    if paths.len() > 1 {
+        return Ok(files);
+    }
+    let names = Vec::from_iter(files.iter().map(|group| with_slashes(group.first_path())));
+    Ok(take_in_order(files, &order_of_names(&names)))
 }
 
 /// The URL fragment that opens the files.
@@ -65,15 +91,8 @@ fn url_fragment_for_files(files: &[PathBuf]) -> String {
 }
 
 /// Serves a file. It is read on each request, because it may have grown.
-async fn serve_file(files: Arc<Vec<PathBuf>>, index: usize) -> Response {
-    let Some(path) = files.get(index).cloned() else {
-        return StatusCode::NOT_FOUND.into_response();
-    };
-    let read = move || {
-        let mut bytes = Vec::new();
-        File::open(path)?.read_to_end(&mut bytes)?;
-        Ok::<_, std::io::Error>(bytes)
-    };
+async fn serve_file(files: Arc<Vec<FileGroup>>, index: usize) -> Response {
+    let read = move || files.get(index).context("no such file")?.read();
     match tokio::task::spawn_blocking(read).await {
         Ok(Ok(bytes)) => {
             let kind = (header::CONTENT_TYPE, "application/octet-stream");

@@ -1,5 +1,6 @@
 //! Files that the user picks or drops, and files that the page saves.
 
+use fwit_import::MAX_SCANNED_FILES;
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::prelude::*;
@@ -60,7 +61,7 @@ impl InputFile {
         let Some(list) = list else { return Vec::new() };
         let is_hidden = |file: &InputFile| file.name.split('/').any(|part| part.starts_with('.'));
         let all = (0..list.length()).filter_map(|i| list.item(i)).map(InputFile::from);
-        all.filter(|file| !is_hidden(file)).take(MAX_FOLDER_FILES).collect()
+        all.filter(|file| !is_hidden(file)).take(MAX_SCANNED_FILES).collect()
     }
 
     /// Reads the whole file into memory. Intended for small files.
@@ -101,7 +102,7 @@ pub fn collect_dropped_files(
     let entries = entries_of(transfer);
     async move {
         // If listing a folder fails, the files found so far are returned.
-        let list = files_of(&entries, MAX_FOLDER_FILES as u32).await;
+        let list = files_of(&entries, MAX_SCANNED_FILES as u32).await;
         list.iter()
             .filter_map(|pair| {
                 let pair = pair.dyn_into::<Array>().ok()?;
@@ -111,9 +112,6 @@ pub fn collect_dropped_files(
             .collect()
     }
 }
-
-/// Maximum number of files from a folder.
-pub const MAX_FOLDER_FILES: usize = 2_000;
 
 #[wasm_bindgen(module = "/src/browser/folder.js")]
 extern "C" {

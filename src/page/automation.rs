@@ -550,12 +550,13 @@ fn compare_runs(library: RunLibrary, ids: JsValue) -> Promise {
         for id in &ids {
             runs.push(library.open_run(id).await.map_err(|m| js_error_from_messages(&[m]))?);
         }
+        let mut grouping = super::compare::group_runs(&runs, &GroupingChoice::default());
+        let runs = grouping.keep_selected(runs);
         let views: Vec<_> = runs.iter().map(|run| &run.view).collect();
         let (comparison, _) = super::intervals::compare_with_intervals(library, &runs, &[])
             .await
             .map_err(|m| js_error_from_messages(&[m]))?;
         navigate_to(&Route::Compare(ids.into()));
-        let grouping = super::compare::group_runs(&runs, &GroupingChoice::default());
         JSON::parse(&fwit_view_model::comparison::json::comparison_json(
             &comparison,
             &views,

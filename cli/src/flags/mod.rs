@@ -558,6 +558,10 @@ pub struct CompareFlags {
     /// A tag, folder or name whose values only number the repeats
     #[arg(long, value_name = "DIMENSION")]
     pub repeats: Option<String>,
+    /// Group by this pattern of the paths below the folder, such as
+    /// '{stack}-{users}/run-{repeat}/*'. Each name is a dimension, and {repeat} marks repeats
+    #[arg(long)]
+    pub pattern: Option<String>,
     /// The group that the others are compared with [default: one named like before, old or main, or
     /// else the first]
     #[arg(long, value_name = "GROUP")]

@@ -10,7 +10,7 @@ use fwit_view_model::document::summary::{RunSummary, run_summary};
 use fwit_view_model::document::{BuiltTabs, experiment, run};
 use fwit_view_model::run::messages;
 
-use crate::file_groups::FileGroup;
+use crate::file_groups::{FileGroup, is_unrelated, report_skipped_files};
 use crate::files::OpenedItem;
 use crate::flags::ShowFlags;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
@@ -20,11 +20,15 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 /// # Errors
 /// When a file can't be opened. All others have been printed.
 pub fn run_show(flags: &ShowFlags) -> Result<()> {
-    let mut last_error = None;
+    let (mut last_error, mut skipped, mut has_items) = (None, Vec::new(), false);
     for group in FileGroup::from_paths(&flags.files)? {
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         let items = match group.open(&flags.read) {
             Ok(items) => items,
+            Err(error) if is_unrelated(&error) && !group.is_named_in(&flags.files) => {
+                skipped.push(group.skipped(&error));
+                continue;
+            }
             Err(error) => {
                 // The last error is returned as the command's error; earlier ones are printed here.
                 if let Some(error) = last_error.replace(error) {
@@ -33,6 +37,7 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
                 continue;
             }
         };
+        has_items = true;
         for opened in items {
             sheet.add_blank_line();
             match opened {
@@ -48,6 +53,8 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
         sheet.add_blank_line();
         terminal::print_stdout(&sheet.into_text())?;
     }
+    report_skipped_files(&skipped);
+    anyhow::ensure!(has_items || last_error.is_some(), "there are no results to show");
     last_error.map_or(Ok(()), Err)
 }
 

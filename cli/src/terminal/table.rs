@@ -126,7 +126,8 @@ impl TerminalTable {
         for (position, (i, width)) in visible.iter().enumerate() {
             let empty = TerminalCell::default();
             let cell = row.get(*i).unwrap_or(&empty);
-            let text = truncate_to_width(&cell.text, *width);
+            let column = self.rows.iter().filter_map(|row| Some(row.get(*i)?.text.as_str()));
+            let text = truncate_distinctly(&cell.text, column, *width);
             let padding = " ".repeat(width.saturating_sub(display_width(&text)));
             let gap = " ".repeat(if position == 0 { 0 } else { COLUMN_GAP });
             let painted = cell.tone.paint(&text);
@@ -172,24 +173,32 @@ pub fn truncate_to_width(text: &str, width: usize) -> String {
     out + "…"
 }
 
-/// Truncates one of several texts. If another one would then look the same, the words that they
-/// share are removed from its beginning.
+/// Truncates one of several texts. If another one would then look the same, the text that they
+/// share is removed from its beginning.
 pub fn truncate_distinctly<'a>(
     text: &str,
     all: impl Iterator<Item = &'a str>,
     width: usize,
 ) -> String {
     let short = truncate_to_width(text, width);
-    let similar = Vec::from_iter(
-        all.filter(|other| *other != text && truncate_to_width(other, width) == short),
-    );
-    let word_starts = text.match_indices([' ', '/', ':', '-', '_', '?', '=']).map(|(at, _)| at + 1);
-    word_starts
-        .rev()
-        .find(|at| {
-            !similar.is_empty() && similar.iter().all(|other| other.starts_with(&text[..*at]))
-        })
-        .map_or(short, |at| truncate_to_width(&format!("…{}", &text[at..]), width))
+    if short == text {
+        return short;
+    }
+    let similar = all.filter(|other| *other != text && truncate_to_width(other, width) == short);
+    let shared_bytes = |other: &str| {
+        text.chars()
+            .zip(other.chars())
+            .take_while(|(a, b)| a == b)
+            .map(|(a, _)| a.len_utf8())
+            .sum::<usize>()
+    };
+    let Some(shared) = similar.map(shared_bytes).max() else { return short };
+    let word_start =
+        text[..shared].rfind([' ', '/', ':', '-', '_', '?', '=']).map_or(0, |at| at + 1);
+    // The first character that differs must fit between two ellipses.
+    let start =
+        if display_width(&text[word_start..shared]) + 3 <= width { word_start } else { shared };
+    truncate_to_width(&format!("…{}", &text[start..]), width)
 }
 
 #[cfg(test)]
@@ -203,6 +212,11 @@ mod tests {
         assert_eq!(
             texts.map(|text| truncate_distinctly(text, texts.into_iter(), 12)),
             ["…9001/health", "…9002/health", "a long head…"]
+        );
+        let texts = ["solonsmarthttp", "solonsmartjetty", "solonsmartjdkhttp", "solonvertx"];
+        assert_eq!(
+            texts.map(|text| truncate_distinctly(text, texts.into_iter(), 5)),
+            ["…http", "…etty", "…dkh…", "…ver…"]
         );
     }
 

@@ -200,7 +200,7 @@ fn folders_of_terminal_output_are_compared_by_test_despite_other_files() {
         }
     }
     let (code, out, log) = run_fwit(folder.path(), &["compare", "new", "old", "--markdown"]);
-    assert!(code == Some(0) && log.contains("Skipped README.md"), "{log}");
+    assert!(code == Some(0) && log.contains("Skipped 2 files"), "{log}");
     assert!(out.contains("new: throughput 50 % lower at SET."), "{out}");
     assert_eq!(run_fwit(folder.path(), &["compare", "new", "old/README.md"]).0, Some(1));
 }

@@ -17,6 +17,7 @@ mod curl;
 mod earlier_scripts;
 mod faults;
 #[cfg(unix)]
+mod folders;
 mod insi;
 #[cfg(unix)]
 mod interruptions;

@@ -1,10 +1,19 @@
 //! The error type for imports.
 
+use fwit_run_file::count_format::{format_count_with_noun, format_integer};
+
+use crate::unpack::MAX_RESULT_FILES;
+
+const UNKNOWN_FORMAT: &str = "fwit does not know this kind of file:";
+const NO_RESULTS: &str = "It has no results to read.";
+/// The errors of further files are only counted.
+const MAX_LISTED_ERRORS: usize = 5;
+
 /// Why a file, or a file in an archive, can't be opened.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ImportError {
     /// No importer recognizes it.
-    #[error("fwit does not know this kind of file: {reason}.{advice}")]
+    #[error("{UNKNOWN_FORMAT} {reason}.{advice}")]
     UnknownFormat {
         reason: String,
         /// Empty, or a space and a sentence that lists the supported formats.
@@ -31,6 +40,9 @@ pub enum ImportError {
     /// The format is recognized but not supported. The message says what to do.
     #[error("{0}")]
     Unsupported(String),
+    /// It is a script, a picture or a part of a report. The message says what to open instead.
+    #[error("{NO_RESULTS} {0}")]
+    Unrelated(String),
     /// It exceeds a size limit.
     #[error("This file is too large: {0}.")]
     TooLarge(String),
@@ -43,6 +55,22 @@ pub enum ImportError {
 }
 
 impl ImportError {
+    /// Whether it is one of the other files that a folder of results may have.
+    pub fn is_unrelated(&self) -> bool {
+        matches!(self, ImportError::UnknownFormat { .. } | ImportError::Unrelated(_))
+    }
+
+    pub fn empty_file() -> ImportError {
+        ImportError::UnknownFormat { reason: "it is empty".into(), advice: String::new() }
+    }
+
+    pub fn too_many_results() -> ImportError {
+        let limit = format_integer(MAX_RESULT_FILES as u64);
+        ImportError::Unsupported(format!(
+            "More than {limit} files have results. Open fewer at once."
+        ))
+    }
+
     pub fn malformed_at_line(
         file_format: &str,
         line: u64,
@@ -68,6 +96,34 @@ impl ImportError {
     pub fn no_requests(format: &str, reason: impl Into<String>) -> ImportError {
         ImportError::Empty { format: format.into(), reason: reason.into() }
     }
+}
+
+/// A file that was not opened, and the message of its error.
+pub type SkippedFile = (String, String);
+
+/// One line for all unrelated files, if there are any, and lines for the other errors.
+pub fn describe_skipped_files(skipped: &[SkippedFile]) -> (Option<String>, Vec<String>) {
+    let (unrelated, others): (Vec<_>, Vec<_>) = skipped
+        .iter()
+        .partition(|(_, error)| error.starts_with(UNKNOWN_FORMAT) || error.starts_with(NO_RESULTS));
+    let summary = unrelated.first().map(|(name, _)| {
+        let count = format_count_with_noun(unrelated.len() as u64, "file");
+        format!("Skipped {count} without results that fwit reads, such as “{name}”.")
+    });
+    (summary, describe_errors(others.into_iter()))
+}
+
+pub fn describe_errors<'a>(mut errors: impl Iterator<Item = &'a SkippedFile>) -> Vec<String> {
+    let listed = errors.by_ref().take(MAX_LISTED_ERRORS);
+    let mut lines =
+        Vec::from_iter(listed.map(|(name, error)| format!("“{name}” was not opened. {error}")));
+    if let more @ 1.. = errors.count() {
+        lines.push(format!(
+            "Not opened either: {}.",
+            format_count_with_noun(more as u64, "further file")
+        ));
+    }
+    lines
 }
 
 /// Shortens a text to one line of at most 200 characters, without a trailing full stop.

@@ -7,47 +7,33 @@
 
 use std::collections::VecDeque;
 
+use fwit_run_file::import_source::{file_stem, path_of_run};
+
 use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::tools::locust_files;
+use crate::tools::locust_files::{self, LOCUST_TOOL_NAME};
 
-/// The suffixes that Locust appends to a run's name to name its files.
-const LOCUST_SUFFIXES: [&str; 6] = [
-    "_stats_history.csv",
-    "_stats.csv",
-    "_failures.csv",
-    "_exceptions.csv",
-    "_requests.csv",
-    "_distribution.csv",
-];
 /// Maximum number of runs that wait for more files. In a list sorted by name, the files of a run
 /// are close together.
 const MAX_PENDING_RUNS: usize = 8;
-const MAX_FILES_PER_RUN: usize = LOCUST_SUFFIXES.len() + 1;
 
-/// The name prefix that all files of a run share, and whether the file has one of Locust's CSV
-/// suffixes.
-fn run_prefix_and_is_locust_csv(file_name: &str) -> (&str, bool) {
-    let csv = LOCUST_SUFFIXES.iter().find_map(|end| file_name.strip_suffix(end));
-    csv.map_or((file_name.strip_suffix(".json").unwrap_or(file_name), false), |run| (run, true))
+/// Locust's JSON file has the name of the run.
+fn run_prefix(file: &str) -> &str {
+    path_of_run(file).or(file.strip_suffix(".json")).unwrap_or(file)
 }
 
-/// Groups file names by the run that they may belong to. Returns indexes into `names`, each exactly
-/// once.
-pub fn group_files_by_run(names: &[&str]) -> Vec<Vec<usize>> {
+/// Groups paths by the run that they may belong to. Returns indexes into `paths`, each exactly
+/// once. The separator of folders is `/`.
+pub fn group_files_by_run(paths: &[&str]) -> Vec<Vec<usize>> {
     let mut groups: Vec<Vec<usize>> = Vec::new();
     let mut known = std::collections::HashMap::new();
-    let has_csv: std::collections::HashSet<&str> = names
-        .iter()
-        .map(|name| run_prefix_and_is_locust_csv(name))
-        .filter(|run| run.1)
-        .map(|run| run.0)
-        .collect();
-    for (i, name) in names.iter().enumerate() {
-        let run = run_prefix_and_is_locust_csv(name).0;
+    let joined: std::collections::HashSet<&str> =
+        paths.iter().filter_map(|path| path_of_run(path)).collect();
+    for (i, path) in paths.iter().enumerate() {
+        let run = run_prefix(path);
         let at = *known.entry(run).or_insert(groups.len());
         match groups.get_mut(at) {
-            Some(group) if has_csv.contains(run) => group.push(i),
+            Some(group) if joined.contains(run) => group.push(i),
             _ => groups.push(vec![i]),
         }
     }
@@ -58,7 +44,7 @@ pub fn group_files_by_run(names: &[&str]) -> Vec<Vec<usize>> {
 /// these, an archive can be assembled without reading its files.
 pub fn tar_header_and_padding(file: &str, size: u64) -> (Vec<u8>, usize) {
     let mut header = tar::Header::new_ustar();
-    let name = file.rsplit('/').next().unwrap_or(file);
+    let name = &file[run_prefix(file).rfind('/').map_or(0, |at| at + 1)..];
     // A tar header holds a name of at most 100 bytes.
     let cut = (0..=name.len()).find_map(|at| name.get(at..).filter(|end| end.len() <= 100));
     // This can fail only for a longer name.
@@ -69,30 +55,108 @@ pub fn tar_header_and_padding(file: &str, size: u64) -> (Vec<u8>, usize) {
     (header.as_bytes().to_vec(), (size.wrapping_neg() % 512) as usize)
 }
 
+/// Whether other files may have more of this file's run.
+pub(crate) fn is_part_of_run(file: &str, draft: &RunDraft) -> bool {
+    draft.source_info.tool == LOCUST_TOOL_NAME || path_of_run(file).is_some()
+}
+
+/// The draft of one of a run's files.
+pub(crate) struct RunPart {
+    pub file: String,
+    pub draft: RunDraft,
+}
+
 /// Runs whose remaining files may still follow.
 #[derive(Default)]
-pub(crate) struct PendingFileGroups(VecDeque<(String, Vec<(String, RunDraft)>)>);
+pub(crate) struct PendingFileGroups(VecDeque<(String, Vec<RunPart>)>);
 
-/// A run's name, and its draft or an error.
-pub(crate) type JoinedRun = (String, Result<RunDraft, ImportError>);
+pub(crate) struct JoinedRun {
+    /// The file that most of it comes from.
+    pub main_file: String,
+    /// The names of all files that were used.
+    pub files: String,
+    pub draft: Result<RunDraft, ImportError>,
+}
 
 impl PendingFileGroups {
     /// Adds a file. If too many runs are pending, joins and returns the oldest.
-    pub(crate) fn add_file(&mut self, file: &str, drafts: Vec<RunDraft>) -> Option<Vec<JoinedRun>> {
-        let run = run_prefix_and_is_locust_csv(file).0;
-        let parts = drafts.into_iter().map(|draft| (file.to_string(), draft));
-        let accepts_file =
-            |(name, known): &&mut (String, Vec<_>)| name == run && known.len() < MAX_FILES_PER_RUN;
+    pub(crate) fn add_file(&mut self, file: &str, draft: RunDraft) -> Option<JoinedRun> {
+        let run = run_prefix(file);
+        let part = RunPart { file: file.into(), draft };
+        // An archive may have a name twice.
+        let accepts_file = |(name, known): &&mut (String, Vec<RunPart>)| {
+            name == run && known.iter().all(|part| part.file != file)
+        };
         if let Some((_, known)) = self.0.iter_mut().find(accepts_file) {
-            known.extend(parts);
+            known.push(part);
             return None;
         }
-        self.0.push_back((run.to_string(), parts.collect()));
+        self.0.push_back((run.to_string(), vec![part]));
         if self.0.len() > MAX_PENDING_RUNS { self.join_oldest() } else { None }
     }
 
     /// Removes the oldest pending run and joins its files.
-    pub(crate) fn join_oldest(&mut self) -> Option<Vec<JoinedRun>> {
-        self.0.pop_front().map(|(run, parts)| locust_files::join_run_files(&run, parts))
+    pub(crate) fn join_oldest(&mut self) -> Option<JoinedRun> {
+        self.0.pop_front().map(|(run, parts)| join_parts(&run, parts))
     }
+}
+
+/// Locust writes its CSV files once per second, so the last requests may be missing there.
+fn has_all_requests(part: &RunDraft, fullest: &RunDraft) -> bool {
+    let all = fullest.request_count() as f64;
+    let seconds = fullest.duration_s.unwrap_or(1.0).max(1.0);
+    let tolerance =
+        if part.source_info.tool == LOCUST_TOOL_NAME { 2.0 / seconds + 0.05 } else { 0.0 };
+    part.request_count() as f64 >= all * (1.0 - tolerance)
+}
+
+/// The most detailed of the files that have all requests is the run. The other ones add what they
+/// can, and those with fewer requests are left out.
+fn join_parts(run: &str, parts: Vec<RunPart>) -> JoinedRun {
+    let file_count = parts.len();
+    let (failures, mut parts): (Vec<_>, Vec<_>) =
+        parts.into_iter().partition(|part| locust_files::has_only_failures(&part.draft));
+    parts.sort_by_key(|RunPart { draft, .. }| {
+        (
+            draft.source_info.carries,
+            locust_files::is_history(draft),
+            std::cmp::Reverse(draft.reported_summaries.len()),
+        )
+    });
+    let fullest = parts.iter().map(|part| &part.draft).max_by_key(|draft| draft.request_count());
+    let is_complete = Vec::from_iter(
+        parts
+            .iter()
+            .map(|part| fullest.is_some_and(|fullest| has_all_requests(&part.draft, fullest))),
+    );
+    let Some(main) = is_complete.iter().position(|is_complete| *is_complete) else {
+        let file = failures.into_iter().next().map(|part| part.file).unwrap_or_default();
+        return JoinedRun {
+            main_file: file.clone(),
+            files: file,
+            draft: Err(locust_files::missing_main_file_error()),
+        };
+    };
+    let RunPart { file: main_file, mut draft } = parts.remove(main);
+    let others_complete = is_complete.iter().enumerate().filter(|(index, _)| *index != main);
+    let mut files = vec![main_file.clone()];
+    for (other, (_, is_complete)) in parts.into_iter().zip(others_complete) {
+        if !is_complete {
+            draft.warn_of_loss(format!(
+                "“{}” was left out: it counts {} requests, and “{main_file}” {}.",
+                other.file,
+                other.draft.request_count(),
+                draft.request_count()
+            ));
+        } else if locust_files::try_merge(&mut draft, other.draft) {
+            files.push(other.file);
+        }
+    }
+    for other in failures {
+        files.extend(locust_files::try_merge(&mut draft, other.draft).then_some(other.file));
+    }
+    if file_count > 1 && draft.source_info.tool == LOCUST_TOOL_NAME {
+        draft.name = format!("{LOCUST_TOOL_NAME}: {}", file_stem(run));
+    }
+    JoinedRun { main_file, files: files.join(", "), draft: Ok(draft) }
 }

@@ -37,7 +37,7 @@ pub mod zip_export;
 
 pub use error::ImportError;
 pub use overrides::{ImportOverrides, ValueInterpretation};
-pub use unpack::MAX_ARCHIVE_FILES;
+pub use unpack::{MAX_RESULT_FILES, MAX_SCANNED_FILES};
 
 pub use open::{
     ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, import_file, import_file_with_overrides,

@@ -14,17 +14,17 @@ use crate::detection::{detect_importer, detect_importer_after_preamble};
 use crate::draft::RunDraft;
 use crate::encoding::Windows1252FallbackReader;
 use crate::error::ImportError;
-use crate::file_groups::{JoinedRun, PendingFileGroups};
+use crate::file_groups::{JoinedRun, PendingFileGroups, is_part_of_run};
 use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
 use crate::input::{ChunkReader, HEAD_BYTES, ImportInput, MAX_TEXT_BYTES, cancellation_error};
 use crate::json_extraction::{self, JsonLinesExtractingReader};
 use crate::log_cleanup::LogDecoration;
 use crate::overrides::{ImportOverrides, ValueInterpretation};
-use crate::tools::locust_files;
-use crate::unpack::{ReadSeek, unpack};
+use crate::unpack::{MAX_RESULT_FILES, ReadSeek, unpack};
 use crate::unsupported_formats::unsupported_format_error;
 
-/// Maximum number of items from one file, or from all files of an archive together.
+/// Maximum number of items from one file, or from all files of an archive together. Unrelated
+/// files don't count.
 pub const MAX_IMPORTED_ITEMS: usize = 4_000;
 /// The search for results in a text stops after this many other JSON documents.
 const MAX_UNRECOGNIZED_DOCUMENTS: usize = 1_000;
@@ -70,17 +70,27 @@ pub fn import_file_with_overrides(
 ) {
     let reader = ProgressReader { inner: file, position: 0, reported: 0, on_progress };
     let item_count = Cell::new(0);
+    let mut result_files = 0;
     let mut pending = PendingFileGroups::default();
     let mut emit = |name: &str, item: Result<ImportedItem, ImportError>| {
-        item_count.set(item_count.get() + 1);
+        item_count.set(
+            item_count.get() + usize::from(!item.as_ref().is_err_and(ImportError::is_unrelated)),
+        );
         on_entry(ImportEntry { name: name.to_string(), item });
     };
     unpack(name, reader, &mut |name, text| {
         let mut emit_item = |item| emit(name, item);
         let items = text.and_then(|text| parse_file_content(overrides, name, text));
+        result_files += usize::from(items.is_ok());
         match items {
-            Ok(ParsedFileContent::PartialRun(drafts)) => {
-                emit_joined_runs(pending.add_file(name, drafts).unwrap_or_default(), &mut emit);
+            _ if result_files > MAX_RESULT_FILES => {
+                emit_item(Err(ImportError::too_many_results()));
+                return false;
+            }
+            Ok(ParsedFileContent::PartialRun(draft)) => {
+                if let Some(joined) = pending.add_file(name, *draft) {
+                    emit_joined_run(joined, &mut emit);
+                }
             }
             Ok(ParsedFileContent::Items(mut items)) => {
                 let more = items.len() > MAX_RUNS_PER_FILE;
@@ -110,18 +120,15 @@ pub fn import_file_with_overrides(
         true
     });
     while let Some(joined) = pending.join_oldest() {
-        emit_joined_runs(joined, &mut emit);
+        emit_joined_run(joined, &mut emit);
     }
 }
 
-/// Emits the runs that were joined from several files.
-fn emit_joined_runs(
-    joined: Vec<JoinedRun>,
+fn emit_joined_run(
+    JoinedRun { main_file, files, draft }: JoinedRun,
     emit: &mut impl FnMut(&str, Result<ImportedItem, ImportError>),
 ) {
-    for (name, draft) in joined {
-        emit(&name, draft.and_then(draft_converter(&name)));
-    }
+    emit(&main_file, draft.and_then(draft_converter(&files)));
 }
 
 /// Returns a function that converts a draft from the file `name` to a run.
@@ -133,7 +140,7 @@ fn draft_converter(name: &str) -> impl Fn(RunDraft) -> Result<ImportedItem, Impo
 enum ParsedFileContent {
     Items(Vec<Result<ImportedItem, ImportError>>),
     /// A part of a run, of which other files may have the rest.
-    PartialRun(Vec<RunDraft>),
+    PartialRun(Box<RunDraft>),
 }
 
 /// Detects the format of one unpacked file and parses it.
@@ -145,10 +152,7 @@ fn parse_file_content(
     let (text, saw_non_utf8) = Windows1252FallbackReader::wrap_with_non_utf8_flag(text);
     let mut input = ImportInput::new(name, text)?.with_overrides(overrides);
     if input.head().is_empty() {
-        return Err(ImportError::UnknownFormat {
-            reason: "it is empty".into(),
-            advice: String::new(),
-        });
+        return Err(ImportError::empty_file());
     }
     if let Some(kind) = FwitFileKind::from_written_keys(input.head()) {
         let json = source::to_plain_json(&input.read_remaining_bytes()?).map_err(|error| {
@@ -242,7 +246,7 @@ fn parse_file_content(
             .alternatives
             .extend(ambiguous_separator.into_iter().flat_map(ValueInterpretation::alternatives));
     }
-    Ok(drafts_to_content(importer, name, drafts))
+    Ok(drafts_to_content(name, drafts))
 }
 
 /// If an unrecognized text is meant to be JSON, its syntax error is the likely reason.
@@ -251,7 +255,8 @@ fn prefer_json_syntax_error(unknown_format_error: ImportError, text: &[u8]) -> I
     let mut lines = text.trim_ascii_start().split(|byte| *byte == b'\n');
     let has_json_comment =
         lines.next().is_some_and(|l| l.starts_with(b"//") || l.starts_with(b"/*"))
-            && lines.any(starts_with_json_object);
+            && lines.any(starts_with_json_object)
+            && lines.next().is_some_and(|l| l.trim_ascii_start().starts_with(b"\""));
     if !matches!(unknown_format_error, ImportError::UnknownFormat { .. })
         || !(is_json || has_json_comment)
     {
@@ -284,12 +289,15 @@ fn run_importer(
     Ok(drafts)
 }
 
-fn drafts_to_content(importer: &Importer, name: &str, drafts: Vec<RunDraft>) -> ParsedFileContent {
-    if importer.tool == locust_files::LOCUST_TOOL_NAME {
-        ParsedFileContent::PartialRun(drafts)
-    } else {
-        ParsedFileContent::Items(drafts.into_iter().map(draft_converter(name)).collect())
-    }
+fn drafts_to_content(name: &str, drafts: Vec<RunDraft>) -> ParsedFileContent {
+    let drafts = match <[RunDraft; 1]>::try_from(drafts) {
+        Ok([draft]) if is_part_of_run(name, &draft) => {
+            return ParsedFileContent::PartialRun(Box::new(draft));
+        }
+        Ok(only) => only.into(),
+        Err(drafts) => drafts,
+    };
+    ParsedFileContent::Items(drafts.into_iter().map(draft_converter(name)).collect())
 }
 
 /// Parses results that are surrounded by other text, or several results in one file. Returns
@@ -305,7 +313,7 @@ fn parse_embedded_json_results(
         ChunkReader::new(JsonLinesExtractingReader::new(input.into_reader())),
     )?;
     let (mut all, mut first_error) = (Vec::new(), None);
-    let (mut found, mut others) = (None, 0);
+    let mut others = 0;
     while let Some(line) = input.next_line()? {
         let Some(importer) = detect_importer(line.as_bytes()) else {
             others += 1;
@@ -330,15 +338,19 @@ fn parse_embedded_json_results(
             Err(ImportError::Cancelled) => return Err(ImportError::Cancelled),
             Err(error) => first_error = first_error.or(Some(error)),
         }
-        found = Some(importer);
         if is_lines || all.len() > MAX_RUNS_PER_FILE {
             break;
         }
     }
-    match found {
-        Some(importer) if !all.is_empty() => Ok(drafts_to_content(importer, name, all)),
-        _ => Err(first_error.unwrap_or(unknown_format_error)),
+    if all.is_empty() {
+        return Err(first_error.unwrap_or(unknown_format_error));
     }
+    if let Some(error) = first_error {
+        all.iter_mut().for_each(|draft| {
+            draft.warn_of_loss(format!("Another result in it was left out. {error}"));
+        });
+    }
+    Ok(drafts_to_content(name, all))
 }
 
 fn is_fwit_html_report(head: &[u8]) -> bool {
@@ -502,9 +514,9 @@ mod tests {
     /// The number of items from an archive is limited, and an error says so.
     #[test]
     fn limits_items_per_archive() {
-        let log = "### Run\n```\nStress test started! Duration: 1s, Entities: 1\n```\n".repeat(30);
+        let log = "SET: 100.00 requests per second, p50=0.1 msec\n".repeat(150);
         let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
-        for i in 0..1_900 {
+        for i in 0..80 {
             let options = zip::write::SimpleFileOptions::default();
             zip.start_file(format!("{i}.txt"), options).unwrap();
             zip.write_all(if i % 2 == 0 { log.as_bytes() } else { b"no result" }).unwrap();
@@ -512,7 +524,8 @@ mod tests {
         let bytes = Cursor::new(zip.finish().unwrap().into_inner());
         let mut items = Vec::new();
         import_file("a.zip", bytes, &mut |_| true, &mut |found| items.push(found.item));
-        assert!((1_900..=MAX_IMPORTED_ITEMS).contains(&items.len()), "{}", items.len());
+        items.retain(|item| !item.as_ref().is_err_and(ImportError::is_unrelated));
+        assert!((3_700..=MAX_IMPORTED_ITEMS).contains(&items.len()), "{}", items.len());
         let last = items.pop().unwrap();
         assert!(last.is_err(), "{last:?}");
     }

@@ -15,7 +15,9 @@ use crate::input::convert_io_error;
 pub trait ReadSeek: Read + Seek {}
 impl<T: Read + Seek> ReadSeek for T {}
 
-pub const MAX_ARCHIVE_FILES: usize = 2_000;
+/// The files of a folder or an archive: those with results, and all.
+pub const MAX_RESULT_FILES: usize = 2_000;
+pub const MAX_SCANNED_FILES: usize = 100_000;
 /// Maximum unpacked size of one file.
 const MAX_UNPACKED_BYTES: u64 = 16 * 1024 * 1024 * 1024;
 
@@ -73,9 +75,9 @@ fn unpack_zip(name: &str, reader: impl ReadSeek, on_entry: &mut EntryCallback<'_
         on_entry(name, Err(ImportError::Unsupported(reason.into())));
         return;
     }
-    if archive.len() > MAX_ARCHIVE_FILES {
+    if archive.len() > MAX_SCANNED_FILES {
         let reason =
-            format!("the archive has {} files, more than {MAX_ARCHIVE_FILES}", archive.len());
+            format!("the archive has {} files, more than {MAX_SCANNED_FILES}", archive.len());
         on_entry(name, Err(ImportError::TooLarge(reason)));
         return;
     }
@@ -119,8 +121,8 @@ fn unpack_tar(name: &str, reader: impl Read, depth: u32, on_entry: &mut EntryCal
     };
     for (i, entry) in entries.enumerate() {
         let entry = match entry {
-            _ if i >= MAX_ARCHIVE_FILES => {
-                let reason = format!("the archive has more than {MAX_ARCHIVE_FILES} files");
+            _ if i >= MAX_SCANNED_FILES => {
+                let reason = format!("the archive has more than {MAX_SCANNED_FILES} files");
                 return on_entry(name, Err(ImportError::TooLarge(reason)));
             }
             Ok(entry) => entry,
@@ -219,7 +221,7 @@ fn unpack_stream(
             }
             if let Some(kind) = non_result_file_kind(other) {
                 let reason = format!("This is {kind}: open the file that the load tester wrote.");
-                return on_entry(name, Err(ImportError::Unsupported(reason)));
+                return on_entry(name, Err(ImportError::Unrelated(reason)));
             }
             let mut block = [0; 512];
             let read = match read_up_to(&mut reader, &mut block) {

@@ -80,6 +80,7 @@ const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
         &["Summary:", "Total:", "Slowest:"],
         "This is a part of what hey or oha prints. Copy all of it.",
     ),
+    (&["Latency ", "Requests/sec:"], "This is a part of what wrk prints. Copy all of it."),
     (
         &["Scenarios launched:", "Requests completed:", "Response time (msec):"],
         "This is what Artillery 1 prints. fwit reads reports of Artillery 2: run it with --output \
@@ -162,13 +163,25 @@ const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
     (&["<html"], "This is a web page. Open the file of results that it was made of."),
 ];
 
+/// The starts of the advice for files that usually lie next to results.
+const UNRELATED_KINDS: [&str; 6] = [
+    "This is a report of",
+    "This is a web page",
+    "This is a plan of",
+    "These are assertions",
+    K6_SCRIPT_ADVICE,
+    FWIT_EXPORT_ADVICE,
+];
+
 /// The error for a file that no importer reads.
 pub fn unsupported_format_error(head: &[u8]) -> ImportError {
     let text = String::from_utf8_lossy(head);
     let lower = text.to_lowercase();
     let has = |parts: &[&str]| parts.iter().all(|part| lower.contains(&part.to_lowercase()));
     if let Some((_, advice)) = ADVICE_BY_SIGNATURE.iter().find(|(parts, _)| has(parts)) {
-        return ImportError::Unsupported((*advice).into());
+        let is_unrelated = UNRELATED_KINDS.iter().any(|start| advice.starts_with(start));
+        let error = if is_unrelated { ImportError::Unrelated } else { ImportError::Unsupported };
+        return error((*advice).into());
     }
     // A time in ns since 1970, as a spreadsheet saves it.
     if text.split([',', ';', '\t']).next().is_some_and(|cell| cell.trim().ends_with("E+18")) {

@@ -11,7 +11,7 @@ use std::rc::Rc;
 use zip::write::{SimpleFileOptions, StreamWriter, ZipWriter};
 
 use crate::error::truncate_to_line;
-use crate::unpack::MAX_ARCHIVE_FILES;
+use crate::unpack::MAX_RESULT_FILES;
 
 /// Maximum length of an entry's name without its extension.
 const MAX_NAME_CHARS: usize = 150;
@@ -22,7 +22,7 @@ const COMPRESSION_LEVEL: i64 = 3;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ZipExportError {
     /// More files than [`crate::import_file`] accepts in an archive.
-    #[error("An archive can contain up to {MAX_ARCHIVE_FILES} files: export fewer at once.")]
+    #[error("An archive can contain up to {MAX_RESULT_FILES} files: export fewer at once.")]
     TooManyFiles,
     /// The archive grew too large, or a file could not be packed.
     #[error("The archive can't be made: {0}.")]
@@ -63,7 +63,7 @@ impl ZipPacker {
         name: &str,
         text: &[u8],
     ) -> Result<Vec<u8>, ZipExportError> {
-        if self.names.len() >= MAX_ARCHIVE_FILES {
+        if self.names.len() >= MAX_RESULT_FILES {
             return Err(ZipExportError::TooManyFiles);
         }
         let name = self.reserve_unique_name(name);
@@ -183,7 +183,7 @@ mod tests {
     #[test]
     fn rejects_too_many_files() {
         let mut packer = ZipPacker::new();
-        for n in 0..MAX_ARCHIVE_FILES {
+        for n in 0..MAX_RESULT_FILES {
             packer.add_file_and_take_output(&format!("{n}.json"), b"{}").unwrap();
         }
         assert_eq!(

@@ -1,4 +1,4 @@
-//! Tests importing several files of one Locust run together.
+//! Tests importing the files of one run together.
 
 use std::io::{Cursor, Write as _};
 use std::path::{Path, PathBuf};
@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use fwit_import::file_groups::group_files_by_run;
 use fwit_import::{ImportEntry, ImportError, ImportedItem, import_file};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::import_source::UNREAD_DATA;
 
 use crate::common;
 
@@ -97,7 +98,7 @@ fn rejects_failures_alone_and_keeps_other_runs_separate() {
         let Err(ImportError::Unsupported(reason)) = &file.item else { panic!("{file:?}") };
         assert!(reason.contains("_stats.csv"), "{reason}");
     }
-    assert_eq!(found.len(), 2);
+    assert_eq!(found.len(), 1);
     let names = ["b.json", "x/a.json", "a_stats.csv", "c.csv", "x/a_failures.csv", "b.json"];
     assert_eq!(group_files_by_run(&names), [vec![0], vec![1, 4], vec![2], vec![3], vec![5]]);
 }
@@ -135,4 +136,35 @@ fn damaged_files_of_a_run_are_errors_or_valid_runs() {
         }
     }
     assert!(runs > 0);
+}
+
+#[test]
+fn a_file_with_fewer_requests_is_left_out_of_its_run() {
+    let read = |file: &str| std::fs::read_to_string(fixture_dir().join(file)).unwrap();
+    let history = read("run_stats_history.csv");
+    let lines = Vec::from_iter(history.split_inclusive('\n'));
+    let mut found = import_as_zip(vec![
+        ("run_stats.csv".into(), read("run_stats.csv").into_bytes()),
+        ("run_stats_history.csv".into(), lines[..lines.len() / 2].concat().into_bytes()),
+    ]);
+    let run = common::expect_run(found.remove(0));
+    assert_eq!((found.len(), run.totals), (0, import_as_single_run(&["run_stats.csv"]).totals));
+    assert!(run.environment[UNREAD_DATA].starts_with("“run_stats_history.csv” was left out"));
+}
+
+#[test]
+fn a_gatling_report_is_one_run_and_its_assets_do_not_count() {
+    let read = |file| std::fs::read(fixture_dir().join("../fixtures/gatling").join(file)).unwrap();
+    let mut files =
+        Vec::from_iter((0..4_100).map(|n| (format!("a/style/{n}.css"), b"/* a */\n{\n}".to_vec())));
+    for report in ["a", "b"] {
+        files.push((format!("{report}/js/global_stats.json"), read("global_stats.json")));
+        files.push((format!("{report}/js/stats.json"), read("stats.json")));
+    }
+    let mut found = import_as_zip(files);
+    found.retain(|entry| !entry.item.as_ref().is_err_and(ImportError::is_unrelated));
+    assert_eq!(
+        Vec::from_iter(found.iter().map(|entry| &entry.name)),
+        ["a/js/stats.json", "b/js/stats.json"]
+    );
 }

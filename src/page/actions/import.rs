@@ -4,8 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use fwit_analysis::experiment::read_experiment;
-use fwit_analysis::grouping::entry_path;
-use fwit_analysis::grouping::source_path;
+use fwit_analysis::grouping::{GroupingChoice, entry_path, source_path};
+use fwit_import::error::{describe_errors, describe_skipped_files};
+use fwit_import::{ImportError, MAX_RESULT_FILES, MAX_SCANNED_FILES};
 use fwit_page_forms::target::has_requests;
 use fwit_plan::text_encoding::decode_text_file;
 use fwit_view_model::library::groups::{add_group, group_by_folder};
@@ -14,8 +15,9 @@ use leptos::prelude::*;
 use super::{MAX_ID_ATTEMPTS, PageActions};
 use crate::browser::document;
 use crate::browser::fetch::fetch_blob;
-use crate::browser::files::{InputFile, MAX_FOLDER_FILES};
+use crate::browser::files::InputFile;
 use crate::browser::run_store::RunStoreError;
+use crate::page::compare::group_runs;
 use crate::page::state::ImportItemResult;
 use crate::page::state::remember_file_path;
 use crate::page::state::{
@@ -29,14 +31,9 @@ use fwit_run_file::relabel::{
 use fwit_view_model::comparison::compared_runs::{MAX_COMPARED_RUNS, RunSource};
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::edit::LibraryEdit;
-use fwit_view_model::number_format::format_count_with_noun;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_worker_protocol::{OpenedItem, OpenedRun};
 
-/// Begins the error of a file that no importer recognizes.
-const UNKNOWN_FORMAT: &str = "fwit does not know this kind of file";
-/// Maximum number of files whose errors are shown individually.
-const MAX_ERRORS_SHOWN: usize = 5;
 /// A larger file is not read as a HAR file or an OpenAPI document.
 const MAX_REQUESTS_FILE_BYTES: u64 = 300_000_000;
 /// Begins the name of the folder in an exported library.
@@ -78,9 +75,9 @@ impl PageActions {
     /// Imports files that the user picked, dropped or pasted. Runs are added to the library, and a
     /// plan or requests fill the form. An unreadable file shows an error and does not stop the others.
     pub fn import_and_show(self, files: Vec<InputFile>) {
-        if files.len() >= MAX_FOLDER_FILES {
+        if files.len() >= MAX_SCANNED_FILES {
             self.notices.show_error(format!(
-                "Of these files only the first {MAX_FOLDER_FILES} are opened."
+                "Of these files only the first {MAX_SCANNED_FILES} are opened."
             ));
         }
         leptos::task::spawn_local(async move {
@@ -99,6 +96,7 @@ impl PageActions {
                 });
             }
             let Some(route) = self.report_import_outcome(opened) else { return };
+            let route = self.with_baseline_first(route).await;
             let state = match files.as_slice() {
                 [file] => fwit_export::view_state_of_report(&file.read_beginning().await),
                 _ => None,
@@ -140,6 +138,23 @@ impl PageActions {
                 navigate_to(&route);
             }
         });
+    }
+
+    /// Dropped files have no order of their own, so their names may choose the baseline.
+    async fn with_baseline_first(self, route: Route) -> Route {
+        let ids = run_ids_of(&route);
+        if !(2..=MAX_COMPARED_RUNS).contains(&ids.len()) {
+            return route;
+        }
+        let mut runs = Vec::new();
+        for id in &ids {
+            let Ok(run) = self.library.open_run(id).await else { return route };
+            runs.push(run);
+        }
+        let order = group_runs(&runs, &GroupingChoice::default()).order_by_names();
+        order.map_or(route, |order| {
+            Route::Compare(Vec::from_iter(order.iter().map(|run| ids[*run].clone())).into())
+        })
     }
 
     fn start_time_of(self, route: &Route) -> Option<String> {
@@ -256,9 +271,14 @@ impl PageActions {
         let picked = files.clone();
         let mut ambiguous: BTreeMap<usize, Vec<String>> = BTreeMap::new();
         let mut titles = titles.to_vec();
+        let mut result_files = BTreeSet::new();
         let cancelled = self
             .imports
             .read_files_and_report_cancellation(files, import_options, async |ImportItemResult { file_index, name, item }| {
+                if item.is_ok() && result_files.insert(file_index) && result_files.len() > MAX_RESULT_FILES {
+                    opened.errors.insert(0, (name, ImportError::too_many_results().to_string()));
+                    return self.imports.cancel();
+                }
                 let item = match item {
                     Ok(OpenedItem::Run(run)) => {
                         let mut run = *run;
@@ -333,21 +353,14 @@ impl PageActions {
                 .show_success("The opening was cancelled. What was opened until then is in Runs.");
         }
         // A folder may hold unrelated files.
-        let (unknown, errors): (Vec<_>, Vec<_>) = errors
-            .into_iter()
-            .partition(|(_, error)| routes.len() > 1 && error.starts_with(UNKNOWN_FORMAT));
-        if let Some((name, _)) = unknown.first() {
-            let count = format_count_with_noun(unknown.len() as u64, "file");
-            self.notices
-                .show_success(format!("Skipped {count} without results, such as “{name}”."));
-        }
-        for (name, error) in errors.iter().take(MAX_ERRORS_SHOWN) {
-            self.notices.show_error(format!("“{name}” was not opened. {error}"));
-        }
-        if errors.len() > MAX_ERRORS_SHOWN {
-            let more = errors.len() - MAX_ERRORS_SHOWN;
-            self.notices.show_error(format!("{more} more files were not opened."));
-        }
+        let (unrelated, errors) = match routes.len() {
+            0 | 1 if errors.len() < 2 || routes.is_empty() => {
+                (None, describe_errors(errors.iter()))
+            }
+            _ => describe_skipped_files(&errors),
+        };
+        unrelated.into_iter().for_each(|line| self.notices.show_success(line));
+        errors.into_iter().for_each(|line| self.notices.show_error(line));
         let mut seen = BTreeSet::new();
         let mut distinct: Vec<Route> =
             routes.into_iter().filter(|route| seen.insert(route.to_string())).collect();

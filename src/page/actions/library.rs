@@ -6,7 +6,7 @@ use super::PageActions;
 use crate::browser::document;
 use crate::browser::download::ChunkedDownload;
 use crate::browser::environment::now_rfc3339;
-use fwit_import::MAX_ARCHIVE_FILES;
+use fwit_import::MAX_RESULT_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
 use fwit_run_file::labels::UserLabels;
 use fwit_view_model::library::edit::LibraryEdit;
@@ -69,7 +69,7 @@ impl PageActions {
         if cards.is_empty() || progress.get_untracked().is_some() {
             return;
         }
-        if cards.len() > MAX_ARCHIVE_FILES {
+        if cards.len() > MAX_RESULT_FILES {
             return notices.show_error(ZipExportError::TooManyFiles.to_string());
         }
         progress.set(Some([0, cards.len()]));

@@ -129,7 +129,7 @@ pub(super) fn ComparisonBody(
         untrack(|| {
             fwit_export::render_groups_csv(&GroupTable::new(
                 &grouping.read(),
-                &run_views(&filtered.runs.read()),
+                &grouping.read().select(&run_views(&filtered.runs.read())),
                 measure.get(),
                 filters.percentile.get(),
                 None,

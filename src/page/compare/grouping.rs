@@ -83,8 +83,18 @@ pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
         (grouping.repeats.clone().unwrap_or_default(), options.collect())
     };
     let repeats = menu("Repeats", grouping, repeats_options, |choice, repeats| {
-        *choice = GroupingChoice { repeats, ..GroupingChoice::default() };
+        *choice = GroupingChoice {
+            repeats,
+            pattern: choice.pattern.clone(),
+            ..GroupingChoice::default()
+        };
     });
+    let route = expect_context::<CurrentRoute>();
+    let set_pattern = move |pattern| {
+        let mut runs = untrack(|| route.compared_runs());
+        runs.grouping = GroupingChoice { pattern, ..GroupingChoice::default() };
+        route.replace_compared_runs(runs);
+    };
     let label = move || {
         grouping.with(|grouping| match &grouping.across {
             _ if grouping.is_by_single_run => "By run".into(),
@@ -94,7 +104,18 @@ pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
     view! {
         <Popover class="grouping" summary=view! { <span>{label}</span> }.into_any()>
             {by} {across} {baseline} {repeats}
-            <p class="hint">{move || grouping.read().problem.clone()}</p>
+            <label class="pattern">
+                <span>"Pattern"</span>
+                <input
+                    id="group-pattern"
+                    spellcheck="false"
+                    autocapitalize="off"
+                    placeholder="{stack}-{users}/run-{repeat}/*"
+                    prop:value=move || route.compared_runs().grouping.pattern
+                    on:change:target=move |event| set_pattern(event.target().value())
+                />
+            </label>
+            <p class="hint" role="status">{move || grouping.read().problem.clone()}</p>
         </Popover>
     }
     .into_any()
@@ -114,7 +135,8 @@ pub(super) fn open_row(
             .parse::<usize>()
             .ok()?,
     )?;
-    let mut runs = compared.with_only(&row.runs.concat());
+    let mut runs = compared
+        .with_only(&Vec::from_iter(row.runs.iter().flatten().map(|run| grouping.selected[*run])));
     let present = Vec::from_iter(
         fwit_view_model::comparison::compared_runs::RunStyle::for_names(&grouping.names)
             .into_iter()
@@ -127,6 +149,7 @@ pub(super) fn open_row(
     } else if !row.runs[0].is_empty() {
         runs.grouping.baseline.clone_from(&compared.grouping.baseline);
         runs.grouping.repeats.clone_from(&compared.grouping.repeats);
+        runs.grouping.pattern.clone_from(&compared.grouping.pattern);
     }
     runs.grouping.row.clone_from(&row.label);
     let route = match runs.runs() {

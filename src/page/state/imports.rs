@@ -37,9 +37,9 @@ pub struct ImportItemResult {
     pub item: Result<OpenedItem, String>,
 }
 
-/// Larger than the maximum number of items in a file (`fwit_import::MAX_IMPORTED_ITEMS`), so that
-/// no message is dropped.
-const CHANNEL_CAPACITY: usize = fwit_import::MAX_IMPORTED_ITEMS + 100;
+/// Larger than the number of items and unrelated files in an archive, so that no message is dropped.
+const CHANNEL_CAPACITY: usize =
+    fwit_import::MAX_IMPORTED_ITEMS + fwit_import::MAX_SCANNED_FILES + 100;
 
 /// The workers take turns, so that one reads the next file while the page saves a run.
 const WORKER_COUNT: usize = 2;
@@ -145,7 +145,7 @@ impl ImportQueue {
         for (file_index, file) in files.iter().enumerate().take_while(|_| !is_cancelled()) {
             let result = |item| ImportItemResult { file_index, name: file.name.clone(), item };
             if file.size == 0 {
-                on_item(result(Err("It is empty.".into()))).await;
+                on_item(result(Err(fwit_import::ImportError::empty_file().to_string()))).await;
                 continue;
             }
             self.progress.set(Some(FileImportProgress {

@@ -258,6 +258,47 @@ fn large_import_keeps_page_responsive_and_can_be_cancelled() {
 }
 
 #[test]
+fn a_dropped_folder_gets_its_baseline_and_follows_a_pattern() {
+    let (page, folder) = (PageServer::serve().unwrap(), tempfile::TempDir::new().unwrap());
+    let output = std::fs::read_to_string(fixture_path("../benchmarks/pgbench-count.txt")).unwrap();
+    let files = [
+        "pair/after",
+        "pair/before",
+        "days/a-mon",
+        "days/a-fri",
+        "days/b-mon",
+        "days/b-tue",
+        "days/all",
+    ];
+    for (index, file) in files.iter().enumerate() {
+        let path = folder.path().join(format!("{file}.txt"));
+        std::fs::create_dir_all(path.parent().unwrap()).unwrap();
+        std::fs::write(path, output.replace("tps = 7969", &format!("tps = 70{index}0"))).unwrap();
+    }
+    let browser = Browser::from_pool().unwrap();
+    let wait_for_text = |selector: &str, text: &str| {
+        let script =
+            format!("document.querySelector('{selector}')?.textContent.includes('{text}')");
+        browser.wait_for(&script, WAIT_TIMEOUT).unwrap();
+    };
+    browser.open(&page.url("#/runs")).unwrap();
+    browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
+    drag_and_drop_files(&browser, &[&folder.path().join("pair")]);
+    wait_for_text(".edit-runs .sides li", "before");
+    drag_and_drop_files(&browser, &[&folder.path().join("days")]);
+    wait_for_text(".edit-runs", "b-tue");
+    let script = "const field = document.getElementById('group-pattern');
+        field.value = '{build}-{repeat}';
+        field.dispatchEvent(new Event('change', { bubbles: true }));";
+    browser.eval(script, &[]).unwrap();
+    wait_for_text(".context", "by build, 2 repeats each");
+    // The address has the pattern.
+    let hash = browser.eval("return location.hash;", &[]).unwrap();
+    browser.open(&page.url(&format!("?again{}", hash.as_str().unwrap()))).unwrap();
+    wait_for_text(".caveats", "1 run that the pattern does not match");
+}
+
+#[test]
 fn pasting_two_terminal_outputs_compares_their_groups() {
     let page = PageServer::serve().unwrap();
     let browser = Browser::from_pool().unwrap();

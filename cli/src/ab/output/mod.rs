@@ -171,7 +171,10 @@ impl BenchmarkOutputParser {
                 self.add_directed_lines(&stream.other_lines, &mut output);
             }
         }
-        streams.iter().for_each(|stream| self.add_directed_lines(&stream.details, &mut output));
+        for stream in &streams {
+            self.add_directed_lines(&stream.details, &mut output);
+            output.warnings.extend_from_slice(&stream.losses);
+        }
         ensure!(
             !output.values.is_empty(),
             "it printed no time or rate. Print lines such as `p99: 4.2 ms`, or use --number"
@@ -255,6 +258,9 @@ fn classify_stream(bytes: &[u8], text: &str) -> Result<ClassifiedOutput> {
         if source.is_none_or(|source| source.form != "output" || source.tool == "wrk") {
             output.tools.retain(|known| source.is_none_or(|source| source.tool != known.tool));
             output.tools.insert(0, metrics_from_run(&run.view));
+            output
+                .losses
+                .extend(run.unread_data().filter(|loss| !output.losses.contains(loss)).cloned());
             // The lines of JSON, CSV and XML belong to the imported file.
             output.other_lines.retain(|line| {
                 source.is_some_and(|source| source.tool == "wrk")

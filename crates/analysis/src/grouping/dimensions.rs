@@ -1,7 +1,7 @@
 //! Finds the dimensions of runs: the tags, folders, names and settings in which they differ.
 
 use crate::run::compare::{PlanDifference, diff_run_plans};
-use crate::run::view::{RunFile, RunView};
+use crate::run::view::RunView;
 use crate::sweep::short_name_of_path;
 use fwit_run_file::import_source::file_stem;
 use serde::Serialize;
@@ -11,6 +11,8 @@ use super::names::{
     independent_parts, level_count, levels_of, remove_job_numbers, remove_repeat_numbers,
     split_quantity, without_timestamps_and_seeds,
 };
+use super::paths::{RunPath, folder_columns};
+use super::pattern::{PathMatch, REPEAT_NAME};
 use super::settings::load_generator_name;
 use super::settings::{DifferingSetting, IMPORTED_SETTINGS, is_generated_field};
 use fwit_run_file::count_format::format_count_with_noun;
@@ -19,9 +21,14 @@ const MISSING: &str = "–";
 /// Bounds the work for a hostile name.
 const MAX_ANALYSED_CHARS: usize = 300;
 
+/// Settings that decide what a request does.
+const WORK_SETTINGS: [&str; 7] =
+    ["test", "path", "payload", "scale", "query mode", "value_bytes", "mix"];
+
 /// In the order in which they are preferred for comparing and naming.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum DimensionKind {
+    /// A tag, or a name of the user's pattern.
     Tag,
     Folder,
     Name,
@@ -41,6 +48,12 @@ pub struct Dimension {
     pub phrases: Vec<String>,
     #[serde(skip)]
     pub numbers: Option<Vec<f64>>,
+    /// Its name by position, such as `folder2`, if it is named after its key.
+    #[serde(skip)]
+    replaced_name: Option<String>,
+    /// The names of the dimensions that only restate it.
+    #[serde(skip)]
+    aliases: Vec<String>,
     #[serde(skip)]
     pub(super) kind: DimensionKind,
     #[serde(skip)]
@@ -62,12 +75,7 @@ impl Dimension {
         });
         let phrase = |value: &String| match value.as_str() {
             MISSING => format!("no {name}"),
-            _ if kind == DimensionKind::Tag
-                && (value.parse::<f64>().is_ok()
-                    || ["on", "off", "true", "false", "yes", "no"].contains(&value.as_str())) =>
-            {
-                format!("{name} {value}")
-            }
+            _ if kind == DimensionKind::Tag => phrase_with_key(name, value),
             _ => value.clone(),
         };
         Dimension {
@@ -75,6 +83,8 @@ impl Dimension {
             phrases: values.iter().map(phrase).collect(),
             numbers: quantities.map(|all| all.into_iter().map(|(_, number)| number).collect()),
             coupled: Vec::new(),
+            replaced_name: None,
+            aliases: Vec::new(),
             kind,
             levels,
             values,
@@ -95,6 +105,22 @@ impl Dimension {
         [self].into_iter().chain(&self.coupled)
     }
 
+    pub(super) fn is_called(&self, name: &str) -> bool {
+        let mut names = self.members().flat_map(|member| {
+            member.aliases.iter().chain(&member.replaced_name).chain([&member.name])
+        });
+        names.any(|known| known.eq_ignore_ascii_case(name))
+    }
+
+    /// Whether its values send other requests, or another load.
+    pub(super) fn changes_work(&self) -> bool {
+        self.members().any(|member| {
+            let setting = member.name.split('.').next().unwrap_or_default();
+            member.kind == DimensionKind::Load
+                || member.kind == DimensionKind::Setting && WORK_SETTINGS.contains(&setting)
+        })
+    }
+
     /// Whether it changes no setting.
     pub(super) fn is_label(&self) -> bool {
         self.members().all(|member| member.kind <= DimensionKind::Name)
@@ -112,18 +138,18 @@ impl Dimension {
     fn restates(&self, other: &Dimension) -> bool {
         let spells = |(name, value): (&String, &String)| {
             name == value
-                || name.contains('=')
+                || name.contains('=') && !["url", "path", "tool"].contains(&other.name.as_str())
                 || other.name == "sticky" && name.contains("sticky")
                 || split_quantity(name).is_some_and(|(_, number)| value.parse() == Ok(number))
         };
-        matches!(self.kind, DimensionKind::Name | DimensionKind::Folder)
-            && self.values.iter().zip(&other.values).all(spells)
+        self.kind <= DimensionKind::Name && self.values.iter().zip(&other.values).all(spells)
     }
 
     fn couple_with(&mut self, mut other: Dimension) {
         if self.members().any(|member| {
             other.restates(member) || (&*member.name, &*other.name) == ("sticky", "send_to_leader")
         }) {
+            self.aliases.extend(other.replaced_name.into_iter().chain([other.name]));
             return;
         }
         let rank = |dimension: &Dimension| {
@@ -142,27 +168,6 @@ impl Dimension {
     }
 }
 
-/// The path that says most about a run that was found in the file `opened`, which may be empty.
-pub fn source_path<'a>(file: &'a RunFile, opened: &'a str) -> &'a str {
-    let stated =
-        file.opened_from.as_deref().or(file.source.as_ref().map(|source| source.file.as_str()));
-    stated.filter(|_| opened.is_empty() || opened.ends_with(".html")).unwrap_or(opened)
-}
-
-/// The path of an item that was imported from the file `opened`. An archive counts as a folder.
-pub fn entry_path(opened: &str, entry: &str) -> String {
-    match [".zip", ".tar", ".tgz", ".tar.gz", ".tar.zst"]
-        .iter()
-        .find_map(|extension| opened.strip_suffix(extension))
-    {
-        Some(archive) => format!("{archive}/{entry}"),
-        None => {
-            opened.trim_end_matches(|c| c != '/' && c != '\\').to_string()
-                + entry.rsplit(['/', '\\']).next().unwrap_or(entry)
-        }
-    }
-}
-
 /// The level of each run in all these dimensions together.
 pub(super) fn joint_levels<'a>(
     dimensions: impl IntoIterator<Item = &'a Dimension>,
@@ -173,36 +178,53 @@ pub(super) fn joint_levels<'a>(
     })
 }
 
-pub(super) fn find_dimensions(runs: &[&RunView], paths: &[String]) -> Vec<Dimension> {
-    if runs.iter().all(|run| run.file.source.is_some()) {
-        let others = find_dimensions_except(runs, paths, "clients");
-        if are_clients_measured(runs, &joint_levels(&others, runs.len())) {
+/// A number or a switch needs its key: `size 8`, `cache on`.
+fn phrase_with_key(key: &str, value: &str) -> String {
+    let needs_key = value.parse::<f64>().is_ok()
+        || ["on", "off", "true", "false", "yes", "no"].contains(&value);
+    if needs_key { format!("{key} {value}") } else { value.into() }
+}
+
+/// The lists have one entry per run.
+pub(super) struct GroupedFiles<'a> {
+    pub runs: &'a [&'a RunView],
+    pub paths: &'a [String],
+    /// The names of the user's pattern, and what it has matched.
+    pub matched: Option<(&'a [String], Vec<PathMatch>)>,
+}
+
+pub(super) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimension> {
+    if files.runs.iter().all(|run| run.file.source.is_some()) {
+        let others = find_dimensions_except(files, "clients");
+        if are_clients_measured(files.runs, &others) {
             return others;
         }
     }
-    find_dimensions_except(runs, paths, "")
+    find_dimensions_except(files, "")
 }
 
 /// At a fixed arrival rate, a file has the peak number of users, which is a result and no setting.
-/// It then varies slightly between runs of the same level.
-fn are_clients_measured(runs: &[&RunView], levels: &[usize]) -> bool {
+/// It is then no round number. It varies slightly between repeats, or follows no single dimension.
+fn are_clients_measured(runs: &[&RunView], others: &[Dimension]) -> bool {
     const MAX_RATIO: f64 = 1.2;
-    let mut counts =
-        Vec::from_iter(levels.iter().zip(runs.iter().map(|run| run.file.concurrency.clients)));
+    let clients = Vec::from_iter(runs.iter().map(|run| run.file.concurrency.clients));
+    let levels = joint_levels(others, runs.len());
+    let mut counts = Vec::from_iter(levels.iter().zip(&clients));
     counts.sort_unstable();
     counts.dedup();
-    counts.array_windows().any(|[(a, fewer), (b, more)]| {
+    let varies_slightly = counts.array_windows().any(|[(a, fewer), (b, more)]| {
         a == b
-            && f64::from(*more) < MAX_RATIO * f64::from(*fewer)
-            && (fewer % 5, more % 5) != (0, 0)
-    })
+            && f64::from(**more) < MAX_RATIO * f64::from(**fewer)
+            && (*fewer % 5, *more % 5) != (0, 0)
+    });
+    let follows = |levels: &[usize]| levels_of(levels.iter().zip(&clients)) == levels;
+    let is_irregular = clients.iter().any(|count| *count > 10 && count % 5 != 0 && count % 4 != 0);
+    varies_slightly
+        || is_irregular && follows(&levels) && !others.iter().any(|other| follows(&other.levels))
 }
 
-fn find_dimensions_except(
-    runs: &[&RunView],
-    paths: &[String],
-    ignored_load: &str,
-) -> Vec<Dimension> {
+fn find_dimensions_except(files: &GroupedFiles, ignored_load: &str) -> Vec<Dimension> {
+    let runs = files.runs;
     let mut found = Vec::new();
     for dimension in [
         tag_dimensions(runs),
@@ -214,72 +236,155 @@ fn find_dimensions_except(
     {
         add_dimension(&mut found, dimension);
     }
-    let paths =
-        Vec::from_iter(runs.iter().enumerate().map(|(index, run)| {
-            source_path(&run.file, paths.get(index).map_or("", String::as_str))
-        }));
-    let file_name = |(run, path): (&&RunView, &&str)| {
-        let stem = file_stem(path).trim_end_matches(".fwit");
-        // The default file name consists of the run's name and ID.
-        if stem.ends_with(&format!("-{}", run.file.id)) { "" } else { stem }.to_string()
-    };
-    let own_name = |run: &&RunView| match &run.file.source {
-        Some(source) => {
-            let test = run.file.environment.get("test").map(|test| format!(" ({test})"));
-            let name = run.file.name.trim_start_matches(&format!("{}: ", source.tool));
-            test.and_then(|test| name.strip_suffix(&test)).unwrap_or(name).to_string()
-        }
-        // A generated name only repeats the setting.
-        None => run.file.name.replace(", not sticky", "").replace(", sticky", ""),
-    };
-    let names = [
-        ("name", runs.iter().map(own_name).collect()),
-        ("file", runs.iter().zip(&paths).map(file_name).collect()),
-    ];
-    let has_folder_per_run = level_count(&levels_of(
-        paths.iter().map(|path| path.rsplit_once(['/', '\\']).map(|(folder, _)| folder)),
-    )) == runs.len();
-    let folders = folder_columns(&paths);
-    let last_folder = folders.len().saturating_sub(1);
-    for (index, (label, column)) in
-        folders.into_iter().map(|column| ("folder", column)).chain(names).enumerate()
-    {
-        let kind = if label == "folder" { DimensionKind::Folder } else { DimensionKind::Name };
-        let names_run = kind == DimensionKind::Name || has_folder_per_run && index == last_folder;
-        let mut column = Vec::from_iter(
-            column
-                .iter()
-                .map(|name| String::from_iter(name.chars().take(MAX_ANALYSED_CHARS)))
-                .map(|name| if names_run { without_timestamps_and_seeds(&name) } else { name }),
-        );
-        remove_job_numbers(&mut column, &joint_levels(&found, runs.len()));
-        remove_repeat_numbers(&mut column, &joint_levels(&found, runs.len()), !names_run);
-        for part in independent_parts(&column) {
-            add_dimension(&mut found, Dimension::new(kind, label, part));
+    match &files.matched {
+        None => add_name_dimensions(&mut found, runs, files.paths, files.paths),
+        Some((names, matches)) => {
+            let mut repeats = vec![String::new(); runs.len()];
+            for (index, name) in names.iter().enumerate() {
+                let values =
+                    Vec::from_iter(matches.iter().map(|matched| matched.values[index].clone()));
+                match name.as_str() {
+                    REPEAT_NAME => repeats = values,
+                    _ => {
+                        add_dimension(&mut found, Dimension::new(DimensionKind::Tag, name, values));
+                    }
+                }
+            }
+            let above = matches.iter().map(|matched| matched.above.clone());
+            add_name_column(&mut found, DimensionKind::Folder, "folder", above.collect(), false);
+            // What the pattern does not name counts only if it is needed to tell runs apart.
+            if level_count(&levels_of(joint_levels(&found, runs.len()).iter().zip(repeats)))
+                < runs.len()
+            {
+                let unnamed = Vec::from_iter(matches.iter().map(|matched| matched.unnamed.clone()));
+                add_name_dimensions(&mut found, runs, files.paths, &unnamed);
+            }
         }
     }
     found.sort_by_key(|dimension| dimension.kind);
     found
 }
 
+/// What a run's name says beyond its file's name and its stickiness.
+fn own_name(RunView { file, .. }: &RunView, path: &str) -> String {
+    let Some(source) = &file.source else {
+        return file.name.replace(", not sticky", "").replace(", sticky", "");
+    };
+    let test = file.environment.get("test").map(|test| format!(" ({test})"));
+    let name = file.name.trim_start_matches(&format!("{}: ", source.tool));
+    let name = test.and_then(|test| name.strip_suffix(&test)).unwrap_or(name);
+    if [file_stem(path), RunPath::new(path).file].contains(&name) { "" } else { name }.into()
+}
+
+/// `parts` has the part of each path that may name dimensions.
+fn add_name_dimensions(
+    found: &mut Vec<Dimension>,
+    runs: &[&RunView],
+    paths: &[String],
+    parts: &[String],
+) {
+    let parts = Vec::from_iter(parts.iter().map(|path| RunPath::new(path)));
+    let has_folder_per_run =
+        level_count(&levels_of(parts.iter().map(|path| &path.folders))) == runs.len();
+    let folders = folder_columns(&parts);
+    let depth = folders.len();
+    for (level, column) in (1..).zip(folders) {
+        add_name_column(
+            found,
+            DimensionKind::Folder,
+            "folder",
+            column,
+            has_folder_per_run && level == depth,
+        );
+    }
+    let names = Vec::from_iter(runs.iter().zip(paths).map(|(run, path)| own_name(run, path)));
+    // The default file name consists of the run's name and ID.
+    let files = parts.iter().zip(runs).map(|(path, run)| {
+        if path.file.ends_with(&format!("-{}", run.file.id)) { "" } else { path.file }.to_string()
+    });
+    // Imported runs are named after their files.
+    let file_label = if runs.iter().all(|run| run.file.source.is_some())
+        && level_count(&levels_of(&names)) == 1
+    {
+        "name"
+    } else {
+        "file"
+    };
+    let is_generated =
+        |name: &String| [" client", "/s", "://"].iter().any(|part| name.contains(part));
+    let prefers_files =
+        runs.iter().all(|run| run.file.source.is_none()) && names.iter().all(is_generated);
+    let mut columns = [("name", names), (file_label, files.collect())];
+    if prefers_files {
+        columns.reverse();
+    }
+    for (label, column) in columns {
+        add_name_column(found, DimensionKind::Name, label, column, true);
+    }
+}
+
+/// `names_run` is false for a folder with several runs, whose timestamp or number names them all.
+fn add_name_column(
+    found: &mut Vec<Dimension>,
+    kind: DimensionKind,
+    label: &str,
+    names: Vec<String>,
+    names_run: bool,
+) {
+    let mut column = Vec::from_iter(
+        names
+            .into_iter()
+            .map(|name| String::from_iter(name.chars().take(MAX_ANALYSED_CHARS)))
+            .map(|name| if names_run { without_timestamps_and_seeds(&name) } else { name }),
+    );
+    let context = joint_levels(found.iter(), column.len());
+    remove_job_numbers(&mut column, &context);
+    remove_repeat_numbers(&mut column, &context, !names_run);
+    for part in independent_parts(&column) {
+        add_dimension(found, Dimension::new(kind, label, part));
+    }
+}
+
+/// The key that all values have, as in `engine=oak`.
+fn common_key(values: &[String]) -> Option<&str> {
+    let key = values.first()?.split_once('=')?.0;
+    let has_key = |value: &String| {
+        value.split_once('=').is_some_and(|(own, rest)| own == key && !rest.contains('='))
+    };
+    (!key.is_empty() && values.iter().all(has_key)).then_some(key)
+}
+
 fn add_dimension(found: &mut Vec<Dimension>, mut new: Dimension) {
     let is_name = matches!(new.kind, DimensionKind::Folder | DimensionKind::Name);
-    let is_taken =
-        |name: &String| found.iter().flat_map(Dimension::members).any(|known| known.name == *name);
+    let is_free = |name: &String| {
+        !found
+            .iter()
+            .flat_map(Dimension::members)
+            .any(|known| known.name == *name || known.replaced_name.as_ref() == Some(name))
+    };
     let unit = new
         .numbers
         .as_ref()
         .and_then(|_| split_quantity(new.values.first()?))
-        .map(|(unit, _)| unit)
-        .filter(|unit| is_name && !unit.is_empty());
+        .map(|(unit, _)| unit);
+    let given_name = new.name.clone();
     new.name = unit
+        .filter(|unit| is_name && !unit.is_empty())
         .into_iter()
-        .chain([new.name.clone()])
-        .chain((2..).map(|number| format!("{}{number}", new.name)))
-        .find(|name| !is_taken(name))
+        .chain([given_name.clone()])
+        .chain((2..).map(|number| format!("{given_name}{number}")))
+        .find(is_free)
         .unwrap_or_default();
+    if let Some(key) =
+        common_key(&new.values).map(String::from).filter(|key| is_name && is_free(key))
+    {
+        new.phrases =
+            new.values.iter().map(|value| phrase_with_key(&key, &value[key.len() + 1..])).collect();
+        new.replaced_name = Some(std::mem::replace(&mut new.name, key));
+    }
     // A name that spells out a combination of other dimensions adds nothing.
     let is_derived = is_name
+        && new.values.iter().any(|value| value.contains(|c: char| c.is_ascii_digit() || c == ','))
         && new.is_determined_by(&joint_levels(
             found.iter().filter(|known| known.level_count() < new.level_count()),
             new.levels.len(),
@@ -289,26 +394,6 @@ fn add_dimension(found: &mut Vec<Dimension>, mut new: Dimension) {
         None if new.level_count() > 1 && !is_derived => found.push(new),
         None => {}
     }
-}
-
-/// One column for each depth, if all paths are equally deep.
-fn folder_columns(paths: &[&str]) -> Vec<Vec<String>> {
-    let folders = Vec::from_iter(paths.iter().map(|path| {
-        let mut parts =
-            Vec::from_iter(path.split(['/', '\\']).filter(|part| !["", "."].contains(part)));
-        parts.pop();
-        parts
-    }));
-    let depth = folders.iter().map(Vec::len).min().unwrap_or_default();
-    if folders.iter().all(|parts| parts.len() == depth) {
-        return (0..depth)
-            .map(|index| folders.iter().map(|parts| parts[index].into()).collect())
-            .collect();
-    }
-    let shared = (0..depth.saturating_sub(1))
-        .take_while(|index| folders.iter().all(|parts| parts[*index] == folders[0][*index]))
-        .count();
-    vec![folders.iter().map(|parts| parts[shared..].join("/")).collect()]
 }
 
 fn tag_dimensions(runs: &[&RunView]) -> Vec<Dimension> {

@@ -1,11 +1,18 @@
 //! Decides which dimension is compared, and arranges the runs in rows and groups.
 
 use crate::run::view::RunView;
+use crate::sweep::short_name_of_path;
+use fwit_run_file::count_format::format_count_with_noun;
 use serde::Serialize;
 
 use super::MAX_COMPARED_RUNS;
-use super::dimensions::{Dimension, DimensionKind, find_dimensions, joint_levels};
-use super::names::{level_count, levels_of, natural_order};
+use super::dimensions::{Dimension, DimensionKind, GroupedFiles, find_dimensions, joint_levels};
+use super::names::{is_baseline_name, is_repeat_word, level_count, levels_of, order_of_names};
+use super::paths::{
+    GIVEN_FOLDER_END, are_from_different_days, are_from_different_sweeps, find_strays,
+    is_less_detailed_copy, source_path,
+};
+use super::pattern::{PathMatch, PathPattern};
 use super::run_names::distinguishing_names;
 
 /// Selects no dimension.
@@ -14,9 +21,6 @@ pub const NO_DIMENSION: &str = "none";
 const BY_RUN: &str = "run";
 /// Compares each combination of the dimensions.
 const BY_ALL: &str = "all";
-/// A group with such a name is the baseline, wherever its files come in the alphabet.
-const BASELINE_NAMES: [&str; 9] =
-    ["baseline", "base", "before", "old", "main", "master", "control", "stable", "sticky"];
 
 /// The user's choice. Empty fields are chosen automatically.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -26,6 +30,8 @@ pub struct GroupingChoice {
     pub baseline: String,
     /// A tag, folder or name whose values only number the repeats.
     pub repeats: String,
+    /// Names the dimensions in the runs' paths: `{stack}-{users}/run-{repeat}/*`.
+    pub pattern: String,
     /// The label of the sweep's row that these runs are. It is only shown.
     pub row: String,
 }
@@ -44,6 +50,7 @@ pub struct GroupRow {
     pub runs: Vec<Vec<usize>>,
 }
 
+/// Its indexes and lists are those of the [selected](Grouping::select) runs.
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]
 pub struct Grouping {
     pub dimensions: Vec<Dimension>,
@@ -58,6 +65,15 @@ pub struct Grouping {
     /// The number of runs that are left out because they duplicate another.
     #[serde(skip)]
     pub copies: usize,
+    /// The indexes of the given runs that are compared.
+    #[serde(skip)]
+    pub selected: Vec<usize>,
+    /// Which of the given runs are not compared, and why.
+    #[serde(skip)]
+    pub left_out: Option<String>,
+    /// `days` or `sweeps`, if the repeats of a group come from different ones.
+    #[serde(skip)]
+    pub pooled: Option<&'static str>,
     /// Why the user's choice was not followed.
     #[serde(skip)]
     pub problem: Option<String>,
@@ -69,107 +85,159 @@ pub struct Grouping {
 impl Grouping {
     /// `paths` has the file that each run was opened from, as far as known.
     pub fn new(runs: &[&RunView], paths: &[String], choice: &GroupingChoice) -> Grouping {
-        let mut dimensions =
-            if runs.is_empty() { Vec::new() } else { find_dimensions(runs, paths) };
-        let labels = Vec::from_iter(
-            dimensions.iter().filter(|known| known.is_label()).map(|known| known.name.clone()),
-        );
-        let repeats =
-            labels.iter().find(|name| name.eq_ignore_ascii_case(&choice.repeats)).cloned();
-        dimensions.retain(|known| Some(&known.name) != repeats.as_ref());
-        let find = |name: &str| {
-            dimensions.iter().find(|known| {
-                known.members().any(|member| {
-                    member.name.eq_ignore_ascii_case(crate::sweep::short_name_of_path(name))
-                })
-            })
+        let paths = Vec::from_iter(runs.iter().enumerate().map(|(index, run)| {
+            source_path(&run.file, paths.get(index).map_or("", String::as_str)).to_string()
+        }));
+        let without_pattern = |problem: Option<String>| {
+            let is_stray =
+                if choice.by == BY_RUN { vec![false; runs.len()] } else { find_strays(&paths) };
+            let selected = (0..runs.len()).filter(|run| !is_stray[*run]).collect();
+            let grouping = Grouping::of_selected(runs, &paths, selected, None, choice);
+            Grouping { problem: problem.or(grouping.problem.clone()), ..grouping }
         };
-        let mut problem = [
-            (&choice.by, &["", NO_DIMENSION, BY_RUN, BY_ALL][..]),
-            (&choice.across, &["", NO_DIMENSION]),
-        ]
-        .into_iter()
-        .find(|(name, words)| !words.contains(&name.as_str()) && find(name).is_none())
-        .map(|(name, words)| {
-            format!(
-                "The runs don't differ in “{name}”. Choose one of: {}.",
-                Vec::from_iter(
-                    dimensions
-                        .iter()
-                        .map(|known| known.name.as_str())
-                        .chain(words[1..].iter().copied())
-                )
-                .join(", ")
-            )
-        });
-        if repeats.is_none() && !choice.repeats.is_empty() {
-            problem = Some(format!(
-                "“{}” can't number the repeats. Only a tag, folder or name that changes no setting can: {}.",
-                choice.repeats,
-                if labels.is_empty() { "there is none".into() } else { labels.join(", ") }
-            ));
+        let pattern = match PathPattern::parse(&choice.pattern) {
+            _ if choice.pattern.trim().is_empty() => return without_pattern(None),
+            Ok(pattern) => pattern,
+            Err(problem) => return without_pattern(Some(problem)),
+        };
+        let matches = pattern.match_paths(&paths);
+        let selected = Vec::from_iter((0..runs.len()).filter(|run| matches[*run].is_some()));
+        if selected.len() < 2 {
+            let unmatched = paths.iter().zip(&matches).find(|(_, matched)| matched.is_none());
+            return without_pattern(Some(format!(
+                "The pattern matches fewer than two runs. It must match paths such as “{}”.",
+                unmatched.map_or("", |(path, _)| below_given_folder(path))
+            )));
         }
-        let (by, across) =
-            choose_dimensions(&dimensions, choice, [find(&choice.by), find(&choice.across)], runs);
-        let mut first_runs = Vec::from_iter(
-            (0..by.level_count())
-                .filter_map(|level| by.levels.iter().position(|other| *other == level)),
-        );
-        let is_by_single_run = first_runs.len() == runs.len()
+        let matched = (&pattern.names[..], matches.into_iter().flatten().collect());
+        Grouping::of_selected(runs, &paths, selected, Some(matched), choice)
+    }
+
+    fn of_selected(
+        all_runs: &[&RunView],
+        all_paths: &[String],
+        selected: Vec<usize>,
+        matched: Option<(&[String], Vec<PathMatch>)>,
+        choice: &GroupingChoice,
+    ) -> Grouping {
+        let left_out =
+            (0..all_runs.len()).find(|run| selected.binary_search(run).is_err()).map(|first| {
+                format!(
+                    "Left out: {} {}, such as “{}”.",
+                    format_count_with_noun((all_runs.len() - selected.len()) as u64, "run"),
+                    if matched.is_some() {
+                        "that the pattern does not match"
+                    } else {
+                        "outside of the folders"
+                    },
+                    below_given_folder(&all_paths[first])
+                )
+            });
+        let is_copy = |run: &usize| is_less_detailed_copy(*run, &selected, all_runs, all_paths);
+        let mut copies = Vec::from_iter(selected.iter().map(is_copy));
+        // The user may compare the formats of one run.
+        if choice.by == BY_RUN || copies.iter().filter(|is_copy| !**is_copy).count() < 2 {
+            copies.fill(false);
+        }
+        let selected = without_copies(selected, &copies);
+        let matched = matched.map(|(names, matches)| (names, without_copies(matches, &copies)));
+        let runs = &Vec::from_iter(selected.iter().map(|run| all_runs[*run]));
+        let paths = &Vec::from_iter(selected.iter().map(|run| all_paths[*run].clone()));
+        let pattern_names = matched.as_ref().map_or(&[][..], |(names, _)| names);
+        let mut dimensions = if runs.is_empty() {
+            Vec::new()
+        } else {
+            find_dimensions(&GroupedFiles { runs, paths, matched })
+        };
+        let repeats = take_repeats(&mut dimensions, &choice.repeats);
+        let find = |name: &str| find_dimension(&dimensions, name);
+        let across = find(&choice.across);
+        // A pattern's first word is what the user compares.
+        let mut named =
+            pattern_names.iter().filter(|_| choice.by.is_empty()).filter_map(|name| find(name));
+        let by = find(&choice.by).or_else(|| {
+            named.find(|by| by.numbers.is_none() && Some(*by) != across && !by.changes_work())
+        });
+        let (by, across) = choose_dimensions(&dimensions, choice, [by, across], runs);
+        let is_by_single_run = by.level_count() == all_runs.len()
             && across.is_none()
             && runs.len() <= MAX_COMPARED_RUNS
             && choice.baseline.is_empty()
             && runs.iter().any(|run| run.file.capacity.is_none());
-        let is_chosen =
-            |run: &usize| [&by.values[*run], &by.phrases[*run]].contains(&&choice.baseline);
-        if !is_by_single_run {
-            if let Some(numbers) = by.numbers.as_ref().filter(|_| by.kind >= DimensionKind::Setting)
-            {
-                first_runs.sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
-            }
-            // File listings put v1.10 before v1.9.
-            if first_runs.is_sorted_by_key(|run| &by.values[*run]) {
-                first_runs.sort_by_cached_key(|run| natural_order(&by.values[*run]));
-            }
-            first_runs.sort_by_key(|run| {
-                (
-                    !is_chosen(run),
-                    !BASELINE_NAMES.contains(&by.phrases[*run].to_lowercase().as_str()),
-                )
-            });
-        }
+        let mut first_runs =
+            if is_by_single_run { Vec::from_iter(0..runs.len()) } else { order_groups(&by) };
+        let baseline = find_baseline(&by, paths, &choice.baseline);
+        first_runs.sort_by_key(|run| Some(by.levels[*run]) != baseline);
         let names = Vec::from_iter(first_runs.iter().map(|run| by.phrases[*run].clone()));
-        if !choice.baseline.is_empty() && !first_runs.iter().any(is_chosen) {
-            problem.get_or_insert(format!(
-                "There is no group “{}”. Choose one of: {}.",
-                choice.baseline,
-                names.join(", ")
-            ));
-        }
+        let unknown_baseline = (!choice.baseline.is_empty() && baseline.is_none()).then(|| {
+            format!("There is no group “{}”. Choose one of: {}.", choice.baseline, names.join(", "))
+        });
+        let problem = repeats
+            .clone()
+            .err()
+            .or_else(|| describe_unknown_dimension(&dimensions, choice))
+            .or(unknown_baseline);
         let mut rows = arrange_rows(&dimensions, &by, across, &first_runs);
-        // A copy of a file is no repeat, nor is a simulation with the same seed.
-        for group in rows.iter_mut().flat_map(|row| &mut row.runs) {
-            let all = group.clone();
-            group.retain(|run| {
-                !all.iter().any(|other| {
-                    let (earlier, later) = (runs[*other], runs[*run]);
-                    let has_same_origin = earlier.file.id == later.file.id
-                        || later.is_simulated() && earlier.file.plan.seed == later.file.plan.seed;
-                    other < run && has_same_origin && earlier.total == later.total
-                })
-            });
-        }
+        rows.iter_mut().flat_map(|row| &mut row.runs).for_each(|group| remove_copies(group, runs));
+        let groups = || rows.iter().flat_map(|row| &row.runs);
+        let pooled = if groups().any(|group| are_from_different_days(group, runs, paths)) {
+            Some("days")
+        } else {
+            groups().any(|group| are_from_different_sweeps(group, runs, paths)).then_some("sweeps")
+        };
         Grouping {
-            copies: runs.len() - rows.iter().flat_map(|row| &row.runs).map(Vec::len).sum::<usize>(),
+            copies: copies.len() - groups().map(Vec::len).sum::<usize>(),
             by: by.name,
             across: across.map(|across| across.name.clone()),
             names,
             rows,
-            repeats,
+            repeats: repeats.ok().flatten(),
+            selected,
+            left_out,
+            pooled,
             problem,
             is_by_single_run,
             dimensions,
         }
+    }
+
+    /// The compared ones of a list with one entry per given run.
+    pub fn select<T: Clone>(&self, all: &[T]) -> Vec<T> {
+        self.selected.iter().filter_map(|run| all.get(*run).cloned()).collect()
+    }
+
+    /// Like [`Grouping::select`]. The result then counts as the given runs.
+    pub fn keep_selected<T>(&mut self, all: Vec<T>) -> Vec<T> {
+        let all =
+            all.into_iter().enumerate().filter(|(run, _)| self.selected.binary_search(run).is_ok());
+        let kept = Vec::from_iter(all.map(|(_, item)| item));
+        self.selected = (0..kept.len()).collect();
+        kept
+    }
+
+    /// Single runs keep the order in which they were given. This is the order that groups with
+    /// their names would have.
+    pub fn order_by_names(&self) -> Option<Vec<usize>> {
+        self.is_by_single_run.then(|| order_of_names(&self.names))
+    }
+
+    /// `by folder, across clients, 3 repeats each, from different days`. `None` for single runs.
+    pub fn describe(&self) -> Option<String> {
+        let sizes = Vec::from_iter(
+            self.rows.iter().flat_map(|row| &row.runs).map(Vec::len).filter(|size| *size > 0),
+        );
+        let repeats = match (*sizes.iter().min()?, *sizes.iter().max()?) {
+            (_, 1) => None,
+            (fewest, most) if fewest == most => Some(format!("{most} repeats each")),
+            (fewest, most) => Some(format!("{fewest} to {most} repeats")),
+        };
+        let by = ![NO_DIMENSION, BY_RUN, BY_ALL].contains(&self.by.as_str());
+        let by = by.then(|| format!("by {}", self.by));
+        let across =
+            self.across.as_ref().filter(|_| by.is_some()).map(|across| format!("across {across}"));
+        let pooled = self.pooled.map(|unit| format!("from different {unit}"));
+        let text = join_phrases([by, across, repeats, pooled].iter().flatten());
+        (!self.is_by_single_run && !text.is_empty()).then_some(text)
     }
 
     /// Compares each of the runs with these names with the first.
@@ -177,6 +245,7 @@ impl Grouping {
         let runs = (0..names.len()).map(|run| vec![run]).collect();
         Grouping {
             by: BY_RUN.into(),
+            selected: (0..names.len()).collect(),
             names,
             rows: vec![GroupRow { runs, ..GroupRow::default() }],
             is_by_single_run: true,
@@ -225,7 +294,7 @@ impl Grouping {
         }
     }
 
-    /// One distinct name per run, such as `v2, 8 clients #3`.
+    /// One distinct name per given run, such as `v2, 8 clients #3`.
     pub fn run_names(&self, runs: &[&RunView]) -> Vec<String> {
         if self.is_by_single_run {
             let own = distinguishing_names(runs);
@@ -233,18 +302,19 @@ impl Grouping {
                 name.starts_with("run ") || name.starts_with("seed ") || name.contains(" #")
             });
             let is_labelled = self.dimensions.iter().any(|known| {
-                known.name == self.by && (is_numbered || known.kind < DimensionKind::Name)
+                known.name == self.by
+                    && (is_numbered || known.kind < DimensionKind::Name || known.name == "file")
             });
             return if is_labelled { self.names.clone() } else { own };
         }
-        let mut names = vec!["copy".to_string(); runs.len()];
+        let mut names = vec!["left out".to_string(); runs.len()];
         for row in &self.rows {
             for (group, name) in row.runs.iter().zip(&self.names) {
                 let label = join_phrases(
                     [name].into_iter().filter(|_| self.names.len() > 1).chain([&row.label]),
                 );
                 for (repeat, run) in group.iter().enumerate() {
-                    names[*run] = if group.len() > 1 {
+                    names[self.selected[*run]] = if group.len() > 1 {
                         format!("{label} #{}", repeat + 1)
                     } else {
                         label.clone()
@@ -254,6 +324,101 @@ impl Grouping {
         }
         names
     }
+}
+
+fn without_copies<T>(all: Vec<T>, is_copy: &[bool]) -> Vec<T> {
+    all.into_iter().zip(is_copy).filter(|(_, is_copy)| !**is_copy).map(|(item, _)| item).collect()
+}
+
+fn below_given_folder(path: &str) -> &str {
+    path.rsplit(GIVEN_FOLDER_END).next().unwrap_or(path)
+}
+
+/// Imported runs are named after their files, so either word finds that dimension.
+fn find_dimension<'a>(all: &'a [Dimension], name: &str) -> Option<&'a Dimension> {
+    let names = [
+        short_name_of_path(name),
+        &name.replacen("file", "name", 1),
+        &name.replacen("name", "file", 1),
+    ];
+    names.iter().find_map(|name| all.iter().find(|known| known.is_called(name)))
+}
+
+fn describe_unknown_dimension(all: &[Dimension], choice: &GroupingChoice) -> Option<String> {
+    let (name, words) =
+        [(&choice.by, &[NO_DIMENSION, BY_RUN, BY_ALL][..]), (&choice.across, &[NO_DIMENSION])]
+            .into_iter()
+            .find(|(name, words)| {
+                !name.is_empty()
+                    && !words.contains(&name.as_str())
+                    && find_dimension(all, name).is_none()
+            })?;
+    let options =
+        Vec::from_iter(all.iter().map(|known| known.name.as_str()).chain(words.iter().copied()));
+    Some(format!("The runs don't differ in “{name}”. Choose one of: {}.", options.join(", ")))
+}
+
+/// Removes the dimension that the user has declared as repeats, and returns its name.
+fn take_repeats(all: &mut Vec<Dimension>, name: &str) -> Result<Option<String>, String> {
+    let is_position =
+        ["folder", "name", "file"].contains(&name.trim_end_matches(|c: char| c.is_ascii_digit()));
+    match find_dimension(all, name) {
+        Some(found) if found.is_label() => {
+            let found = found.name.clone();
+            all.retain(|known| known.name != found);
+            Ok(Some(found))
+        }
+        // They were recognized as repeats without it.
+        None if name.is_empty() || is_position || is_repeat_word(name) => Ok(None),
+        _ => {
+            let labels = Vec::from_iter(
+                all.iter().filter(|known| known.is_label()).map(|known| known.name.as_str()),
+            );
+            let labels = if labels.is_empty() { "there is none".into() } else { labels.join(", ") };
+            Err(format!(
+                "“{name}” can't number the repeats. Only a tag, folder or name that changes no setting can: {labels}."
+            ))
+        }
+    }
+}
+
+/// One run of each group, the default baseline first.
+fn order_groups(by: &Dimension) -> Vec<usize> {
+    let mut first_runs = Vec::from_iter(
+        (0..by.level_count())
+            .filter_map(|level| by.levels.iter().position(|other| *other == level)),
+    );
+    if let Some(numbers) = by.numbers.as_ref().filter(|_| by.kind >= DimensionKind::Setting) {
+        first_runs.sort_by(|a, b| numbers[*a].total_cmp(&numbers[*b]));
+    }
+    let names = Vec::from_iter(first_runs.iter().map(|run| by.phrases[*run].clone()));
+    order_of_names(&names).into_iter().map(|index| first_runs[index]).collect()
+}
+
+/// The level of the group with this name, or else of the only one that has such a file or folder.
+fn find_baseline(by: &Dimension, paths: &[String], name: &str) -> Option<usize> {
+    if let Some(run) =
+        (0..paths.len()).find(|run| by.values[*run] == name || by.phrases[*run] == name)
+    {
+        return Some(by.levels[run]);
+    }
+    let is_in_path =
+        |run: &usize| name.len() > by.phrases[*run].len() && paths[*run].contains(name);
+    let mut levels = (0..paths.len()).filter(is_in_path).map(|run| by.levels[run]);
+    levels.next().filter(|first| levels.all(|level| level == *first))
+}
+
+/// A copy of a file is no repeat, nor is a simulation with the same seed.
+fn remove_copies(group: &mut Vec<usize>, runs: &[&RunView]) {
+    let all = group.clone();
+    group.retain(|run| {
+        !all.iter().any(|other| {
+            let (earlier, later) = (runs[*other], runs[*run]);
+            let has_same_origin = earlier.file.id == later.file.id
+                || later.is_simulated() && earlier.file.plan.seed == later.file.plan.seed;
+            other < run && has_same_origin && earlier.total == later.total
+        })
+    });
 }
 
 fn join_phrases<'a>(phrases: impl Iterator<Item = &'a String>) -> String {
@@ -284,6 +449,16 @@ fn has_counterparts(all: &[Dimension], by: &Dimension, across: Option<&Dimension
     let paired: usize = group_counts.iter().filter(|count| **count > 1).sum();
     group_counts.len() == 1
         || 2 * paired >= group_counts.iter().sum::<usize>() && (paired > 2 || rows.len() > 4)
+}
+
+/// Whether the runs have different operations, and the dimension decides which.
+fn has_other_operations(dimension: &Dimension, runs: &[&RunView]) -> bool {
+    let operations = levels_of(
+        runs.iter()
+            .map(|run| Vec::from_iter(run.ops.iter().map(|(name, kind)| (name, *kind as u8)))),
+    );
+    level_count(&operations) > 1
+        && levels_of(dimension.levels.iter().zip(&operations)) == dimension.levels
 }
 
 /// What is compared, and across what.
@@ -349,8 +524,9 @@ fn choose_dimensions<'a>(
                 .min_by_key(|by| {
                     (
                         by.level_count() == runs.len(),
+                        by.changes_work() || has_other_operations(by, runs),
                         by.numbers.is_some(),
-                        !by.values.iter().any(|value| BASELINE_NAMES.contains(&value.as_str())),
+                        !by.phrases.iter().any(|phrase| is_baseline_name(phrase)),
                         by.kind,
                         by.level_count(),
                     )

@@ -4,11 +4,15 @@
 mod dimensions;
 mod layout;
 mod names;
+mod paths;
+mod pattern;
 pub mod run_names;
 pub mod settings;
 
-pub use dimensions::{Dimension, entry_path, source_path};
+pub use dimensions::Dimension;
 pub use layout::{GroupRow, Grouping, GroupingChoice, NO_DIMENSION};
+pub use names::order_of_names;
+pub use paths::{GIVEN_FOLDER_END, entry_path, source_path};
 
 /// Maximum length of a run's name in a comparison.
 pub const MAX_NAME_CHARS: usize = 32;

@@ -1,8 +1,34 @@
-//! Finds the meaningful parts of run and file names.
+//! Finds the meaningful parts of the names of runs, files and folders.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-const SEPARATORS: [char; 7] = ['-', '_', ' ', ',', '#', '(', ')'];
+const SEPARATORS: [char; 9] = ['-', '_', ' ', ',', '#', '(', ')', '.', '/'];
+/// A group with such a name is the baseline, wherever its files come in the alphabet.
+const BASELINE_NAMES: [&str; 9] =
+    ["baseline", "base", "before", "old", "main", "master", "control", "stable", "sticky"];
+/// A number after such a word, or its plural, is no repeat.
+const COUNTED_WORDS: [&str; 20] = [
+    "http",
+    "tls",
+    "version",
+    "ver",
+    "gen",
+    "client",
+    "user",
+    "vu",
+    "conn",
+    "connection",
+    "thread",
+    "worker",
+    "process",
+    "node",
+    "replica",
+    "instance",
+    "pod",
+    "shard",
+    "core",
+    "cpu",
+];
 const REPEAT_WORDS: [&str; 12] = [
     "r",
     "run",
@@ -59,16 +85,24 @@ fn strip_pattern<'a>(text: &'a str, pattern: &str) -> Option<&'a str> {
         .then_some(rest)
 }
 
-fn strip_timestamp(text: &str) -> Option<&str> {
+/// The date of the timestamp at the start of a text, and the text after that timestamp.
+fn split_timestamp(text: &str) -> Option<(&str, &str)> {
     // Round numbers are sizes or counts.
-    let dates = DATE_PATTERNS
-        .iter()
-        .filter(|_| text.get(2..8) != Some("000000"))
-        .filter_map(|date| strip_pattern(text, date));
-    let mut ends = dates
-        .flat_map(|rest| TIME_PATTERNS.iter().filter_map(move |time| strip_pattern(rest, time)));
-    ends.find(|rest| !rest.starts_with(|c: char| c.is_ascii_digit()))
-        .map(|rest| rest.strip_prefix('Z').unwrap_or(rest))
+    let dates = DATE_PATTERNS.iter().filter(|_| text.get(2..8) != Some("000000"));
+    dates.into_iter().find_map(|date| {
+        let after_date = strip_pattern(text, date)?;
+        let mut ends = TIME_PATTERNS.iter().filter_map(|time| strip_pattern(after_date, time));
+        let rest = ends.find(|rest| !rest.starts_with(|c: char| c.is_ascii_digit()))?;
+        let after_zone = ["Z", "+99-99", "+9999"].iter().find_map(|zone| strip_pattern(rest, zone));
+        Some((&text[..date.len()], after_zone.unwrap_or(rest)))
+    })
+}
+
+/// The last calendar date in a path, as it is written there.
+pub(super) fn find_date(path: &str) -> Option<&str> {
+    let starts = path.match_indices("20").map(|(at, _)| at);
+    let numbers = starts.filter(|at| !path[..*at].ends_with(|c: char| c.is_ascii_digit()));
+    numbers.filter_map(|at| Some(split_timestamp(&path[at..])?.0)).last()
 }
 
 fn strip_seed(text: &str) -> Option<&str> {
@@ -80,7 +114,8 @@ fn strip_seed(text: &str) -> Option<&str> {
 pub(super) fn without_timestamps_and_seeds(mut name: &str) -> String {
     let mut kept = String::new();
     while let Some(next) = name.chars().next() {
-        let rest = strip_timestamp(name)
+        let rest = split_timestamp(name)
+            .map(|(_, rest)| rest)
             .or(strip_seed(name))
             .filter(|_| !kept.ends_with(|c: char| c.is_ascii_digit()));
         kept.extend(rest.is_none().then_some(next));
@@ -89,54 +124,85 @@ pub(super) fn without_timestamps_and_seeds(mut name: &str) -> String {
     join(&[&kept])
 }
 
-/// Each word keeps the separator after it.
-fn words(name: &str) -> Vec<&str> {
-    name.split_inclusive(SEPARATORS).collect()
+/// Where a token ends.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Boundary {
+    Separator,
+    /// Letters meet digits.
+    Digits,
 }
 
-fn join(words: &[&str]) -> String {
-    let text = words.concat();
-    let text = text.trim_matches(['-', '_', ' ', ',', '#', '.']);
+/// The boundary before this byte. A dot between digits is part of a number or version, and `=`
+/// belongs to its key.
+pub(super) fn boundary_at(text: &str, at: usize) -> Option<Boundary> {
+    let (head, tail) = text.split_at_checked(at)?;
+    let mut earlier = head.chars().rev();
+    let (before, after) = (earlier.next()?, tail.chars().next()?);
+    let is_in_number = before == '.'
+        && after.is_ascii_digit()
+        && earlier.next().is_some_and(|c| c.is_ascii_digit());
+    if SEPARATORS.contains(&before) {
+        return (!is_in_number).then_some(Boundary::Separator);
+    }
+    let starts_number = after.is_ascii_digit() && !before.is_ascii_digit();
+    (starts_number || before.is_ascii_digit() && after.is_alphabetic()).then_some(Boundary::Digits)
+}
+
+/// Each token keeps the separator after it. With [`Boundary::Separator`], tokens are whole words.
+fn tokens(name: &str, finest: Boundary) -> Vec<&str> {
+    let is_end = |at: &usize| {
+        boundary_at(name, *at).is_some_and(|found| [Boundary::Separator, finest].contains(&found))
+    };
+    let ends = (1..name.len()).filter(is_end).chain([name.len()]);
+    ends.scan(0, |start, end| Some(&name[std::mem::replace(start, end)..end])).collect()
+}
+
+fn join(tokens: &[&str]) -> String {
+    let text = tokens.concat();
+    let text = text.trim_matches(|c| SEPARATORS.contains(&c) && !"()".contains(c));
     if text.contains('(') == text.contains(')') { text } else { text.trim_matches(SEPARATORS) }
         .into()
 }
 
-fn split_number(word: &str) -> Option<(&str, u32)> {
-    let word = word.trim_end_matches(SEPARATORS);
-    let stem = word.trim_end_matches(|c: char| c.is_ascii_digit());
-    Some((stem, word[stem.len()..].parse().ok()?))
+/// The word of a token in lower case. For `run=R`, it is the key.
+fn word_of(token: &str) -> String {
+    token.trim_end_matches(SEPARATORS).split('=').next().unwrap_or_default().to_lowercase()
 }
 
-/// Removes `run-2` or `r2` from anywhere in a name.
+pub(super) fn is_repeat_word(token: &str) -> bool {
+    REPEAT_WORDS.contains(&word_of(token).as_str())
+}
+
+fn parse_repeat_number(token: &str) -> Option<u32> {
+    token.trim_end_matches(SEPARATORS).parse().ok()
+}
+
+/// Removes `run-2`, `r2` or `run=R2` from anywhere in a name, together with any timestamp.
 fn split_labelled_repeat(name: &str) -> Option<(String, u32)> {
-    let (words, is_label) = (words(name), |word: &str| {
-        REPEAT_WORDS.contains(
-            &word.trim_end_matches(SEPARATORS).trim_end_matches('=').to_lowercase().as_str(),
-        )
-    });
-    (0..words.len()).rev().find_map(|index| {
-        let (stem, number) = split_number(words[index])?;
-        let from = if stem.is_empty() {
-            index.checked_sub(1).filter(|before| is_label(words[*before]))?
-        } else {
-            is_label(stem).then_some(index)?
-        };
-        Some((join(&[&words[..from], &words[index + 1..]].concat()), number))
+    let name = without_timestamps_and_seeds(name);
+    let tokens = tokens(&name, Boundary::Digits);
+    (1..tokens.len()).rev().find_map(|index| {
+        let number =
+            parse_repeat_number(tokens[index]).filter(|_| is_repeat_word(tokens[index - 1]))?;
+        Some((join(&[&tokens[..index - 1], &tokens[index + 1..]].concat()), number))
     })
 }
 
-/// Removes the number of `before-2`, `before.2` or `before2`, but not that of `v2`, `1.2` or
-/// `clients=2`.
+/// Removes the number of `before-2`, `before.2` or `before2`, but not that of `v2`, `1.2`,
+/// `workers-2` or `size=2`.
 fn split_trailing_repeat(name: &str) -> Option<(String, u32)> {
-    const VERSIONED_WORDS: [&str; 5] = ["http", "tls", "version", "ver", "gen"];
-    let (stem, number) = split_number(name)?;
-    let last = stem.rsplit(SEPARATORS).next().unwrap_or_default();
-    let letters = last.strip_suffix('.').unwrap_or(last);
-    (last.is_empty()
-        || letters.len() > 2
-            && letters.chars().all(char::is_alphabetic)
-            && !VERSIONED_WORDS.contains(&letters))
-    .then(|| (join(&[stem]), number))
+    let tokens = tokens(name, Boundary::Digits);
+    let (last, stem) = tokens.split_last()?;
+    let is_repeat = stem.last().is_none_or(|before| {
+        let word = word_of(before);
+        let is_counted = COUNTED_WORDS
+            .iter()
+            .any(|counted| matches!(word.strip_prefix(counted), Some("" | "s" | "es")));
+        !is_counted
+            && (before.ends_with(SEPARATORS)
+                || word.len() > 2 && before.chars().all(char::is_alphabetic))
+    });
+    Some((join(stem), parse_repeat_number(last).filter(|_| is_repeat)?))
 }
 
 /// Removes repeat numbers: those that run consecutively from 0 or 1 among runs that are otherwise
@@ -145,11 +211,15 @@ pub(super) fn remove_repeat_numbers(names: &mut [String], context: &[usize], nee
     let splits = Vec::from_iter(names.iter().map(|name| {
         split_labelled_repeat(name).or_else(|| split_trailing_repeat(name).filter(|_| !needs_label))
     }));
-    let mut numbers = BTreeMap::<_, BTreeSet<u32>>::new();
+    let mut numbers = BTreeMap::<(&str, _), BTreeSet<u32>>::new();
     for (split, context) in splits.iter().zip(context) {
         if let Some((stem, number)) = split {
             numbers.entry((stem, context)).or_default().insert(*number);
         }
+    }
+    // The first repeat may have no number.
+    for (_, context) in names.iter().zip(context).filter(|(name, _)| name.is_empty()) {
+        numbers.entry(("", context)).and_modify(|set| set.extend(set.contains(&2).then_some(1)));
     }
     let last_if_consecutive = |set: &BTreeSet<u32>| {
         let (first, last) = (*set.first()?, *set.last()?);
@@ -159,7 +229,7 @@ pub(super) fn remove_repeat_numbers(names: &mut [String], context: &[usize], nee
     for ((name, split), context) in names.iter_mut().zip(&splits).zip(context) {
         // Other groups may lack some of these repeats.
         if let Some((stem, _)) = split
-            && numbers[&(stem, context)].last() <= Some(&last)
+            && numbers[&(stem.as_str(), context)].last() <= Some(&last)
         {
             name.clone_from(stem);
         }
@@ -190,49 +260,84 @@ pub(super) fn natural_order(name: &str) -> Vec<(usize, Vec<u8>)> {
         .collect()
 }
 
-/// Splits names such as `old-c8` into parts that vary independently, without the words that all
-/// share. Each part has one entry per name.
-pub(super) fn independent_parts(names: &[String]) -> Vec<Vec<String>> {
-    let mut all = Vec::from_iter(names.iter().map(|name| words(name)));
-    let has_word = |words: &[&str]| words.concat().contains(char::is_alphabetic);
-    while all.iter().all(|words| words.len() > 1 && words[0] == all[0][0] && has_word(&words[1..]))
-    {
-        all.iter_mut().for_each(|words| {
-            words.remove(0);
-        });
+pub(super) fn is_baseline_name(name: &str) -> bool {
+    BASELINE_NAMES.contains(&name.to_lowercase().as_str())
+}
+
+/// The indexes of names, the baseline first. Names in alphabetical order get their numbers in
+/// order, because file listings put v1.10 before v1.9.
+pub fn order_of_names(names: &[String]) -> Vec<usize> {
+    let mut order = Vec::from_iter(0..names.len());
+    if names.is_sorted() {
+        order.sort_by_cached_key(|index| natural_order(&names[*index]));
+    }
+    let distinct = without_common_words(names);
+    order.sort_by_key(|index| !is_baseline_name(&distinct[*index]));
+    order
+}
+
+/// Without the first and last words that all share. A number keeps its last word.
+fn without_common_words(names: &[String]) -> Vec<String> {
+    let mut all = Vec::from_iter(names.iter().map(|name| tokens(name, Boundary::Separator)));
+    let has_letter = |words: &[&str]| words.concat().contains(char::is_alphabetic);
+    let Some(mut first) = all.first().cloned() else { return Vec::new() };
+    // In `sync_commit=on`, the first word belongs to the key.
+    let begins_key = |words: &[&str]| {
+        words[0].ends_with('_') && !words[0].contains('=') && words[1].contains('=')
+    };
+    while all.iter().all(|words| {
+        words.len() > 1 && words[0] == first[0] && has_letter(&words[1..]) && !begins_key(words)
+    }) {
+        all.iter_mut().chain([&mut first]).for_each(|words| drop(words.drain(..1)));
     }
     while all.iter().all(|words| {
-        words.len() > 1 && words.last() == all[0].last() && has_word(&words[..words.len() - 1])
+        words.len() > 1 && words.last() == first.last() && has_letter(&words[..words.len() - 1])
     }) {
-        all.iter_mut().for_each(|words| words.truncate(words.len() - 1));
+        all.iter_mut().chain([&mut first]).for_each(|words| words.truncate(words.len() - 1));
     }
-    let (whole, count) =
-        (Vec::from_iter(all.iter().map(|words| join(words))), |part: &[String]| {
-            level_count(&levels_of(part))
-        });
-    for length in 1..all.iter().map(Vec::len).min().unwrap_or_default() {
-        for is_from_end in [false, true] {
+    all.iter().map(|words| join(words)).collect()
+}
+
+fn distinct_count(values: &[String]) -> usize {
+    level_count(&levels_of(values))
+}
+
+/// Whether most combinations of the two parts occur, or the heads are series over one quantity.
+fn vary_independently(heads: &[String], tails: &[String], names: usize) -> bool {
+    let (head_count, tail_count) = (distinct_count(heads), distinct_count(tails));
+    let units = tails.iter().map(|tail| Some(split_quantity(tail)?.0)).collect::<Option<Vec<_>>>();
+    let has_common_unit = units.is_some_and(|units| {
+        distinct_count(&units) == 1 && !["", "v"].contains(&units[0].as_str())
+    });
+    has_common_unit && (2..=names / 2).contains(&head_count)
+        || head_count.max(tail_count) < names && 2 * names > head_count * tail_count
+}
+
+/// Splits names such as `old-c8` or `oak64users` into parts that vary independently, without the
+/// words that all share. Each part has one entry per name.
+pub(super) fn independent_parts(names: &[String]) -> Vec<Vec<String>> {
+    let names = without_common_words(names);
+    let count = distinct_count(&names);
+    for finest in [Boundary::Separator, Boundary::Digits] {
+        let all = Vec::from_iter(names.iter().map(|name| tokens(name, finest)));
+        let lengths = 1..all.iter().map(Vec::len).min().unwrap_or_default();
+        let mut cuts = Vec::from_iter(lengths.flat_map(|length| [(length, false), (length, true)]));
+        // The letters before a number are usually its unit, as in `c8t4`.
+        cuts.sort_by_key(|(_, is_from_end)| *is_from_end && finest == Boundary::Digits);
+        for (length, is_from_end) in cuts {
             let (heads, tails): (Vec<_>, Vec<_>) = all
                 .iter()
-                .map(|words| {
-                    words.split_at(if is_from_end { words.len() - length } else { length })
+                .map(|tokens| {
+                    tokens.split_at(if is_from_end { tokens.len() - length } else { length })
                 })
                 .map(|(head, tail)| (join(head), join(tail)))
                 .unzip();
-            let units =
-                tails.iter().map(|tail| Some(split_quantity(tail)?.0)).collect::<Option<Vec<_>>>();
-            let has_common_unit = units
-                .is_some_and(|units| count(&units) == 1 && !["", "v"].contains(&units[0].as_str()));
-            // Most combinations must occur, unless the heads are series over one quantity.
-            if has_common_unit && (2..=count(&whole) / 2).contains(&count(&heads))
-                || count(&heads).max(count(&tails)) < count(&whole)
-                    && 2 * count(&whole) > count(&heads) * count(&tails)
-            {
+            if vary_independently(&heads, &tails, count) {
                 return [independent_parts(&heads), independent_parts(&tails)].concat();
             }
         }
     }
-    vec![whole]
+    vec![names]
 }
 
 /// The text around a name's only number, and that number: `c8` gives `c` and 8. `4k` is 4,000.

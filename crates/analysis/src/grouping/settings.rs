@@ -1,7 +1,7 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
 use crate::run::compare::{PlanDifference, diff_run_plans};
-use crate::run::view::RunView;
+use crate::run::view::{RunEndReason, RunView};
 use fwit_quantities::units::{Micros, capitalize};
 
 use fwit_plan::plan::field_labels::{field_label, format_field_value};
@@ -89,9 +89,16 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     });
     let lengths = || runs.iter().map(|run| run.file.window.measured_s);
     let has_other_length = lengths().any(|long| lengths().any(|short| long > 1.1 * short));
+    let is_planned = runs.iter().all(|RunView { file, .. }| {
+        file.source.is_none()
+            && file.plan.load.requests == 0
+            && file.ended == RunEndReason::Completed
+            && file.capacity.is_none()
+    });
     let durations = lengths().filter(|_| has_other_length).map(|s| {
         let text = format_planned_duration(Micros::from_secs(if s < 1.0 { s } else { s.round() }));
-        (text.clone(), text)
+        // A measured value names no run.
+        (text.clone(), if is_planned { text } else { String::new() })
     });
     let measured = |label: &str, is_basic, (values, phrases): (Vec<String>, Vec<String>)| {
         let differs = values.windows(2).any(|pair| pair[0] != pair[1]);

@@ -12,6 +12,8 @@ use super::evidence::Reason;
 pub enum Cause {
     OtherProblems,
     UndecidedChecks,
+    UnreadData,
+    RunsLeftOut,
     EndedEarly,
     UnsentLoad,
     Redirects,
@@ -60,6 +62,8 @@ impl Cause {
             Cause::StaleReads => "some reads were stale",
             Cause::OtherLeaders => "different leaders",
             Cause::Stickiness => "stickiness",
+            Cause::UnreadData => "problems in a file",
+            Cause::RunsLeftOut => "runs are left out",
             Cause::EndedEarly => "ended early",
             Cause::UnsentLoad => "load was not sent",
             Cause::Redirects => "requests were redirected",

@@ -86,7 +86,7 @@ fn is_stats_script(head: &[u8]) -> bool {
 fn reject_stats_script(_: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let message = "This is js/stats.js of Gatling’s HTML report, a script. Open the report’s \
                 simulation.log instead.";
-    Err(ImportError::Unsupported(message.into()))
+    Err(ImportError::Unrelated(message.into()))
 }
 
 pub(super) fn gatling_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
@@ -228,7 +228,7 @@ fn add_requests_recursively(draft: &mut RunDraft, node: &StatsTreeNode, depth: u
 
 fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
     let Some([total, ok, ko]) = stats.total_ok_ko_counts() else {
-        draft.warn("Requests whose counts are missing or do not add up were left out.");
+        draft.warn_of_loss("Requests whose counts are missing or do not add up were left out.");
         return;
     };
     let op_node = draft.op_node_index(name, kind_from_request_name(name), "");
@@ -285,7 +285,7 @@ fn parse_text_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportEr
         }
     }
     if malformed_lines > 0 {
-        draft.warn(format!(
+        draft.warn_of_loss(format!(
             "Lines that can't be read were left out: {malformed_lines}, the first is line {first}. The file \
              may be cut off."
         ));

@@ -29,7 +29,7 @@ fn is_auxiliary_locust_csv(head: &[u8]) -> bool {
 }
 
 /// The error if this is the only file of a run.
-pub(super) fn missing_main_file_error() -> ImportError {
+pub(crate) fn missing_main_file_error() -> ImportError {
     ImportError::Unsupported(
         "This file of Locust lists failures, exceptions or percentiles only. Drop it on the page \
          together with the other files of its run, such as NAME_stats.csv, or put them in one \

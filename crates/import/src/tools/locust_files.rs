@@ -1,80 +1,49 @@
-//! Joins the files that Locust writes for one run: `--json-file` has the latencies, the history has
+//! Merges the files that Locust writes for one run: `--json-file` has the latencies, the history has
 //! users and percentiles by second, and the failures have reasons.
 //!
 //! Tests: tests/together.rs, over the files of a real run.
 
 use super::locust::{NO_FAILURE_REASONS_WARNING, UNEXPLAINED_FAILURE_MESSAGE};
-use super::locust_csv::{NO_START_TIME_WARNING, STATS_IMPORTER};
-use super::locust_failures::{FAILURES_IMPORTER, missing_main_file_error};
+use super::locust_csv::NO_START_TIME_WARNING;
+use super::locust_failures::FAILURES_IMPORTER;
+pub(crate) use super::locust_failures::missing_main_file_error;
 use super::locust_history::TEN_SECOND_WINDOW_WARNING;
 use super::{locust, locust_csv};
 use crate::draft::RunDraft;
-use crate::error::ImportError;
 use fwit_analysis::run::view::ErrorGroup;
-use fwit_run_file::import_source::file_stem;
 
 /// The tool whose files belong together.
 pub(crate) const LOCUST_TOOL_NAME: &str = locust::JSON_IMPORTER.tool;
 
-/// Drafts, with the names of their files.
-type NamedDrafts = Vec<(String, RunDraft)>;
+pub(crate) fn has_only_failures(draft: &RunDraft) -> bool {
+    draft.source_info.format == FAILURES_IMPORTER.format
+}
 
-/// Joins the files of one run. A file whose counts do not match remains a separate run.
-pub(crate) fn join_run_files(
-    run_name: &str,
-    mut parts: NamedDrafts,
-) -> Vec<(String, Result<RunDraft, ImportError>)> {
-    let mut take = |format: &str| {
-        let at = parts.iter().position(|(_, draft)| draft.source_info.format == format)?;
-        Some(parts.remove(at))
-    };
-    let formats =
-        [locust::JSON_IMPORTER.format, STATS_IMPORTER.format, locust_csv::HISTORY_IMPORTER.format];
-    let mut of_run = formats.map(&mut take).into_iter().flatten();
-    let Some((name, mut first)) = of_run.next() else {
-        return parts.into_iter().map(|(file, _)| (file, Err(missing_main_file_error()))).collect();
-    };
-    let mut names = vec![name];
-    let mut separate = Vec::new();
-    for (file, other) in of_run {
-        if !have_matching_request_counts(&other, &first) {
-            separate.push((file, Ok(other)));
-            continue;
-        }
-        if other.source_info.format == locust_csv::HISTORY_IMPORTER.format {
-            merge_history(&mut first, &other);
-        }
-        let warnings = other.warnings();
-        warnings.iter().filter(|text| !is_routine_warning(text)).for_each(|text| first.warn(text));
-        first.alternatives.extend(other.alternatives);
-        names.push(file);
+pub(crate) fn is_history(draft: &RunDraft) -> bool {
+    draft.source_info.format == locust_csv::HISTORY_IMPORTER.format
+}
+
+/// Adds another file of the same run. Returns `false` if it has nothing to add.
+pub(crate) fn try_merge(run: &mut RunDraft, other: RunDraft) -> bool {
+    if has_only_failures(&other) && !other.errors.is_empty() {
+        merge_failure_reasons(run, &other);
+        return true;
     }
-    for (file, other) in parts {
-        if other.source_info.format != FAILURES_IMPORTER.format {
-            separate.push((file, Ok(other)));
-        } else if !other.errors.is_empty() {
-            merge_failure_reasons(&mut first, &other);
-            names.push(file);
-        }
+    if has_only_failures(&other) || other.source_info.tool != LOCUST_TOOL_NAME {
+        return false;
     }
-    if names.len() > 1 {
-        first.name = format!("Locust: {}", file_stem(run_name));
+    if is_history(&other) {
+        merge_history(run, &other);
     }
-    separate.insert(0, (names.join(", "), Ok(first)));
-    separate
+    let warnings = other.warnings();
+    warnings.iter().filter(|text| !is_routine_warning(text)).for_each(|text| run.warn(text));
+    run.alternatives.extend(other.alternatives);
+    true
 }
 
 /// Whether every file of this kind has this warning.
 fn is_routine_warning(warning: &str) -> bool {
     locust_csv::ROUTINE_WARNINGS.iter().any(|usual| warning.starts_with(usual))
-}
-
-/// Whether two files count the same requests. Locust writes CSV files once per second, so the last
-/// requests may be missing there.
-fn have_matching_request_counts(csv: &RunDraft, run: &RunDraft) -> bool {
-    let [all, some] = [run, csv].map(|draft| draft.request_count() as f64);
-    let seconds = run.duration_s.unwrap_or(1.0).max(1.0);
-    (all - some).abs() <= 2.0 * all / seconds + 0.05 * all
 }
 
 fn merge_history(run: &mut RunDraft, history: &RunDraft) {

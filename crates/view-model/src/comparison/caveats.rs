@@ -9,7 +9,9 @@ use fwit_analysis::judgement::{Basis, Statistic};
 use fwit_analysis::run::compare::have_different_clocks;
 use fwit_analysis::run::view::{HealthVerdict, OperationKind, RunEndReason, RunView};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::import_source::{ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES};
+use fwit_run_file::import_source::{
+    ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES, UNREAD_DATA,
+};
 use fwit_run_file::traffic::describe_redirects;
 use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
 
@@ -102,6 +104,8 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
             Cause::UnsentLoad,
             unsent.map(|unsent| format!("In “{name}”, {unsent}: {}.", file.traffic.unsent_cause)),
         );
+        let unread = file.environment.get(UNREAD_DATA);
+        caveats.add(Cause::UnreadData, unread.map(|loss| format!("In “{name}”: {loss}")));
         caveats.add(Cause::Redirects, describe_redirects(name, &[file]));
         if !file.left_out.is_empty() {
             caveats.add(
@@ -268,7 +272,8 @@ fn leave_keys_to_each_other(runs: &[&RunView]) -> bool {
 }
 
 fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: HeadlineInput) {
-    let Grouping { names, rows, copies, .. } = table.grouping;
+    let Grouping { names, rows, copies, left_out, .. } = table.grouping;
+    caveats.add(Cause::RunsLeftOut, left_out.clone());
     let mut empty = Vec::new();
     for (row, cells) in rows.iter().zip(&table.cells) {
         for ((name, runs), cell) in names.iter().zip(&row.runs).zip(cells) {

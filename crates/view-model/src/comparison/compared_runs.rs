@@ -337,12 +337,13 @@ impl fmt::Display for ComparedRuns {
         if !names.is_empty() {
             write!(f, "{}pairs={}", std::mem::replace(&mut separator, '&'), names.join(","))?;
         }
-        let GroupingChoice { by, across, baseline, repeats, row } = &self.grouping;
+        let GroupingChoice { by, across, baseline, repeats, pattern, row } = &self.grouping;
         for (name, value) in [
             ("by", by),
             ("across", across),
             ("baseline", baseline),
             ("repeats", repeats),
+            ("pattern", pattern),
             ("row", row),
         ]
         .into_iter()

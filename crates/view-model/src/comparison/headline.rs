@@ -179,10 +179,16 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
         );
         if second.verdict.outcome() != first.verdict.outcome() {
             let change = metric.unit.ratio_wording().comparative(estimate.ratio);
-            headline.text += &match *metric == first.estimate.metric {
-                true => format!(", but {change} elsewhere"),
-                false => format!(", but {} {change}", metric.subject()),
+            let subject = if *metric == first.estimate.metric {
+                String::new()
+            } else {
+                format!("{} ", metric.subject())
             };
+            let first_rows = table.rows_with(group, first);
+            let is_elsewhere =
+                !table.rows_with(group, second).iter().any(|row| first_rows.contains(row));
+            headline.text +=
+                &format!(", but {subject}{change}{}", if is_elsewhere { " elsewhere" } else { "" });
         }
     }
     headline.text += sentence_end([first].into_iter());

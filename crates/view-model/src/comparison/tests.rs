@@ -49,6 +49,23 @@ fn file_names_give_groups_and_rows() {
         ("{main,pr-412}/{88123,88140}/a.json", "main|pr-412", "88123|88140", 1),
         ("main/{88123,88140}/a.json pr/{88201,88300}/a.json", "main|pr", "", 2),
         ("v1.{10,11,9}/{1,2}.json", "v1.9|v1.10|v1.11", "", 2),
+        ("{oak,pine}{64,8}users/out.txt", "oak|pine", "8users|64users", 1),
+        (
+            "{oak,pine}/bench.{get,put}.c{16,2}.res",
+            "oak|pine",
+            "c2, get|c16, get|c2, put|c16, put",
+            1,
+        ),
+        ("{oak,pine}-workers-{1,2,3}.txt", "oak|pine", "workers-1|workers-2|workers-3", 1),
+        ("{oak,pine}/{simulation.log} fir/js/stats.json", "oak|pine|fir", "", 1),
+        (
+            "out/engine={oak,pine}/run=R{1,2,3}_2025-03-01T10-11-00+02-00/a.txt out/smoke.txt",
+            "oak|pine",
+            "",
+            3,
+        ),
+        ("out/{oak,pine}/{1,2,3}.txt out/base.txt", "base|oak|pine", "", 1),
+        ("sync_commit={on,off}/{1,2}.txt", "sync_commit on|sync_commit off", "", 2),
         ("build-{1,2}/{1,2,3}.json", "build-1|build-2", "", 3),
         (
             "{get,put}/{new,old}-c{1,8}-seed{4,9}.json",
@@ -66,6 +83,50 @@ fn file_names_give_groups_and_rows() {
             (groups, rows, repeats),
             "{patterns}"
         );
+    }
+}
+
+#[test]
+fn a_pattern_names_the_dimensions_and_leaves_out_other_files() {
+    let paths = expand("out/./{mvc,h2o}{100,20}users/{mon,fri}/{a.txt}")
+        .into_iter()
+        .chain(["out/./old/x.txt".into()]);
+    let paths = Vec::from_iter(paths);
+    let runs = Vec::from_iter((0..paths.len()).map(|index| run(1, [1.0, 1.0, index as f64])));
+    let with = |pattern: &str| {
+        let choice = GroupingChoice { pattern: pattern.into(), ..Default::default() };
+        Grouping::new(&Vec::from_iter(&runs), &paths, &choice)
+    };
+    let grouping = with("{stack}{users}users/{repeat}/*");
+    assert_eq!(grouping.describe().unwrap(), "by stack, across users, 2 repeats each");
+    assert_eq!(
+        (&grouping.rows[0].runs, &*grouping.rows[0].label),
+        (&vec![vec![2, 3], vec![6, 7]], "users 20")
+    );
+    assert_eq!(
+        grouping.left_out.unwrap(),
+        "Left out: 1 run that the pattern does not match, such as “old/x.txt”."
+    );
+    // What `*` matches is never pooled unless the rules take it for repeats.
+    assert_eq!(with("{stack}{users}users/*").rows.len(), 4);
+    assert!(with("{stack}.csv").problem.unwrap().contains("“mvc100users/mon/a.txt”"));
+}
+
+#[test]
+fn names_of_earlier_releases_still_choose_dimensions_and_baselines() {
+    let paths = expand("engine={oak,pine}/run=R{1,2}/{get,put}{8,64}.txt");
+    let runs = Vec::from_iter((0..paths.len()).map(|index| run(1, [1.0, 1.0, index as f64])));
+    for (by, baseline, first) in
+        [("folder", "engine=pine", "pine"), ("engine", "pine", "pine"), ("file", "put64", "put")]
+    {
+        let choice = GroupingChoice {
+            by: by.into(),
+            baseline: baseline.into(),
+            repeats: "run=R".into(),
+            ..Default::default()
+        };
+        let grouping = Grouping::new(&Vec::from_iter(&runs), &paths, &choice);
+        assert_eq!((grouping.problem, &*grouping.names[0]), (None, first));
     }
 }
 
@@ -101,8 +162,17 @@ fn any_names_and_choice_keep_each_run_once_and_never_pool_settings() {
             Vec::from_iter(&runs),
             [(); 2].map(|()| pick(&["", "", "none", "all", "run", "clients", "file"]).into()),
         );
-        let grouping =
-            Grouping::new(&runs, &paths, &GroupingChoice { by, across, ..Default::default() });
+        let pattern = String::from_iter(
+            (0..3).map(|_| pick(&["", "", "{a}", "{repeat}", "*", "/", "é", "{"])),
+        );
+        let mut grouping = Grouping::new(
+            &runs,
+            &paths,
+            &GroupingChoice { by, across, pattern, ..Default::default() },
+        );
+        let names = grouping.run_names(&runs);
+        let runs = grouping.keep_selected(runs);
+        assert_eq!((names.len(), grouping.left_out.is_some()), (count, runs.len() < count));
         let groups = Vec::from_iter(grouping.rows.iter().flat_map(|row| row.runs.clone()));
         assert!(
             groups
@@ -111,7 +181,7 @@ fn any_names_and_choice_keep_each_run_once_and_never_pool_settings() {
                 .all(|pair| runs[pair[0]].file.plan == runs[pair[1]].file.plan),
             "{paths:?}"
         );
-        assert_eq!(groups.concat().len(), count);
+        assert_eq!(groups.concat().len(), runs.len());
         assert!(answer(&grouping, &runs).0.text.ends_with('.'));
     }
 }

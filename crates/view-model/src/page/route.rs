@@ -157,10 +157,10 @@ impl Route {
                     let pairs = query_list_values(query, "pairs");
                     let pairs = pairs.as_chunks().0.iter().cloned();
                     runs.pairs = pairs.map(|[from, to]| (from, to)).collect();
-                    let [by, across, baseline, repeats, row] =
-                        ["by", "across", "baseline", "repeats", "row"]
+                    let [by, across, baseline, repeats, pattern, row] =
+                        ["by", "across", "baseline", "repeats", "pattern", "row"]
                             .map(|name| query_values(query, name).concat());
-                    runs.grouping = GroupingChoice { by, across, baseline, repeats, row };
+                    runs.grouping = GroupingChoice { by, across, baseline, repeats, pattern, row };
                     Route::Compare(runs)
                 } else {
                     Route::Unknown(hash.to_string())

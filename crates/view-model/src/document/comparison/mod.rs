@@ -105,6 +105,16 @@ impl Compared<'_> {
 }
 
 pub fn comparison_document(input: ComparisonInput) -> Document {
+    let Some(grouping) = input.grouping else { return build_document(input) };
+    build_document(ComparisonInput {
+        runs: &grouping.select(input.runs),
+        whole_runs: &grouping.select(input.whole_runs),
+        styles: &grouping.select(input.styles),
+        ..input
+    })
+}
+
+fn build_document(input: ComparisonInput) -> Document {
     let (names, measure) = (input.names(), input.comparison.measure);
     let single_runs = Grouping::of_single_runs(names.clone());
     let groups = input.grouping.filter(|grouping| !grouping.is_by_single_run);
@@ -217,6 +227,15 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     );
     let is_common = |fact: &&String| lists.iter().all(|list| list.contains(fact));
     let mut facts = Vec::from_iter(lists.iter().take(1).flatten().filter(is_common).cloned());
+    // The fact with the tool's name has its version, which not every output prints.
+    let tools =
+        Vec::from_iter(runs.iter().map(|run| run.file.source.as_ref().map(|source| &source.tool)));
+    if let [Some(tool), _, _, ..] = tools[..]
+        && tools.iter().all(|other| *other == Some(tool))
+        && !facts.iter().any(|fact| fact.starts_with(tool))
+    {
+        facts.insert(0, tool.clone());
+    }
     if let [before, after] = &lists[..] {
         let own = |list: &[String]| {
             Vec::from_iter(
@@ -228,14 +247,7 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
         facts
             .extend(differences.iter().all(|own| !own.is_empty()).then(|| differences.join(" → ")));
     }
-    let sizes = Vec::from_iter(
-        groups.iter().flat_map(|groups| &groups.rows).flat_map(|row| &row.runs).map(Vec::len),
-    );
-    facts.extend(match (sizes.iter().min(), sizes.iter().max()) {
-        (Some(fewest), Some(most @ 2..)) if fewest == most => Some(format!("{most} repeats each")),
-        (Some(fewest), Some(most @ 2..)) => Some(format!("{fewest} to {most} repeats")),
-        _ => None,
-    });
+    facts.extend(groups.and_then(Grouping::describe));
     if input.comparison.measure != Measure::Cluster {
         facts.push(format!("{} time", input.comparison.measure.label()));
     }
