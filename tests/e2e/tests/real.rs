@@ -11,7 +11,6 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_e2e::{Browser, PageServer, TestCluster};
 use serde_json::{Value, json};
 
-use crate::clicks::{click_button, fill_field};
 use crate::runs::RUN_TIMEOUT;
 
 fn base_plan(cluster: &TestCluster, clients: u32) -> Value {

@@ -66,7 +66,7 @@ pub(super) fn visit_field_editing_states(walker: &mut StateWalker<'_>) -> Result
     walker.run_user_script("type('URLs or curl', args[0]);", &[json!(curl)])?;
     walker.wait_for("states.all('.request').length === 2")?;
     walker.run_user_script("click('Edit', all('.request')[0]);", &[])?;
-    walker.capture_when("requests", "document.getElementById('node-problem')?.innerText")?;
+    walker.capture_when("requests", "states.all('.request').length === 2")?;
 
     walker.load_with_empty_storage(THREE_NODES_ROUTE)?;
     walker.run_user_script("type('API key', 'secret');", &[])?;
