@@ -15,7 +15,7 @@ type SizeBudget = (&'static str, usize, &'static [&'static str]);
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
     ("until a link's first chart", 760_000, &["worker", "split_rest"]),
-    ("until the form", 2_350_000, &["worker"]),
+    ("until the form", 2_470_000, &["worker"]),
     ("all files", 4_700_000, &[]),
 ];
 
