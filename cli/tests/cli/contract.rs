@@ -254,7 +254,15 @@ fn no_released_name_disappears() {
     }
     assert!(released.len() > 1_500, "the list is incomplete");
     let current = public_names_of_binary(env!("CARGO_BIN_EXE_fwit"));
-    let missing: Vec<&String> = released.difference(&current).collect();
+    // A flag that a command refuses or skips is not in its help, but still parses.
+    let is_hidden_flag = |name: &&String| {
+        let Some(words) = name.strip_prefix("flag:") else { return false };
+        let output =
+            Command::new(env!("CARGO_BIN_EXE_fwit")).args(words.split_whitespace()).output();
+        String::from_utf8_lossy(&output.unwrap().stderr).contains("a value is required")
+    };
+    let missing =
+        Vec::from_iter(released.difference(&current).filter(|name| !is_hidden_flag(name)));
     assert!(missing.is_empty(), "these names are gone: {missing:#?}");
 }
 
