@@ -49,7 +49,10 @@ pub struct BaselineRule {
 pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, String> {
     let text = text.trim();
     let error = |reason: &str| format!("“{text}”: {reason}");
-    let Some(sign_index) = text.find(['+', '-', '−']) else {
+    // An operation's name may have hyphens, but a metric has none.
+    let metric_start = text.rfind(".p").or(text.rfind("rate")).unwrap_or_default();
+    let Some(sign_index) = text[metric_start..].find(['+', '-', '−']).map(|at| metric_start + at)
+    else {
         return Err(error("write how much worse it may be, such as “get.cluster.p95 +5 %”"));
     };
     let (left, right) = text.split_at(sign_index);
@@ -355,6 +358,14 @@ mod tests {
         ] {
             let error = parse_baseline_rule(text, &OPS).unwrap_err();
             assert!(error.contains(expected), "{text}: {error}");
+        }
+    }
+
+    #[test]
+    fn a_rule_can_name_an_operation_with_a_hyphen() {
+        for (text, limit) in [("get-user.p95 +5%", 1.05), ("get-user.rate -50%", 0.5)] {
+            let rule = parse_baseline_rule(text, &["get-user"]).unwrap();
+            assert_eq!((rule.op.as_deref(), rule.limit), (Some("get-user"), limit));
         }
     }
 }
