@@ -111,27 +111,30 @@ pub(crate) async fn connect_socket(
     let secure = TlsConnector::from(tls.clone()).connect(name, tcp).await;
     let secure = secure.map_err(|error| {
         TransportError(format!(
-            "no TLS connection to {}: {error}{}",
+            "no TLS connection to {}: {}",
             origin.root,
-            handshake_advice(&error)
+            describe_handshake_error(&error)
         ))
     })?;
     let is_http2 = secure.get_ref().1.alpn_protocol() == Some(b"h2");
     Ok((Box::new(secure), is_http2))
 }
 
-/// What to do about a failed TLS handshake.
-fn handshake_advice(error: &std::io::Error) -> &'static str {
-    let error = error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>());
-    match error {
-        Some(rustls::Error::InvalidCertificate(
-            CertificateError::UnknownIssuer | CertificateError::Other(_),
-        )) => {
-            ". The certificate is not from an authority that this machine trusts: give that \
-             authority's, or the node's own, with --ca FILE, or trust any with --insecure"
-        }
-        Some(rustls::Error::InvalidMessage(_)) => ". If the node has no TLS, use http://",
-        _ => "",
+/// The cause, and what to do.
+fn describe_handshake_error(error: &std::io::Error) -> String {
+    use CertificateError::{
+        ExpiredContext, NotValidForNameContext, NotValidYetContext, Other, UnknownIssuer,
+    };
+    match error.get_ref().and_then(|error| error.downcast_ref::<rustls::Error>()) {
+        Some(rustls::Error::InvalidCertificate(problem)) => match problem {
+            UnknownIssuer | Other(_) => "its certificate is not from an authority that this machine trusts. Give \
+                 that authority's, or the node's own, with --ca FILE, or trust any with --insecure".into(),
+            NotValidForNameContext { .. } => "its certificate is not valid for that name. Use a name that it lists, or --insecure".into(),
+            ExpiredContext { .. } | NotValidYetContext { .. } => "its certificate has expired, or is not valid yet. To accept it, add --insecure".into(),
+            _ => "its certificate is not valid. To accept it, add --insecure".into(),
+        },
+        Some(rustls::Error::InvalidMessage(_)) => "it does not respond with TLS. If it has none, use http://".into(),
+        _ => error.to_string(),
     }
 }
 
