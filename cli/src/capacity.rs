@@ -16,7 +16,7 @@ use crate::native::NativeClientConfig;
 use crate::native_load;
 use crate::progress::ProgressReporter;
 use crate::targets::Target;
-use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
+use crate::terminal::{self, TerminalTextBuilder};
 use crate::{gate, save, show, simulate};
 
 /// Searches for the capacity, shows the result and saves it.
@@ -28,6 +28,11 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         flags.target.duration.is_none() && flags.target.requests.is_none(),
         "a capacity search ends when it has found the rate: limit its length with --time"
     );
+    if !flags.target.threshold.is_empty() {
+        terminal::print_stderr_line(
+            "A capacity search skips --threshold. Its limit is set with --limit.",
+        );
+    }
     let Target { plan, inputs } = Target::from_flags(
         &flags.plan,
         &flags.target,
@@ -71,7 +76,7 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         .exit_outcome(&run.view.file.checks)
         .override_if_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    show::write_run(&mut sheet, &run.view);
+    show::write_run(&mut sheet, &run.view, flags.text);
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
     let saved = save::save_result(
         &flags.sim_and_save.save,
@@ -80,11 +85,6 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         &json::to_compact_string(&run.file),
     );
     let result = run.view.file.capacity.as_ref();
-    if let Some(result) = result {
-        sheet.add_blank_line();
-        sheet.add_paragraph(TerminalTone::Strong, &capacity::capacity_headline(result));
-        sheet.add_paragraph(TerminalTone::Plain, &capacity::capacity_reason(result));
-    }
     let saved = save::print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
     if flags.json {
         let mut fields = gate::run_json_fields(&run.view, saved.as_deref());

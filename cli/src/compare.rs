@@ -27,7 +27,7 @@ use fwit_view_model::document::{BuiltTabs, Document};
 
 use crate::file_groups::{FileGroup, report_skipped_files, with_slashes};
 use crate::files::{self, LoadedRun};
-use crate::flags::CompareFlags;
+use crate::flags::{CompareFlags, ImportFlags};
 use crate::show;
 use crate::terminal::{self, TerminalTextBuilder};
 
@@ -36,7 +36,7 @@ use crate::terminal::{self, TerminalTextBuilder};
 /// # Errors
 /// When there are fewer than two runs, or a file can't be opened.
 pub fn run_compare(flags: &CompareFlags) -> Result<()> {
-    let mut runs = open_compared_runs(flags)?;
+    let runs = open_compared_runs(&flags.files, &flags.read)?;
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
     // The page's menus call it “nothing”.
     let dimension = |name: &Option<String>| match name.as_deref() {
@@ -51,10 +51,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         pattern: flags.pattern.clone().unwrap_or_default(),
         row: String::new(),
     };
-    // Only the user's own order of arguments says which run is the baseline.
-    if let ([_], Some(order)) = (&flags.files[..], group_runs(&runs, &choice).order_by_names()) {
-        runs = take_in_order(runs, &order);
-    }
+    let mut runs = with_baseline_first(runs, &flags.files, &choice);
     rename_paired_operations(&mut runs, &flags.pair)?;
     let mut grouping = group_runs(&runs, &choice);
     if let Some(problem) = &grouping.problem {
@@ -89,19 +86,18 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         terminal::print_stdout(&fwit_export::render_markdown_summary(&document))?;
     } else {
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-        show::document::write_document(&mut sheet, &document, |_| ());
+        show::document::write_document(&mut sheet, &document, flags.text, |_| ());
         terminal::print_stdout(&sheet.into_text())?;
     }
     Ok(())
 }
 
-fn open_compared_runs(flags: &CompareFlags) -> Result<Vec<LoadedRun>> {
+pub fn open_compared_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>> {
     let (mut runs, mut skipped, mut result_files) = (Vec::new(), Vec::new(), 0);
-    for group in FileGroup::from_paths(&flags.files)? {
+    for group in FileGroup::from_paths(paths)? {
         let path = group.first_path();
-        let opened = match group.open(&flags.read).and_then(|items| files::expect_runs(path, items))
-        {
-            Err(error) if !group.is_named_in(&flags.files) => {
+        let opened = match group.open(read).and_then(|items| files::expect_runs(path, items)) {
+            Err(error) if !group.is_named_in(paths) => {
                 skipped.push(group.skipped(&error));
                 continue;
             }
@@ -112,7 +108,7 @@ fn open_compared_runs(flags: &CompareFlags) -> Result<Vec<LoadedRun>> {
         let below = |folder: &PathBuf| {
             Some((with_slashes(folder), with_slashes(path.strip_prefix(folder).ok()?)))
         };
-        let path = match flags.files.iter().find_map(below) {
+        let path = match paths.iter().find_map(below) {
             Some((folder, rest)) if !rest.is_empty() => {
                 format!("{}{GIVEN_FOLDER_END}{rest}", folder.trim_end_matches('/'))
             }
@@ -128,7 +124,19 @@ fn open_compared_runs(flags: &CompareFlags) -> Result<Vec<LoadedRun>> {
     Ok(runs)
 }
 
-fn group_runs(runs: &[LoadedRun], choice: &GroupingChoice) -> Grouping {
+/// Only the user's own order of several `paths` says which run is the baseline.
+pub fn with_baseline_first(
+    runs: Vec<LoadedRun>,
+    paths: &[PathBuf],
+    choice: &GroupingChoice,
+) -> Vec<LoadedRun> {
+    match (paths.len() == 1).then(|| group_runs(&runs, choice).order_by_names()).flatten() {
+        Some(order) => take_in_order(runs, &order),
+        None => runs,
+    }
+}
+
+pub fn group_runs(runs: &[LoadedRun], choice: &GroupingChoice) -> Grouping {
     let (views, paths): (Vec<_>, Vec<_>) =
         runs.iter().map(|run| (&run.view, run.source_name.clone())).unzip();
     Grouping::new(&views, &paths, choice)

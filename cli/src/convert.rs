@@ -1,4 +1,4 @@
-//! `fwit convert` and `fwit report`: export runs to other formats.
+//! `fwit convert`: exports runs to other formats.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,7 @@ use fwit_quantities::sample::Measure;
 use fwit_view_model::library::run_file_name;
 
 use crate::files::{self, LoadedRun};
-use crate::flags::{ConvertFlags, ReportFlags};
+use crate::flags::ConvertFlags;
 use crate::terminal;
 
 /// Converts the runs of a file to another format.
@@ -65,7 +65,7 @@ fn format_from_extension(path: &Path) -> Option<ExportFormat> {
 }
 
 /// Converts a run to a format; `None` is fwit's own.
-fn convert_run_to_format(
+pub fn convert_run_to_format(
     run: &LoadedRun,
     export_format: Option<ExportFormat>,
     choice: &ExportSelection,
@@ -84,19 +84,6 @@ fn convert_run_to_format(
     export_run(export_format, &run.file, &run.view, choice).with_context(|| {
         format!("{} can't be converted to {}", run.source_name, export_format.label())
     })
-}
-
-/// Writes the HTML report of a run.
-pub fn run_report(flags: &ReportFlags) -> Result<()> {
-    let run = files::open_single_run(&flags.run)?;
-    let RunExportFile { name, text, .. } =
-        convert_run_to_format(&run, Some(ExportFormat::HtmlReport), &ExportSelection::default())?;
-    let path = flags.output.clone().unwrap_or_else(|| PathBuf::from(name));
-    files::write_output(&path, &text)?;
-    if path.as_os_str() != "-" {
-        terminal::print_stderr_line(&format!("The report is {}.", path.display()));
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -88,18 +88,13 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         .apply_gate_to_experiment(&mut view)
         .override_if_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    show::write_experiment(&mut sheet, &view);
+    show::write_experiment(&mut sheet, &view, flags.text);
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
     let written = flags.verdict.write_reports(&view);
     let saved = print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
     written?;
     if flags.json {
-        let file = saved.map(|path| path.display().to_string());
-        let fields = serde_json::json!({
-            "answer": fwit_view_model::experiment::experiment_headline(&view).text,
-            "comparisons": view.comparisons,
-            "file": file,
-        });
+        let fields = gate::json::experiment_json_fields(&view, saved.as_deref());
         gate::print_json_result(fields, &view.checks, exit)?;
     }
     progress.metrics.publish_variant_totals(&file.variants, &file.periods);

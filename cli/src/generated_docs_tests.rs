@@ -1,8 +1,8 @@
 //! Checks the generated tables of the manual. `UPDATE_GOLDEN=1` writes them.
 
-use clap::{Arg, Command, CommandFactory as _};
+use clap::{Arg, Command};
 
-use crate::flags::Cli;
+use crate::flags::command_definition;
 
 fn assert_docs_table_current(page: &str, table: &str) {
     const GENERATED_MARKER: &str = "<!-- generated -->\n";
@@ -27,7 +27,8 @@ fn flag_table_row(flag: &Arg) -> String {
         if values.is_empty() { String::new() } else { format!(" [{}]", values.join(", ")) };
     let short = flag.get_short().map(|letter| format!("-{letter}, ")).unwrap_or_default();
     let help = flag
-        .get_help()
+        .get_long_help()
+        .or(flag.get_help())
         .map(ToString::to_string)
         .unwrap_or_default()
         .replace('<', "\\<")
@@ -75,7 +76,7 @@ fn render_subcommand_sections(
 
 #[test]
 fn the_manual_has_every_flag() {
-    let mut cli = Cli::command();
+    let mut cli = command_definition();
     cli.build();
     assert_docs_table_current(
         "flags.md",

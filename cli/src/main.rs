@@ -43,6 +43,7 @@ mod periods;
 mod plan_runner;
 mod progress;
 mod protocol;
+mod report;
 mod run;
 mod run_metadata;
 mod save;
@@ -115,7 +116,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         CliCommand::Show(flags) => show::run_show(&flags),
         CliCommand::Compare(flags) => compare::run_compare(&flags),
         CliCommand::Convert(flags) => convert::run_convert(&flags),
-        CliCommand::Report(flags) => convert::run_report(&flags),
+        CliCommand::Report(flags) => report::run_report(&flags),
         CliCommand::Export(task) => export::export_plan_as_script(&task),
         CliCommand::Completions { shell } => {
             clap_complete::generate(

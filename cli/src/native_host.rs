@@ -114,7 +114,13 @@ impl TaskHost for NativeHost<'_> {
             return error.into();
         }
         let detail = probe_first_node_error_text(transport, cluster, self.clock()).await;
-        format!("{error}{}", self.key_mask.borrow().apply(&detail)).into()
+        let cause = self.key_mask.borrow().apply(detail.trim());
+        match cause.as_str() {
+            "" => error.to_string(),
+            _ if cause.contains("TLS") || cause.contains("certificate") => format!("{cause}."),
+            _ => format!("{cause}. {error}"),
+        }
+        .into()
     }
 
     fn report_disturbances(&self, monitor: &mut DisturbanceMonitor, now: Micros) {

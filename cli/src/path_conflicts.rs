@@ -97,7 +97,7 @@ impl NamedFiles {
                 (&flags.output, kind)
             }
             CliCommand::Report(flags) => {
-                files.read([&flags.run], None);
+                files.read(&flags.files, None);
                 (&flags.output, FileKind::Report)
             }
             CliCommand::Protocol(flags) => {

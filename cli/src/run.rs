@@ -4,6 +4,7 @@ use anyhow::{Context as _, Result};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::json;
 use fwit_plan::plan::serialization;
+use fwit_plan::plan::written_yaml::plan_to_yaml;
 use fwit_view_model::document::summary::verdict_blocks;
 use fwit_view_model::library::run_file_name;
 
@@ -24,7 +25,13 @@ use crate::{browsers, show};
 pub fn print_plan(flags: &PlanFlags) -> Result<()> {
     let Target { plan, inputs } = Target::from_flags(&flags.name, &flags.target, None, None)?;
     let json = serialization::plan_to_json(&plan) + "\n";
-    terminal::print_stdout(&inputs.secret_templates.redact_in(&json))?;
+    let mut text = inputs.secret_templates.redact_in(&json).to_string();
+    if flags.yaml {
+        let redacted = serialization::parse_plan(&text)
+            .map_err(|problems| files::validation_error("the plan", &problems))?;
+        text = plan_to_yaml(&redacted).map_err(anyhow::Error::msg)?;
+    }
+    terminal::print_stdout(&text)?;
     for name in inputs.secret_headers.names().chain(inputs.secret_templates.names()) {
         terminal::print_stderr_line(&format!(
             "The plan does not contain the value of {name}. Give it to `fwit run` with -H."
@@ -87,20 +94,21 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
     let exit =
         flags.gate.apply_gate_to_run(&baselines, &mut run).override_if_interrupted(is_interrupted);
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    match flags.details {
-        true => show::write_run(&mut sheet, &run.view),
+    match flags.text.details {
+        true => show::write_run(&mut sheet, &run.view, flags.text),
         false => show::write_run_summary(&mut sheet, &run.view),
     }
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
     baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if matches!(saved, Ok(Some(_)))
-        && (flags.details || flags.sim_and_save.save.output.is_some())
+        && flags.text.details
         && let Some(reason) = gate::unusable_baseline_reason(&run)
     {
         sheet.add_blank_line();
         sheet.add_paragraph(TerminalTone::Faint, &format!("Not usable as --baseline: {reason}"));
     }
     let written = flags.gate.write_reports(&run);
+    sheet.add_blank_line();
     write_saved_path(&mut sheet, &saved);
     sheet.add_blank_line();
     show::document::write_blocks(&mut sheet, &verdict_blocks(&run.view));

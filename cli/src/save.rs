@@ -69,10 +69,20 @@ pub fn print_result(
 
 pub fn write_saved_path(sheet: &mut TerminalTextBuilder, saved: &Result<Option<PathBuf>>) {
     if let Ok(Some(path)) = saved {
-        sheet.add_blank_line();
-        let text = match cfg!(feature = "page") {
-            true => format!("Saved as {}. `fwit open FILE` shows its charts.", path.display()),
-            false => format!("Saved as {}. For charts, drop it on fwit's page.", path.display()),
+        let name = path.display();
+        let extension =
+            path.extension().unwrap_or(path.as_os_str()).to_string_lossy().to_lowercase();
+        let text = match extension.as_str() {
+            "html" | "htm" => {
+                format!("Saved as {name}, in JSON. For HTML: `fwit report {name} -o OTHER.html`.")
+            }
+            "csv" | "md" if !path.is_dir() => format!(
+                "Saved as {name}, in JSON. To convert it: `fwit convert {name} -o OTHER.{extension}`."
+            ),
+            _ if cfg!(feature = "page") => {
+                format!("Saved as {name}. `fwit open FILE` shows its charts.")
+            }
+            _ => format!("Saved as {name}. For charts, drop it on fwit's page."),
         };
         sheet.add_paragraph(TerminalTone::Faint, &text);
     }

@@ -10,9 +10,10 @@ use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason};
-use fwit_analysis::sweep::{SweepRun, describe_full_store, describe_settings, plan_sweep};
+use fwit_analysis::sweep::{SweepRun, describe_full_store, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::settings::describe_settings;
 use fwit_view_model::document::{Block, Document, text_block};
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::number_format::format_count_with_noun;
@@ -144,9 +145,14 @@ fn compare_runs(runs: &[LoadedRun]) -> Option<(Document, Grouping)> {
 
 /// A run that can't start, or finds the store full, ends the sweep. The finished runs are reported all the same.
 pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Result<ExitOutcome> {
-    let planned =
-        plan_sweep(plan, &flags.sweep.vary, flags.sweep.repeat.unwrap_or(1), getrandom::u64()?)
-            .map_err(|problem| anyhow!("--vary {problem}"))?;
+    let planned = plan_sweep(
+        plan,
+        flags.target.given_duration().as_ref(),
+        &flags.sweep.vary,
+        flags.sweep.repeat.unwrap_or(1),
+        getrandom::u64()?,
+    )
+    .map_err(|problem| anyhow!("--vary {problem}"))?;
     let runner = PlanRunner::new(flags, &Vec::from_iter(planned.iter().map(|run| &run.plan)))?;
     let folder =
         ResultFolder::create(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
@@ -223,7 +229,7 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         .exit_outcome(&checks)
         .override_if_interrupted(runner.interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    show::document::write_document(&mut sheet, &document, |_| ());
+    show::document::write_document(&mut sheet, &document, flags.text, |_| ());
     save::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.path))?;
     gate::write_document_reports(
         [&flags.gate.junit, &flags.gate.markdown],

@@ -34,9 +34,9 @@ use fwit_analysis::experiment::analyze_experiment;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::sentence::Headline;
-use fwit_analysis::sweep::apply_settings;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::settings::apply_settings;
 use fwit_plan::protocol::LoginCredentials;
 use fwit_view_model::experiment::experiment_headline;
 use fwit_view_model::library::run_file_name;
@@ -192,7 +192,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         .apply_gate_to_experiment(&mut view)
         .override_if_interrupted(interrupt.is_interrupted());
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    show::write_experiment(&mut sheet, &view);
+    show::write_experiment(&mut sheet, &view, flags.text);
     let written = flags.verdict.write_reports(&view);
     let saved = save::print_result(&flags.save, flags.json, sheet, saved);
     let Headline { text, reason } = experiment_headline(&view);

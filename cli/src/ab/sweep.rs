@@ -7,11 +7,9 @@ use fwit_analysis::checks::Check;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison};
 use fwit_analysis::experiment::{OverallVerdict, analyze_experiments_together};
-use fwit_analysis::sweep::{
-    Setting, apply_settings, combinations, describe_full_store, describe_settings,
-    short_name_of_path,
-};
+use fwit_analysis::sweep::{combinations, describe_full_store};
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
 use fwit_quantities::ratio::format_ratio_range;
 use fwit_quantities::units::Micros;
 use fwit_view_model::document::{
@@ -169,7 +167,7 @@ impl AbSweep {
             ..Document::new("B against A", facts, "")
         };
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-        show::document::write_document(&mut sheet, &document, |_| ());
+        show::document::write_document(&mut sheet, &document, flags.text, |_| ());
         save::print_result(&flags.save, flags.json, sheet, Ok(self.folder.path))?;
         print_summary_line(&answer, flags.json)?;
         gate::write_document_reports(

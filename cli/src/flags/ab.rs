@@ -3,9 +3,12 @@
 use std::path::PathBuf;
 
 use clap::Args;
-use fwit_analysis::sweep::Setting;
+use fwit_plan::plan::settings::Setting;
 
-use super::{BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags, TlsFlags};
+use super::{
+    BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags, TextFlags, TlsFlags,
+    whole_seconds,
+};
 
 #[derive(Debug, Args)]
 pub struct AbFlags {
@@ -13,10 +16,12 @@ pub struct AbFlags {
     /// FWIT_PORT, FWIT_PORT+1 and so on
     #[arg(required_unless_present = "load")]
     pub plan: Option<PathBuf>,
-    /// Print the result as JSON, and everything else on standard error
+    /// Print the result as JSON. Everything else goes to standard error
     #[arg(long)]
     pub json: bool,
 
+    #[command(flatten)]
+    pub text: TextFlags,
     #[command(flatten)]
     pub metrics: MetricsEndpointFlags,
 
@@ -24,7 +29,7 @@ pub struct AbFlags {
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(2..=200))]
     pub pairs: u32,
     /// Length of a period (one turn of load on one build); its first fifth is not measured
-    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=3600))]
+    #[arg(long, value_name = "TIME", default_value_t = 5, value_parser = whole_seconds(2..=3600))]
     pub period: u32,
     /// Change a field of the plan, as for `run`. May be repeated
     #[arg(long, value_name = "PATH=VALUE", conflicts_with = "load")]
@@ -90,7 +95,7 @@ pub struct BisectFlags {
     /// A plan file, as for `ab`
     #[arg(required_unless_present = "load")]
     pub plan: Option<PathBuf>,
-    /// Print the result as JSON, and everything else on standard error
+    /// Print the result as JSON. Everything else goes to standard error
     #[arg(long)]
     pub json: bool,
 
@@ -107,7 +112,7 @@ pub struct BisectFlags {
     #[arg(long, value_name = "COMMAND")]
     pub run: String,
     /// Length of a period (one turn of load on one build); its first fifth is not measured
-    #[arg(long, value_name = "SECONDS", default_value_t = 5, value_parser = clap::value_parser!(u32).range(2..=3600))]
+    #[arg(long, value_name = "TIME", default_value_t = 5, value_parser = whole_seconds(2..=3600))]
     pub period: u32,
     /// Start and stop the builds for each period
     #[arg(long)]
@@ -154,6 +159,6 @@ pub struct BenchmarkFlags {
     #[arg(long, value_name = "COMMAND")]
     pub prepare: Option<String>,
     /// Stop a --load or --prepare command that takes longer than this
-    #[arg(long, value_name = "SECONDS", default_value_t = 3600)]
+    #[arg(long, value_name = "TIME", default_value_t = 3600, value_parser = whole_seconds(0..=u32::MAX))]
     pub timeout: u32,
 }

@@ -2,7 +2,7 @@
 
 mod ab;
 mod engine;
-mod examples;
+mod help;
 mod parse;
 mod target;
 
@@ -12,10 +12,12 @@ pub use engine::NativeEngineFlags;
 pub use parse::{command_definition, parse_command_line};
 pub use target::TargetFlags;
 
-use fwit_analysis::sweep::Setting;
 use fwit_gateway::client_certificate::ClientCertificateFlags;
 use fwit_plan::data::{SecretHeaders, SuppliedInputs};
+use fwit_plan::plan::duration::{parse_duration_to_seconds, parse_rate_per_second};
+use fwit_plan::plan::settings::Setting;
 use std::net::IpAddr;
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
@@ -43,38 +45,37 @@ pub struct Cli {
 #[derive(Debug, Subcommand)]
 #[allow(clippy::large_enum_variant, reason = "a process has only one")]
 pub enum CliCommand {
-    /// Serve the page on this machine
-    Serve(ServeCommandFlags),
-    /// Start a local cluster and serve the page to load-test it
-    Demo(DemoFlags),
-    /// Open result files from fwit or other tools in the page
-    Open(OpenFlags),
-    /// Serve the page, with a gateway to a cluster that a page can't reach by itself
-    Gateway(Box<fwit_gateway::flags::GatewayFlags>),
-    /// Print a plan to start from, or the plan that `run` makes of its arguments
-    Plan(PlanFlags),
-    /// Create a protocol from curl commands, a HAR file or an OpenAPI document
-    Protocol(ProtocolImportFlags),
     /// Load URLs or run a plan, and save the result
     Run(RunFlags),
+    /// Compare runs, repeats and sweeps
+    Compare(CompareFlags),
+    /// Show result files from fwit or other tools in the terminal
+    Show(ShowFlags),
+    /// Open result files from fwit or other tools in the page
+    Open(OpenFlags),
     /// Find the highest rate at which a limit is met, and the bottleneck above it
     Capacity(CapacityFlags),
     /// Compare variants of a plan in alternating periods of load, and save the experiment
     Experiment(ExperimentFlags),
-    /// Compare two builds of a cluster: start both, alternate the load between them, and report
-    /// which is faster
+    /// Start two builds, alternate the load between them, and report which is faster
     Ab(AbFlags),
     /// Find the commit that made a cluster slower
     Bisect(BisectFlags),
-    /// Show result files from fwit or other tools in the terminal
-    Show(ShowFlags),
-    /// Compare runs, repeats and sweeps
-    Compare(CompareFlags),
     /// Check a saved run, for CI
     Check(CheckFlags),
-    /// Convert runs to another format: fwit's own, CSV, Markdown, HdrHistogram, OpenMetrics, HTML
+    /// Print a plan to start from, or the plan that `run` makes of its arguments
+    Plan(PlanFlags),
+    /// Create a protocol from curl commands, a HAR file or an OpenAPI document
+    Protocol(ProtocolImportFlags),
+    /// Start a local cluster and serve the page to load-test it
+    Demo(DemoFlags),
+    /// Serve the page on this machine
+    Serve(ServeCommandFlags),
+    /// Serve the page, with a gateway to a cluster that a page can't reach by itself
+    Gateway(Box<fwit_gateway::flags::GatewayFlags>),
+    /// Convert runs to fwit's format, CSV, Markdown, HdrHistogram, OpenMetrics or HTML
     Convert(ConvertFlags),
-    /// Write a run as one HTML file for people without fwit
+    /// Write a run, an experiment or a comparison as one HTML file
     Report(ReportFlags),
     /// Write a plan as another tool's script
     #[command(subcommand)]
@@ -161,6 +162,9 @@ pub struct PlanFlags {
     /// cluster: three regions, busy leader, drifting, no difference, loses values
     #[arg(default_value = "quick", value_name = "URL|PLAN")]
     pub name: Vec<String>,
+    /// Print YAML in the manual's words, with only what differs from the defaults
+    #[arg(long)]
+    pub yaml: bool,
     #[command(flatten)]
     pub target: TargetFlags,
 }
@@ -201,6 +205,13 @@ pub struct MetricsEndpointFlags {
     /// the end, wait up to 30 s for a last scrape
     #[arg(long, value_name = "[IP:]PORT", value_parser = crate::metrics::parse_listen_address)]
     pub metrics: Option<std::net::SocketAddr>,
+}
+
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub struct TextFlags {
+    /// Print the whole result instead of a summary
+    #[arg(long)]
+    pub details: bool,
 }
 
 /// Where the result is saved.
@@ -298,8 +309,8 @@ pub struct NativeSenderFlags {
     /// Undo this fault with a command: 'kill=docker start ${node}'. May be repeated
     #[arg(long, value_name = "NAME=COMMAND", requires = "fault")]
     pub undo: Vec<String>,
-    /// Kill a command of --fault or --undo after this many seconds [default: 600]
-    #[arg(long, value_name = "SECONDS", requires = "fault", value_parser = clap::value_parser!(u32).range(1..=86_400))]
+    /// Kill a command of --fault or --undo after this time [default: 10m]
+    #[arg(long, value_name = "TIME", requires = "fault", value_parser = whole_seconds(1..=86_400))]
     pub fault_timeout: Option<u32>,
 }
 
@@ -328,7 +339,7 @@ pub struct RunGateFlags {
     pub baseline: Vec<PathBuf>,
     #[command(flatten)]
     pub policy: ExitPolicyFlags,
-    /// Print the checks as JSON, and everything else on standard error
+    /// Print the figures and checks as JSON. Everything else goes to standard error
     #[arg(long)]
     pub json: bool,
     /// Write the checks as JUnit XML
@@ -342,11 +353,11 @@ pub struct RunGateFlags {
 #[derive(Debug, Args)]
 #[command(next_help_heading = "Sweeps")]
 pub struct SweepFlags {
-    /// Run once for each value, save the runs in the folder of --output, and compare them:
-    /// clients=2,8,32. May be repeated, for all combinations
+    /// Run once for each value: clients=2,8,32. The runs are compared, and saved in the folder of
+    /// --output. May be repeated, for all combinations
     #[arg(long, value_name = "PATH=VALUES", conflicts_with = "baseline")]
     pub vary: Vec<Setting>,
-    /// Run everything this many times, each round in a new random order. Confidence intervals need
+    /// Run everything this many times. Each round has a new random order. Confidence intervals need
     /// 3
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub repeat: Option<u32>,
@@ -363,9 +374,8 @@ pub struct RunFlags {
     /// Send only one request of each operation, natively, and show it with its response
     #[arg(long, conflicts_with_all = ["sim", "vary", "repeat", "json", "junit", "markdown", "output", "baseline", "fault", "browsers", "webdriver", "firefox"])]
     pub trial: bool,
-    /// Print the whole result instead of a summary, as `fwit show` does
-    #[arg(long)]
-    pub details: bool,
+    #[command(flatten)]
+    pub text: TextFlags,
     #[command(flatten)]
     pub metrics: MetricsEndpointFlags,
     #[command(flatten)]
@@ -392,15 +402,17 @@ pub struct CapacityFlags {
     pub limit: String,
     /// The highest rate to try, in requests per second [default: ten times the plan's rate; 10,000
     /// if the plan has clients and no rate]
-    #[arg(long, value_name = "RATE")]
+    #[arg(long, value_name = "RATE", value_parser = parse_rate)]
     pub at_most: Option<f64>,
     /// Time for the search. More time gives a narrower confidence interval
-    #[arg(long, value_name = "SECONDS", default_value_t = 180, value_parser = clap::value_parser!(u32).range(20..=86_400))]
+    #[arg(long, value_name = "TIME", default_value_t = 180, value_parser = whole_seconds(20..=86_400))]
     pub time: u32,
-    /// Print the result as JSON, and everything else on standard error
+    /// Print the result as JSON. Everything else goes to standard error
     #[arg(long)]
     pub json: bool,
 
+    #[command(flatten)]
+    pub text: TextFlags,
     #[command(flatten)]
     pub policy: ExitPolicyFlags,
     #[command(flatten)]
@@ -487,13 +499,15 @@ pub struct ExperimentFlags {
     /// experiment file's]
     #[arg(long, value_name = "N")]
     pub pairs: Option<u32>,
-    /// Length of a period; its first quarter is not measured [default: 8, or the experiment
+    /// Length of a period; its first quarter is not measured [default: 8s, or the experiment
     /// file's]
-    #[arg(long, value_name = "SECONDS")]
+    #[arg(long, value_name = "TIME", value_parser = whole_seconds(0..=u32::MAX))]
     pub period: Option<u32>,
-    /// Print the checks as JSON, and everything else on standard error
+    /// Print the result as JSON. Everything else goes to standard error
     #[arg(long)]
     pub json: bool,
+    #[command(flatten)]
+    pub text: TextFlags,
     #[command(flatten)]
     pub metrics: MetricsEndpointFlags,
     #[command(flatten)]
@@ -530,6 +544,11 @@ pub struct ShowFlags {
     /// Runs, experiments, plans, other tools' files, archives, folders; `-` is standard input
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
+    /// Print each result as one line of JSON
+    #[arg(long)]
+    pub json: bool,
+    #[command(flatten)]
+    pub text: TextFlags,
     #[command(flatten)]
     pub read: ImportFlags,
 }
@@ -570,6 +589,8 @@ pub struct CompareFlags {
     /// be repeated
     #[arg(long, num_args = 2, value_names = ["OTHER", "FIRST"])]
     pub pair: Vec<String>,
+    #[command(flatten)]
+    pub text: TextFlags,
     #[command(flatten)]
     pub read: ImportFlags,
 }
@@ -614,8 +635,9 @@ pub struct ConvertFlags {
 
 #[derive(Debug, Args)]
 pub struct ReportFlags {
-    /// A run file
-    pub run: PathBuf,
+    /// A run or an experiment, or files and folders with runs to compare
+    #[arg(required = true)]
+    pub files: Vec<PathBuf>,
     /// Write to this file; `-` is standard output [default: a file in this folder, named after the
     /// run]
     #[arg(short, long, value_name = "FILE")]
@@ -636,6 +658,21 @@ pub struct ScriptExportFlags {
     /// Write to this file [default: standard output]
     #[arg(short, long, value_name = "FILE")]
     pub output: Option<PathBuf>,
+}
+
+/// A duration in any of a plan's spellings.
+fn whole_seconds(range: RangeInclusive<u32>) -> impl Fn(&str) -> Result<u32, String> + Clone {
+    move |text| {
+        let seconds = parse_duration_to_seconds(text).filter(|s| s.fract() == 0.0);
+        let seconds = seconds.ok_or("write whole seconds, such as 8, 30s or 2m")? as u32;
+        let problem =
+            || format!("{seconds} s is out of range: from {} to {}", range.start(), range.end());
+        range.contains(&seconds).then_some(seconds).ok_or_else(problem)
+    }
+}
+
+fn parse_rate(text: &str) -> Result<f64, &'static str> {
+    parse_rate_per_second(text).ok_or("write requests per second, such as 500 or 60/m")
 }
 
 fn thread_count_parser() -> impl clap::builder::TypedValueParser<Value = usize> {

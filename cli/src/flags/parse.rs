@@ -7,11 +7,11 @@ use std::net::{Ipv4Addr, Ipv6Addr};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, CommandFactory as _, FromArgMatches as _};
 
-use super::examples::with_examples;
+use super::help::{with_examples, with_short_help};
 use super::{BrowserFlags, Cli, CliCommand, DemoFlags, NativeLoadFlags, ServeCommandFlags};
 use crate::targets::{is_url, is_url_list};
 
-/// Flags of oha, hey, wrk, ab, k6, vegeta and curl, and what to write instead.
+/// Flags of oha, hey, wrk, ab, k6, vegeta, hyperfine and curl, and what to write instead.
 const HINTS: &[(&[&str], &str)] = &[
     (&["-d"], "write --duration 10s for a duration, or --body TEXT for a body"),
     (&["-t"], "write --timeout 5s for a timeout, --threads N for threads, or --duration 10s"),
@@ -55,7 +55,11 @@ const HINTS: &[(&[&str], &str)] = &[
         "leave it out: progress goes to standard error, and has no colors in a pipe or with NO_COLOR",
     ),
     (
-        &["-L", "-r", "--redirect", "--max-redirects"],
+        &["-L"],
+        "write --vary clients=2,8,32 for a list of values. Redirects within the node are followed without a flag",
+    ),
+    (
+        &["-r", "--redirect", "--max-redirects", "--disable-redirects"],
         "leave it out: fwit follows redirects within the node, and always prints percentiles. For a rate, write --rate N",
     ),
     (
@@ -85,6 +89,13 @@ const HINTS: &[(&[&str], &str)] = &[
     ),
     (&["--warmup", "--warm-up"], "write --set warmup=5s"),
     (&["--think", "--think-time", "--sleep", "--delay"], "write --set think=100ms"),
+    (&["--runs", "--min-runs", "--max-runs"], "write --repeat N, or -n N for requests"),
+    (&["-P", "--parameter-list", "--parameter-scan"], "write --vary clients=2,8,32"),
+    (&["--export-json"], "write --json for the summary, or -o FILE to save the whole run"),
+    (&["--export-markdown"], "write --markdown FILE"),
+    (&["--export-csv"], "write -o run.json, then `fwit convert run.json -o run.csv`"),
+    (&["--html", "--report"], "write -o run.json, then `fwit report run.json -o report.html`"),
+    (&["--cpus"], "write --threads N"),
     (&["--thresholds"], "write --threshold 'p95 < 200ms'"),
     (&["--url", "--target"], "write the URL without a flag"),
     (&["--urls-from-file", "--targets"], "write the URLs as arguments: $(cat FILE)"),
@@ -108,7 +119,7 @@ const HINTS: &[(&[&str], &str)] = &[
 
 /// The definition of the command line, with its examples.
 pub fn command_definition() -> Command {
-    with_examples(Cli::command(), "")
+    with_examples(Cli::command(), "").mut_subcommands(with_short_help)
 }
 
 pub fn parse_command_line(
@@ -135,14 +146,30 @@ pub fn parse_command_line(
         let hint = "compare reads saved results. To load two URLs in turns: `fwit experiment URL URL`, with --pairs and --period for its length\n";
         return Err(clap::Error::raw(ErrorKind::InvalidValue, hint));
     }
-    let matches = command
-        .try_get_matches_from_mut(os_args)
-        .map_err(|error| if sends_load { with_hints(error, &args) } else { error })?;
+    // clap would read hey's `-h2` and `-host` as `-h`, and send no load.
+    let long_flags = args.iter().filter(|arg| arg.starts_with("-h") && arg.len() > 2);
+    if let Some((flag, hint)) = long_flags.filter(|_| sends_load).find_map(|arg| find_hint(arg)) {
+        return Err(clap::Error::raw(ErrorKind::UnknownArgument, format!("for {flag}, {hint}\n")));
+    }
+    let matches = command.try_get_matches_from_mut(os_args).map_err(|error| {
+        if sends_load {
+            with_hints(error, &args)
+        } else {
+            with_output_hint(error, args.first().map(String::as_str))
+        }
+    })?;
     let mut cli = Cli::from_arg_matches(&matches)?;
     let problem = match &mut cli.task {
         CliCommand::Run(flags) => {
             let is_for_urls = is_url_list(&flags.plan);
             let is_implied = is_for_urls || flags.trial;
+            // A URL gets the load of `--rate` at each value.
+            if let Some(rates) =
+                flags.sweep.vary.iter().find(|list| is_for_urls && list.is_for("rate"))
+            {
+                let first = rates.split_values().into_iter().next().map(|setting| setting.value);
+                flags.target.rate = flags.target.rate.take().or(first);
+            }
             if is_for_urls && flags.target.rate.is_none() {
                 // As in wrk, each connection has a client.
                 flags.target.clients = flags.target.clients.or(flags.native.sender.connections);
@@ -206,10 +233,14 @@ fn resolve_native(
     None
 }
 
-/// The flag in an argument such as `--vus=2` or `-t2`, and its hint.
+/// The flag in an argument such as `--vus=2`, `-t2` or hey's `-host`, and its hint.
 fn find_hint(arg: &str) -> Option<(&str, &'static str)> {
-    let flag = if arg.starts_with("--") { arg.split('=').next()? } else { arg.get(..2)? };
-    HINTS.iter().find(|(flags, _)| flags.contains(&flag)).map(|(_, hint)| (flag, *hint))
+    let hint_of =
+        |flag: &str| HINTS.iter().find(|(flags, _)| flags.contains(&flag)).map(|(_, hint)| *hint);
+    let (long, short) = (arg.split('=').next()?, arg.get(..2)?);
+    let of_long =
+        hint_of(long).or_else(|| hint_of(&format!("-{long}")).filter(|_| long.starts_with('-')));
+    of_long.map(|hint| (long, hint)).or_else(|| Some((short, hint_of(short)?)))
 }
 
 /// clap stops at the first unknown flag. Hints for all of them let one more attempt succeed.
@@ -228,6 +259,25 @@ fn with_hints(mut error: clap::Error, args: &[String]) -> clap::Error {
     error
 }
 
+/// An unknown flag of these commands usually asks for an output. clap would advise to pass it as
+/// a file's name.
+fn with_output_hint(mut error: clap::Error, command: Option<&str>) -> clap::Error {
+    let hint = match command.filter(|_| error.kind() == ErrorKind::UnknownArgument) {
+        Some("report") => "the report is HTML, and -o FILE names it",
+        Some("convert") => "--to FORMAT chooses the format, and -o FILE the file",
+        Some("show") => {
+            "--json prints JSON, `fwit report` writes HTML, and `fwit convert` other formats"
+        }
+        Some("compare") => {
+            "--json, --csv and --markdown print those formats, and `fwit report FILE FILE` writes HTML"
+        }
+        Some("check") => "thresholds belong to the run: `fwit run … --threshold 'p95 < 200ms'`",
+        _ => return error,
+    };
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![hint.into()]));
+    error
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -241,6 +291,9 @@ mod tests {
             "{wrk}"
         );
         assert!(error("fwit compare -n 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
+        assert!(error("fwit report a.json --html r.html").contains("-o FILE"));
+        assert!(error("fwit -h2 http://a:1/").contains("HTTP/2"));
+        assert!(error("fwit -disable-keepalive http://a:1/").contains("Connection: close"));
         assert!(error("fwit -n 20 --urls-from-file urls.txt").contains("$(cat FILE)"));
     }
 

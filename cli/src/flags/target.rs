@@ -1,7 +1,7 @@
 //! The flags that build a plan for URLs, or change a plan.
 
 use clap::Args;
-use fwit_analysis::sweep::Setting;
+use fwit_plan::plan::settings::Setting;
 use fwit_plan::protocol::HttpMethod;
 
 #[derive(Clone, Debug, Default, Args)]
@@ -16,7 +16,8 @@ pub struct TargetFlags {
     /// Send exactly this many requests, without a warm-up. With --duration, whichever ends first
     #[arg(short = 'n', long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     pub requests: Option<u32>,
-    /// Send this many requests per second in total, whether or not earlier ones have a response
+    /// Requests per second in total: 500, 60/m. They are sent whether or not earlier ones have a
+    /// response
     #[arg(long, value_name = "PER_SECOND")]
     pub rate: Option<String>,
     /// A request without a response fails after this time: 500ms, 5s [default: 10s]
@@ -53,6 +54,13 @@ pub struct TargetFlags {
     /// think, timeout, sticky, value_bytes or nodes. May be repeated
     #[arg(long, value_name = "PATH=VALUE")]
     pub set: Vec<Setting>,
+}
+
+impl TargetFlags {
+    pub fn given_duration(&self) -> Option<Setting> {
+        let of_flag = self.duration.as_ref().map(|text| Setting::new("duration", text));
+        self.set.iter().rfind(|setting| setting.is_for("duration")).cloned().or(of_flag)
+    }
 }
 
 fn parse_method(text: &str) -> Result<HttpMethod, String> {

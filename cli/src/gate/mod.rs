@@ -6,27 +6,24 @@
 //! End-to-end tests are in tests/cli/checks.rs.
 
 mod baseline;
+pub mod json;
 mod junit;
 mod markdown;
 
-use std::path::Path;
 use std::path::PathBuf;
 
 use anyhow::Result;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::RunView;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
 use fwit_view_model::document::{BuiltTabs, Document};
-use serde_json::{Value, json};
 
 pub use self::baseline::{BaselineRules, unusable_baseline_reason};
+pub use self::json::{print_json_result, run_json_fields};
 use crate::exit::ExitOutcome;
 use crate::files::{self, LoadedRun};
 use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, RunGateFlags};
-use crate::terminal;
 
 impl ExitPolicyFlags {
     /// Marks the checks that do not count.
@@ -119,37 +116,6 @@ pub fn write_document_reports(
         markdown.as_deref(),
         &fwit_export::render_markdown_summary(document),
     )
-}
-
-/// Prints the result of `--json`: a command's own fields, and those that all commands have.
-pub fn print_json_result(mut fields: Value, checks: &[Check], exit: ExitOutcome) -> Result<()> {
-    fields["status"] = json!(overall_status(checks));
-    fields["exit_code"] = json!(exit.exit_code());
-    fields["checks"] = json!(checks);
-    Ok(terminal::print_stdout(&format!("{fields}\n"))?)
-}
-
-/// The fields of `--json` for a run. `file` is where it was saved.
-pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
-    let result = match &run.file.capacity {
-        Some(capacity) => fwit_view_model::run::capacity::capacity_headline(capacity),
-        None => fwit_view_model::run::verdict::run_verdict(run).headline,
-    };
-    let problem = fwit_view_model::run::checks::describe_worst_problem(run.file.checks.iter());
-    let (total, events) = (&run.total, &run.file.subscribers);
-    let events = (!events.list.is_empty())
-        .then(|| json!({ "delivered": events.total_delivered(), "lost": events.total_lost() }));
-    json!({
-        "answer": problem.into_iter().chain([result]).collect::<Vec<_>>().join(" "),
-        "requests": {
-            "issued": total.issued,
-            "errors": total.errors(),
-            "not_found": total.outcome_count(NotFound),
-            "conflict": total.outcome_count(Conflict),
-        },
-        "events": events,
-        "file": file.map(|path| path.display().to_string()),
-    })
 }
 
 #[cfg(test)]

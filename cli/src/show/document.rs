@@ -1,7 +1,8 @@
-//! Writes a document for a terminal: its first screen, and its brief sections.
+//! Writes a document for a terminal: its frame, and on request its details.
 
 use fwit_view_model::document::{self, Block, CheckStatus, Document, TextStyle};
 
+use crate::flags::TextFlags;
 use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
     truncate_distinctly,
@@ -10,22 +11,35 @@ use fwit_view_model::tone;
 
 const MAX_HEADER_CHARS: usize = 16;
 
-/// `chart` adds what the terminal shows in place of the main chart.
+/// `chart` adds what the details show in place of the main chart.
 pub fn write_document(
     sheet: &mut TerminalTextBuilder,
     document: &Document,
+    TextFlags { details }: TextFlags,
     chart: impl FnOnce(&mut TerminalTextBuilder),
 ) {
+    if details {
+        write_heading(sheet, document);
+    } else {
+        sheet.add_paragraph(TerminalTone::Faint, &document.text_title());
+        sheet.add_blank_line();
+    }
+    write_blocks(sheet, &document.text_lead());
+    if !details {
+        return;
+    }
+    chart(sheet);
+    for (heading, blocks) in document.text_details() {
+        sheet.add_blank_line();
+        sheet.add_paragraph(TerminalTone::Strong, heading);
+        write_blocks(sheet, &blocks);
+    }
+    sheet.add_blank_line();
+}
+
+pub fn write_heading(sheet: &mut TerminalTextBuilder, document: &Document) {
     sheet.add_paragraph(TerminalTone::Strong, &document.title);
     sheet.add_paragraph(TerminalTone::Faint, &document.byline());
-    sheet.add_blank_line();
-    write_blocks(sheet, &document.text_lead());
-    chart(sheet);
-    for section in document.text_sections() {
-        sheet.add_blank_line();
-        sheet.add_paragraph(TerminalTone::Strong, section.heading);
-        write_blocks(sheet, &section.blocks);
-    }
     sheet.add_blank_line();
 }
 
@@ -49,6 +63,9 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 sheet.add_paragraph(TerminalTone::Plain, text);
             }
             Block::Text(TextStyle::Hint, text) => sheet.add_paragraph(TerminalTone::Faint, text),
+            Block::Text(TextStyle::Warning, text) => {
+                sheet.add_list_item("!", TerminalTone::Warn, text);
+            }
             Block::Text(TextStyle::Error, text) => sheet.add_paragraph(TerminalTone::Bad, text),
             Block::Check(CheckStatus::Passed, text) => {
                 sheet.add_list_item("✓", TerminalTone::Good, text);

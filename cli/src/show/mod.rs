@@ -3,16 +3,20 @@
 pub mod document;
 mod histogram;
 
+use std::path::Path;
+
 use anyhow::Result;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_view_model::document::summary::{RunSummary, run_summary};
 use fwit_view_model::document::{BuiltTabs, experiment, run};
 use fwit_view_model::run::messages;
+use serde_json::{Value, json};
 
 use crate::file_groups::{FileGroup, is_unrelated, report_skipped_files};
 use crate::files::OpenedItem;
-use crate::flags::ShowFlags;
+use crate::flags::{ShowFlags, TextFlags};
+use crate::gate::json::{experiment_json_fields, run_json_fields, with_checks};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
 /// Prints files, one after the other.
@@ -22,7 +26,6 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 pub fn run_show(flags: &ShowFlags) -> Result<()> {
     let (mut last_error, mut skipped, mut has_items) = (None, Vec::new(), false);
     for group in FileGroup::from_paths(&flags.files)? {
-        let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         let items = match group.open(&flags.read) {
             Ok(items) => items,
             Err(error) if is_unrelated(&error) && !group.is_named_in(&flags.files) => {
@@ -37,30 +40,53 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
                 continue;
             }
         };
-        has_items = true;
         for opened in items {
-            sheet.add_blank_line();
-            match opened {
-                OpenedItem::Run(item) => write_run(&mut sheet, &item.view),
-                OpenedItem::Experiment(item) => write_experiment(&mut sheet, &item.1),
-                OpenedItem::Plan(plan) => {
-                    sheet.add_paragraph(TerminalTone::Strong, &plan.name);
-                    sheet.add_paragraph(TerminalTone::Plain, &messages::describe_plan(&plan));
-                    sheet.add_paragraph(TerminalTone::Faint, "A plan: `fwit run` runs it.");
-                }
-            }
+            let text = if flags.json {
+                format!("{}\n", item_json(&opened, group.first_path()))
+            } else {
+                let separator = if has_items { "\n" } else { "" };
+                format!("{separator}{}", item_text(&opened, flags.text))
+            };
+            terminal::print_stdout(&text)?;
+            has_items = true;
         }
-        sheet.add_blank_line();
-        terminal::print_stdout(&sheet.into_text())?;
     }
     report_skipped_files(&skipped);
     anyhow::ensure!(has_items || last_error.is_some(), "there are no results to show");
     last_error.map_or(Ok(()), Err)
 }
 
-pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView) {
+fn item_text(item: &OpenedItem, text: TextFlags) -> String {
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    match item {
+        OpenedItem::Run(run) => write_run(&mut sheet, &run.view, text),
+        OpenedItem::Experiment(experiment) => write_experiment(&mut sheet, &experiment.1, text),
+        OpenedItem::Plan(plan) => {
+            sheet.add_paragraph(TerminalTone::Strong, &plan.name);
+            sheet.add_paragraph(TerminalTone::Plain, &messages::describe_plan(plan));
+            sheet.add_paragraph(TerminalTone::Faint, "A plan: `fwit run` runs it.");
+        }
+    }
+    sheet.into_text()
+}
+
+fn item_json(item: &OpenedItem, file: &Path) -> Value {
+    match item {
+        OpenedItem::Run(run) => {
+            with_checks(run_json_fields(&run.view, Some(file)), &run.view.file.checks)
+        }
+        OpenedItem::Experiment(experiment) => {
+            with_checks(experiment_json_fields(&experiment.1, Some(file)), &experiment.1.checks)
+        }
+        OpenedItem::Plan(plan) => {
+            json!({ "answer": messages::describe_plan(plan), "file": file.display().to_string() })
+        }
+    }
+}
+
+pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView, text: TextFlags) {
     let built = run::run_document(view, fwit_view_model::document::RunFilters::default());
-    document::write_document(sheet, &built, |sheet| {
+    document::write_document(sheet, &built, text, |sheet| {
         histogram::write_latency_histogram(sheet, view);
     });
     if let Some(source) = view.file.source.as_ref().filter(|source| !source.readings.is_empty()) {
@@ -76,7 +102,10 @@ pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView) {
 /// Everything before the verdict.
 pub fn write_run_summary(sheet: &mut TerminalTextBuilder, view: &RunView) {
     let RunSummary { head, figures, warnings, notes } = run_summary(view);
-    document::write_document(sheet, &head, |sheet| histogram::write_latency_histogram(sheet, view));
+    document::write_heading(sheet, &head);
+    document::write_blocks(sheet, &head.notes);
+    histogram::write_latency_histogram(sheet, view);
+    sheet.add_blank_line();
     document::write_blocks(sheet, &figures);
     for (mark, tone, texts) in
         [("!", TerminalTone::Warn, warnings), ("-", TerminalTone::Faint, notes)]
@@ -85,10 +114,11 @@ pub fn write_run_summary(sheet: &mut TerminalTextBuilder, view: &RunView) {
     }
 }
 
-pub fn write_experiment(sheet: &mut TerminalTextBuilder, view: &ExperimentView) {
+pub fn write_experiment(sheet: &mut TerminalTextBuilder, view: &ExperimentView, text: TextFlags) {
     document::write_document(
         sheet,
         &experiment::experiment_document(view, Percentile::P50, BuiltTabs::All),
+        text,
         |_| (),
     );
 }

@@ -2,10 +2,10 @@
 //! of the plan, and one that also has placeholders is redacted when a file is written.
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use fwit_analysis::sweep::{Setting, change_plan};
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::settings::{Setting, change_plan};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, header_problems};
 use fwit_plan::secret::{has_placeholder, is_secret_name, redact_header};
 use fwit_request_import::{auth_spec_from_header, escape_unknown_placeholders};

@@ -7,10 +7,10 @@ mod urls;
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use fwit_analysis::sweep::{Setting, apply_settings, change_plan};
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
 use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::settings::{Setting, change_plan};
 use fwit_plan::plan::{
     PLAN_PRESETS, Plan, SIM_PRESETS, preset_mix_for_protocol, preset_plan, validate_plan,
 };
@@ -38,6 +38,10 @@ impl Target {
         let mut inputs = SuppliedInputs::default();
         match args {
             _ if is_url_list(args) => {
+                ensure!(
+                    sim.is_none() || flags.protocol.is_some(),
+                    "URLs can't be simulated: leave out --sim"
+                );
                 let plan = urls::plan_for_urls(args, flags, &mut inputs)?;
                 Target { plan, inputs }.with_flags(flags, sim, key_env)
             }
@@ -48,10 +52,17 @@ impl Target {
                 sim,
                 key_env,
             ),
-            _ => bail!(
-                "name one plan, or only URLs. “{}” is not a URL",
-                args.iter().rfind(|arg| !is_url(arg)).map_or("", String::as_str)
-            ),
+            _ => {
+                let other = args.iter().rfind(|arg| !is_url(arg)).map_or("", String::as_str);
+                let advice = match other {
+                    "sweep" => "For a sweep, write `fwit run URL --vary clients=2,8,32`",
+                    _ if other.starts_with(['{', '[']) => {
+                        "For a body, write --body. --json prints the result"
+                    }
+                    _ => "Name one plan, or only URLs",
+                };
+                bail!("“{other}” is not a URL. {advice}")
+            }
         }
     }
 
@@ -95,7 +106,7 @@ impl Target {
             flags.timeout.as_ref().is_none_or(|text| text.ends_with(char::is_alphabetic)),
             "--timeout needs a unit, such as 5s or 500ms"
         );
-        for (flag, name, value) in [
+        let of_flags = [
             ("--nodes", "nodes", flags.nodes.clone()),
             ("--clients", "clients", number(&flags.clients)),
             ("--rate", "rate", flags.rate.clone()),
@@ -105,14 +116,21 @@ impl Target {
             ("--verify", "verify", switch(flags.verify)),
             ("--cleanup", "cleanup", switch(flags.cleanup)),
             ("--threshold", "thresholds", (!flags.threshold.is_empty()).then_some(thresholds)),
-        ] {
-            if let Some(value) = value {
-                self.plan = change_plan(&self.plan, &[Setting::new(name, &value)])
-                    .map_err(|problem| anyhow!("{flag}: {problem}"))?;
-            }
-        }
-        self.plan =
-            apply_settings(&self.plan, &flags.set).map_err(|problem| anyhow!("--set {problem}"))?;
+        ];
+        let of_flags = of_flags.into_iter().filter_map(|(flag, name, value)| {
+            Some((flag.to_string(), Setting::new(name, &value?)))
+        });
+        let of_set = flags.set.iter().map(|setting| (format!("--set {setting}"), setting.clone()));
+        let (sources, settings): (Vec<_>, Vec<_>) = of_flags.chain(of_set).unzip();
+        self.plan = change_plan(&self.plan, &settings).map_err(|problem| {
+            let has_problem = |last: &usize| {
+                change_plan(&self.plan, &settings[..=*last]).err().as_ref() == Some(&problem)
+            };
+            anyhow!(
+                "{}: {problem}",
+                sources[(0..settings.len()).find(has_problem).unwrap_or_default()]
+            )
+        })?;
         if self.plan.has_name_of_urls() {
             self.plan.name = self.plan.name_from_urls();
         }
@@ -165,6 +183,10 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     let name = path.to_string_lossy();
     if !names_file(&name) && name != "-" {
         let presets = PLAN_PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
+        ensure!(
+            !is_url(&name),
+            "this command takes a plan, not a URL. `fwit plan URL > plan.json` makes one, and `fwit experiment URL URL` compares two URLs"
+        );
         return preset_plan(&name).with_context(|| match name.contains('.') {
             true => format!(
                 "cannot open {name}: there is no such file. A URL begins with http:// or https://"

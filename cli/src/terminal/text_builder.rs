@@ -61,8 +61,9 @@ impl TerminalTextBuilder {
         }
     }
 
+    /// Without a blank line at its end.
     pub fn into_text(self) -> String {
-        self.text
+        self.text.strip_suffix("\n\n").map_or(self.text.clone(), |text| format!("{text}\n"))
     }
 }
 

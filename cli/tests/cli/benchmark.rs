@@ -215,8 +215,7 @@ fn a_comparison_gives_each_output_its_own_caveats() {
     let caveats = |a: &str, b: &str| {
         fs::write(folder.path().join("a.txt"), a).unwrap();
         fs::write(folder.path().join("b.txt"), b).unwrap();
-        let (_, out, log) = run_fwit(folder.path(), &["compare", "a.txt", "b.txt", "--markdown"]);
-        out.split_once("Caveats:").expect(&log).1.to_lowercase()
+        run_fwit(folder.path(), &["compare", "a.txt", "b.txt", "--markdown"]).1.to_lowercase()
     };
     let line = |rate: u32| format!("SET: {rate}.00 requests per second, p50=0.200 msec\n");
     let text = caveats(&line(1000), &line(2000));

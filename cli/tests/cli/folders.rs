@@ -29,13 +29,13 @@ fn run(folder: &TempDir, line: &str) -> String {
 fn a_folder_has_its_baseline_first_but_named_files_keep_their_order() {
     let folder = TempDir::new().unwrap();
     write_outputs(&folder, &["out/after.txt", "out/before.txt"], |_, text| text);
-    assert!(run(&folder, "compare out/after.txt out/before.txt").starts_with("after vs. before "));
+    assert!(run(&folder, "compare out/after.txt out/before.txt").starts_with("after → before "));
     for n in 0..2_100 {
         fs::write(folder.path().join(format!("out/{n}.css")), "/* a */\n{\n}").unwrap();
     }
     let text = run(&folder, "compare out");
     assert!(
-        text.starts_with("Skipped 2100 files") && text.contains("”. before vs. after "),
+        text.starts_with("Skipped 2100 files") && text.contains("”. before → after "),
         "{text}"
     );
 }
@@ -57,7 +57,7 @@ fn versions_are_compared_instead_of_workloads_and_pooled_days_are_named() {
     });
     let text = run(&folder, "compare out");
     assert!(
-        text.starts_with("14 vs. 17 ") && text.contains("2 repeats each, from different days"),
+        text.starts_with("14 → 17 ") && text.contains("2 repeats each, from different days"),
         "{text}"
     );
     let text = run(&folder, "compare out --pattern pg_{version}_reads_{repeat}");
@@ -88,7 +88,7 @@ fn one_run_in_two_formats_is_no_repeat() {
         fs::write(folder.path().join(format!("{build}.json")), summary).unwrap();
     }
     let text = run(&folder, "compare .");
-    assert!(text.starts_with("a vs. b ") && !text.contains("repeats each"), "{text}");
+    assert!(text.starts_with("a → b ") && !text.contains("repeats each"), "{text}");
     assert!(text.contains("2 duplicate runs left out"), "{text}");
 }
 
@@ -117,7 +117,7 @@ fn runs_are_named_by_their_files_and_repeats_of_two_sweeps_say_so() {
     run(&folder, &format!("{load} -n 5 -o before.json"));
     run(&folder, &format!("{load} -n 50 -o after.json"));
     let text = run(&folder, "compare before.json after.json");
-    assert!(text.starts_with("before vs. after "), "{text}");
+    assert!(text.starts_with("before → after "), "{text}");
     for is_pooled in [false, true] {
         run(&folder, &format!("{load} --vary requests=5,6 --repeat 2 -o sweep"));
         assert_eq!(run(&folder, "compare sweep").contains("from different sweeps"), is_pooled);

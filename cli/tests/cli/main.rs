@@ -18,6 +18,7 @@ mod earlier_scripts;
 mod faults;
 #[cfg(unix)]
 mod folders;
+mod help;
 mod insi;
 #[cfg(unix)]
 mod interruptions;
@@ -31,7 +32,9 @@ mod own_api;
 #[cfg(unix)]
 mod secrets;
 mod server_log;
+mod settings;
 mod shell;
+mod summaries;
 #[cfg(unix)]
 mod sweeps;
 mod urls;

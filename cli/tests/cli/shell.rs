@@ -136,7 +136,7 @@ fn baseline_rule_fails_only_a_worse_run() {
     let (code, out, _) = run_fwit(dir, &["compare", "before.fwit.json", "slower.fwit.json"]);
     assert!(
         code == Some(0)
-            && out.contains("Confidence intervals")
+            && out.contains("95 % CI")
             && out.contains("slower: reads ")
             && !out.contains("(unconfirmed)"),
         "{out}"
@@ -187,7 +187,7 @@ fn files_of_other_tools_are_shown_within_80_columns_and_without_colors() {
     for (file, expected) in [
         ("k6/points.json", "k6"),
         ("jmeter/mix.csv.jtl", "JMeter"),
-        ("oha/get.json", "1500 successful requests"),
+        ("oha/get.json", "Requests take 8.94 ms"),
         ("wrk/latency.txt", "wrk"),
         ("locust/run_stats.csv", "Locust"),
         ("hdrhistogram/ms.hgrm", "HdrHistogram"),

@@ -38,7 +38,7 @@ fn two_sweeps_compare_row_by_row() {
         markdown.contains("v2: reads up to ")
             && markdown.contains(" slower throughout.")
             && markdown.lines().count() <= 50
-            && markdown.matches(" clients | ").count() == 9,
+            && markdown.split("<details>").next().unwrap().matches(" clients | ").count() == 3,
         "{markdown}"
     );
     let result: Value =

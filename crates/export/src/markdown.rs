@@ -9,20 +9,17 @@ use fwit_view_model::tone::ColorTone;
 /// Longer texts are truncated.
 const MAX_TEXT_CHARS: usize = 2_000;
 
-/// Renders a document's lead and its brief sections. The sections are collapsed.
+/// Renders a document's lead, and its collapsed details.
 pub fn render_markdown_summary(document: &Document) -> String {
-    let lead = document.text_lead();
-    // A run has its main table in a section.
-    let has_no_table = !lead.iter().any(|block| matches!(block, Block::Table(_)));
-    let mut out = format!("### {}\n\n{}", escape_markdown(&document.title), render_blocks(&lead));
-    for section in document.text_sections() {
-        let (open, heading) = (
-            if has_no_table && section.id == "operations" { " open" } else { "" },
-            section.heading,
-        );
+    let mut out = format!(
+        "### {}\n\n{}",
+        escape_markdown(&document.title),
+        render_blocks(&document.text_lead())
+    );
+    for (heading, blocks) in document.text_details() {
         out += &format!(
-            "<details{open}><summary>{heading}</summary>\n\n{}</details>\n\n",
-            render_blocks(&section.blocks)
+            "<details><summary>{heading}</summary>\n\n{}</details>\n\n",
+            render_blocks(&blocks)
         );
     }
     let version = env!("CARGO_PKG_VERSION");
@@ -52,6 +49,7 @@ fn render_block(block: &Block) -> String {
         Block::Text(TextStyle::Verdict | TextStyle::Heading | TextStyle::Error, text) => {
             format!("**{}**", escape_markdown(text))
         }
+        Block::Text(TextStyle::Warning, text) => format!("> {}", escape_markdown(text)),
         Block::Text(_, text) => escape_markdown(text),
         Block::Check(CheckStatus::Failed, text) => {
             format!("- **failed**: {}", escape_markdown(text))
@@ -122,6 +120,8 @@ pub fn escape_markdown(text: &str) -> String {
             '&' => out.push_str("&amp;"),
             '<' => out.push_str("&lt;"),
             '>' => out.push_str("&gt;"),
+            // Only a word joiner keeps GitHub from linking to an issue, or from notifying a user.
+            '#' if after.is_ascii_digit() => out.push_str("\\#&#8288;"),
             '\\' | '`' | '*' | '_' | '[' | ']' | '|' | '~' | '#' | '!' | '$' => {
                 out.push('\\');
                 out.push(c);
@@ -129,8 +129,7 @@ pub fn escape_markdown(text: &str) -> String {
             // Prevents a bare address from becoming a link.
             ':' if after == '/' => out.push_str("&#58;"),
             '.' if out.ends_with("www") || out.ends_with("WWW") => out.push_str("&#46;"),
-            // An HTML entity prevents a mention, which would notify another user.
-            '@' => out.push_str("&#64;"),
+            '@' => out.push_str("&#64;&#8288;"),
             '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {}
             c if c.is_control() => out.push(' '),
             c => out.push(c),

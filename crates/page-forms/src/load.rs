@@ -1,9 +1,10 @@
 //! The kind of load that the start screen plans, and the runs that follow from it.
 
-use fwit_analysis::sweep::{Setting, SweepRun, plan_sweep};
+use fwit_analysis::sweep::{SweepRun, plan_sweep};
 use fwit_engine::load::capacity::{
     CapacityOptions, DEFAULT_CAPACITY_LIMIT, DEFAULT_SEARCH_DURATION,
 };
+use fwit_plan::plan::settings::Setting;
 use fwit_plan::plan::{
     Plan, PlanDraft, PlanField, SECTION_KEYS, SECTION_LOAD, SECTION_LOAD_MODEL, fields_in_section,
     preset_plan,
@@ -128,7 +129,7 @@ impl LoadDraft {
             LoadKind::Capacity => plan_capacity_search(plan, &self.limit, &self.max_rate),
             LoadKind::Steady if varied.is_empty() => Ok(PlannedLoad::Run(plan)),
             LoadKind::Steady => {
-                let mut runs = plan_sweep(&plan, &varied, 1, order_seed)?;
+                let mut runs = plan_sweep(&plan, None, &varied, 1, order_seed)?;
                 runs.sort_by_key(|run| run.combination);
                 Ok(PlannedLoad::Sweep(runs))
             }
@@ -141,7 +142,7 @@ impl LoadDraft {
                 if levels.len() > 1 {
                     varied.insert(0, Setting::new(name, &levels.join(",")));
                 }
-                plan_sweep(&plan, &varied, repeats, order_seed).map(PlannedLoad::Sweep)
+                plan_sweep(&plan, None, &varied, repeats, order_seed).map(PlannedLoad::Sweep)
             }
         }
     }

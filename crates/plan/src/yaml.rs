@@ -287,7 +287,7 @@ fn count_values(value: &Value) -> usize {
 }
 
 /// Converts a scalar without quotes.
-fn parse_plain_scalar(text: &str) -> Value {
+pub(crate) fn parse_plain_scalar(text: &str) -> Value {
     match text {
         "" | "~" | "null" | "Null" | "NULL" => Value::Null,
         "true" | "True" | "TRUE" => Value::Bool(true),

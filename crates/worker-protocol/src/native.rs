@@ -1,9 +1,9 @@
 //! What the native engine adds to a worker's messages, because it outlives the page and is reached
 //! over a WebSocket.
 
-use fwit_analysis::sweep::Setting;
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::plan::NativeFaults;
+use fwit_plan::plan::settings::Setting;
 use serde::{Deserialize, Serialize};
 
 use crate::{QueryRequest, ToWorker};

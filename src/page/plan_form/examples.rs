@@ -1,8 +1,9 @@
 //! Ready-made examples on simulated clusters, for visitors who have no cluster. They do not change
 //! the form.
 
-use fwit_analysis::sweep::{Setting, plan_sweep};
+use fwit_analysis::sweep::plan_sweep;
 use fwit_page_forms::load::plan_capacity_search;
+use fwit_plan::plan::settings::Setting;
 use fwit_plan::plan::{Plan, preset_plan};
 use fwit_quantities::units::Micros;
 use leptos::prelude::*;
@@ -63,6 +64,7 @@ fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), Strin
     actions.start_sweep(
         plan_sweep(
             &plan,
+            None,
             &[Setting::new("clients", "3,6,12,24,48"), Setting::new("sticky", "true,false")],
             3,
             1,

@@ -126,7 +126,8 @@ fn first_screen_matches_in_page_html_markdown_and_terminal() {
         let markdown = browser.eval("return saved[1].text();", &[]).unwrap();
         let mut show = std::process::Command::new(std::env::var_os("FWIT_BIN").unwrap());
         let terminal =
-            String::from_utf8(show.arg("show").arg(&path).output().unwrap().stdout).unwrap();
+            String::from_utf8(show.args(["show", "--details"]).arg(&path).output().unwrap().stdout)
+                .unwrap();
         let first_screen: Vec<String> = serde_json::from_value(first_screen).unwrap();
         assert!(first_screen.len() >= 4, "{first_screen:?}");
         for written in [markdown.as_str().unwrap(), &terminal] {

@@ -113,7 +113,7 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
     wait(
         &browser,
         &format!(
-            "{rows}.filter((row) => /v[12] folder, 9 runs[^]*peaks at/.test(row)).length === 2"
+            "{rows}.filter((row) => /v[12] folder, 9 runs[^]*(peaks at|reaches)/.test(row)).length === 2"
         ),
     );
     assert_eq!(wait(&browser, &format!("{rows}.length")), 2);

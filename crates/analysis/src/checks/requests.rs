@@ -123,7 +123,7 @@ pub(super) fn evaluate_failing_operations(file: &RunFile) -> StatusAndDetail {
         (
             Inconclusive,
             format!(
-                "{}. The run fails only after {MIN_REQUESTS_TO_FAIL} such requests",
+                "{}. This check fails only after {MIN_REQUESTS_TO_FAIL} such requests",
                 describe(&rare)
             ),
         )

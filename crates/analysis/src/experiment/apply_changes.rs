@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_plan::plan::settings::set_value_at_path;
 use serde_json::Value;
 
 /// Fields that variants can't change: the experiment sets them itself, or changes would make the
@@ -25,34 +26,6 @@ pub(super) fn apply_changes_and_list_problems(
         problems.extend(problem.map(|message| (path.clone(), message)));
     }
     problems
-}
-
-/// The last segment of a path may be new, because plan files may omit fields. Its parents must
-/// exist.
-pub(crate) fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
-    let mut current = plan;
-    let (parents, last) = path.rsplit_once('.').unwrap_or(("", path));
-    for name in parents.split('.').filter(|p| !p.is_empty()) {
-        let child = match current {
-            Value::Object(map) => map.get_mut(name),
-            Value::Array(list) => name.parse::<usize>().ok().and_then(|i| list.get_mut(i)),
-            _ => None,
-        };
-        current = child.ok_or_else(|| format!("there is no “{name}” in the base plan"))?;
-    }
-    match current {
-        Value::Object(map) if !last.is_empty() => {
-            map.insert(last.to_string(), value.clone());
-            Ok(())
-        }
-        Value::Array(list) => {
-            let element = last.parse::<usize>().ok().and_then(|i| list.get_mut(i));
-            *element.ok_or_else(|| format!("there is no number “{last}” in that list"))? =
-                value.clone();
-            Ok(())
-        }
-        _ => Err("is not a field path in a plan file, such as “load.entities”".into()),
-    }
 }
 
 #[cfg(test)]

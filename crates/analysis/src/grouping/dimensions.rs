@@ -2,7 +2,7 @@
 
 use crate::run::compare::{PlanDifference, diff_run_plans};
 use crate::run::view::RunView;
-use crate::sweep::short_name_of_path;
+use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::import_source::file_stem;
 use serde::Serialize;
 

@@ -1,7 +1,7 @@
 //! Decides which dimension is compared, and arranges the runs in rows and groups.
 
 use crate::run::view::RunView;
-use crate::sweep::short_name_of_path;
+use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::count_format::format_count_with_noun;
 use serde::Serialize;
 

@@ -384,10 +384,18 @@ impl PlanField {
         match self.kind {
             Text => Ok(text.into()),
             Integer => parse_integer(&self.path, text).map(Value::from),
-            Number => parse_number(text).map(Value::from),
+            Number => {
+                let plain = text.trim().replace(',', ".");
+                let with_unit = match self.unit {
+                    "ms" => duration::parse_duration_to_millis(&plain),
+                    "/s" => duration::parse_rate_per_second(&plain),
+                    _ => None,
+                };
+                with_unit.map_or_else(|| self.parse_plain_number(text), Ok).map(Value::from)
+            }
             Seconds => match duration::parse_duration_to_seconds(&text.trim().replace(',', ".")) {
                 Some(seconds) => Ok(seconds.into()),
-                None => parse_number(text).map(Value::from),
+                None => self.parse_plain_number(text).map(Value::from),
             },
             Switch => Ok((text == "true").into()),
             Nodes => parse_nodes(text),
@@ -401,6 +409,14 @@ impl PlanField {
                 Err(format!("“{text}” is not known; choose {}", known.join(" or ")))
             }
         }
+    }
+
+    fn parse_plain_number(&self, text: &str) -> Result<f64, String> {
+        parse_number(text).map_err(|problem| match self.unit {
+            "s" | "ms" => format!("“{}” is not a duration such as 500ms, 30s or 2m", text.trim()),
+            "/s" => format!("“{}” is not a rate such as 500, 500/s or 60/m", text.trim()),
+            _ => problem,
+        })
     }
 }
 

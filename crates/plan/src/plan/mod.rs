@@ -21,6 +21,7 @@ mod problem;
 #[cfg(test)]
 mod schema_tests;
 pub mod serialization;
+pub mod settings;
 mod sim;
 pub mod source;
 pub mod spellings;
@@ -31,6 +32,7 @@ pub mod stages;
 pub mod threshold;
 mod trusted_origins;
 mod validate;
+pub mod written_yaml;
 
 pub use address_list::parse_address_list;
 pub use base_url::BaseUrl;

@@ -15,8 +15,15 @@ pub enum WrittenKind {
 
 /// The text without comments, if it is meant to be a JSON object.
 fn as_plain_json(text: &[u8]) -> Option<Vec<u8>> {
-    Some(json::blank_comments_and_trailing_commas(text))
-        .filter(|plain| plain.trim_ascii_start().starts_with(b"{"))
+    Some(json::blank_comments_and_trailing_commas(text)).filter(|plain| {
+        plain.trim_ascii_start().starts_with(b"{") && read_flow_yaml(text).is_none()
+    })
+}
+
+/// YAML may begin with a brace too, but then usually has a key without quotes.
+fn read_flow_yaml(text: &[u8]) -> Option<serde_json::Value> {
+    let first = text.trim_ascii_start().strip_prefix(b"{")?.trim_ascii_start().first()?;
+    first.is_ascii_alphabetic().then(|| yaml::yaml_to_json(&String::from_utf8_lossy(text)).ok())?
 }
 
 /// The kind of a file, by the top-level keys at its beginning. A plan whose fields are in the wrong
@@ -24,7 +31,10 @@ fn as_plain_json(text: &[u8]) -> Option<Vec<u8>> {
 pub fn detect_written_kind(head: &[u8]) -> Option<WrittenKind> {
     let plain = as_plain_json(head);
     let keys = plain.as_deref().map_or_else(|| top_level_yaml_keys(head), json::top_level_keys);
-    let has_any = |names: &[&str]| names.iter().any(|name| keys.contains(&name.as_bytes()));
+    let flow = read_flow_yaml(head).unwrap_or_default();
+    let has_any = |names: &[&str]| {
+        names.iter().any(|name| keys.contains(&name.as_bytes()) || flow.get(name).is_some())
+    };
     let has_settings = has_any(&["load", "protocol", "clients", "duration", "thresholds"]);
     if has_any(&["plan", "operations"]) {
         None

@@ -5,9 +5,10 @@
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
-use super::duration::parse_duration_to_seconds;
-use super::fields::{OPEN_MODEL, field_range};
+use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
+use super::fields::{OPEN_MODEL, PlanFieldKind, scalar_fields};
 use super::problem::ValidationProblem;
+use super::settings::implied_load_fields;
 use crate::json::{self, JsonError};
 
 /// How a value is converted for the saved field.
@@ -60,22 +61,18 @@ const SYNONYMS: [(&[&str], &str); 6] = [
 
 impl Conversion {
     fn apply(self, value: &Value) -> Result<Value, String> {
-        let seconds = |text: &str| parse_duration_to_seconds(text.trim());
         let converted = match (self, value) {
             (Conversion::None, _) | (Conversion::Seconds | Conversion::Rate, Value::Number(_)) => {
                 Some(value.clone())
             }
-            (Conversion::Seconds, Value::String(text)) => seconds(text).map(Value::from),
-            (Conversion::Milliseconds, Value::String(text)) => seconds(text)
-                .filter(|s| *s == 0.0 || text.trim().ends_with(char::is_alphabetic))
-                .map(|s| ((s * 1e6).round() / 1e3).into()),
-            (Conversion::Milliseconds, zero) if zero.as_f64() == Some(0.0) => Some(zero.clone()),
-            (Conversion::Rate, Value::String(text)) => {
-                let (count, per) = text.split_once('/').unwrap_or((text, "s"));
-                let per = seconds(per).or_else(|| seconds(&format!("1{}", per.trim())));
-                let count = fwit_quantities::units::parse_decimal(count);
-                count.zip(per.filter(|s| *s > 0.0)).map(|(count, per)| (count / per).into())
+            (Conversion::Seconds, Value::String(text)) => {
+                parse_duration_to_seconds(text.trim()).map(Value::from)
             }
+            (Conversion::Milliseconds, Value::String(text)) => {
+                parse_duration_to_millis(text.trim()).map(Value::from)
+            }
+            (Conversion::Milliseconds, zero) if zero.as_f64() == Some(0.0) => Some(zero.clone()),
+            (Conversion::Rate, Value::String(text)) => parse_rate_per_second(text).map(Value::from),
             (Conversion::Negation, Value::Bool(is_on)) => Some((!is_on).into()),
             _ => None,
         };
@@ -117,6 +114,20 @@ fn find_spelling(path: &str) -> Option<(String, Conversion)> {
 /// The path in a saved plan of a path or short name, as in `--set` and an experiment's changes.
 pub fn saved_path(path: &str) -> String {
     find_spelling(path).map_or_else(|| path.into(), |(saved, _)| saved)
+}
+
+/// A saved path in the manual's words: `load.clients` for `load.entities`.
+pub fn written_path(path: &str) -> String {
+    let written = |step| {
+        PLAN_SPELLINGS.iter().find(|(_, _, saved, _)| *saved == step).map_or(step, |found| found.1)
+    };
+    match path.starts_with("cluster.sim")
+        || path.starts_with("cluster.custom")
+        || path.starts_with("mix")
+    {
+        true => path.into(),
+        false => Vec::from_iter(path.split('.').map(written)).join("."),
+    }
 }
 
 fn join_path(parent: &str, name: &str) -> String {
@@ -198,6 +209,10 @@ impl<'t> WrittenFile<'t> {
                     problem.field = format!("{written}{rest}");
                 }
             }
+            let name = problem.field.rsplit('.').next().unwrap_or_default();
+            if memchr::memmem::find(self.text, name.as_bytes()).is_none() {
+                problem.field = written_path(&problem.field);
+            }
             problem.line = json::line_of_field(self.text, &problem.field).filter(|_| has_lines);
         }
         problems
@@ -222,13 +237,22 @@ impl<'t> WrittenFile<'t> {
                 self.normalize_list(path, list);
             }
         }
-        let Some(Value::Object(load)) = plan.get_mut("load") else { return };
-        if has_rate {
-            load.entry("model").or_insert(OPEN_MODEL.into());
+        // Programs may write a whole number as `10.0`.
+        for field in scalar_fields().filter(|field| field.kind == PlanFieldKind::Integer) {
+            let value = plan.pointer_mut(&format!("/{}", field.path.replace('.', "/")));
+            if let Some(value) = value.filter(|value| value.is_f64())
+                && let Ok(whole) = value.as_f64().unwrap_or_default().to_string().parse::<u32>()
+            {
+                (*value, self.is_changed) = (whole.into(), true);
+            }
         }
-        if load.get("requests").is_some_and(|requests| requests != 0) {
-            load.entry("warmup_s").or_insert(0.into());
-            load.entry("duration_s").or_insert(field_range("load.duration_s")[1].into());
+        let Some(Value::Object(load)) = plan.get_mut("load") else { return };
+        let has_requests = load.get("requests").is_some_and(|requests| requests != 0);
+        let shorthands = [("load.rate_per_s", has_rate), ("load.requests", has_requests)];
+        for (shorthand, _) in shorthands.into_iter().filter(|(_, is_given)| *is_given) {
+            for (field, value) in implied_load_fields(shorthand) {
+                load.entry(field).or_insert(value);
+            }
             self.is_changed = true;
         }
     }
@@ -304,7 +328,7 @@ impl<'t> WrittenFile<'t> {
 }
 
 /// Visits the objects at a path, in which `*` is any item of a list.
-fn for_each_object(
+pub(super) fn for_each_object(
     value: &mut Value,
     path: &str,
     pattern: &str,

@@ -279,6 +279,8 @@ fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: Headl
         for ((name, runs), cell) in names.iter().zip(&row.runs).zip(cells) {
             let place = if row.label.is_empty() {
                 name.clone()
+            } else if names.len() == 1 {
+                row.label.clone()
             } else {
                 format!("{name} at {}", row.label)
             };

@@ -224,13 +224,18 @@ fn curve_headline(table: &GroupTable) -> Headline {
         return Headline::new(errors.unwrap_or("There are no values to compare.".into()));
     };
     let name = capitalize(&table.metrics[rate].name);
-    let verb = if rows.len() > 1 { "peaks at" } else { "is typically" };
+    let last = rows.iter().rposition(|row| row.position.is_some() && row.facet == rows[peak].facet);
+    let verb = match rows.len() {
+        1 => "is typically",
+        // A higher load may give more.
+        _ if last == Some(peak) => "reaches",
+        _ => "peaks at",
+    };
     let latency = describe(peak, 0)
         .filter(|_| rate > 0)
         .map(|value| format!(", with {} {value}", table.metrics[0].name));
     let mut headline =
         Headline::new(format!("{name} {verb} {value}{}{}.", at(peak), latency.unwrap_or_default()));
-    let last = rows.iter().rposition(|row| row.position.is_some() && row.facet == rows[peak].facet);
     if let Some(last) = last.filter(|last| *last != peak)
         && let Some(value) = describe(last, rate)
     {

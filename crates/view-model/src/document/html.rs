@@ -81,7 +81,7 @@ fn render_text(style: TextStyle, text: &str) -> Markup {
         TextStyle::Verdict => render_paragraph(Some("answer"), text),
         TextStyle::Lead => render_paragraph(Some("outcome"), text),
         TextStyle::Plain => render_paragraph(None, text),
-        TextStyle::Hint => render_paragraph(Some("hint"), text),
+        TextStyle::Hint | TextStyle::Warning => render_paragraph(Some("hint"), text),
         TextStyle::Error => render_paragraph(Some("wrong"), text),
         TextStyle::Heading => html! { @if !text.is_empty() { h3 { (UntrustedText(text)) } } },
         TextStyle::Code => html! { pre.code tabindex="0" { (UntrustedText(text)) } },

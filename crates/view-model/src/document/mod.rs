@@ -28,6 +28,7 @@ pub use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{Measure, Percentile};
 use fwit_chart::figure::ChartError;
+use fwit_quantities::units::capitalize;
 
 pub use self::board::{BoardColumn, MetricTile};
 pub use self::table::{
@@ -54,8 +55,9 @@ pub struct Document {
     pub headline: Headline,
     pub caveats: Caveats,
     pub board: Vec<BoardColumn>,
-    /// Whether the main table has all figures of the tiles, so that text leaves the tiles out.
-    pub tiles_repeat_table: bool,
+    /// What Markdown and the terminal show in place of the board and the first tab, which they then
+    /// move to the details. Empty if the first tab is short enough, or unless all tabs are built.
+    pub brief: Vec<Block>,
     /// What Markdown and the terminal add below the main table.
     pub notes: Vec<Block>,
     pub tabs: Vec<ResultTab>,
@@ -122,33 +124,58 @@ impl Document {
         facts.collect::<Vec<_>>().join(" · ")
     }
 
-    /// The first screen, for Markdown and the terminal.
+    /// The title on one line with the facts: `before → after · 4 clients`.
+    pub fn text_title(&self) -> String {
+        let title = match &self.keys[..] {
+            [before, after] if self.title == format!("{} vs. {}", before.name, after.name) => {
+                format!("{} → {}", before.name, after.name)
+            }
+            _ => self.title.clone(),
+        };
+        let facts = self.facts.iter().filter(|fact| !self.title.contains(*fact));
+        Vec::from_iter([&title].into_iter().chain(facts).map(String::as_str)).join(" · ")
+    }
+
+    fn summary_blocks(&self) -> impl Iterator<Item = Block> {
+        let summary = self
+            .sections
+            .iter()
+            .filter(|section| section.is_brief && section.tab == ResultTab::Summary);
+        summary.flat_map(|section| section.blocks.clone())
+    }
+
+    /// The frame for Markdown and the terminal: the headline, its reason, one table and the caveats.
     pub fn text_lead(&self) -> Vec<Block> {
         let mut blocks = vec![
             Block::Text(TextStyle::Verdict, self.headline.text.clone()),
             Block::Text(TextStyle::Lead, self.headline.reason.clone()),
         ];
-        blocks.extend(caveats_block(&self.caveats));
-        if !self.tiles_repeat_table {
-            blocks.push(Block::Tiles(
-                self.board.iter().flat_map(|column| column.tiles.clone()).collect(),
-            ));
-        }
-        let summary = self
-            .sections
-            .iter()
-            .filter(|section| section.is_brief && section.tab == ResultTab::Summary);
-        blocks.extend(summary.flat_map(|section| section.blocks.clone()));
-        if self.legend == Legend::Noise {
-            blocks.push(hint_block("A change without a word may be noise."));
-        }
+        blocks.extend(self.brief.iter().cloned());
+        blocks.extend(self.summary_blocks().filter(|_| self.brief.is_empty()));
+        blocks.extend(self.caveats.iter().map(|(cause, line)| match cause.is_warning() {
+            true => {
+                Block::Text(TextStyle::Warning, format!("{}: {line}", capitalize(cause.title())))
+            }
+            false => hint_block(line),
+        }));
         blocks.extend(self.notes.iter().cloned());
         blocks
     }
 
-    /// The sections that follow [`Document::text_lead`].
-    pub fn text_sections(&self) -> impl Iterator<Item = &Section> {
-        self.sections.iter().filter(|section| section.is_brief && section.tab != ResultTab::Summary)
+    /// The headings and blocks of what [`Document::text_lead`] leaves out.
+    pub fn text_details(&self) -> Vec<(&'static str, Vec<Block>)> {
+        let tiles =
+            Block::Tiles(self.board.iter().flat_map(|column| column.tiles.clone()).collect());
+        let figures = (!self.brief.is_empty())
+            .then(|| ("Figures", [tiles].into_iter().chain(self.summary_blocks()).collect()));
+        let others = self
+            .sections
+            .iter()
+            .filter(|section| section.is_brief && section.tab != ResultTab::Summary);
+        figures
+            .into_iter()
+            .chain(others.map(|section| (section.heading, section.blocks.clone())))
+            .collect()
     }
 
     /// Whether a table has columns that the switch for intervals shows.
@@ -228,7 +255,7 @@ pub struct Section {
     pub heading: &'static str,
     pub layout: SectionLayout,
     pub method: Option<StatisticalMethod>,
-    /// Whether Markdown and the terminal show it.
+    /// Whether Markdown and the terminal have it.
     pub is_brief: bool,
     /// Whether the section shows the whole run even when a part of it is selected.
     pub ignores_selection: bool,
@@ -346,6 +373,8 @@ pub enum TextStyle {
     Heading,
     Plain,
     Hint,
+    /// Only in Markdown and the terminal.
+    Warning,
     Error,
     Code,
 }
@@ -421,14 +450,6 @@ fn note_block(tone: ColorTone, line: impl Into<String>, reasons: Vec<Block>) -> 
 pub fn caveats_line(caveats: &Caveats) -> Option<String> {
     let titles = Vec::from_iter(caveats.causes().map(Cause::title));
     (!titles.is_empty()).then(|| format!("Caveats: {}.", titles.join("; ")))
-}
-
-/// Expands to the line of each caveat.
-fn caveats_block(caveats: &Caveats) -> Option<Block> {
-    let tone =
-        if caveats.causes().next()?.is_warning() { ColorTone::Warn } else { ColorTone::Plain };
-    let lines = caveats.lines().into_iter().map(text_block);
-    Some(note_block(tone, caveats_line(caveats)?, lines.collect()))
 }
 
 /// A chart, and where it deviates from the filter because a file lacks the detail.

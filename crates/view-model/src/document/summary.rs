@@ -168,6 +168,9 @@ pub fn verdict_blocks(run: &RunView) -> Vec<Block> {
     let listed = open.iter().map(|check| Block::Check(check.status, checks::describe_check(check)));
     let is_met =
         |check: &&Check| check.kind == CheckKind::Threshold && check.status == CheckStatus::Passed;
-    let met = all.iter().filter(is_met).map(|check| Block::Check(check.status, check.name.clone()));
+    let met = all
+        .iter()
+        .filter(is_met)
+        .map(|check| Block::Check(check.status, checks::describe_check(check)));
     met.chain([Block::Text(style, line)]).chain(listed).collect()
 }

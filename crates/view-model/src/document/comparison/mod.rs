@@ -1,6 +1,7 @@
 //! Builds the document that compares runs: a pair, repeats, a ranking, a sweep or a series.
 
 mod board;
+mod brief;
 mod main_table;
 mod tables;
 mod tabs;
@@ -181,7 +182,11 @@ fn build_document(input: ComparisonInput) -> Document {
             || board::comparison_board(&compared),
             |series| trend::trend_board(series, input.percentile),
         ),
-        tiles_repeat_table: shape != Shape::Pair && !has_series,
+        brief: Vec::from_iter(
+            (input.tabs == BuiltTabs::All && !has_series)
+                .then(|| brief::brief_table(&compared))
+                .flatten(),
+        ),
         legend: if grouping.names.len() > 1 && !has_series { Legend::Noise } else { Legend::None },
         notes: Vec::from_iter(has_unpaired.then(|| hint_block(UNPAIRED_OPERATIONS_HINT))),
         ..Document::new(&title_of(grouping), facts_of(input, groups), "")
@@ -227,6 +232,14 @@ fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
     );
     let is_common = |fact: &&String| lists.iter().all(|list| list.contains(fact));
     let mut facts = Vec::from_iter(lists.iter().take(1).flatten().filter(is_common).cloned());
+    // Runs of one URL are named after it.
+    if let Some((method, url)) = runs.first().and_then(|run| run.file.name.split_once(" http"))
+        && let Some((_, address)) = url.split_once("://")
+        && runs.iter().all(|run| run.file.name == runs[0].file.name && run.file.source.is_none())
+    {
+        facts.retain(|fact| !address.starts_with(fact.as_str()) && fact != "1 node");
+        facts.insert(0, format!("{method} {address}"));
+    }
     // The fact with the tool's name has its version, which not every output prints.
     let tools =
         Vec::from_iter(runs.iter().map(|run| run.file.source.as_ref().map(|source| &source.tool)));

@@ -40,7 +40,6 @@ pub fn experiment_document(
         headline: experiment_headline(view),
         caveats: view.caveats.clone(),
         board: board::experiment_board(view, percentile),
-        tiles_repeat_table: true,
         legend: Legend::Margins,
         ..Document::new(&view.name, facts_of(view), &view.started_at)
     };

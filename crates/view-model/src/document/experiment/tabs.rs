@@ -26,7 +26,8 @@ pub(super) fn statistics_sections(view: &ExperimentView) -> Vec<Section> {
     };
     vec![
         new_section(Titled, "tests", "Tests", per_comparison(primary_test_blocks))
-            .with_method(statistical_methods::RANDOMIZATION),
+            .with_method(statistical_methods::RANDOMIZATION)
+            .in_text_if(true),
         new_section(Folded, "distribution", "Distribution", vec![percentile_charts_block(view)]),
         new_section(
             Folded,

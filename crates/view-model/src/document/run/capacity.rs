@@ -85,7 +85,7 @@ pub(super) fn steps_table(search: &CapacityResult) -> DocumentTable {
     rows.extend(folded(&steps[near.end..], "higher"));
     let headers = vec![
         text_column("Sent per second"),
-        number_column("successful per second").with_hide_priority(2),
+        number_column("successful").with_unit("/s").with_hide_priority(2),
         number_column("p50").with_unit("ms").with_hide_priority(1),
         number_column("p99").with_unit("ms"),
         number_column("late or failed").with_hide_priority(3),

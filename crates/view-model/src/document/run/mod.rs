@@ -46,7 +46,12 @@ impl<'a> ShownRun<'a> {
 
 pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
-    let document = first_screen_document(run, filters);
+    let brief = if filters.tabs == super::BuiltTabs::All {
+        summary_tab::brief_blocks(&shown)
+    } else {
+        Vec::new()
+    };
+    let document = Document { brief, ..first_screen_document(run, filters) };
     let tabs = [
         Some(ResultTab::Summary),
         tabs::has_distribution(run).then_some(ResultTab::Distribution),

@@ -13,7 +13,7 @@ use crate::document::board::kind_heading;
 use crate::document::table::table_row;
 use crate::document::{
     Block, DocumentTable, RowKind, Section, SectionLayout, TableCell, new_section, number_column,
-    requests, text_column, traffic,
+    requests, text_block, text_column, traffic,
 };
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::page::view_state::OPERATION_KINDS;
@@ -53,6 +53,33 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun) -> Vec<Section> {
         new_section(SectionLayout::Main, "summary", "Summary", vec![table]).in_text_if(is_in_text),
         aside,
     ]
+}
+
+/// For Markdown and the terminal: the main table without its folded rows, the thresholds, and the
+/// checks that did not pass.
+pub(super) fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
+    const MAX_ROWS: usize = 10;
+    const MAX_CHECKS: usize = 8;
+    let run = shown.whole;
+    let search = run.file.capacity.as_ref().filter(|search| !search.steps.is_empty());
+    let mut table = search.map_or_else(|| operations_table(shown), super::capacity::steps_table);
+    table.rows.retain(|row| row.first().is_none_or(|cell| cell.row != RowKind::Child));
+    table.max_brief_rows = Some(MAX_ROWS);
+    let all = &run.file.checks;
+    let mut listed =
+        Vec::from_iter(all.iter().filter(|check| {
+            check.kind == CheckKind::Threshold || check.status != CheckStatus::Passed
+        }));
+    listed.sort_by_key(|check| std::cmp::Reverse(check.status));
+    let items = listed
+        .iter()
+        .take(MAX_CHECKS)
+        .map(|check| Block::Check(check.status, checks::describe_check(check)));
+    let has_more = listed.len() > MAX_CHECKS
+        || all.iter().any(|check| !check.kind.applies_to_every_run() && !listed.contains(&check));
+    // A search expects some of its steps to fail.
+    let total = (has_more && search.is_none()).then(|| text_block(checks::summarize_checks(all)));
+    [table.into_block()].into_iter().chain(items).chain(total).collect()
 }
 
 /// Reads and writes, with their single operations below them.

@@ -1,6 +1,38 @@
-//! The examples in each command's help.
+//! Each command's help: its examples, and which flags `-h` shows.
 
-use clap::Command;
+use clap::{Arg, Command};
+
+/// A command with more flags has a short help.
+const MAX_FLAGS_IN_SHORT_HELP: usize = 12;
+
+/// The flags of a short help.
+const EVERYDAY_FLAGS: [(&str, &str); 9] = [
+    (
+        "run",
+        "clients duration requests rate timeout method header body protocol threshold vary repeat output details json insecure",
+    ),
+    (
+        "plan",
+        "yaml clients duration requests rate timeout method header body protocol threshold set",
+    ),
+    (
+        "capacity",
+        "limit at-most time timeout method header body protocol output details json insecure",
+    ),
+    (
+        "experiment",
+        "pairs period clients rate method header body protocol output details json fail-if-worse",
+    ),
+    ("ab", "pairs period a b git build run a-nodes b-nodes load output json fail-if-worse"),
+    ("bisect", "good bad build run load period json"),
+    ("demo", "port nodes no-open busy-leader native"),
+    ("serve", "port address native output"),
+    ("gateway", "node protocol port key-env ca insecure"),
+];
+
+/// Flags that a command shares with `run`, but refuses or skips.
+const UNUSED_FLAGS: [(&str, &str); 2] =
+    [("capacity", "duration requests threshold"), ("experiment", "duration requests")];
 
 const EXAMPLES: [(&str, [&str; 2]); 19] = [
     ("", ["fwit run http://127.0.0.1:8080/health", "fwit demo"]),
@@ -17,7 +49,7 @@ const EXAMPLES: [(&str, [&str; 2]); 19] = [
     (
         "plan",
         [
-            "fwit plan http://127.0.0.1:8080/health -c 20 --duration 1m",
+            "fwit plan http://127.0.0.1:8080/health -c 20 --duration 1m --yaml",
             "fwit plan ycsb-a --protocol etcd --nodes http://127.0.0.1:2379",
         ],
     ),
@@ -63,7 +95,7 @@ const EXAMPLES: [(&str, [&str; 2]); 19] = [
             "fwit bisect --good v1.2 --bad v1.3 --run './server $FWIT_PORT' --load ./bench.sh",
         ],
     ),
-    ("show", ["fwit show run.fwit.json", "fwit show results.jtl k6.json"]),
+    ("show", ["fwit show run.fwit.json", "fwit show results.jtl k6.json --json"]),
     (
         "compare",
         [
@@ -82,8 +114,8 @@ const EXAMPLES: [(&str, [&str; 2]); 19] = [
         "convert",
         ["fwit convert run.fwit.json -o run.csv", "fwit convert results.jtl -o run.fwit.json"],
     ),
-    ("report", ["fwit report run.fwit.json", "fwit report run.fwit.json -o report.html"]),
-    ("export", ["fwit export k6 plan.json -o script.js", "fwit export k6 ycsb-a"]),
+    ("report", ["fwit report run.fwit.json", "fwit report v1/ v2/ -o report.html"]),
+    ("export", ["fwit export k6 plan.json -o script.js", "fwit export k6 quick"]),
     ("completions", ["fwit completions bash", "fwit completions zsh"]),
 ];
 
@@ -98,20 +130,28 @@ pub(super) fn with_examples(command: Command, name: &str) -> Command {
     })
 }
 
-#[cfg(test)]
-mod tests {
-    use crate::flags::{command_definition, parse_command_line};
+fn is_listed(list: &[(&str, &str)], command: &str, flag: &Arg) -> bool {
+    let mut names =
+        list.iter().filter(|(name, _)| *name == command).flat_map(|(_, flags)| flags.split(' '));
+    names.any(|name| flag.get_long() == Some(name))
+}
 
-    #[test]
-    fn every_command_has_two_examples_that_parse() {
-        for command in command_definition().get_subcommands().filter(|c| !c.is_hide_set()) {
-            let help = command.clone().term_width(100).render_help().to_string();
-            let examples = help.split_once("Examples:\n").unwrap_or_else(|| panic!("{help}")).1;
-            for example in examples.lines().take(2) {
-                let args = shell_words::split(example).unwrap();
-                assert_eq!(args[..2], ["fwit", command.get_name()]);
-                parse_command_line(args).unwrap();
-            }
+/// `-h` gets the everyday flags with their first sentences, and `--help` has all.
+pub(super) fn with_short_help(command: Command) -> Command {
+    let name = command.get_name().to_string();
+    let is_short = command.get_arguments().count() > MAX_FLAGS_IN_SHORT_HELP
+        && EVERYDAY_FLAGS.iter().any(|(known, _)| *known == name);
+    command.mut_args(|flag| {
+        if is_listed(&UNUSED_FLAGS, &name, &flag) {
+            return flag.hide(true);
         }
-    }
+        let Some(help) = flag.get_help().map(ToString::to_string).filter(|_| is_short) else {
+            return flag;
+        };
+        let is_hidden = !flag.is_positional() && !is_listed(&EVERYDAY_FLAGS, &name, &flag);
+        let first = help.split(". ").next().and_then(|sentence| sentence.split(" [default").next());
+        flag.help(first.unwrap_or_default().to_string())
+            .long_help(help.clone())
+            .hide_short_help(is_hidden)
+    })
 }

@@ -1,0 +1,107 @@
+//! A setting gives one load, however it is given.
+
+use std::fs;
+
+use fwit_test_support::rest_api::RestApi;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::shell::run_fwit;
+
+fn run(folder: &TempDir, line: &str) -> String {
+    let (_, text, log) = run_fwit(folder.path(), &Vec::from_iter(line.split(' ')));
+    assert!(!log.contains("fwit: ") && !log.contains("error: "), "{line}: {log}");
+    text
+}
+
+fn planned_load(folder: &TempDir, arguments: &str) -> Value {
+    serde_json::from_str::<Value>(&run(folder, &format!("plan {arguments}"))).unwrap()["load"]
+        .take()
+}
+
+/// That of the first run of a sweep.
+fn varied_load(folder: &TempDir, arguments: &str) -> Value {
+    let result: Value =
+        serde_json::from_str(&run(folder, &format!("run {arguments} --json"))).unwrap();
+    let file = fs::read(folder.path().join(result["runs"][0]["file"].as_str().unwrap())).unwrap();
+    serde_json::from_slice::<Value>(&file).unwrap()["plan"]["load"].take()
+}
+
+#[test]
+fn files_flags_set_and_vary_agree_for_each_pair_of_settings() {
+    let folder = TempDir::new().unwrap();
+    let settings = [
+        ("clients", json!(3)),
+        ("duration", json!("0.1m")),
+        ("requests", json!(20)),
+        ("rate", json!("600/m")),
+        ("timeout", json!("1.5s")),
+    ];
+    let write = |name: &str, load: Value| {
+        let plan = json!({ "cluster": { "protocol": "sim", "sim": { "nodes": [{ "name": "n1" }] } }, "load": load });
+        fs::write(folder.path().join(name), plan.to_string()).unwrap();
+    };
+    write("base.json", json!({}));
+    for (first, a) in &settings {
+        for (second, b) in settings.iter().filter(|(second, _)| second != first) {
+            write("both.json", json!({ *first: a, *second: b }));
+            let expected = planned_load(&folder, "both.json");
+            let [a, b] = [a, b].map(|value| value.to_string().replace('"', ""));
+            for given in
+                [format!("base.json --{first} {a}"), format!("base.json --set {first}={a}")]
+            {
+                for rest in [format!("--{second} {b}"), format!("--set {second}={b}")] {
+                    assert_eq!(
+                        planned_load(&folder, &format!("{given} {rest}")),
+                        expected,
+                        "{given} {rest}"
+                    );
+                }
+                // The others would simulate ten minutes.
+                if [first, second].iter().any(|name| ["duration", "requests"].contains(name)) {
+                    assert_eq!(
+                        varied_load(&folder, &format!("{given} --vary {second}={b}")),
+                        expected,
+                        "{given} {second}"
+                    );
+                }
+            }
+        }
+    }
+}
+
+#[test]
+fn a_url_gets_the_same_load_from_vary_as_from_rate() {
+    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let load = format!("{}/items -n 3", api.serve());
+    assert_eq!(
+        varied_load(&folder, &format!("{load} --vary rate=50")),
+        planned_load(&folder, &format!("{load} --rate 50"))
+    );
+}
+
+#[test]
+fn yaml_is_short_reads_back_and_errors_use_its_words() {
+    let folder = TempDir::new().unwrap();
+    for arguments in [
+        "http://a:1/items?n=1",
+        "http://a:1/items --body {\"n\":1.10} --rate 5 -n 9",
+        "ycsb-a --protocol etcd",
+        "drifting",
+    ] {
+        let yaml = run(&folder, &format!("plan {arguments} --yaml"));
+        assert!(!arguments.starts_with("http") || yaml.lines().count() <= 25, "{yaml}");
+        fs::write(folder.path().join("plan.yaml"), yaml).unwrap();
+        fs::write(folder.path().join("plan.json"), run(&folder, &format!("plan {arguments}")))
+            .unwrap();
+        assert_eq!(run(&folder, "plan plan.yaml"), run(&folder, "plan plan.json"));
+    }
+    fs::write(
+        folder.path().join("flow.yaml"),
+        "{cluster: {protocol: etcd, nodes: ['http://a:1']}, load: {clients: 10.0}}",
+    )
+    .unwrap();
+    assert_eq!(planned_load(&folder, "flow.yaml")["entities"], 10);
+    let log = run_fwit(folder.path(), &["plan", "-z", "5s", "-c", "0"]).2;
+    assert!(log.starts_with("fwit: --clients: load.clients: "), "{log}");
+}

@@ -1,0 +1,83 @@
+//! The length of each command's result, and its figures for scripts.
+
+use fwit_test_support::rest_api::RestApi;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::shell::run_fwit;
+
+fn run(folder: &TempDir, line: &str) -> String {
+    let args = shell_words::split(line).unwrap();
+    let (code, text, log) =
+        run_fwit(folder.path(), &Vec::from_iter(args.iter().map(String::as_str)));
+    assert_eq!(code, Some(0), "{line}: {text}{log}");
+    text
+}
+
+#[test]
+fn results_fit_their_budgets_and_reports_take_all_of_them() {
+    let folder = TempDir::new().unwrap();
+    run(&folder, "run 'no difference' -c 4 -z 20s --threshold 'p95 < 1s' -o before.json");
+    run(
+        &folder,
+        "run 'no difference' -c 4 -z 20s --threshold 'p95 < 1s' --set seed=2 -o after.json",
+    );
+    let sweep =
+        "run 'busy leader' -z 5s --vary clients=2,8,32 --vary sticky=on,off --repeat 3 -o sweep";
+    for (line, max_lines) in [
+        ("compare before.json after.json", 15),
+        (sweep, 3 + 10),
+        ("compare sweep", 3 + 10),
+        ("show before.json", 25),
+        ("capacity 'busy leader' --time 30s --at-most 60000/m -o capacity.json", 25),
+        ("experiment 'three regions' --period 8s -o experiment.json", 25),
+    ] {
+        let text = run(&folder, line);
+        let width = text.lines().map(|line| line.chars().count()).max().unwrap();
+        assert!(text.lines().count() <= max_lines && width <= 80, "{line}:\n{text}");
+        if !line.starts_with("run") {
+            assert!(run(&folder, &format!("{line} --details")).len() > text.len(), "{line}");
+        }
+    }
+    assert!(run(&folder, "show before.json").contains("p95 < 1s: "));
+    for files in ["before.json after.json", "sweep", "capacity.json", "experiment.json"] {
+        run(&folder, &format!("report {files} -o report.html"));
+        let command = if files.contains(' ') || files == "sweep" { "compare" } else { "show" };
+        assert_eq!(
+            run(&folder, &format!("{command} report.html")),
+            run(&folder, &format!("{command} {files}"))
+        );
+    }
+}
+
+#[test]
+fn the_json_summary_has_what_the_server_counted() {
+    let (folder, api, mut count) = (TempDir::new().unwrap(), RestApi::default(), 0);
+    api.respond_instead(move |_, _| {
+        count += 1;
+        (count % 10 == 0).then(|| (500, json!({})))
+    });
+    let line = format!("{}/items -c 1 -n 400 --json -o r.html", api.serve());
+    let (_, text, log) = run_fwit(folder.path(), &Vec::from_iter(line.split(' ')));
+    assert!(log.contains("in JSON. For HTML"), "{log}");
+    let summary = serde_json::from_str::<Value>(&text).unwrap()["summary"].take();
+    assert_eq!(
+        (&summary["status_codes"], &summary["error_share"]),
+        (&json!({ "200": 360, "500": 40 }), &json!(0.1))
+    );
+    let latency = &summary["latency_ms"];
+    let values = ["p50", "p90", "p95", "p99", "max"].map(|name| latency[name].as_f64().unwrap());
+    assert!(values.is_sorted() && latency["p99_9"].is_null(), "{latency}");
+    assert_eq!(&summary["operations"]["get_items"]["latency_ms"], latency);
+    assert_eq!(
+        serde_json::from_str::<Value>(&run(&folder, "show r.html --json")).unwrap()["summary"],
+        summary
+    );
+
+    let pgbench =
+        concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/import/tests/benchmarks/pgbench-count.txt");
+    let shown: Value =
+        serde_json::from_str(&run(&folder, &format!("show '{pgbench}' --json"))).unwrap();
+    let latency = &shown["summary"]["latency_ms"];
+    assert_eq!((&latency["mean"], &latency["p50"]), (&json!(0.376), &Value::Null));
+}

@@ -1,0 +1,167 @@
+//! Writes a plan as a person would: in YAML, in the manual's words, and without defaults.
+
+use serde_json::{Map, Value};
+
+use super::Plan;
+use super::serialization::{parse_plan, to_plan_file};
+use super::spellings::{Conversion, PLAN_SPELLINGS, for_each_object};
+use crate::{json, yaml};
+
+/// Each field that may be a default costs one reading of the plan.
+const MAX_SEARCHED_DEPTH: usize = 5;
+const MAX_SEARCHED_ITEMS: usize = 16;
+/// A nested list or map of plain values takes one line if it is shorter.
+const MAX_FLOW_CHARS: usize = 60;
+
+/// # Errors
+/// The text would not read back as the same plan.
+pub fn plan_to_yaml(plan: &Plan) -> Result<String, String> {
+    let file = to_plan_file(plan);
+    let is_same = |json: &str| parse_plan(json).is_ok_and(|read| to_plan_file(&read) == file);
+    let mut root = serde_json::to_value(&file).map_err(|error| error.to_string())?;
+    use_written_names(&mut root);
+    remove_defaults(&mut root, "", &|root| is_same(&json::to_compact_string(root)));
+    for node in root["cluster"].get_mut("nodes").and_then(Value::as_array_mut).into_iter().flatten()
+    {
+        if node.as_object().is_some_and(|node| node.len() == 1) {
+            *node = node["url"].take();
+        }
+    }
+    let text = block_lines(&root, 0).join("\n") + "\n";
+    let reads_back = yaml::to_json_text(&text).is_ok_and(|json| is_same(&json));
+    reads_back
+        .then_some(text)
+        .ok_or_else(|| "this plan has a value that only JSON keeps: leave out --yaml".into())
+}
+
+fn use_written_names(root: &mut Value) {
+    for (parent, written, saved, conversion) in PLAN_SPELLINGS {
+        let convert = |value: Value| match (conversion, value.as_f64()) {
+            (Conversion::Negation, _) => (value == false).into(),
+            (Conversion::Seconds, Some(s)) => format!("{s}s").into(),
+            (Conversion::Milliseconds, Some(ms)) if ms % 1e3 == 0.0 => {
+                format!("{}s", ms / 1e3).into()
+            }
+            (Conversion::Milliseconds, Some(ms)) => format!("{ms}ms").into(),
+            (_, Some(number)) if number.fract() == 0.0 => (number as u64).into(),
+            _ => value,
+        };
+        for_each_object(root, "", parent, &mut |object, _| {
+            let rename = |(name, value)| {
+                if name == saved { (written.into(), convert(value)) } else { (name, value) }
+            };
+            *object = std::mem::take(object).into_iter().map(rename).collect();
+        });
+    }
+}
+
+/// Removes each field below `pointer` without which the plan `is_same`.
+fn remove_defaults(root: &mut Value, pointer: &str, is_same: &dyn Fn(&Value) -> bool) {
+    let names =
+        match root.pointer(pointer).filter(|_| pointer.matches('/').count() < MAX_SEARCHED_DEPTH) {
+            Some(Value::Object(fields)) => fields.keys().cloned().collect(),
+            Some(Value::Array(items)) => {
+                (0..items.len().min(MAX_SEARCHED_ITEMS)).map(|i| i.to_string()).collect()
+            }
+            _ => Vec::new(),
+        };
+    for name in names {
+        let mut shorter = root.clone();
+        let object = shorter.pointer_mut(pointer).and_then(Value::as_object_mut);
+        if object.and_then(|object| object.shift_remove(&name)).is_some() && is_same(&shorter) {
+            *root = shorter;
+        } else {
+            remove_defaults(root, &format!("{pointer}/{name}"), is_same);
+        }
+    }
+}
+
+fn scalar_text(text: &str) -> String {
+    let is_plain = text.starts_with(|c: char| c.is_ascii_alphanumeric() || c == '/')
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || " _-./:".contains(c))
+        && !text.ends_with([' ', ':'])
+        && !text.contains(": ")
+        && text.parse::<f64>().is_err()
+        && yaml::parse_plain_scalar(text).is_string();
+    if is_plain { text.into() } else { json::to_compact_string(&text) }
+}
+
+fn flow_text(value: &Value) -> String {
+    let field =
+        |(name, value): (&String, &Value)| format!("{}: {}", scalar_text(name), flow_text(value));
+    match value {
+        Value::String(text) => scalar_text(text),
+        Value::Array(items) => {
+            format!("[{}]", Vec::from_iter(items.iter().map(flow_text)).join(", "))
+        }
+        Value::Object(fields) => {
+            format!("{{{}}}", Vec::from_iter(fields.iter().map(field)).join(", "))
+        }
+        scalar => scalar.to_string(),
+    }
+}
+
+fn takes_one_line(value: &Value, depth: usize) -> bool {
+    let is_empty =
+        value.as_array().is_some_and(Vec::is_empty) || value.as_object().is_some_and(Map::is_empty);
+    !value.is_array() && !value.is_object()
+        || is_empty
+        || depth > 1 && flow_text(value).len() <= MAX_FLOW_CHARS
+}
+
+fn block_lines(value: &Value, depth: usize) -> Vec<String> {
+    let indented = |line: String| format!("  {line}");
+    let mut lines = Vec::new();
+    match value {
+        Value::Object(fields) if !takes_one_line(value, depth) => {
+            for (name, value) in fields {
+                if takes_one_line(value, depth + 1) {
+                    lines.push(format!("{}: {}", scalar_text(name), flow_text(value)));
+                } else {
+                    lines.push(format!("{}:", scalar_text(name)));
+                    lines.extend(block_lines(value, depth + 1).into_iter().map(indented));
+                }
+            }
+        }
+        Value::Array(items) if !takes_one_line(value, depth) => {
+            for item in items {
+                let mut item = block_lines(item, depth + 1).into_iter();
+                lines.extend(item.next().map(|first| format!("- {first}")));
+                lines.extend(item.map(indented));
+            }
+        }
+        _ => lines.push(flow_text(value)),
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::super::{PLAN_PRESETS, SIM_PRESETS, preset_plan};
+    use super::*;
+
+    #[test]
+    fn presets_are_written_in_the_manuals_words() {
+        let names = PLAN_PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
+        for name in names {
+            let text = plan_to_yaml(&preset_plan(name).unwrap()).unwrap();
+            for word in ["entities", "dialect", "lanes", "duration_s:", "format:", "seed: 1\n"] {
+                assert!(!text.contains(word), "{text}");
+            }
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig::with_cases(40))]
+        #[test]
+        fn any_text_of_a_body_reads_back(text in "[-a1 .:#,&*!|>'\"{}\\[\\]\n\té\u{85}\u{2028}]{0,9}") {
+            let request = serde_json::json!({ "method": "POST", "path": "/a", "body": { &text: [&text, 1.5, {}] } });
+            let operation = serde_json::json!({ "name": "a", "kind": "write", "key": "any", "pool": "none", "request": request });
+            let custom = serde_json::json!({ "title": "t", "operations": [operation] });
+            let file = serde_json::json!({ "cluster": { "protocol": "custom", "nodes": ["http://a:1"], "custom": custom } });
+            prop_assert_eq!(plan_to_yaml(&parse_plan(&file.to_string()).unwrap()).err(), None);
+        }
+    }
+}
