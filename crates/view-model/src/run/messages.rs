@@ -366,8 +366,9 @@ pub fn run_setup_facts(run: &RunView) -> Vec<String> {
     let load = &run.file.plan.load;
     if run.file.capacity.is_some() {
         facts.push("capacity search".into());
-    } else if let Some(rate) = load.rate_per_s.filter(|_| load.is_open() && load.stages.is_empty())
-    {
+    } else if let Some(peak) = load.stages.iter().filter_map(|s| s.rate_per_s).reduce(f64::max) {
+        facts.push(format!("up to {peak}/s"));
+    } else if let Some(rate) = load.rate_per_s.filter(|_| load.is_open()) {
         facts.push(format!("fixed rate of {rate}/s"));
     } else if run.file.concurrency.clients > 0 {
         facts.push(format_count_and_noun(run.file.concurrency.clients, "client", "clients"));
