@@ -30,7 +30,11 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     let (mut file, inputs) = load_experiment(&flags)?;
     flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
-    file.design.pairs = flags.pairs.unwrap_or(file.design.pairs);
+    if let Some(pairs) = flags.pairs.filter(|pairs| *pairs != file.design.pairs) {
+        file.design.pairs = pairs;
+        // A saved order has one entry per pair. Validation draws a new one.
+        file.design.order.clear();
+    }
     if let Some(period_s) = flags.period.map(f64::from) {
         (file.design.period_s, file.design.settle_s) = (period_s, period_s / 4.0);
     }
