@@ -66,7 +66,8 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
     }
     sheet.add_list_item("-", TerminalTone::Plain, &imported.describe_writes());
     if flags.plan && imported.file.operations.iter().any(|operation| operation.key_from.is_some()) {
-        let note = "Set “verify” to true to check the created items, and add \"cleanup\": true to delete them afterwards.";
+        let note =
+            "Run it with --verify to check the created items, and with --cleanup to delete them.";
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
     terminal::print_stderr_line(sheet.into_text().trim_end());

@@ -44,6 +44,13 @@ pub fn ensure_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
     };
     let protocol =
         built_in_protocol(SIMULATED_PROTOCOL).context("this fwit has no simulated cluster")?;
+    let is_simulated = |name: &str| protocol.operations().iter().any(|op| op.name == name);
+    if let Some((name, _)) = plan.mix.iter().find(|(name, _)| !is_simulated(name)) {
+        bail!(
+            "the simulated cluster has no operation “{name}”. Leave out --sim, or simulate a \
+             preset: fwit run quick --sim"
+        );
+    }
     let cluster = ClusterConfig {
         protocol,
         nodes: sim.to_plan_nodes(),
@@ -51,7 +58,6 @@ pub fn ensure_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
         traceparent: false,
         sim: Some(sim),
     };
-    // Validated again, because the simulation must support the operations of the mix.
     let file: PlanFile = serialization::to_plan_file(&Plan { cluster, ..plan });
     fwit_plan::plan::validate_plan(&file)
         .map_err(|problems| files::validation_error("on a simulated cluster, the plan", &problems))

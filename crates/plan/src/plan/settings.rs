@@ -173,7 +173,7 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
         ValidationProblem { field: written_path(&problem.field), ..problem }.to_string()
     };
     let mut changed = parse_plan(&json::to_compact_string(&file))
-        .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join(" "))?;
+        .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))?;
     // Nodes that forward never make a client move, so it must start at the leader.
     if settings.iter().any(|setting| setting.name == "sticky")
         && settings.iter().all(|setting| setting.name != "send_to_leader")

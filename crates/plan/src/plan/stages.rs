@@ -167,13 +167,17 @@ pub(super) fn validate_stages(
     let max_level = if open { 100_000.0 } else { 10_000.0 };
     for (i, stage) in load.stages.iter().enumerate() {
         let n = i + 1;
-        let (provided, other, name) = if open {
-            (stage.rate_per_s, stage.clients, "rate_per_s")
+        let (provided, other) = if open {
+            (stage.rate_per_s, stage.clients)
         } else {
-            (stage.clients, stage.rate_per_s, "entities")
+            (stage.clients, stage.rate_per_s)
         };
         if provided.is_none() || other.is_some() {
-            report(format!("stage {n}: give “{name}”, and only that, in this load model"));
+            let advice = match open {
+                true => "give only “rate”, because the load has a rate",
+                false => "give only “clients”, or give the load a rate",
+            };
+            report(format!("stage {n}: {advice}"));
         }
         let target = provided.unwrap_or_default();
         if !(0.0..=max_level).contains(&target) || (!open && target.fract() != 0.0) {
