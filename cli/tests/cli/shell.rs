@@ -151,7 +151,7 @@ fn baseline_rule_fails_only_a_worse_run() {
     let other = |extra_args: &[&str]| {
         run_fwit(dir, &[&["compare", "before.fwit.json", "other.json"], extra_args].concat())
     };
-    let unpaired = other(&[]).1;
+    let unpaired = other(&["--details"]).1;
     assert!(unpaired.contains("--pair") && unpaired.contains("· GET / "), "{unpaired}");
     let paired: Value =
         serde_json::from_str(&other(&["--json", "--pair", "GET /", "get"]).1).unwrap();
