@@ -1,4 +1,4 @@
-//! The CLI's exit codes, documented in docs/flags.md.
+//! The CLI's exit codes, documented in docs/reference/flags.md.
 
 use std::process::ExitCode;
 

@@ -1,4 +1,4 @@
-//! The `fwit` binary: serves the page, and runs load tests in the terminal and in CI. docs/flags.md
+//! The `fwit` binary: serves the page, and runs load tests in the terminal and in CI. docs/reference/flags.md
 //! lists its commands.
 //!
 //! This crate is responsible for the command line, terminal output, the embedded page and exit

@@ -1,5 +1,5 @@
 //! `window.fwit`, the API for scripts, headless browsers and CI jobs. It performs the same actions
-//! as the buttons. Its names and shapes are stable and documented in docs/automation.md.
+//! as the buttons. Its names and shapes are stable and documented in docs/reference/automation.md.
 
 use super::state::read_data_file;
 use std::rc::Rc;

@@ -143,7 +143,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
     },
     ValidationProof {
         name: "steps",
-        description: "how many steps the trend finds, next to Apache Otava (docs/statistics.md)",
+        description: "how many steps the trend finds, next to Apache Otava (docs/reference/statistics.md)",
         duration: "2 min",
         method: ProofMethod::Studies(&[("trend_steps", &[])]),
         ci_studies: None,
@@ -330,7 +330,7 @@ pub const ALL_PROOFS: [ValidationProof; 33] = [
         name: "order",
         description: "that the check of the order agrees with brute force in a million histories, raises no \
                 false alarm while leaders are killed, and finds a failover that loses writes \
-                (docs/correctness.md)",
+                (docs/reference/correctness.md)",
         duration: "30 min",
         method: ProofMethod::Sequence(&[
             ProofMethod::Tests("fwit-engine", "linearizability", ("FWIT_HISTORIES", "1000000")),

@@ -223,7 +223,7 @@ fn print_summary_line(text: &str, use_stderr: bool) -> Result<()> {
     Ok(())
 }
 
-/// The machine-readable result. docs/ab.md describes it.
+/// The machine-readable result. docs/reference/ab.md describes it.
 fn result_json(view: &ExperimentView, file: Option<&Path>) -> serde_json::Value {
     let warnings = view.comparisons.iter().flat_map(|c| &c.warnings).chain(&view.notes);
     serde_json::json!({

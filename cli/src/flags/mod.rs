@@ -558,7 +558,7 @@ pub struct CompareFlags {
     /// Files or folders with runs. Runs with equal settings, tags, folders and names are repeats
     #[arg(required = true)]
     pub files: Vec<PathBuf>,
-    /// Print the comparison as JSON (docs/automation.md describes it)
+    /// Print the comparison as JSON (docs/reference/automation.md describes it)
     #[arg(long, conflicts_with = "markdown")]
     pub json: bool,
     /// Print the comparison as Markdown

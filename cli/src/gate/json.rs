@@ -1,4 +1,4 @@
-//! The results of `--json`. docs/checks.md describes them.
+//! The results of `--json`. docs/reference/checks.md describes them.
 
 use std::path::Path;
 

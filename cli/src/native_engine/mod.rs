@@ -1,7 +1,7 @@
 //! `serve --native` and `demo --native`: the page controls the engine in this process.
 //!
 //! The engine has a thread of its own, so that serving the page does not delay requests.
-//! docs/security.md lists what a page may and may not do. Tested in tests/cli/native_engine.rs and
+//! docs/reference/security.md lists what a page may and may not do. Tested in tests/cli/native_engine.rs and
 //! tests/e2e.
 
 mod credentials;

@@ -138,12 +138,12 @@ fn run_examples(slot: u16, pages: &[&str]) {
 
 #[test]
 fn examples_with_etcd_work() {
-    run_examples(0, &["docs/your-cluster.md", "docs/ci.md", "docs/ab.md"]);
+    run_examples(0, &["docs/your-cluster.md", "docs/ci.md", "docs/reference/ab.md"]);
 }
 
 #[test]
 fn examples_with_the_local_cluster_work() {
-    run_examples(1, &["docs/faults.md", "docs/experiments.md"]);
+    run_examples(1, &["docs/faults.md", "docs/reference/experiments.md"]);
 }
 
 #[test]

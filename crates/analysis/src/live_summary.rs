@@ -1,7 +1,7 @@
 //! A few numbers on a run or an experiment in progress, for scripts (`window.fwit.live()`), and for
 //! programs that control many browsers.
 //!
-//! Invariant: its format is public (docs/automation.md).
+//! Invariant: its format is public (docs/reference/automation.md).
 
 use serde::{Deserialize, Serialize};
 

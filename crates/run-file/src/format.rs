@@ -1,4 +1,4 @@
-//! The file format of runs, version 2, described in docs/format.md. It is frozen: a change of
+//! The file format of runs, version 2, described in docs/reference/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
 use crate::shared_view::SharedView;
@@ -630,7 +630,7 @@ impl OperationSecondStats {
     }
 }
 
-/// The format of histograms in files: see docs/format.md, "Sparse histograms".
+/// The format of histograms in files: see docs/reference/format.md, "Sparse histograms".
 mod gap_encoding {
     use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 

@@ -1,4 +1,4 @@
-//! Checks docs/format.md, docs/plan.md and docs/examples: the examples parse, and the pages mention
+//! Checks docs/reference/format.md, docs/reference/plan.md and docs/examples: the examples parse, and the pages mention
 //! every serialized field.
 #![allow(
     clippy::unwrap_used,
@@ -18,8 +18,8 @@ use fwit_plan::plan::serialization as plan;
 use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use serde_json::Value;
 
-const FORMAT_PAGE: &str = include_str!("../../../docs/format.md");
-const PLAN_PAGE: &str = include_str!("../../../docs/plan.md");
+const FORMAT_PAGE: &str = include_str!("../../../docs/reference/format.md");
+const PLAN_PAGE: &str = include_str!("../../../docs/reference/plan.md");
 const EXAMPLE_RUN: &str = include_str!("../../../docs/examples/run.json");
 
 /// The examples that are files, each with its type and JSON.
@@ -122,7 +122,7 @@ fn reserialize_example(example_type: &str, body: &str) -> Value {
 }
 
 /// Collects the names of all fields, at any depth. Names below `environment` and `changes` are
-/// data, and docs/simulation.md describes those below `sim`.
+/// data, and docs/reference/simulation.md describes those below `sim`.
 fn collect_field_names(value: &Value, found: &mut BTreeSet<String>) {
     match value {
         Value::Object(fields) => {

@@ -1,9 +1,9 @@
 //! The statistical methods behind the results: each one's name, a one-sentence description, and its
-//! section in docs/statistics.md.
+//! section in docs/reference/statistics.md.
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct StatisticalMethod {
-    /// Its section in docs/statistics.md.
+    /// Its section in docs/reference/statistics.md.
     pub anchor: &'static str,
     pub name: &'static str,
     /// What it does, in one sentence.
@@ -76,7 +76,7 @@ mod tests {
 
     #[test]
     fn every_method_has_a_docs_section() {
-        let text = include_str!("../../../docs/statistics.md");
+        let text = include_str!("../../../docs/reference/statistics.md");
         let anchors: Vec<String> = text
             .lines()
             .filter_map(|l| l.strip_prefix("## "))

@@ -21,7 +21,7 @@
 //!
 //! This crate manages the drivers that it starts, the browser sessions, their simultaneous start,
 //! and the checkpoints of a run in progress. It drives the page through `window.fwit`
-//! (docs/automation.md). Splitting a plan and merging runs (`fwit-plan`, `fwit-analysis`) and
+//! (docs/reference/automation.md). Splitting a plan and merging runs (`fwit-plan`, `fwit-analysis`) and
 //! terminal output are out of scope.
 //!
 //! Invariant: when a call ends, even with an error or a dropped future, no browser or driver that

@@ -1,4 +1,4 @@
-//! Tests the nginx and Caddy configurations of docs/browser-access.md in front of etcd.
+//! Tests the nginx and Caddy configurations of docs/reference/browser-access.md in front of etcd.
 #![cfg(unix)]
 
 use std::path::Path;
@@ -9,7 +9,7 @@ use fwit_e2e::EtcdCluster;
 use fwit_e2e::cluster::find_free_port_range;
 use xtask::optional_tools;
 
-const PROXIES_DOC: &str = include_str!("../../../docs/browser-access.md");
+const PROXIES_DOC: &str = include_str!("../../../docs/reference/browser-access.md");
 const PROXY_TIMEOUT: Duration = Duration::from_secs(30);
 
 struct ProxyProcess(Child);
@@ -28,7 +28,7 @@ impl Drop for ProxyProcess {
     }
 }
 
-/// A configuration from docs/browser-access.md, changed to use ports that are free here.
+/// A configuration from docs/reference/browser-access.md, changed to use ports that are free here.
 fn proxy_config_from_docs(kind: &str, etcd: &EtcdCluster, first_port: u16) -> String {
     let text = PROXIES_DOC.split(&format!("```{kind}\n")).nth(1).expect("it is on the page");
     let mut text = text.split("```").next().unwrap().to_string();

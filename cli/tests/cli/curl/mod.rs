@@ -1,5 +1,5 @@
 //! Sends generated commands to a recording server twice: with the real curl through bash, and with
-//! fwit. Each difference must be in the list of docs/protocols.md, or have a note of the importer.
+//! fwit. Each difference must be in the list of docs/reference/protocols.md, or have a note of the importer.
 
 mod commands;
 

@@ -1,4 +1,4 @@
-//! The file format of experiments: the set-up and the results, described in docs/format.md. A
+//! The file format of experiments: the set-up and the results, described in docs/reference/format.md. A
 //! change of meaning needs a new version with an upgrade step.
 //!
 //! A file without periods is an experiment that has not been run yet.

@@ -127,7 +127,7 @@ impl GroupCell {
     }
 }
 
-/// docs/automation.md describes its JSON.
+/// docs/reference/automation.md describes its JSON.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct GroupTable<'a> {
     #[serde(flatten)]

@@ -1,4 +1,4 @@
-//! The policy that turns evidence into verdicts. docs/statistics.md describes it for users.
+//! The policy that turns evidence into verdicts. docs/reference/statistics.md describes it for users.
 
 use fwit_run_file::checks::CheckStatus;
 use fwit_stats::verdict::SIGNIFICANCE_LEVEL;

@@ -75,7 +75,7 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     file.seed &= MAX_SEED;
     let data = format!(
         "// The plan, as fwit's files have it.\nconst PLAN = {};\n\n\
-         // What its nodes speak (docs/protocols.md of fwit).\nconst PROTOCOL = {};\n\n\
+         // What its nodes speak (docs/reference/protocols.md of fwit).\nconst PROTOCOL = {};\n\n\
          export const options = {};\n",
         json::to_pretty_string(&file),
         json::to_pretty_string(&protocol::normalize_protocol(plan.cluster.protocol.source_file())),

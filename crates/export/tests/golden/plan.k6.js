@@ -95,7 +95,7 @@ const PLAN = {
   ]
 };
 
-// What its nodes speak (docs/protocols.md of fwit).
+// What its nodes speak (docs/reference/protocols.md of fwit).
 const PROTOCOL = {
   "format": "fwit-dialect",
   "version": 2,

@@ -1,5 +1,5 @@
 //! The table of a plan's scalar fields. The form, error messages, defaults, ranges and the table in
-//! docs/plan.md are all derived from it.
+//! docs/reference/plan.md are all derived from it.
 
 use std::borrow::Cow;
 
@@ -544,7 +544,7 @@ mod tests {
                 kind.trim_end()
             );
         }
-        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/plan.md");
+        let page = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/plan.md");
         let text = std::fs::read_to_string(page).unwrap();
         let (before, rest) = text.split_once("<!-- plan fields -->\n").unwrap();
         let (old, after) = rest.split_once("<!-- end -->\n").unwrap();

@@ -13,7 +13,7 @@ use crate::protocol::file::ProtocolFile;
 /// The newest version of the plan file format.
 pub const PLAN_FORMAT_VERSION: u32 = 4;
 
-/// A plan as stored in a file, not yet validated. See docs/plan.md.
+/// A plan as stored in a file, not yet validated. See docs/reference/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]

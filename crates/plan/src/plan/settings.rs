@@ -25,7 +25,7 @@ const SHORT_NAMES: [&str; 10] = [
 ];
 
 /// The fields of `load` that a shorthand sets besides its own, by its short name or saved path.
-/// docs/plan.md has the table. A file gets them only where it has no value of its own.
+/// docs/reference/plan.md has the table. A file gets them only where it has no value of its own.
 pub(super) fn implied_load_fields(shorthand: &str) -> Vec<(&'static str, Value)> {
     match shorthand {
         "load.rate_per_s" => vec![("model", OPEN_MODEL.into())],

@@ -395,7 +395,7 @@ fn missing_endpoint_is_rejected_rather_than_not_found() {
 
 #[test]
 fn the_manual_has_every_protocol_and_valid_examples() {
-    let page = include_str!("../../../../docs/protocols.md");
+    let page = include_str!("../../../../docs/reference/protocols.md");
     let mut table = String::from("| name in plans | system | tested with |\n| --- | --- | --- |\n");
     for name in BUILT_IN_PROTOCOLS {
         let file = protocol_named(name).source_file().clone();
@@ -404,7 +404,7 @@ fn the_manual_has_every_protocol_and_valid_examples() {
     }
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
         let old = page.split("\n\n").find(|part| part.starts_with("| name in plans")).unwrap();
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/protocols.md");
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/protocols.md");
         std::fs::write(path, page.replace(old.trim_end(), table.trim_end())).unwrap();
     } else {
         assert!(page.contains(&table), "UPDATE_GOLDEN=1 cargo test --workspace the_manual_has");

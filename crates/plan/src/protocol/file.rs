@@ -1,4 +1,4 @@
-//! The protocol file format: JSON, described in docs/protocols.md.
+//! The protocol file format: JSON, described in docs/reference/protocols.md.
 
 use std::collections::BTreeMap;
 

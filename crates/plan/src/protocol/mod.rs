@@ -1,5 +1,5 @@
 //! Protocols: how operations become requests for one system, and how its responses are classified.
-//! A protocol is data (docs/protocols.md), which this module interprets. It uses no time or
+//! A protocol is data (docs/reference/protocols.md), which this module interprets. It uses no time or
 //! randomness, and sends nothing.
 //!
 //! A [`Protocol`] is compiled once. Building a request only fills templates and parses nothing.

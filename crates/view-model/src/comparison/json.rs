@@ -1,4 +1,4 @@
-//! The JSON of `fwit compare --json` and `window.fwit.compare`. docs/automation.md describes it.
+//! The JSON of `fwit compare --json` and `window.fwit.compare`. docs/reference/automation.md describes it.
 
 use fwit_analysis::grouping::Grouping;
 use fwit_analysis::judgement::groups::GroupTable;

@@ -16,7 +16,7 @@ pub(super) use presets::LOSES_VALUES_PRESET;
 pub use presets::{SIM_PRESETS, SimPreset, preset_sim_cluster};
 pub(super) use validation::validate_sim_cluster;
 
-/// A simulated cluster: nodes, network delays, service times, faults. See docs/simulation.md.
+/// A simulated cluster: nodes, network delays, service times, faults. See docs/reference/simulation.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
