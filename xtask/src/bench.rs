@@ -1,9 +1,7 @@
-//! `cargo xtask bench`: measures the engine's throughput against a hand-written loop, and the cost
-//! of recording.
+//! `cargo xtask bench`: measures the engine's throughput against a plain loop.
 
 use anyhow::Result;
 
-use crate::tools::study_command;
 use crate::{e2e, process};
 
 #[derive(Debug, PartialEq, Eq, clap::Args)]
@@ -16,7 +14,7 @@ pub struct BenchOptions {
     pub seconds: u32,
 }
 
-/// Runs the rounds, then the recorder benchmark.
+/// Runs the rounds.
 ///
 /// # Errors
 /// If a build or a run fails, or there is no browser.
@@ -30,6 +28,5 @@ pub fn run_benchmarks(options: &BenchOptions) -> Result<()> {
     let settings = [(9, 0), (9, 1), (1, 0)].map(|(addresses, writes)| {
         [options.rounds, options.seconds, addresses, writes].map(|n| n.to_string()).to_vec()
     });
-    e2e::build_and_run_study("engine_throughput", &settings)?;
-    process::run_checked(&mut study_command("recorder_cost", "release")).map(drop)
+    e2e::build_and_run_study("engine_throughput", &settings)
 }
