@@ -17,8 +17,9 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7
-      - run: .ci/run
-      - run: CARGO_INCREMENTAL=0 cargo xtask prove slow
+      # The runner's HOME belongs to another user, and Firefox does not start as root there.
+      - run: HOME=/root .ci/run
+      - run: HOME=/root CARGO_INCREMENTAL=0 cargo xtask prove slow
         if: github.event_name == 'push'
   smoke:
     strategy:

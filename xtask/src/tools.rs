@@ -139,7 +139,8 @@ pub fn study_command(name: &str, profile: &str) -> Command {
     command
 }
 
-#[cfg(unix)]
+// Only GNU's `nice` prints the niceness.
+#[cfg(target_os = "linux")]
 #[cfg(test)]
 mod tests {
     use super::*;

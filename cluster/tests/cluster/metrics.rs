@@ -49,6 +49,10 @@ async fn counts_are_exact_and_forwarded_requests_count_at_both_nodes() {
     assert_eq!(c.fetch_metric_value(leader, "fwit_role{role=\"leader\"}").await, 1.0);
     assert_eq!(c.fetch_metric_value(follower, "fwit_role{role=\"follower\"}").await, 1.0);
     assert!(c.fetch_metric_value(leader, "fwit_raft_term").await >= 1.0);
+    // The figures of the process come from /proc.
+    if !cfg!(target_os = "linux") {
+        return;
+    }
     assert!(c.fetch_metric_value(leader, "process_resident_memory_bytes").await > 1e6);
     poll_until("CPU time is counted", async || {
         c.get_api(leader, "get?key=k1").await;
