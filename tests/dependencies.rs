@@ -11,6 +11,7 @@
     reason = "a test fails by panicking"
 )]
 
+use std::collections::BTreeSet;
 use std::process::Command;
 
 use serde_json::Value;
@@ -83,4 +84,25 @@ fn dependencies_are_from_crates_io_with_allowed_licences() {
 fn rejects_expressions_that_require_gpl() {
     assert!(is_licence_allowed("MIT OR GPL-3.0-only") && is_licence_allowed("MIT/Apache-2.0"));
     assert!(!is_licence_allowed("GPL-3.0-only") && !is_licence_allowed("MIT AND AGPL-3.0-only"));
+}
+
+/// Trunk builds without `--package`, so the features of all default members apply to the page.
+#[test]
+fn default_members_add_no_feature_to_the_page() {
+    let libraries = |selection: &[&str]| {
+        let tree = [
+            "tree",
+            "--target=wasm32-unknown-unknown",
+            "--edges=normal",
+            "--prefix=none",
+            "--no-dedupe",
+            "--format={p} {f}",
+        ];
+        let text = cargo_output(&[&tree, selection].concat());
+        let is_library = |line: &&str| !line.is_empty() && !line.starts_with("fwit");
+        BTreeSet::from_iter(text.lines().filter(is_library).map(String::from))
+    };
+    let page = libraries(&["--package=fwit-page"]);
+    assert!(page.iter().any(|line| line.starts_with("leptos ")));
+    assert_eq!(Vec::from_iter(libraries(&[]).difference(&page)), Vec::<&String>::new());
 }

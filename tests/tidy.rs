@@ -69,7 +69,7 @@ fn crates_import_only_allowed_dependencies() {
         let manifest =
             fs::read_to_string(workspace_root().join("crates").join(name).join("Cargo.toml"))
                 .unwrap();
-        let dependencies = manifest.split("[dependencies]").nth(1).unwrap();
+        let dependencies = manifest.split("dependencies]").nth(1).unwrap();
         let dependencies = dependencies.split("\n[").next().unwrap();
         for line in dependencies.lines() {
             if let Some((krate, _)) = line.strip_prefix("fwit-").and_then(|l| l.split_once('.')) {
