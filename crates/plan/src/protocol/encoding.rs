@@ -4,6 +4,25 @@ use std::borrow::Cow;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
+
+// Each set has the ASCII characters to escape. All other characters of Unicode are escaped too.
+const STRICT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_');
+const RESERVED: &AsciiSet = &STRICT.remove(b'.').remove(b'~');
+const FORM: &AsciiSet = &STRICT.remove(b'.').remove(b'*').remove(b' ');
+/// What a URL parser would escape in a path or a query (WHATWG URL).
+const PATH: &AsciiSet = &CONTROLS
+    .add(b' ')
+    .add(b'"')
+    .add(b'#')
+    .add(b'<')
+    .add(b'>')
+    .add(b'\\')
+    .add(b'^')
+    .add(b'`')
+    .add(b'{')
+    .add(b'|')
+    .add(b'}');
 
 /// How an inserted value is encoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,16 +73,9 @@ pub(super) fn parse_encoding(name: &str) -> Result<PlaceholderEncoding, String> 
 pub(super) fn append_encoded(text: &str, encoding: PlaceholderEncoding, out: &mut String) {
     match encoding {
         PlaceholderEncoding::Raw => out.push_str(text),
-        PlaceholderEncoding::Url => append_percent_encoded(text, b".~", out),
-        PlaceholderEncoding::UrlStrict => append_percent_encoded(text, b"", out),
-        PlaceholderEncoding::Form => {
-            for (i, word) in text.split(' ').enumerate() {
-                if i > 0 {
-                    out.push('+');
-                }
-                append_percent_encoded(word, b".*", out);
-            }
-        }
+        PlaceholderEncoding::Url => out.extend(utf8_percent_encode(text, RESERVED)),
+        PlaceholderEncoding::UrlStrict => out.extend(utf8_percent_encode(text, STRICT)),
+        PlaceholderEncoding::Form => out.push_str(&encode_form_value(text)),
         PlaceholderEncoding::Json => {
             // Keys and values are letters and digits, so nearly all texts need no escapes.
             if text.bytes().all(|b| b >= b' ' && b != b'"' && b != b'\\') {
@@ -93,78 +105,40 @@ pub(super) fn append_encoded(text: &str, encoding: PlaceholderEncoding, out: &mu
             let digits = text.get(digits..).unwrap_or_default().trim_start_matches('0');
             out.push_str(if digits.is_empty() { "0" } else { digits });
         }
-        PlaceholderEncoding::Sql => {
-            for (i, part) in text.split('\'').enumerate() {
-                if i > 0 {
-                    out.push_str("''");
-                }
-                out.push_str(part);
-            }
-        }
+        PlaceholderEncoding::Sql => out.push_str(&text.replace('\'', "''")),
     }
 }
 
-/// Percent-encodes all bytes except letters, digits, `-`, `_` and those in `also_unescaped`.
-fn append_percent_encoded(text: &str, also_unescaped: &[u8], out: &mut String) {
-    let is_plain =
-        |byte: &u8| matches!(byte, b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'_');
-    // Generated keys need no escapes.
-    let plain_length = text.as_bytes().iter().position(|byte| !is_plain(byte));
-    let (plain, rest) = text.split_at(plain_length.unwrap_or(text.len()));
-    out.push_str(plain);
-    for byte in rest.bytes() {
-        if is_plain(&byte) || also_unescaped.contains(&byte) {
-            out.push(char::from(byte));
-        } else {
-            out.push('%');
-            out.push(char::from(b"0123456789ABCDEF"[usize::from(byte >> 4)]));
-            out.push(char::from(b"0123456789ABCDEF"[usize::from(byte & 15)]));
-        }
-    }
-}
-
-/// Whether a URL parser leaves this character unchanged in a path or a query (WHATWG URL).
+/// Whether a URL parser leaves this character unchanged in a path or a query.
 pub fn is_url_safe_char(c: char) -> bool {
-    c.is_ascii_graphic() && !"\"#<>\\^`{|}".contains(c)
+    escape_path(Cow::Borrowed(c.encode_utf8(&mut [0; 4]))).len() == c.len_utf8()
 }
 
 /// Percent-encodes a query value (RFC 3986: all but the unreserved characters).
 pub fn encode_query_value(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    append_percent_encoded(text, b".~", &mut out);
-    out
+    utf8_percent_encode(text, RESERVED).collect()
 }
 
 /// Encodes a field of a form: a space is `+`.
 pub fn encode_form_value(text: &str) -> String {
-    let mut out = String::with_capacity(text.len());
-    append_encoded(text, PlaceholderEncoding::Form, &mut out);
-    out
+    String::from_iter(utf8_percent_encode(text, FORM)).replace(' ', "+")
 }
 
 /// Percent-encodes the characters of a rendered path that a URL can't contain.
 pub(super) fn escape_path(path: Cow<'_, str>) -> Cow<'_, str> {
-    percent_encode_unless(path, is_url_safe_char)
+    escape(path, PATH)
 }
 
 /// Percent-encodes control characters and those outside ASCII, so that a value can't end its
 /// header, and browsers and the CLI send the same bytes.
 pub(super) fn escape_header_value(value: Cow<'_, str>) -> Cow<'_, str> {
-    percent_encode_unless(value, |c| c == ' ' || c.is_ascii_graphic())
+    escape(value, CONTROLS)
 }
 
-fn percent_encode_unless(text: Cow<'_, str>, is_allowed: fn(char) -> bool) -> Cow<'_, str> {
-    if text.chars().all(is_allowed) {
-        return text;
-    }
-    let mut out = String::with_capacity(text.len());
-    for c in text.chars() {
-        match is_allowed(c) {
-            true => out.push(c),
-            false => append_percent_encoded(c.encode_utf8(&mut [0; 4]), b"", &mut out),
-        }
-    }
-    Cow::Owned(out)
+/// Copies the text only if it changes. Each escape makes it longer.
+fn escape<'a>(text: Cow<'a, str>, set: &'static AsciiSet) -> Cow<'a, str> {
+    let escaped = Cow::from(utf8_percent_encode(&text, set));
+    if escaped.len() == text.len() { text } else { Cow::Owned(escaped.into_owned()) }
 }
 
 /// Decodes `%41` to `A`. Invalid escapes stay as they are.
