@@ -6,7 +6,7 @@ use crate::flags::command_definition;
 
 fn assert_docs_table_current(page: &str, table: &str) {
     const GENERATED_MARKER: &str = "<!-- generated -->\n";
-    let path = format!("{}/../docs/{page}", env!("CARGO_MANIFEST_DIR"));
+    let path = format!("{}/../docs/reference/{page}", env!("CARGO_MANIFEST_DIR"));
     let text = std::fs::read_to_string(&path).unwrap();
     let (before, old) = text.split_once(GENERATED_MARKER).unwrap();
     if std::env::var_os("UPDATE_GOLDEN").is_some() {
@@ -39,12 +39,7 @@ fn flag_table_row(flag: &Arg) -> String {
     format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "))
 }
 
-/// A flag that an earlier subcommand already described identically is only listed by name.
-fn render_subcommand_sections(
-    command: &Command,
-    path: &str,
-    described: &mut Vec<String>,
-) -> String {
+fn render_subcommand_sections(command: &Command, path: &str) -> String {
     let mut text = String::new();
     for command in command.get_subcommands().filter(|c| !c.is_hide_set() && c.get_name() != "help")
     {
@@ -53,23 +48,11 @@ fn render_subcommand_sections(
         let flags = command.get_arguments().filter(|flag| {
             !flag.is_hide_set() && !["help", "version"].contains(&flag.get_id().as_str())
         });
-        let (repeated, new): (Vec<_>, Vec<_>) =
-            flags.partition(|flag| described.contains(&flag_table_row(flag)));
-        if !new.is_empty() {
-            text += "\n| | |\n| --- | --- |\n";
-            text.extend(new.iter().copied().map(flag_table_row));
-            described.extend(new.into_iter().map(flag_table_row));
+        let rows = String::from_iter(flags.map(flag_table_row));
+        if !rows.is_empty() {
+            text += &format!("\n| flag | meaning |\n| --- | --- |\n{rows}");
         }
-        if !repeated.is_empty() {
-            let name = |flag: &Arg| {
-                flag.get_long().map_or_else(|| format!("`{flag}`"), |long| format!("`--{long}`"))
-            };
-            text += &format!(
-                "\nAs above: {}.\n",
-                repeated.into_iter().map(name).collect::<Vec<_>>().join(", ")
-            );
-        }
-        text += &render_subcommand_sections(command, &path, described);
+        text += &render_subcommand_sections(command, &path);
     }
     text
 }
@@ -78,10 +61,7 @@ fn render_subcommand_sections(
 fn the_manual_has_every_flag() {
     let mut cli = command_definition();
     cli.build();
-    assert_docs_table_current(
-        "flags.md",
-        &render_subcommand_sections(&cli, "fwit", &mut Vec::new()),
-    );
+    assert_docs_table_current("flags.md", &render_subcommand_sections(&cli, "fwit"));
 }
 
 #[test]

@@ -137,7 +137,9 @@ mod tests {
     #[test]
     fn xtask_commands_in_the_docs_parse() {
         let root = crate::workspace::root_dir().unwrap();
-        let pages = std::fs::read_dir(root.join("docs")).unwrap().map(|page| page.unwrap().path());
+        let folders =
+            ["docs", "docs/reference"].map(|dir| std::fs::read_dir(root.join(dir)).unwrap());
+        let pages = folders.into_iter().flatten().map(|page| page.unwrap().path());
         let others = ["README.md", "CONTRIBUTING.md"].map(|page| root.join(page));
         let pages = pages.chain(others).filter(|page| page.extension().is_some_and(|e| e == "md"));
         let mut found = 0;

@@ -707,7 +707,9 @@ mod tests {
     /// Commands in the manual, split as a shell splits them.
     fn documented_commands() -> Vec<(String, Vec<String>)> {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-        let pages = std::fs::read_dir(root.join("docs")).unwrap().map(|page| page.unwrap().path());
+        let folders =
+            ["docs", "docs/reference"].map(|dir| std::fs::read_dir(root.join(dir)).unwrap());
+        let pages = folders.into_iter().flatten().map(|page| page.unwrap().path());
         let others = ["README.md", "gateway/README.md", "cluster/README.md"].map(|p| root.join(p));
         let pages = pages.chain(others).filter(|page| page.extension().is_some_and(|e| e == "md"));
         let mut found = Vec::new();

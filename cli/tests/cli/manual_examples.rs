@@ -138,28 +138,38 @@ fn run_examples(slot: u16, pages: &[&str]) {
 
 #[test]
 fn examples_with_etcd_work() {
-    run_examples(0, &["docs/your-cluster.md", "docs/ci.md", "docs/reference/ab.md"]);
+    run_examples(
+        0,
+        &["docs/your-cluster.md", "docs/ci.md", "docs/compare.md", "docs/reference/ab.md"],
+    );
 }
 
 #[test]
 fn examples_with_the_local_cluster_work() {
-    run_examples(1, &["docs/faults.md", "docs/reference/experiments.md"]);
+    run_examples(
+        1,
+        &["docs/faults.md", "docs/reference/experiments.md", "docs/reference/fault-commands.md"],
+    );
 }
 
 #[test]
 fn examples_without_a_cluster_work() {
     let guides = [
-        "browser-access",
         "capacity",
-        "correctness",
+        "concepts",
         "hosting",
         "install",
         "results",
-        "scale",
-        "simulation",
+        "troubleshooting",
         "tutorial",
         "urls",
         "your-api",
+        "reference/browser-access",
+        "reference/checks",
+        "reference/correctness",
+        "reference/requests",
+        "reference/scale",
+        "reference/simulation",
     ];
     let pages = guides.map(|guide| format!("docs/{guide}.md"));
     run_examples(2, &pages.each_ref().map(String::as_str));

@@ -201,7 +201,7 @@ fn the_documented_sweeps_cannot_fill_a_default_etcd() {
     const QUOTA_BYTES: u64 = 2 << 30;
     // etcd stores each revision with its key, in whole pages.
     const OVERHEAD_BYTES: u64 = 4_096;
-    for page in [include_str!("../../../README.md"), include_str!("../../../docs/reference/sweeps.md")] {
+    for page in [include_str!("../../../README.md"), include_str!("../../../docs/compare.md")] {
         let page = page.replace("\\\n", "");
         let command = page.lines().find(|line| line.contains("--vary value_bytes=")).unwrap();
         let numbers = |flag: &str| -> Vec<u64> {

@@ -112,7 +112,7 @@ mod tests {
         let copied: Vec<&str> = assets.copied.keys().map(String::as_str).collect();
         let names = [
             "docs/plan.schema.json",
-            "docs/reference/statistics.md",
+            "docs/statistics.md",
             "first.js",
             "icon.svg",
             "start.js",

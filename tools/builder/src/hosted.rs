@@ -166,7 +166,7 @@ mod tests {
             let mut files: FileMap =
                 names.map(|name| (format!("{build}/{name}"), name.as_bytes().to_vec())).into();
             files.insert("index.html".into(), html.into());
-            files.insert("docs/reference/statistics.md".into(), "# S".into());
+            files.insert("docs/statistics.md".into(), "# S".into());
             folder::write_tree(&self.0.join("page"), &files).unwrap();
         }
 
@@ -192,7 +192,7 @@ mod tests {
         let inside = ["first.js", "page_bg.wasm", "register.js", "snippets/a/f.js"];
         let mut all: Vec<String> = inside.iter().map(|path| format!("{build}/{path}")).collect();
         let others = [
-            "docs/reference/statistics.md",
+            "docs/statistics.md",
             "fwit/slash.js",
             "index.html",
             "runs/index.json",

@@ -5,18 +5,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use pulldown_cmark::{CowStr, Event, Options, Parser, Tag, TagEnd, html};
 
 use crate::{FileMap, folder};
 
 /// The manual's folder in the page's folder.
 pub const MANUAL_DIR: &str = "docs";
+/// The pages of both become siblings, so that a page keeps its address when it moves between them.
+const SOURCE_DIRS: [&str; 2] = ["docs", "docs/reference"];
 /// Pages that are not in `docs/`.
 const EXTRA_PAGES: [(&str, &str); 2] =
     [("gateway/README.md", "gateway.html"), ("cluster/README.md", "cluster.html")];
 /// Former pages, which released versions of the page link to, and their content's new place.
-const MOVED_PAGES: [(&str, &str); 8] = [
+const MOVED_PAGES: [(&str, &str); 7] = [
     ("cli.html", "install.html"),
     ("cors.html", "browser-access.html"),
     ("dialects.html", "protocols.html"),
@@ -24,7 +26,6 @@ const MOVED_PAGES: [(&str, &str); 8] = [
     ("metrics.html", "export.html#live-metrics-for-prometheus"),
     ("proxies.html", "browser-access.html#proxies"),
     ("reliability.html", "results.html#recover-an-interrupted-run"),
-    ("warnings.html", "troubleshooting.html#warnings-about-a-run"),
 ];
 const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
@@ -32,13 +33,13 @@ const MANUAL_CSS: &str = include_str!("../files/manual.css");
 pub fn render_manual(root: &Path) -> Result<FileMap> {
     let mut sources =
         BTreeMap::from(EXTRA_PAGES.map(|(path, name)| (PathBuf::from(path), name.into())));
-    let folder = root.join(MANUAL_DIR);
-    let entries = fs::read_dir(&folder).with_context(|| format!("no {}", folder.display()))?;
-    for entry in entries {
-        let name = entry?.file_name().to_string_lossy().into_owned();
-        if let Some(stem) = name.strip_suffix(".md") {
+    for folder in SOURCE_DIRS {
+        for entry in fs::read_dir(root.join(folder)).with_context(|| format!("no {folder}"))? {
+            let name = entry?.file_name().to_string_lossy().into_owned();
+            let Some(stem) = name.strip_suffix(".md") else { continue };
             let page = if stem == "README" { "index.html".into() } else { format!("{stem}.html") };
-            sources.insert(Path::new(MANUAL_DIR).join(&name), page);
+            ensure!(!sources.values().any(|known| *known == page), "two pages are named {name}");
+            sources.insert(Path::new(folder).join(&name), page);
         }
     }
     let read = |path: &Path| {
@@ -262,5 +263,17 @@ mod tests {
         }
         assert!(text("docs/cors.html").unwrap().contains("url=browser-access.html"));
         assert!(links > 100, "{links}");
+    }
+
+    #[test]
+    fn released_addresses_still_lead_to_a_page() {
+        let files = render_manual(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../..")).unwrap();
+        let released = "ab automation browser-access capacity checks ci cli cluster compared concepts correctness \
+            cors dialects experiments export faults flags format gateway glossary hosting import index install \
+            latency metrics native performance plan protocols proxies reliability results scale security \
+            simulation statistics sweeps troubleshooting tutorial urls warnings your-api your-cluster";
+        for name in released.split(' ') {
+            assert!(files.contains_key(&format!("docs/{name}.html")), "{name}");
+        }
     }
 }
