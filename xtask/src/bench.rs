@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 
-use crate::{e2e, process};
+use crate::e2e;
 
 #[derive(Debug, PartialEq, Eq, clap::Args)]
 pub struct BenchOptions {
@@ -14,16 +14,6 @@ pub struct BenchOptions {
     pub seconds: u32,
 }
 
-/// Runs the rounds.
-///
-/// # Errors
-/// If a build or a run fails, or there is no browser.
-pub fn run_benchmarks_with_signal_handler(options: &BenchOptions) -> Result<()> {
-    process::install_signal_handler()?;
-    run_benchmarks(options)
-}
-
-/// Like [`run_benchmarks_with_signal_handler`], for a caller that already handles signals.
 pub fn run_benchmarks(options: &BenchOptions) -> Result<()> {
     let settings = [(9, 0), (9, 1), (1, 0)].map(|(addresses, writes)| {
         [options.rounds, options.seconds, addresses, writes].map(|n| n.to_string()).to_vec()

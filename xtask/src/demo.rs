@@ -38,7 +38,6 @@ const CLUSTER_READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// # Errors
 /// If a port is in use, a build fails, or the cluster fails to start or exits early.
 pub fn run_demo(options: &DemoOptions) -> Result<()> {
-    process::install_signal_handler()?;
     let started = Instant::now();
     // Check the ports first, before minutes of building.
     ensure_port_free(options.port).context("the page's port: choose another with --port")?;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use fwit_builder::{PageBuildProfile, write_hosted_page};
 
-use crate::{build, process, workspace};
+use crate::{build, workspace};
 
 #[derive(Debug, PartialEq, Eq, clap::Args)]
 pub struct DistOptions {
@@ -23,7 +23,6 @@ pub struct DistOptions {
 /// # Errors
 /// When the page can't be built, or the folder has other content.
 pub fn build_hosted_page(options: &DistOptions) -> Result<()> {
-    process::install_signal_handler()?;
     let out = match &options.out {
         Some(out) => out.clone(),
         None => default_hosted_dir()?,

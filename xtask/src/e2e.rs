@@ -63,9 +63,8 @@ pub fn run_long_tests_with_env(name_filter: &str, (variable, value): (&str, &str
     compile_and_run_tests(name_filter, |command| command.env(variable, value))
 }
 
-/// Like [`run_long_tests_with_env`], as a standalone task and without a variable.
+/// Like [`run_long_tests_with_env`], without a variable.
 pub fn run_e2e_tests_matching(name_filter: &str) -> Result<()> {
-    process::install_signal_handler()?;
     build::build_test_page()?;
     compile_and_run_tests(name_filter, |command| command)
 }

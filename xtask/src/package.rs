@@ -14,16 +14,7 @@ use crate::{process, workspace};
 const MATURIN_VERSION: &str = "1.16.0";
 const CARGO_DEB_VERSION: &str = "3.8.0";
 
-/// Builds the `fwit` binary with the page embedded, and creates the packages in `target/package`.
-///
-/// # Errors
-/// When a tool cannot be installed, or something does not build.
-pub fn run_package_task() -> Result<()> {
-    process::install_signal_handler()?;
-    build_packages().map(|folder| println!("{} has the packages", folder.display()))
-}
-
-/// Like [`run_package_task`], for a caller that already handles signals. Returns the output folder.
+/// Builds all packages, and returns their folder.
 pub fn build_packages() -> Result<PathBuf> {
     let folder = workspace::target_dir()?.join("package");
     // Otherwise packages of other versions would be left in the folder.

@@ -121,32 +121,19 @@ impl CombinedBuildProgress {
         }
     }
 
-    /// `[####......]  40 %  page: 120 of about 280 crates, cluster: done, 3:10 min so far`
+    /// `page: 120 of about 280 crates, cluster: done, 3:10 min so far`
     fn format_progress_line(&self, elapsed: Duration) -> String {
-        const BAR_WIDTH: usize = 20;
-        let mut fraction = 0.0;
         let mut text = String::new();
-        for SingleBuildProgress { build: part, compiled_crates: compiled, is_finished } in
-            &self.builds
-        {
-            let all = part.expected_crates.max(*compiled).max(1);
-            if *is_finished {
-                text += &format!("{}: done, ", part.name);
-                fraction += 1.0;
+        for SingleBuildProgress { build, compiled_crates: compiled, is_finished } in &self.builds {
+            let all = build.expected_crates.max(*compiled);
+            let state = if *is_finished {
+                "done".into()
             } else {
-                text += &format!("{}: {compiled} of about {all} crates, ", part.name);
-                // Reserve 5 % for the last crates, which take longer than the first.
-                fraction += 0.95 * f64::from(*compiled) / f64::from(all);
-            }
+                format!("{compiled} of about {all} crates")
+            };
+            text += &format!("{}: {state}, ", build.name);
         }
-        fraction /= self.builds.len().max(1) as f64;
-        let cell = |cell| if (cell as f64) < fraction * BAR_WIDTH as f64 { '#' } else { '.' };
-        let bar: String = (0..BAR_WIDTH).map(cell).collect();
-        format!(
-            "[{bar}] {:>3.0} %  {text}{} so far",
-            (fraction * 100.0).floor(),
-            process::format_minutes(elapsed)
-        )
+        format!("{text}{} so far", process::format_minutes(elapsed))
     }
 }
 
@@ -167,7 +154,7 @@ mod tests {
             CombinedBuildProgress { builds: parts, started: Instant::now(), last_printed: None };
         assert_eq!(
             progress.format_progress_line(Duration::from_secs(75)),
-            "[###############.....]  73 %  page: 100 of about 200 crates, cluster: done, 1:15 min so far"
+            "page: 100 of about 200 crates, cluster: done, 1:15 min so far"
         );
     }
 

@@ -8,7 +8,6 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-use crate::bench::{self, BenchOptions};
 use crate::tools::{cargo_command, find_on_path, study_command, workspace_cargo_command};
 use crate::{e2e, package, process, workspace};
 
@@ -27,8 +26,6 @@ pub struct ValidationProof {
 enum ProofMethod {
     /// Binaries of `studies/`, built with optimization.
     Studies(&'static [StudyInvocation]),
-    /// Compares the engine with a hand-written loop.
-    Bench(BenchOptions),
     /// A binary of `studies/` that uses the end-to-end harness, with its argument.
     BrowserStudy(&'static str, &'static str),
     /// An end-to-end test, with an environment variable that makes it run longer.
@@ -59,7 +56,7 @@ type StudyInvocation = (&'static str, &'static [&'static str]);
 const CI_STUDIES: [StudyInvocation; 3] =
     [("verdicts", &["1"]), ("single_run_coverage", &["12"]), ("latency_group_rates", &["4", "4"])];
 
-pub const ALL_PROOFS: [ValidationProof; 27] = [
+pub const ALL_PROOFS: [ValidationProof; 26] = [
     ValidationProof {
         name: "slow",
         description: "the tests whose name starts with `slow_`: long simulations, most accessibility \
@@ -132,12 +129,6 @@ pub const ALL_PROOFS: [ValidationProof; 27] = [
                 (docs/dev/evidence.md)",
         duration: "10 min",
         method: ProofMethod::Studies(&[("latency_group_rates", &[])]),
-    },
-    ValidationProof {
-        name: "bench",
-        description: "the engine's requests per second beside a hand-written loop's (docs/performance.md)",
-        duration: "10 min",
-        method: ProofMethod::Bench(BenchOptions { rounds: 10, seconds: 8 }),
     },
     ValidationProof {
         name: "native",
@@ -302,17 +293,10 @@ pub fn format_proof_list() -> String {
 
 /// Runs the proofs in order.
 pub fn run_proofs(proofs: &[&'static ValidationProof]) -> Result<()> {
-    process::install_signal_handler()?;
     proofs.iter().try_for_each(|proof| run_proof(proof.name, &proof.method))
 }
 
-/// Runs the short forms of the proofs that CI runs, as a standalone task.
-pub fn run_ci_subset_standalone() -> Result<()> {
-    process::install_signal_handler()?;
-    run_ci_subset()
-}
-
-/// Like [`run_ci_subset_standalone`], for a caller that already handles signals.
+/// Runs the short forms of the proofs that CI runs.
 pub fn run_ci_subset() -> Result<()> {
     // With a test among the targets, dependencies have the features of the tests' build, and are
     // not compiled again.
@@ -330,7 +314,6 @@ pub fn run_ci_subset() -> Result<()> {
 fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
     eprintln!("\n== proof {name} ==");
     match method {
-        ProofMethod::Bench(options) => bench::run_benchmarks(options),
         ProofMethod::BrowserStudy(name, argument) => {
             e2e::build_and_run_study(name, &[vec![(*argument).to_owned()]])
         }
@@ -443,7 +426,7 @@ mod tests {
             find_proof("x")
                 .unwrap_err()
                 .to_string()
-                .contains("verdicts, busy, gate, groups, bench")
+                .contains("verdicts, busy, gate, groups, native")
         );
     }
 

@@ -14,7 +14,6 @@ use crate::{build, process, workspace};
 /// # Errors
 /// If the page does not build, there is no browser, or a screenshot fails.
 pub fn take_screenshots(options: &ScreenshotOptions) -> Result<()> {
-    process::install_signal_handler()?;
     if !workspace::dist_dir()?.join("index.html").is_file() {
         build::build_page(PageBuildProfile::Page)?;
     }

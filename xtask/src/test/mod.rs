@@ -83,7 +83,6 @@ fn lint_shell_scripts() -> Result<()> {
 
 /// Runs the steps, even after one has failed, and prints a table.
 pub fn run_test_steps(steps: &[TestStep]) -> Result<()> {
-    process::install_signal_handler()?;
     let started = Instant::now();
     let needs_page = steps.iter().any(|step| matches!(step, TestStep::Page | TestStep::E2e));
     let mut page = needs_page.then(BackgroundPageBuild::spawn);
