@@ -9,7 +9,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
-use prometheus_client::registry::Registry;
+use prometheus_client::registry::{Metric, Registry};
 
 use crate::http::route::PublicRoute;
 use crate::raft::leader::LeadershipView;
@@ -78,69 +78,48 @@ const LATENCY_BUCKETS_S: [f64; 15] = [
 impl Default for NodeMetrics {
     fn default() -> Self {
         let mut registry = Registry::default();
-        let mut metrics = Self {
-            registry: Arc::default(),
-            responses: Family::default(),
-            requests: Family::default(),
-            latency_s: Family::new_with_constructor(|| Histogram::new(LATENCY_BUCKETS_S)),
-            rejected: Family::default(),
-            role: Family::default(),
-            term: Gauge::default(),
-            leader: Gauge::default(),
-            leader_changes: Counter::default(),
-            leading_since: Gauge::default(),
-            applied: Gauge::default(),
-            subscribers: Gauge::default(),
-            events_sent: Counter::default(),
-            cpu: Gauge::default(),
-            memory: Gauge::default(),
-            threads: Gauge::default(),
-            open_files: Gauge::default(),
-        };
-        let m = &metrics;
-        registry.register("fwit_requests", "Responses sent", m.responses.clone());
-        registry.register("fwit_requests_started", "Requests received", m.requests.clone());
-        registry.register(
+        let all = &mut registry;
+        let latency_s: Family<_, _, fn() -> Histogram> =
+            Family::new_with_constructor(|| Histogram::new(LATENCY_BUCKETS_S));
+        all.register(
             "fwit_request_seconds",
             "Time from request to response in the node",
-            m.latency_s.clone(),
+            latency_s.clone(),
         );
-        registry.register(
-            "fwit_rejected",
-            "Requests refused before they had an effect",
-            m.rejected.clone(),
-        );
-        registry.register("fwit_role", "1 for the role that the node has", m.role.clone());
-        registry.register("fwit_raft_term", "Term of the node", m.term.clone());
-        registry.register(
-            "fwit_raft_leader",
-            "Number of the leader node, 0 when unknown",
-            m.leader.clone(),
-        );
-        registry.register(
-            "fwit_leader_changes",
-            "Changes of leader that the node saw",
-            m.leader_changes.clone(),
-        );
-        registry.register(
-            "fwit_raft_leading_since_seconds",
-            "Unix time at which the node became the leader, 0 if it is not the leader",
-            m.leading_since.clone(),
-        );
-        registry.register("fwit_raft_applied_index", "Last log entry applied", m.applied.clone());
-        registry.register("fwit_subscribers", "Open event streams", m.subscribers.clone());
-        registry.register(
-            "fwit_events_sent",
-            "Events written to subscribers",
-            m.events_sent.clone(),
-        );
-        registry.register("process_cpu_seconds_total", "User and system CPU time", m.cpu.clone());
-        registry.register("process_resident_memory_bytes", "Resident memory", m.memory.clone());
-        registry.register("process_threads", "Threads", m.threads.clone());
-        registry.register("process_open_fds", "Open files", m.open_files.clone());
-        metrics.registry = Arc::new(registry);
-        metrics
+        Self {
+            latency_s,
+            responses: register(all, "fwit_requests", "Responses sent"),
+            requests: register(all, "fwit_requests_started", "Requests received"),
+            rejected: register(all, "fwit_rejected", "Requests refused before they had an effect"),
+            role: register(all, "fwit_role", "1 for the role that the node has"),
+            term: register(all, "fwit_raft_term", "Term of the node"),
+            leader: register(all, "fwit_raft_leader", "Number of the leader node, 0 when unknown"),
+            leader_changes: register(
+                all,
+                "fwit_leader_changes",
+                "Changes of leader that the node saw",
+            ),
+            leading_since: register(
+                all,
+                "fwit_raft_leading_since_seconds",
+                "Unix time at which the node became the leader, 0 if it is not the leader",
+            ),
+            applied: register(all, "fwit_raft_applied_index", "Last log entry applied"),
+            subscribers: register(all, "fwit_subscribers", "Open event streams"),
+            events_sent: register(all, "fwit_events_sent", "Events written to subscribers"),
+            cpu: register(all, "process_cpu_seconds_total", "User and system CPU time"),
+            memory: register(all, "process_resident_memory_bytes", "Resident memory"),
+            threads: register(all, "process_threads", "Threads"),
+            open_files: register(all, "process_open_fds", "Open files"),
+            registry: Arc::new(registry),
+        }
     }
+}
+
+fn register<M: Metric + Clone + Default>(registry: &mut Registry, name: &str, help: &str) -> M {
+    let metric = M::default();
+    registry.register(name, help, metric.clone());
+    metric
 }
 
 impl NodeMetrics {

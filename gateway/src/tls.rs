@@ -33,26 +33,23 @@ pub fn build_client_config(
     let builder = ClientConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
         .context("TLS")?;
-    let verifier: Arc<dyn ServerCertVerifier> = if insecure {
-        Arc::new(InsecureCertVerifier(provider))
-    } else {
-        Arc::new(TrustedCertVerifier::new(ca_files, provider)?)
-    };
+    let trusted =
+        if insecure { None } else { Some(TrustedCertificates::new(ca_files, provider.clone())?) };
+    let verifier = Arc::new(NodeVerifier { provider, trusted });
     Ok(builder
         .dangerous()
         .with_custom_certificate_verifier(verifier)
         .with_client_cert_resolver(certificate))
 }
 
-/// Accepts certificates signed by an authority of the system or of `--ca`, and the certificates of
-/// `--ca` themselves.
+/// Certificates signed by an authority of the system or of `--ca`, and those of `--ca` themselves.
 #[derive(Debug)]
-struct TrustedCertVerifier {
+struct TrustedCertificates {
     webpki: Arc<WebPkiServerVerifier>,
     certificates: Vec<CertificateDer<'static>>,
 }
 
-impl TrustedCertVerifier {
+impl TrustedCertificates {
     fn new(files: &[PathBuf], provider: Arc<CryptoProvider>) -> anyhow::Result<Self> {
         let mut certificates = Vec::new();
         for file in files {
@@ -73,7 +70,14 @@ impl TrustedCertVerifier {
     }
 }
 
-impl ServerCertVerifier for TrustedCertVerifier {
+#[derive(Debug)]
+struct NodeVerifier {
+    provider: Arc<CryptoProvider>,
+    /// `None` accepts every certificate (`--insecure`).
+    trusted: Option<TrustedCertificates>,
+}
+
+impl ServerCertVerifier for NodeVerifier {
     fn verify_server_cert(
         &self,
         certificate: &CertificateDer<'_>,
@@ -82,13 +86,15 @@ impl ServerCertVerifier for TrustedCertVerifier {
         ocsp: &[u8],
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
-        let verified = self.webpki.verify_server_cert(certificate, intermediates, name, ocsp, now);
+        let Some(trusted) = &self.trusted else { return Ok(ServerCertVerified::assertion()) };
+        let verified =
+            trusted.webpki.verify_server_cert(certificate, intermediates, name, ocsp, now);
         let Err(Error::InvalidCertificate(CertificateError::Other(error))) = &verified else {
             return verified;
         };
         // rustls has checked the dates before this error, but not the name.
         if error.to_string() == CA_AS_END_ENTITY_ERROR
-            && self.certificates.iter().any(|known| known == certificate)
+            && trusted.certificates.iter().any(|known| known == certificate)
         {
             verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
             return Ok(ServerCertVerified::assertion());
@@ -102,46 +108,7 @@ impl ServerCertVerifier for TrustedCertVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        self.webpki.verify_tls12_signature(message, certificate, signed)
-    }
-
-    fn verify_tls13_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        self.webpki.verify_tls13_signature(message, certificate, signed)
-    }
-
-    fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.webpki.supported_verify_schemes()
-    }
-}
-
-/// Accepts every certificate (`--insecure`).
-#[derive(Debug)]
-struct InsecureCertVerifier(Arc<CryptoProvider>);
-
-impl ServerCertVerifier for InsecureCertVerifier {
-    fn verify_server_cert(
-        &self,
-        _: &CertificateDer<'_>,
-        _: &[CertificateDer<'_>],
-        _: &ServerName<'_>,
-        _: &[u8],
-        _: UnixTime,
-    ) -> Result<ServerCertVerified, Error> {
-        Ok(ServerCertVerified::assertion())
-    }
-
-    fn verify_tls12_signature(
-        &self,
-        message: &[u8],
-        certificate: &CertificateDer<'_>,
-        signed: &DigitallySignedStruct,
-    ) -> Result<HandshakeSignatureValid, Error> {
-        let known = &self.0.signature_verification_algorithms;
+        let known = &self.provider.signature_verification_algorithms;
         rustls::crypto::verify_tls12_signature(message, certificate, signed, known)
     }
 
@@ -151,11 +118,11 @@ impl ServerCertVerifier for InsecureCertVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
-        let known = &self.0.signature_verification_algorithms;
+        let known = &self.provider.signature_verification_algorithms;
         rustls::crypto::verify_tls13_signature(message, certificate, signed, known)
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
-        self.0.signature_verification_algorithms.supported_schemes()
+        self.provider.signature_verification_algorithms.supported_schemes()
     }
 }
