@@ -326,7 +326,6 @@ impl DrawContext<'_> {
         let baseline_offset = match label.baseline {
             TextBaseline::Top => label.size.font_size_px() * 0.86,
             TextBaseline::Middle => label.size.font_size_px() * 0.36,
-            TextBaseline::Bottom => 0.0,
         };
         self.set_fill(Fill::solid(label.color));
         let _ = self.context.fill_text(

@@ -255,29 +255,27 @@ fn RunProgressBar(engine: EngineClient) -> impl IntoView {
             messages::phase_label(phase, engine.live.read_untracked().view.file.plan.verify).into()
         }
     };
-    let expected_duration = engine
+    let is_simulated = engine
         .plan
-        .with_untracked(|p| p.as_ref().and_then(simulated::describe_simulation_wall_time));
+        .with_untracked(|plan| plan.as_ref().is_some_and(|plan| plan.cluster.sim.is_some()));
     // In a simulated experiment, do not show the remaining time of a single period: it says little
     // about the total.
     let is_experiment = engine.experiment.with_untracked(Option::is_some);
     let time_left = Memo::new(move |_| {
-        engine.live.with(|l| match (&expected_duration, l.phase) {
-            (Some(_), _) if is_experiment => String::new(),
-            (Some(expected_duration), _) => {
-                simulated::describe_time_remaining(SimulationProgress {
-                    elapsed_us: l.elapsed_us,
-                    total_us: l.total_us,
-                    wall_time_s: engine.elapsed_s(),
-                })
-                .unwrap_or_else(|| expected_duration.clone())
-            }
-            (None, _) if l.progress.is_some() => l.progress.clone().unwrap_or_default(),
-            (None, LiveRunPhase::Starting) => String::new(),
-            (None, LiveRunPhase::Draining) if l.view.file.plan.verify => {
+        engine.live.with(|l| match l.phase {
+            _ if is_simulated && is_experiment => String::new(),
+            _ if is_simulated => simulated::describe_time_remaining(SimulationProgress {
+                elapsed_us: l.elapsed_us,
+                total_us: l.total_us,
+                wall_time_s: engine.elapsed_s(),
+            })
+            .unwrap_or_default(),
+            _ if l.progress.is_some() => l.progress.clone().unwrap_or_default(),
+            LiveRunPhase::Starting => String::new(),
+            LiveRunPhase::Draining if l.view.file.plan.verify => {
                 "up to two minutes left".to_string()
             }
-            (None, LiveRunPhase::Draining) => "a few seconds left".to_string(),
+            LiveRunPhase::Draining => "a few seconds left".to_string(),
             _ => format!(
                 "{} left",
                 number_format::format_stopwatch_time(l.total_us.saturating_sub(l.elapsed_us))

@@ -8,9 +8,10 @@ use std::path::Path;
 use anyhow::Result;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::view::{Percentile, RunView};
+use fwit_page_forms::load::PlannedLoad;
+use fwit_plan::plan::Plan;
 use fwit_view_model::document::summary::{RunSummary, run_summary};
 use fwit_view_model::document::{BuiltTabs, experiment, run};
-use fwit_view_model::run::messages;
 use serde_json::{Value, json};
 
 use crate::file_groups::{FileGroup, is_unrelated, report_skipped_files};
@@ -63,11 +64,15 @@ fn item_text(item: &OpenedItem, text: TextFlags) -> String {
         OpenedItem::Experiment(experiment) => write_experiment(&mut sheet, &experiment.1, text),
         OpenedItem::Plan(plan) => {
             sheet.add_paragraph(TerminalTone::Strong, &plan.name);
-            sheet.add_paragraph(TerminalTone::Plain, &messages::describe_plan(plan));
+            sheet.add_paragraph(TerminalTone::Plain, &describe_plan(plan));
             sheet.add_paragraph(TerminalTone::Faint, "A plan: `fwit run` runs it.");
         }
     }
     sheet.into_text()
+}
+
+fn describe_plan(plan: &Plan) -> String {
+    PlannedLoad::Run(plan.clone()).describe()
 }
 
 fn item_json(item: &OpenedItem, file: &Path) -> Value {
@@ -79,7 +84,7 @@ fn item_json(item: &OpenedItem, file: &Path) -> Value {
             with_checks(experiment_json_fields(&experiment.1, Some(file)), &experiment.1.checks)
         }
         OpenedItem::Plan(plan) => {
-            json!({ "answer": messages::describe_plan(plan), "file": file.display().to_string() })
+            json!({ "answer": describe_plan(plan), "file": file.display().to_string() })
         }
     }
 }

@@ -82,18 +82,8 @@ impl RgbColor {
 }
 
 /// Colours of the raster levels. Level 0 is empty; 1 to 255 are for low to high counts.
-#[derive(Clone, PartialEq)]
+#[derive(Clone, Debug, PartialEq)]
 pub struct ColorRamp(Box<[RgbColor; 256]>);
-
-impl std::fmt::Debug for ColorRamp {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_tuple("ColorRamp")
-            .field(&self.0[1])
-            .field(&self.0[128])
-            .field(&self.0[255])
-            .finish()
-    }
-}
 
 impl ColorRamp {
     /// The ramp through three colours. Lightness changes linearly from the first to the last. `mid`

@@ -269,8 +269,6 @@ pub enum TextBaseline {
     Top,
     /// The position is the middle of the letters.
     Middle,
-    /// The position is the baseline.
-    Bottom,
 }
 
 /// One line of text.
@@ -297,7 +295,6 @@ impl TextLabel {
         let above = match self.baseline {
             TextBaseline::Top => 0.0,
             TextBaseline::Middle => height / 2.0,
-            TextBaseline::Bottom => height,
         };
         Rect::new(self.position.x - left, self.position.y - above, width, height)
     }

@@ -262,7 +262,6 @@ impl SvgWriter<'_> {
         let baseline_offset = match l.baseline {
             TextBaseline::Top => l.size.font_size_px() * 0.86,
             TextBaseline::Middle => l.size.font_size_px() * 0.36,
-            TextBaseline::Bottom => 0.0,
         };
         let (x, y, size) = (
             format_coord(l.position.x),
@@ -426,7 +425,7 @@ mod tests {
             position: PixelPoint::new(10.0, 20.0),
             text: text.into(),
             anchor: TextAnchor::Middle,
-            baseline: TextBaseline::Bottom,
+            baseline: TextBaseline::Middle,
             size: TextSize::Small,
             color: ColorName::Text,
         })

@@ -130,8 +130,6 @@ pub enum ChartInput {
     SoloSeries(usize, usize),
     /// Shows this part of the x axis, or all of it.
     Zoom(Option<[f64; 2]>),
-    /// A cursor set by another chart.
-    SyncCursor(Option<f64>),
 }
 
 /// Where a key moves the cursor.
@@ -234,7 +232,6 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
         ChartInput::Zoom(x) => {
             next.x_range = x.and_then(|span| clamp_zoom_range(chart, frame, span));
         }
-        ChartInput::SyncCursor(x) => next.cursor = x.map(|x| ChartCursor { x, y: None }),
     }
     next
 }

@@ -73,7 +73,6 @@ fn report_figures_match_page() {
         })
     }));
     for expected_text in [
-        fwit_view_model::run::messages::describe_run_totals(&view),
         view.latency_groups.headline.clone(),
         "50 clients, sticky".into(),
         "2026-11-21 10:00:00 UTC".into(),

@@ -1,9 +1,8 @@
-//! Messages about extra addresses and connections in the plan form.
+//! Messages about extra addresses in the plan form.
 
-use fwit_engine::cluster::addresses::{
-    CONNECTIONS_PER_ORIGIN, ExtraAddressError, MAX_BROWSER_CONNECTIONS, max_clients_per_node,
-};
-use fwit_plan::plan::{LoadModel, NodeConfig, Plan};
+use fwit_engine::cluster::addresses::{CONNECTIONS_PER_ORIGIN, ExtraAddressError};
+use fwit_plan::plan::Plan;
+use fwit_view_model::number_format::join_some_with_and;
 
 use super::extra_addresses::{AddressSearchOutcome, AddressSearchOutcomes, urls_to_lines};
 
@@ -40,7 +39,7 @@ pub fn describe_address_search(plan: &Plan, states: &AddressSearchOutcomes) -> V
         };
         let text = verb(verb(verb(text, "does", "do"), "wants", "want"), "speaks", "speak");
         let text = text.replace("{each}", if many { " each" } else { "" });
-        text.replace("{}", &format_name_list(&nodes))
+        text.replace("{}", &join_some_with_and(&nodes, 5))
     };
     groups.into_iter().map(format_message).collect()
 }
@@ -63,106 +62,6 @@ fn not_found_message_template(reason: &ExtraAddressError) -> String {
         ExtraAddressError::DifferentServer(url) => {
             format!("No extra address for {{}}: {url} may be another node.")
         }
-    }
-}
-
-/// How many connections a plan opens.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConnectionCountSummary {
-    pub text: String,
-    /// Whether requests will wait for connections.
-    pub is_insufficient: bool,
-    /// How to get more extra addresses, if some are missing and other names of this machine do not
-    /// help.
-    pub advice: Option<&'static str>,
-}
-
-const MORE_CONNECTIONS_ADVICE: &str = "Other addresses of the same node give more connections: 127.0.0.2, 127.0.0.3 … \
-                          where it listens on all of them, more ports, or names at a reverse \
-                          proxy in front of it. Over HTTP/2 one is enough.";
-
-/// The number of connections that a plan opens, and whether it is enough. `None` for a simulated
-/// cluster.
-pub fn summarize_connection_count(
-    plan: &Plan,
-    states: &AddressSearchOutcomes,
-) -> Option<ConnectionCountSummary> {
-    if plan.cluster.sim.is_some() {
-        return None;
-    }
-    let (limit, nodes) = (MAX_BROWSER_CONNECTIONS, &plan.cluster.nodes);
-    let counts: Vec<u32> = nodes.iter().map(|n| n.request_target_urls().count() as u32).collect();
-    let (addresses, first) = (counts.iter().sum::<u32>(), *counts.first()?);
-    let total = CONNECTIONS_PER_ORIGIN * addresses;
-    let even = counts.iter().all(|c| *c == first);
-    let address_count =
-        |n: u32| if n == 1 { "1 address".to_string() } else { format!("{n} addresses") };
-    let breakdown = match nodes.as_slice() {
-        [node] => format!("{} × {CONNECTIONS_PER_ORIGIN} at {}", address_count(first), node.name),
-        _ if even => {
-            format!(
-                "{} × {CONNECTIONS_PER_ORIGIN} at each of {} nodes",
-                address_count(first),
-                nodes.len()
-            )
-        }
-        _ => format!("{} × {CONNECTIONS_PER_ORIGIN}", address_count(addresses)),
-    };
-    let mut is_insufficient = total > limit;
-    let mut text = if is_insufficient {
-        format!(
-            "This plan asks for up to {total} connections: {breakdown}. The browser opens {limit} at \
-             most, and requests above them wait: use fewer addresses."
-        )
-    } else {
-        format!(
-            "This plan opens up to {total} connections: {breakdown}; the browser's limit is {limit}."
-        )
-    };
-    let clients = max_clients_per_node(plan);
-    let is_short = |(node, count): &(&NodeConfig, &u32)| {
-        let multiplexed = states.get(&node.url)
-            == Some(&AddressSearchOutcome::NotFound(ExtraAddressError::Multiplexed));
-        CONNECTIONS_PER_ORIGIN * **count < clients && !multiplexed
-    };
-    let short: Vec<_> = nodes.iter().zip(&counts).filter(is_short).collect();
-    let closed = matches!(plan.load.model, LoadModel::Closed { .. });
-    let mut advice = None;
-    if let Some(worst) =
-        short.iter().map(|(_, count)| CONNECTIONS_PER_ORIGIN * **count).min().filter(|_| closed)
-    {
-        is_insufficient = true;
-        let names: Vec<&str> = short.iter().map(|(node, _)| node.name.as_str()).collect();
-        text.push_str(&format!(
-            " At {}: {worst} connections for {clients} clients, so up to {} wait at any time.",
-            format_name_list(&names),
-            clients - worst
-        ));
-        let needs_manual_addresses = |node: &NodeConfig| {
-            let known = states.get(&node.url);
-            let no_name = matches!(
-                known,
-                Some(AddressSearchOutcome::NotFound(
-                    ExtraAddressError::AliasUnreachable(_) | ExtraAddressError::DifferentServer(_)
-                ))
-            );
-            !node.url.is_loopback() || no_name
-        };
-        advice = short
-            .iter()
-            .any(|(node, _)| needs_manual_addresses(node))
-            .then_some(MORE_CONNECTIONS_ADVICE);
-    }
-    Some(ConnectionCountSummary { text, is_insufficient, advice })
-}
-
-/// `n1, n2 and n3`. Of more than five names, the first four and the number of others.
-fn format_name_list(names: &[&str]) -> String {
-    match names {
-        [] => String::new(),
-        [one] => (*one).to_string(),
-        [few @ .., last] if names.len() <= 5 => format!("{} and {last}", few.join(", ")),
-        _ => format!("{} and {} more", names[..4].join(", "), names.len() - 4),
     }
 }
 
@@ -217,29 +116,25 @@ mod tests {
     }
 
     #[test]
-    fn explains_missing_addresses_and_offers_advice() {
+    fn explains_missing_addresses() {
         let name = || BaseUrl::parse("http://l1.localhost:7101").unwrap();
         let two = plan_with_nodes(2);
-        for (reason, expected, has_advice) in [
-            (ExtraAddressError::NodeUnreachable, "n1 and n2 do not respond", false),
-            (ExtraAddressError::NeedsKey, "n1 and n2 want an API key", false),
-            (ExtraAddressError::Multiplexed, "n1 and n2 speak HTTP/2", false),
+        for (reason, expected) in [
+            (ExtraAddressError::NodeUnreachable, "n1 and n2 do not respond"),
+            (ExtraAddressError::NeedsKey, "n1 and n2 want an API key"),
+            (ExtraAddressError::Multiplexed, "n1 and n2 speak HTTP/2"),
             (
                 ExtraAddressError::AliasUnreachable(name()),
                 "No extra address for n1 and n2: this browser does not",
-                true,
             ),
             (
                 ExtraAddressError::DifferentServer(name()),
                 "No extra address for n1 and n2: http://l1.localhost:7101",
-                true,
             ),
         ] {
             let states = same_state_for_all_nodes(&two, &AddressSearchOutcome::NotFound(reason));
             let messages = describe_address_search(&two, &states);
             assert!(messages.len() == 1 && messages[0].starts_with(expected), "{messages:?}");
-            let advice = summarize_connection_count(&two, &states).unwrap().advice;
-            assert_eq!(advice.is_some_and(|a| a.contains("127.0.0.2")), has_advice, "{messages:?}");
         }
         let one = plan_with_nodes(1);
         let messages = describe_address_search(
@@ -253,50 +148,9 @@ mod tests {
     }
 
     #[test]
-    fn summarizes_connection_count_and_shortage() {
-        let mut plan = plan_with_nodes(3);
-        let summary = |plan: &Plan, states: &AddressSearchOutcomes| {
-            let line = summarize_connection_count(plan, states).unwrap();
-            (line.text, line.is_insufficient, line.advice.is_some())
-        };
-        let none = AddressSearchOutcomes::new();
-        let text = "This plan opens up to 18 connections: 1 address × 6 at each of 3 nodes; the \
-                    browser's limit is 256. At n1, n2 and n3: 6 connections for 50 clients, so \
-                    up to 44 wait at any time.";
-        assert_eq!(summary(&plan, &none), (text.into(), true, false));
-        (0..3).for_each(|i| set_extra_addresses(&mut plan, i, 9));
-        let text = "This plan opens up to 162 connections: 9 addresses × 6 at each of 3 nodes; the \
-                    browser's limit is 256.";
-        assert_eq!(summary(&plan, &none), (text.into(), false, false));
-        set_extra_addresses(&mut plan, 0, 40);
-        let (text, is_insufficient, _) = summary(&plan, &none);
-        let over = "348 connections: 58 addresses × 6. The browser opens 256";
-        assert!(is_insufficient && text.contains(over), "{text}");
-        plan.cluster.nodes.truncate(1);
-        plan.cluster.nodes[0].url = BaseUrl::parse("https://far.example").unwrap();
-        plan.cluster.nodes[0].extra_addresses.clear();
-        let (text, is_insufficient, advice) = summary(&plan, &none);
-        assert!(
-            text.contains("6 connections: 1 address × 6 at n1;") && is_insufficient && advice,
-            "{text}"
-        );
-        assert!(
-            !summary(
-                &plan,
-                &same_state_for_all_nodes(
-                    &plan,
-                    &AddressSearchOutcome::NotFound(ExtraAddressError::Multiplexed)
-                )
-            )
-            .1
-        );
-        assert_eq!(summarize_connection_count(&preset_plan("three regions").unwrap(), &none), None);
-    }
-
-    #[test]
     fn formats_name_lists() {
-        assert_eq!(format_name_list(&["a"]), "a");
-        assert_eq!(format_name_list(&["a", "b", "c"]), "a, b and c");
-        assert_eq!(format_name_list(&["a", "b", "c", "d", "e", "f"]), "a, b, c, d and 2 more");
+        assert_eq!(join_some_with_and(&["a"], 5), "a");
+        assert_eq!(join_some_with_and(&["a", "b", "c"], 5), "a, b and c");
+        assert_eq!(join_some_with_and(&["a", "b", "c", "d", "e", "f"], 5), "a, b, c, d and 2 more");
     }
 }

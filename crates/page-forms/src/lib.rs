@@ -8,7 +8,6 @@ pub mod credentials;
 pub mod extra_addresses;
 pub mod load;
 pub mod node_list;
-pub mod preflights;
 pub mod protocol;
 pub mod reachability;
 pub mod request_rows;

@@ -9,8 +9,9 @@ use fwit_quantities::units::Micros;
 use fwit_view_model::tone::ColorTone;
 
 use crate::request_rows::parse_draft_protocol;
-use crate::sentence::{host_and_port, join_with_and};
+use crate::sentence::host_and_port;
 use crate::target::is_local_cluster;
+use fwit_view_model::number_format::join_with_and;
 
 const LOCAL_CLUSTER_ADVICE: &str = "No response. Start the local cluster with “cargo run -p fwit-cluster -- up”, or enter your own URLs.";
 
@@ -199,7 +200,7 @@ impl NodeProbeResults {
             }
         }
         let lines =
-            causes.into_iter().map(|(cause, names)| format!("{}: {cause}", join_with_and(names)));
+            causes.into_iter().map(|(cause, names)| format!("{}: {cause}", join_with_and(&names)));
         lines.reduce(|text, line| text + "\n" + &line)
     }
 }

@@ -8,6 +8,7 @@
 
 use fwit_engine::diagnostics::preflights::is_webkit;
 use fwit_plan::plan::BaseUrl;
+use fwit_view_model::number_format::join_some_with_and;
 
 /// The address space of a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -128,10 +129,7 @@ pub fn predict_browser_reachability(
     let page_space = IpAddressSpace::from_url(page);
     let mut report = ReachabilityReport::default();
     let list = |some: &[&BaseUrl]| {
-        let label: Vec<String> = some.iter().take(3).map(ToString::to_string).collect();
-        let more = some.len().saturating_sub(3);
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        format!("{}{more}", label.join(", "))
+        join_some_with_and(&Vec::from_iter(some.iter().map(ToString::to_string)), 4)
     };
     let mixed = |space: IpAddressSpace| -> Vec<&BaseUrl> {
         let all = addresses.iter().filter(|_| page.is_secure());

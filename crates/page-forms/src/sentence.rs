@@ -5,7 +5,7 @@ use fwit_plan::plan::chaos::ChaosAction;
 use fwit_plan::plan::{BaseUrl, Plan, PlanDraft};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, HttpMethod, Operation, OperationKind};
 use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
-use fwit_view_model::number_format::format_count_with_noun;
+use fwit_view_model::number_format::{format_count_with_noun, join_with_and};
 use fwit_view_model::run::messages;
 
 use crate::credentials::node_addresses;
@@ -96,7 +96,6 @@ fn traffic_sentences(plan: &Plan) -> Vec<String> {
     let faults = plan.chaos.iter().filter(|step| matches!(step.action, ChaosAction::Fault { .. }));
     sentences.extend(faults.map(|fault| format!("Injects “{}”.", fault.text)));
     sentences.extend(messages::describe_unmeasured_requests(plan));
-    sentences.extend(messages::describe_resource_estimate(plan));
     sentences
 }
 
@@ -121,9 +120,9 @@ fn list_methods(plan: &Plan, operations: &[&Operation]) -> String {
     let specs = &protocol.source_file().operations;
     let is_sent =
         |method: &HttpMethod| indexes.iter().any(|index| specs[*index].request.method == *method);
-    join_with_and(
-        HttpMethod::ALL.into_iter().filter(is_sent).map(|method| method.name().into()).collect(),
-    )
+    join_with_and(&Vec::from_iter(
+        HttpMethod::ALL.into_iter().filter(is_sent).map(|method| method.name()),
+    ))
 }
 
 /// `api.example`, `10.0.0.1:8080`, `127.0.0.1 (ports 7101, 7102)`.
@@ -145,17 +144,12 @@ fn describe_hosts(plan: &Plan) -> String {
             _ => format!("{host} (ports {})", ports.join(", ")),
         }
     };
-    join_with_and(hosts.into_iter().map(describe).collect())
+    join_with_and(&Vec::from_iter(hosts.into_iter().map(describe)))
 }
 
 /// Without the scheme's default port.
 pub(crate) fn host_and_port(url: &BaseUrl) -> String {
     url.origin().split_once("://").unwrap_or_default().1.into()
-}
-
-pub(crate) fn join_with_and(mut parts: Vec<String>) -> String {
-    let last = parts.pop().unwrap_or_default();
-    if parts.is_empty() { last } else { format!("{} and {last}", parts.join(", ")) }
 }
 
 #[cfg(test)]

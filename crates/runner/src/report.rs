@@ -272,7 +272,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             total_us: estimated_us.map_or(planned_us, |us| planned_us.min(us as u64)),
             in_flight: recorder.in_flight_and_waiting_gauges().0.value(),
             waiting: recorder.in_flight_and_waiting_gauges().1.value(),
-            clients_by_sticky_node: self.sticky_client_counts_by_node(),
             events_received: shared.ledger.borrow().total_received(),
             pending_user_actions: cluster_events::pending_user_prompts(self.run),
             target_load: shared.target_load(),
@@ -321,41 +320,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             ]
             .map(|part| part.0),
         }
-    }
-
-    /// The number of clients that stick to each node. Clients whose home node is the leader are
-    /// never redirected, and are counted there.
-    fn sticky_client_counts_by_node(&self) -> Vec<(String, u32)> {
-        let shared = &self.run.shared;
-        let topology = shared.topology.borrow();
-        let mut counts = vec![0_u32; topology.nodes.len()];
-        // Clients that were removed, or that the user may still add, are not counted.
-        let present = || self.run.clients.iter().filter(|c| shared.parking.is_active(c.number));
-        for latch in present().filter_map(|c| c.sticky_node.get()) {
-            if let Some(count) = counts.get_mut(usize::from(latch)) {
-                *count += 1;
-            }
-        }
-        // If the leader is unknown, because nobody searched for it, the node with the most
-        // redirected clients is used.
-        let most_latched =
-            || (0..counts.len()).rev().max_by_key(|n| counts[*n]).filter(|n| counts[*n] > 0);
-        let leader = shared.leader_cache.cached_leader().map(usize::from).or_else(most_latched);
-        if !shared.plan.disable_leader_stickiness
-            && let Some((leader, count)) = leader.and_then(|n| Some((n, counts.get_mut(n)?)))
-        {
-            let at_home = |home: u16, latch: Option<u16>| {
-                u32::from(latch.is_none() && usize::from(home) == leader)
-            };
-            *count += present().map(|c| at_home(c.home, c.sticky_node.get())).sum::<u32>();
-        }
-        topology
-            .nodes
-            .iter()
-            .zip(counts)
-            .filter(|(_, c)| *c > 0)
-            .map(|(n, c)| (n.name.clone(), c))
-            .collect()
     }
 
     fn concurrency_stats(&self, recorder: &Recorder, to: Micros) -> ConcurrencyStats {

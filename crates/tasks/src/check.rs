@@ -175,7 +175,6 @@ async fn probe_address(
             Some(facts.round_trip_us.map_or(elapsed.0, |min_us| min_us.min(elapsed.0)));
         (facts.reachable, facts.readable, facts.status) = (true, true, Some(reply.status));
         facts.redirects_to = reply.final_url;
-        facts.max_age_s = reply.max_age.map(|age| (age.0 / 1_000_000) as u32);
         let status = reply.text.as_deref().and_then(|t| protocol.parse_node_status(t));
         facts.protocol_fits = status.is_some()
             && !protocol.is_foreign_status_response(reply.status, reply.text.as_deref());

@@ -330,7 +330,6 @@ mod tests {
             finished_at: String::new(),
             ended: None,
             problem: None,
-            half_load_setup: None,
             variants: vec![variant("plain"), variant("sticky")],
             pairs: 10,
             is_benchmark: false,

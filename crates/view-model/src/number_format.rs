@@ -18,7 +18,9 @@ pub fn format_ms(us: f64) -> String {
     }
 }
 
-pub use fwit_run_file::count_format::{format_count_with_noun, format_integer, format_percent};
+pub use fwit_run_file::count_format::{
+    format_count_with_noun, format_integer, format_percent, join_some_with_and, join_with_and,
+};
 
 /// A duration in the form `0:07`, `9:59`, `1:02:03`.
 pub fn format_stopwatch_time(us: u64) -> String {

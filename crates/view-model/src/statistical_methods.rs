@@ -42,12 +42,6 @@ define_methods! {
          metrics and two variants."
     POWER "how-many-pairs" "How many pairs"
         "with as many, four of five experiments find a difference of the size that is named."
-    HODGES_LEHMANN "hodges-lehmann" "Hodges-Lehmann estimate"
-        "the median of the mean log ratios of all pairs of periods, as a ratio."
-    WILCOXON "wilcoxon-interval" "Exact Wilcoxon interval"
-        "the ratios that the pairs’ ranks do not rule out at 95 %."
-    SIGN_FLIP "sign-flip-test" "Sign-flip test"
-        "how often pairs would differ this much if a coin chose their signs."
     TOST "equivalence-tost" "Equivalence test (TOST)"
         "no relevant difference is said only where one as large as the margin is ruled out, for all \
          metrics together at 5 %."
@@ -55,11 +49,6 @@ define_methods! {
         "a run of the same setting shows how much results vary without a change."
     DRIFT "drift" "Mann-Kendall test"
         "whether a series rises or falls all along, with Theil and Sen’s slope."
-    MSER "mser-5" "MSER-5"
-        "how much of the start to leave out for the rest to be steady."
-    VERDICTS "verdicts" "Five verdicts"
-        "different (larger than the margin, smaller, or of uncertain size), no relevant \
-         difference, inconclusive: each follows from a fixed rule."
     GROUPS "latency-groups" "Latency groups"
         "known labels first (eta squared), valley and dip test on requests, Cochran’s Q and exact \
          2- and 3-means on clients."

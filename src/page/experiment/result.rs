@@ -69,9 +69,6 @@ fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
 fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> impl IntoView {
     let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
     let library = expect_context::<RunLibrary>();
-    let lighter = opened.view.half_load_setup.clone();
-    // If no pair counted, repeating with a lighter load is the primary action.
-    let has_no_pairs = opened.view.pairs_used == 0;
     let (for_download, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
     let (for_setup, for_report, for_delete) = (opened.clone(), opened.clone(), opened.clone());
     let save = move |_| {
@@ -92,11 +89,6 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> i
     let open_form = move |json: &str| {
         notices.ok_or_show_error(actions.open_experiment_setup(json));
     };
-    let lighter = lighter.map(|(json, load)| view! {
-        <button type="button" class="button" class:button-main=has_no_pairs on:click=move |_| open_form(&json)>
-            {format!("Set it up with {load}")}
-        </button>
-    });
     view! {
         <DropdownMenu label="More">
             {(!is_benchmark).then(|| view! { <MenuItem label="Use this set-up" on_click=move |_| open_form(&for_setup.json) /> })}
@@ -104,8 +96,7 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> i
             <SaveDocumentItems source name="experiment" files />
             <MenuItem label="Delete" on_click=delete />
         </DropdownMenu>
-        {lighter}
         {(!is_benchmark).then(|| view! { <AddPairsPanel opened /> })}
-        <ShareButton source name="experiment" files is_primary=!has_no_pairs />
+        <ShareButton source name="experiment" files is_primary=true />
     }
 }

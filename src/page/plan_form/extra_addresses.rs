@@ -1,4 +1,4 @@
-//! Searches for extra addresses automatically, and shows how many connections the plan uses.
+//! Searches for extra addresses automatically, and shows the result.
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::browser::document;
 use crate::page::components::Icon;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
 use futures_channel::oneshot;
-use fwit_page_forms::address_messages::{describe_address_search, summarize_connection_count};
+use fwit_page_forms::address_messages::describe_address_search;
 use fwit_page_forms::extra_addresses::AddressSearchTrigger;
 use fwit_plan::plan::PlanDraft;
 use fwit_view_model::page::plan_form::is_loopback_host;
@@ -141,28 +141,18 @@ pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
     }
 }
 
-/// The result of the search, and the number of connections that the plan opens.
+/// The result of the search.
 #[component]
 pub fn ExtraAddressNotes(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let notes = Memo::new(move |_| {
         let plan = form.browser_plan()?;
-        form.address_cache.with(|cache| {
-            Some((describe_address_search(&plan, cache), summarize_connection_count(&plan, cache)?))
-        })
+        Some(form.address_cache.with(|cache| describe_address_search(&plan, cache)))
     });
     view! {
         <div class="lane-notes" aria-live="polite">
             {move || engine.is_searching_addresses.get().then(|| view! { <p class="busy">"Looking for extra addresses…"</p> })}
-            {move || {
-                let (search_messages, connections) = notes.get()?;
-                let class = if connections.is_insufficient { "note note-warn" } else { "hint" };
-                Some(view! {
-                    {search_messages.into_iter().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
-                    <p class=class>{connections.text}</p>
-                    {connections.advice.map(|text| view! { <p class="hint">{text}</p> })}
-                })
-            }}
+            {move || notes.get().into_iter().flatten().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
         </div>
     }
 }

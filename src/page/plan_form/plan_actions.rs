@@ -1,27 +1,14 @@
 //! Actions on the plan, under More settings: check its nodes, try it, share, save and export it.
 
-use fwit_engine::diagnostics::preflights::forecast_preflights;
-use fwit_page_forms::preflights;
 use fwit_plan::plan::{Plan, PlanDraft, serialization};
 use fwit_view_model::run::{browser_overhead, messages};
 use fwit_worker_protocol::ExportK6Script;
 use leptos::prelude::*;
 
 use super::plan_or_show_problems;
-use crate::browser::{document, environment, files};
+use crate::browser::{document, files};
 use crate::page::actions::PageActions;
-use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState, TrialState};
-
-fn forecast_preflights_of_form(form: PlanFormState, engine: EngineClient) -> Option<String> {
-    let has_key = form.credentials.read().key_for(&[form.draft.get()]).is_some();
-    let nodes = match engine.check.get() {
-        ConnectionCheckState::Done(nodes) => nodes,
-        _ => Vec::new(),
-    };
-    let assumed = preflights::preflight_assumptions_from_checks(&nodes, &environment::user_agent());
-    let list = forecast_preflights(&form.browser_plan()?, has_key, assumed);
-    preflights::describe_preflight_forecast(&list, has_key, assumed, !nodes.is_empty())
-}
+use crate::page::state::{ConnectionCheckState, TrialState};
 
 #[component]
 pub fn PlanActions() -> impl IntoView {
@@ -77,7 +64,6 @@ pub fn PlanActions() -> impl IntoView {
             },
         );
     };
-    let preflights = Memo::new(move |_| forecast_preflights_of_form(form, engine));
     view! {
         <div class="plan-actions">
             <div class="row">
@@ -90,7 +76,6 @@ pub fn PlanActions() -> impl IntoView {
             </div>
             <p class="hint" id="speed" aria-live="polite">{speed}</p>
             <K6ExportNote exported />
-            {move || preflights.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
         </div>
     }
 }

@@ -5,12 +5,10 @@ use std::collections::BTreeMap;
 use super::benchmark::fill_benchmark_view;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
-use super::half_load::with_half_load;
 use super::merge::merge_periods;
 use super::metrics::{LatencyDistribution, OperationGroup, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
-use crate::judgement::caveat::Cause;
 use crate::judgement::sentence::{Headline, describe_variants};
 use crate::run::summary;
 use fwit_run_file::RunFileError;
@@ -85,10 +83,6 @@ pub(super) fn analyze_among_others(
         finished_at: file.finished_at.clone(),
         ended: file.ended,
         problem: file.problem.clone(),
-        half_load_setup: caveats
-            .line(Cause::Timing)
-            .and_then(|_| with_half_load(file))
-            .map(|(half, description)| (fwit_plan::json::to_compact_string(&half), description)),
         pairs: file.design.pairs,
         pairs_used: compared.pairs.len() as u32,
         min_pairs: min_pairs_for_significance(file.variants.len()),

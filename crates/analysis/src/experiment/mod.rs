@@ -19,7 +19,6 @@ mod compare;
 mod extend;
 pub mod format;
 mod from_runs;
-mod half_load;
 pub(crate) mod merge;
 mod metrics;
 mod model;
@@ -42,7 +41,6 @@ pub use compare::{VariantComparisons, compare_variants_with_first};
 pub use extend::{combine_experiments, extend_experiment};
 pub use from_runs::experiment_from_plans;
 pub use fwit_stats::verdict::more_pairs_label;
-pub use half_load::with_half_load;
 pub use metrics::PRIMARY_METRIC_NAMES;
 pub use model::{
     Experiment, ExperimentVariant, MAX_VARIANTS, STICKINESS_PATHS, default_experiment_file,

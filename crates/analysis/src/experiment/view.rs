@@ -135,10 +135,6 @@ pub struct ExperimentView {
     /// Why it ended early.
     #[serde(rename = "trouble")]
     pub problem: Option<String>,
-    /// If the load generator was overloaded: the set-up with half the load, as JSON, and a label
-    /// for that load.
-    #[serde(rename = "lighter")]
-    pub half_load_setup: Option<(String, String)>,
     #[serde(rename = "arms")]
     pub variants: Vec<VariantView>,
     /// Whether a command sent the load. Such an experiment has no plan and no runs.

@@ -153,9 +153,6 @@ pub fn build_headline_warnings(
     if total.issued == 0 && total.completed == 0 {
         return vec!["No request was measured.".into()];
     }
-    if total.successes() == 0 && total.completed == 0 && total.errors() > 0 {
-        return vec![all_failed_warning(total, errors)];
-    }
     let failures = mostly_failed_warning(total, errors).into_iter();
     failures
         .chain(mostly_not_found_warning(total))
@@ -208,34 +205,18 @@ fn operation_not_found_warning(totals: &BTreeMap<String, OutcomeCounts>) -> Opti
 fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<String> {
     let most_frequent = errors.iter().max_by_key(|error| error.count)?;
     let share = total.error_share();
-    (share > MOSTLY_FAILED_SHARE && total.issued > 0).then(|| {
+    (share > MOSTLY_FAILED_SHARE).then(|| {
+        let extent = match total.successes() {
+            0 => "Every request failed: ".into(),
+            _ => format!("Most requests failed: {:.0} %, ", 100.0 * share),
+        };
         format!(
-            "Most requests failed: {:.0} %, most often “{}” at {} ({}).",
-            100.0 * share,
+            "{extent}most often “{}” at {} ({}).",
             most_frequent.text,
             most_frequent.failing_node(),
             most_frequent.kind_label()
         )
     })
-}
-
-fn all_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> String {
-    let all = format_integer(total.errors());
-    let Some(most_frequent) = errors.iter().max_by_key(|e| e.count) else {
-        return format!("Every request failed: all {all}.");
-    };
-    let times = format!(
-        "{} times “{}” at {}",
-        format_integer(most_frequent.count),
-        most_frequent.text,
-        most_frequent.failing_node()
-    );
-    let class = most_frequent.kind_label();
-    if most_frequent.count == total.errors() {
-        format!("Every request failed: {times} ({class}).")
-    } else {
-        format!("Every request failed: all {all}, most often {times} ({class}).")
-    }
 }
 
 /// A warning about the longest gap without a successful request, if some were expected in it.
@@ -310,14 +291,14 @@ mod tests {
         );
         assert_eq!(
             headlines,
-            ["Every request failed: 1314 times “Failed to fetch” at n1 (network)."]
+            ["Every request failed: most often “Failed to fetch” at n1 (network)."]
         );
         let headlines = build_headline_warnings(
             &total_row(0, 30),
             &[network_error_group(20, "HTTP 500"), network_error_group(10, "x")],
             &[],
         );
-        assert!(headlines[0].contains("all 30, most often 20 times “HTTP 500”"), "{headlines:?}");
+        assert!(headlines[0].contains("most often “HTTP 500”"), "{headlines:?}");
         assert_eq!(
             build_headline_warnings(&total_row(0, 0), &[], &[]),
             ["No request was measured."]

@@ -16,12 +16,10 @@ pub mod operation_aliases;
 pub mod outages;
 pub mod recovery;
 pub mod remote_progress;
-pub mod resource_estimate;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 pub mod select;
 mod selection;
-mod slow_request_patterns;
 pub mod summary;
 pub mod threshold;
 pub mod time_buckets;

@@ -39,7 +39,6 @@ pub fn build_run_view(file: &RunFile) -> RunView {
         op_seconds: series_by_operation(file, used),
         histograms: build_log_histograms(&measured, used),
         heat: time_series::build_heat_map(file, &times),
-        slow_request_patterns: super::slow_request_patterns::describe_slow_request_patterns(file),
         ..view
     };
     add_percentile_curves(file, &measured, &mut view);

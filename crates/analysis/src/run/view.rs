@@ -394,9 +394,6 @@ pub struct RunView {
     pub clients: Vec<VirtualClientView>,
     /// Latency groups of clients and of requests.
     pub latency_groups: LatencyGroupsView,
-    /// What the slowest requests have in common, if it is unlikely to be chance, one sentence each.
-    #[serde(rename = "slow_because")]
-    pub slow_request_patterns: Vec<String>,
     /// The events, elections included, with the numbers before, during and after.
     #[serde(rename = "episodes")]
     pub event_impacts: Vec<EventImpact>,
@@ -433,7 +430,6 @@ impl RunView {
             inconclusive_reason: None,
             clients: Vec::new(),
             latency_groups: LatencyGroupsView::default(),
-            slow_request_patterns: Vec::new(),
             event_impacts: Vec::new(),
             warnings: Vec::new(),
         }
@@ -491,9 +487,6 @@ pub struct LiveSnapshot {
     pub in_flight: u32,
     /// Requests waiting for a connection now.
     pub waiting: u32,
-    /// Clients that stick to a node, by node name, including those whose own node is the leader.
-    #[serde(rename = "latched")]
-    pub clients_by_sticky_node: Vec<(String, u32)>,
     /// All clients, by the node that they contact first.
     #[serde(default)]
     pub clients_by_node: Vec<(String, u32)>,
@@ -528,7 +521,6 @@ impl Default for LiveSnapshot {
             total_us: 0,
             in_flight: 0,
             waiting: 0,
-            clients_by_sticky_node: Vec::new(),
             clients_by_node: Vec::new(),
             events_received: 0,
             pending_user_actions: Vec::new(),

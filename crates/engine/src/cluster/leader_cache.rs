@@ -13,7 +13,6 @@ pub struct LeaderCache {
     pub(crate) waiting: RefCell<Vec<Waker>>,
     /// When the last search ended, and its result.
     pub(crate) last_result: Cell<Option<(Micros, Option<u16>)>>,
-    pub(crate) search_count: Cell<u32>,
     /// Whether the latest status that names a leader has an address of no known node.
     pub is_unidentified: Cell<bool>,
     /// The nodes that pass requests on, but are no members, such as Consul's client agents.
@@ -30,10 +29,6 @@ pub struct LeaderCache {
 }
 
 impl LeaderCache {
-    pub fn search_count(&self) -> u32 {
-        self.search_count.get()
-    }
-
     /// Whether a search that finds no leader says nothing about the cluster.
     pub(crate) fn is_leader_hidden(&self) -> bool {
         self.is_unidentified.get() || !self.non_members.borrow().is_empty()

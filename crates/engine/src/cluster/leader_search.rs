@@ -150,7 +150,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             if !cache.searching.replace(true) {
                 let search = LeaderSearchGuard { cache };
-                cache.search_count.set(cache.search_count.get() + 1);
                 self.trust.borrow_mut().begin_leader_search();
                 let mut found = None;
                 if let Some(node) = redirected {

@@ -50,9 +50,6 @@ pub struct AddressProbeResult {
     pub hidden_redirect: bool,
     /// How long the check waited for a response that did not come, µs.
     pub waited_us: Option<u64>,
-    /// How long the browser may cache the CORS preflight for requests with an API key, in seconds
-    /// (`Access-Control-Max-Age`), if the page may read that header.
-    pub max_age_s: Option<u32>,
     /// The transport's error message.
     pub failure: Option<String>,
 }

@@ -94,34 +94,6 @@ fn two_read_groups_without_stickiness_and_one_with_it() {
 }
 
 #[test]
-fn clients_at_home_on_leader_count_as_sticky() {
-    let latched = |sticky| {
-        let plan = simulated_plan(preset_cluster("three regions"), sticky, 10.0);
-        let transport = SimTransport::new(
-            plan.cluster.sim.as_ref().unwrap(),
-            plan.seed,
-            VirtualClock::default(),
-        );
-        let run = TestRun::new(
-            plan,
-            transport.clone(),
-            transport.clock().clone(),
-            "r".into(),
-            None,
-            StopHandle::default(),
-        );
-        transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
-        assert!(
-            run.clients.iter().any(|c| c.sticky_node.get().is_none()),
-            "some never had to move"
-        );
-        run.live_snapshot(usize::MAX).clients_by_sticky_node
-    };
-    assert_eq!(latched(true), [("leader-far".to_string(), 50)]);
-    assert_eq!(latched(false), []);
-}
-
-#[test]
 fn in_flight_requests_equal_clients_without_think_time() {
     let mut plan = simulated_plan(preset_cluster("busy leader"), true, 20.0);
     plan.load.clients = 300;

@@ -1,4 +1,4 @@
-//! The slowest requests, and what they have in common.
+//! The slowest requests.
 
 use super::*;
 
@@ -14,9 +14,6 @@ fn names_operation_and_node_of_slow_writes() {
         // Otherwise all writes go to one node.
         plan.disable_leader_stickiness = true;
         let (file, view) = run_on_fake_cluster(plan, &cluster, None);
-        let found = &view.slow_request_patterns;
-        let expected = format!("are “set” to n{}.", slow + 1);
-        assert!(found.iter().any(|text| text.ends_with(&expected)), "{seed}: {found:?}");
         for request in file.slowest.iter().filter(|r| r.op == "set").take(5) {
             assert!(request.took_us >= 200_000 && request.parts_us[3] >= 200_000, "{request:?}");
             assert!(
@@ -31,19 +28,4 @@ fn names_operation_and_node_of_slow_writes() {
             file.slowest.iter().map(|r| r.took_us).max().unwrap()
         );
     }
-}
-
-#[test]
-#[ignore = "slow: `cargo xtask prove slow` runs it"]
-fn slow_ordinary_run_reports_no_cause_of_slowness() {
-    let mut named = Vec::new();
-    for seed in 0..20 {
-        let mut plan = quick_plan();
-        plan.seed = seed;
-        plan.load.duration = Micros::from_secs(20.0);
-        named.extend(
-            run_on_fake_cluster(plan, &FakeCluster::new(5.0), None).1.slow_request_patterns,
-        );
-    }
-    assert!(named.len() <= 1, "{named:?}");
 }

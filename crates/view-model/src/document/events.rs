@@ -14,14 +14,11 @@ use super::{
 };
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::run::verification::{self, VerificationSeverity};
-use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
+use crate::run::{browser_table, contradiction, event_descriptions, subscribers};
 use crate::tone::ColorTone;
 
 pub(super) fn cluster_event_blocks(run: &RunView) -> Vec<Block> {
     let sentences = run.file.leadership.iter().flat_map(event_descriptions::describe_leadership);
-    let sentences = sentences
-        .chain(event_descriptions::describe_redirect_cost(run))
-        .chain(server_metrics::describe_memory_trends(run));
     let mut blocks: Vec<Block> = sentences.map(text_block).collect();
     if !run.event_impacts.is_empty() {
         let rows = run.event_impacts.iter().map(|e| {

@@ -255,7 +255,6 @@ fn render_interval_plot(
 /// Stacked bars on a common scale, with their legend.
 fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> Markup {
     let max_us = bars.iter().map(|bar| bar.response_us).fold(1.0, f64::max);
-    let note = latency_breakdown::unsplit_requests_note(bars).unwrap_or_default();
     html! {
         ul.parts-legend {
             @for segment in latency_breakdown::legend_entries(bars) {
@@ -276,7 +275,6 @@ fn render_stacked_bars(bars: &[LatencyBreakdownBar]) -> Markup {
                 }
             }
         }
-        (render_paragraph(Some("hint"), &note))
     }
 }
 

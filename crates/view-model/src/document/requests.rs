@@ -16,7 +16,7 @@ use super::{
 use crate::number_format::{self, format_bytes, format_integer};
 use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::run::table_cells::{StatColumn, latency_table_cell, used_nodes_and_unused_note};
-use crate::run::{messages, request_errors, slowest_requests};
+use crate::run::{request_errors, slowest_requests};
 use crate::tone::ColorTone;
 use fwit_analysis::run::view::Percentile;
 
@@ -161,9 +161,7 @@ pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> V
         // Redirects are not recorded per second, so drop their column, which is the last.
         table.headers.pop();
     }
-    let mut blocks = Vec::new();
-    blocks.extend((run.total.issued > 0).then(|| text_block(messages::describe_run_totals(run))));
-    blocks.push(table.into_block());
+    let mut blocks = vec![table.into_block()];
     blocks.extend(
         describe_status_counts(run).filter(|_| filters.selection.is_none()).map(text_block),
     );
@@ -245,8 +243,7 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
     let ops = [None].into_iter().chain(run.by_op.iter().map(|row| row.op.as_deref()));
     let is_traced =
         run.file.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some());
-    let mut blocks: Vec<Block> = run.slow_request_patterns.iter().map(text_block).collect();
-    blocks.extend(is_traced.then_some(Block::Control(PageControl::TraceViewer)));
+    let mut blocks = Vec::from_iter(is_traced.then_some(Block::Control(PageControl::TraceViewer)));
     blocks.push(Block::Alternatives("Requests of", ops.map(table).collect()));
     blocks
 }

@@ -14,7 +14,7 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 use super::messages::format_planned_duration;
 use crate::charts::time_series::{extent_of, latency_axis};
 use crate::charts::{OptionalChart, some_chart};
-use crate::number_format::format_integer;
+use crate::number_format::{format_integer, join_some_with_and};
 
 const MAX_NAMED_NODES: usize = 5;
 
@@ -110,14 +110,10 @@ pub fn step_near_capacity(capacity: &CapacityResult) -> Option<&CapacityStep> {
 
 /// The load that a search will send, shown before it starts.
 pub fn capacity_search_load_warning(at_most_per_s: f64, nodes: &[&str], length: Micros) -> String {
-    let more = nodes.len().saturating_sub(MAX_NAMED_NODES);
-    let mut names: Vec<String> =
-        nodes.iter().take(MAX_NAMED_NODES).map(ToString::to_string).collect();
-    names.extend((more > 0).then(|| format!("{more} more")));
     format!(
         "Sends up to {} requests/s to {}, for at most {}.",
         format_rate(at_most_per_s),
-        names.join(", "),
+        join_some_with_and(nodes, MAX_NAMED_NODES),
         format_planned_duration(length)
     )
 }

@@ -63,7 +63,7 @@ pub(crate) fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
 /// The leaders, and the effects of elections; one sentence each.
 pub fn describe_leadership(leadership: &LeadershipHistory) -> Vec<String> {
     let mut sentences = Vec::new();
-    sentences.extend(describe_leader_sequence(leadership));
+    sentences.extend(describe_first_leader(leadership));
     let elections = leadership.elections();
     sentences.extend(elections.iter().take(20).map(describe_election));
     if elections.len() > 20 {
@@ -99,38 +99,13 @@ pub fn describe_leadership(leadership: &LeadershipHistory) -> Vec<String> {
     sentences
 }
 
-fn describe_leader_sequence(leadership: &LeadershipHistory) -> Option<String> {
-    let mut names: Vec<&String> = leadership.spans.iter().filter_map(|s| s.node.as_ref()).collect();
-    names.dedup();
-    let Some((first, rest)) = names.split_first() else {
+fn describe_first_leader(leadership: &LeadershipHistory) -> Option<String> {
+    let Some(first) = leadership.spans.iter().find_map(|span| span.node.as_ref()) else {
         let unknown = "The leader is unknown: no node's status identified one of the plan's nodes as the leader.";
         return (leadership.polls > 0).then(|| unknown.into());
     };
-    let terms: Vec<u64> = leadership.spans.iter().filter_map(|s| s.term).collect();
-    let term = match (terms.first(), terms.last()) {
-        (Some(a), Some(b)) if a == b => format!(" (term {a})"),
-        (Some(a), Some(b)) => format!(" (terms {a} to {b})"),
-        _ => String::new(),
-    };
-    let leaderless_s: f64 =
-        leadership.spans.iter().filter(|s| s.node.is_none()).map(|s| s.until_s - s.from_s).sum();
-    let leaderless_text = if leaderless_s > 0.0 {
-        format!("; for {} no node said that it leads", format_duration(leaderless_s))
-    } else {
-        String::new()
-    };
-    Some(if rest.is_empty() && leaderless_s == 0.0 {
-        format!("{first} led throughout{term}.")
-    } else if rest.is_empty() {
-        format!("{first} led{term}{leaderless_text}.")
-    } else {
-        let listed_names: Vec<&str> = rest.iter().take(8).map(|name| name.as_str()).collect();
-        let more = match rest.len().saturating_sub(8) {
-            0 => String::new(),
-            n => format!(" and so on, {n} more times"),
-        };
-        format!("{first} led first, then {}{more}{term}{leaderless_text}.", listed_names.join(", "))
-    })
+    let has_always_led = leadership.spans.iter().all(|span| span.node.as_ref() == Some(first));
+    Some(format!("{first} led {}.", if has_always_led { "throughout" } else { "first" }))
 }
 
 pub(super) fn describe_election_outcome(e: &LeaderElection) -> String {
@@ -153,27 +128,6 @@ fn describe_election(e: &LeaderElection) -> String {
     // A new leader takes over at the end of the time without one.
     let at_s = if e.to.is_some() { e.at_s + e.no_leader_s } else { e.at_s };
     format!("At {} {to}{term}{cost}.", format_elapsed(at_s))
-}
-
-/// The cost of redirects. `None` if there were no redirects.
-pub fn describe_redirect_cost(run: &RunView) -> Option<String> {
-    let (redirected, issued) = (run.total.redirected, run.total.issued);
-    if redirected == 0 || issued == 0 || !run.file.plan.has_leader() {
-        return None;
-    }
-    let share = format_percent(redirected as f64 / issued as f64);
-    // Requests that were not redirected may have searched for the leader, so this is not per
-    // redirect.
-    let cost = run.total.parts.as_ref().map(|parts| {
-        format!(
-            " Finding the leader adds {} to the mean response time.",
-            Micros(parts.redirect_us as u64)
-        )
-    });
-    Some(format!(
-        "{share} of the requests were redirected to the leader.{}",
-        cost.unwrap_or_default()
-    ))
 }
 
 /// A time since the start.
@@ -247,7 +201,7 @@ mod tests {
         assert_eq!(
             describe_leadership(&l),
             [
-                "n1 led throughout (term 2).",
+                "n1 led throughout.",
                 "95.0\u{202f}% of 2000 writes were issued to the leader itself."
             ]
         );
@@ -272,7 +226,7 @@ mod tests {
         assert_eq!(
             describe_leadership(&l),
             [
-                "n1 led first, then n2 (terms 1 to 2); for 2.50 s no node said that it leads.",
+                "n1 led first.",
                 "At 0:12 n2 took over from n1, term 2: no leader seen for 2.50 s, no acknowledged \
                  write for 3.00 s.",
                 "No write was acknowledged for 2.00 s from 0:40 on.",

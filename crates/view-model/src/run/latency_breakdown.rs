@@ -7,9 +7,6 @@ use fwit_quantities::units::format_three_significant_digits;
 pub const TOTAL_NOTE: &str = "Each bar is the mean response time, end to end. Unlike the cluster latency, it \
     includes the time that a request spends in the load generator.";
 
-/// The largest component is mentioned only if it is at least this fraction of the response time.
-const MIN_NOTABLE_FRACTION: f64 = 0.05;
-
 /// One component of a stacked bar.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LatencySegment {
@@ -53,10 +50,6 @@ pub struct LatencyBreakdownBar {
     pub response_us: f64,
     /// The nonzero components, in chronological order.
     pub segments: Vec<LatencySegment>,
-    /// Number of successful requests.
-    pub successes: u64,
-    /// How many of them were timed with the page's clock, which provides no breakdown.
-    pub unsplit_count: u64,
 }
 
 impl LatencyBreakdownBar {
@@ -96,8 +89,6 @@ impl LatencyBreakdownBar {
             label: label.into(),
             response_us: view.response_us(),
             segments: parts.collect(),
-            successes: view.successes,
-            unsplit_count: view.not_split,
         }
     }
 
@@ -169,52 +160,6 @@ pub fn run_breakdown_bars<'a>(
     runs.into_iter().filter_map(bar).collect()
 }
 
-/// Describes the largest component other than the service time, if it is large enough to mention.
-pub fn describe_largest_overhead(view: &LatencyBreakdown, has_browser: bool) -> Option<String> {
-    let (wait, before, after) = if has_browser {
-        (
-            "waiting for a connection: the browser has six connections to an address",
-            "in the browser, before it sent the request",
-            "in this page, after the response arrived",
-        )
-    } else {
-        ("waiting for a connection", "setting up connections", "after the response arrived")
-    };
-    let parts = [
-        (view.wait_us, wait),
-        (view.redirect_us, "redirects: nodes that sent requests on to the leader"),
-        (view.browser_us, before),
-        (view.page_us, after),
-    ];
-    let (us, description) = parts.into_iter().max_by(|a, b| a.0.total_cmp(&b.0))?;
-    let response = view.response_us();
-    (us >= MIN_NOTABLE_FRACTION * response && us > 0.0).then(|| {
-        format!(
-            "Of a mean response of {} ms, {} ms were service; the largest other part, {} ms, was \
-             {description}.",
-            format_segment_ms(response),
-            format_segment_ms(view.service_us),
-            format_segment_ms(us)
-        )
-    })
-}
-
-/// A note about requests without a breakdown, for the bar with the largest fraction of them. `None`
-/// if there are none.
-pub fn unsplit_requests_note(bars: &[LatencyBreakdownBar]) -> Option<String> {
-    let share = |bar: &LatencyBreakdownBar| bar.unsplit_count as f64 / bar.successes.max(1) as f64;
-    // If shares are equal, the first bar is used: "all" comes before its operations.
-    let worst = bars.iter().rev().max_by(|a, b| share(a).total_cmp(&share(b)))?;
-    (worst.unsplit_count > 0).then(|| {
-        format!(
-            "{} of the responses ({}) used JavaScript timing: their service time includes the \
-             browser queue and page processing.",
-            crate::number_format::format_percent(share(worst)),
-            worst.label
-        )
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -257,28 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn names_largest_component_other_than_service() {
-        assert!(
-            describe_largest_overhead(&sample_breakdown(), true)
-                .unwrap()
-                .contains("45.0 ms, was waiting for a connection")
-        );
-        let redirected = LatencyBreakdown { wait_us: 0.0, ..sample_breakdown() };
-        assert!(
-            describe_largest_overhead(&redirected, true)
-                .unwrap()
-                .contains("7.00 ms, was redirects")
-        );
-        let quick = LatencyBreakdown { wait_us: 0.0, redirect_us: 0.0, ..sample_breakdown() };
-        assert_eq!(
-            describe_largest_overhead(&LatencyBreakdown { page_us: 900.0, ..quick }, true),
-            None
-        );
-        assert_eq!(describe_largest_overhead(&LatencyBreakdown::default(), true), None);
-    }
-
-    #[test]
-    fn notes_requests_without_breakdown() {
+    fn has_a_bar_for_all_and_for_each_operation() {
         let row = |op: Option<&str>, parts| StatsRow {
             op: op.map(Into::into),
             parts,
@@ -291,8 +215,6 @@ mod tests {
             true,
         );
         assert_eq!(list.iter().map(|b| b.label.as_str()).collect::<Vec<_>>(), ["all", "get"]);
-        assert!(unsplit_requests_note(&list).unwrap().starts_with("50"));
-        assert_eq!(unsplit_requests_note(&list[1..]), None);
         assert_eq!(operation_breakdown_bars(&row(None, None), &[], true), Vec::new());
     }
 
@@ -308,9 +230,6 @@ mod tests {
             legend_names(&[bar(false), bar(true)]),
             legend_names(&[bar(true)]),
             "a browser's bar names them"
-        );
-        assert!(
-            !describe_largest_overhead(&sample_breakdown(), false).unwrap().contains("browser")
         );
     }
 }

@@ -1,17 +1,12 @@
 //! Messages and labels that describe plans and runs.
 
-use crate::number_format;
-use fwit_analysis::run::resource_estimate;
-use fwit_analysis::run::view::Percentile;
+use crate::number_format::format_count_with_noun;
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
 };
 use fwit_analysis::sweep::{SweepRun, total_duration};
-use fwit_plan::plan::{
-    ArrivalDistribution, LoadModel, Plan, SIM_PRESETS, preset_sim_cluster, stages,
-};
-use fwit_plan::protocol::SIMULATED_PROTOCOL;
+use fwit_plan::plan::Plan;
 pub use fwit_quantities::units::format_planned_duration;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::warning::WarningKind;
@@ -47,7 +42,7 @@ pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
         let size = crate::number_format::format_bytes(
             u64::from(plan.keys.space) * u64::from(plan.keys.value_bytes),
         );
-        format!("preload {} ({size})", format_count_and_noun(plan.keys.space, "key", "keys"))
+        format!("preload {} ({size})", format_count_with_noun(plan.keys.space.into(), "key"))
     });
     let setup = protocol.setup_requests().iter().map(|step| step.name.clone());
     let teardown = protocol.teardown_requests().iter().map(|step| step.name.clone());
@@ -109,125 +104,14 @@ pub fn describe_sweep(runs: &[SweepRun]) -> String {
     let requests: Option<u64> = runs.iter().map(|run| run.plan.load.requests.map(u64::from)).sum();
     let total = match requests {
         Some(count) => {
-            format!("at most {}", number_format::format_count_with_noun(count, "request"))
+            format!("at most {}", format_count_with_noun(count, "request"))
         }
         None => format!("{} of {kind}", format_planned_duration(total_duration(runs))),
     };
     format!(
         "A sweep of {}, with {total} in total.",
-        number_format::format_count_with_noun(runs.len() as u64, "run")
+        format_count_with_noun(runs.len() as u64, "run")
     )
-}
-
-/// A plan in one sentence.
-pub fn describe_plan(plan: &Plan) -> String {
-    let load = &plan.load;
-    let nodes = plan.cluster.nodes.len();
-    let load_text = match load.model {
-        LoadModel::Closed { think, jitter } => {
-            let think = match (think, jitter) {
-                (Micros(0), Micros(0)) => "no think time".to_string(),
-                (think, Micros(0)) => format!("{think} think time"),
-                (think, jitter) => {
-                    format!(
-                        "{}–{} ms think time",
-                        format_ms_one_decimal(think),
-                        format_ms_one_decimal(think + jitter)
-                    )
-                }
-            };
-            if load.stages.is_empty() {
-                format!("{} ({think})", format_count_and_noun(load.clients, "client", "clients"))
-            } else {
-                format!("{} clients in stages ({think})", stages::format_stages(&load.stages))
-            }
-        }
-        LoadModel::Open { arrivals, .. } if !load.stages.is_empty() => {
-            let spacing =
-                if arrivals == ArrivalDistribution::Poisson { "Poisson" } else { "constant" };
-            format!(
-                "{} requests/s in stages ({spacing} arrivals)",
-                stages::format_stages(&load.stages)
-            )
-        }
-        LoadModel::Open { rate_per_s, arrivals } => {
-            let spacing = match arrivals {
-                ArrivalDistribution::Poisson => "Poisson",
-                ArrivalDistribution::Constant => "constant",
-            };
-            format!(
-                "{} requests/s ({spacing} arrivals)",
-                format_three_significant_digits(rate_per_s)
-            )
-        }
-    };
-    let warmup = if load.warmup == Micros::ZERO {
-        String::new()
-    } else {
-        format!(" after {} warm-up", format_planned_duration(load.warmup))
-    };
-    let protocol = &plan.cluster.protocol;
-    let sticky = match (protocol.supports_leader_discovery(), plan.disable_leader_stickiness) {
-        (false, _) => "",
-        (true, true) => "; not leader-sticky",
-        (true, false) => "; leader-sticky",
-    };
-    // The default protocol is not mentioned.
-    let protocol = match protocol.name() {
-        "insi" | SIMULATED_PROTOCOL => String::new(),
-        _ => format!(" of {}", protocol.source_file().title),
-    };
-    let subscribers = match plan.subscribers {
-        0 => String::new(),
-        n => format!(", {}", format_count_and_noun(n, "subscriber", "subscribers")),
-    };
-    let simulated = plan.cluster.sim.as_ref().map_or_else(String::new, |sim| {
-        let preset = SIM_PRESETS.iter().find(|p| preset_sim_cluster(p.name).as_ref() == Some(sim));
-        let scenario = preset.map_or("with parameters of its own", |p| p.name);
-        format!("Simulated cluster ({scenario}), nothing is really sent: ")
-    });
-    let verify = if plan.verify { "; checks correctness" } else { "" };
-    let cleanup = if plan.cleanup { "; cleans up" } else { "" };
-    format!(
-        "{simulated}{load_text} on {}{protocol} for {}{warmup}; {}{sticky}{subscribers}{verify}{cleanup}.",
-        format_count_and_noun(nodes as u32, "node", "nodes"),
-        load.requests.map_or_else(
-            || format_planned_duration(load.duration),
-            |count| number_format::format_count_with_noun(count.into(), "request")
-        ),
-        describe_operation_mix(&plan.mix)
-    )
-}
-
-/// Milliseconds with at most one decimal.
-fn format_ms_one_decimal(t: Micros) -> String {
-    ((t.as_millis() * 10.0).round() / 10.0).to_string()
-}
-
-fn format_count_and_noun(n: u32, singular: &str, plural: &str) -> String {
-    format!("{n} {}", if n == 1 { singular } else { plural })
-}
-
-fn describe_operation_mix(mix: &[(String, u32)]) -> String {
-    let enabled: Vec<_> = mix.iter().filter(|(_, weight)| *weight > 0).collect();
-    let even = enabled.windows(2).all(|pair| pair[0].1 == pair[1].1);
-    match enabled.as_slice() {
-        [(op, _)] => format!("{op} only"),
-        _ if even && enabled.len() == mix.len() => {
-            format!("all {} operations evenly", enabled.len())
-        }
-        _ if even && enabled.len() <= 4 => {
-            format!(
-                "{} evenly",
-                enabled.iter().map(|(op, _)| op.as_str()).collect::<Vec<_>>().join(", ")
-            )
-        }
-        _ => enabled
-            .iter()
-            .map(|(op, weight)| format!("{op} {weight}"))
-            .collect::<Vec<_>>()
-            .join(" : "),
-    }
 }
 
 pub fn end_reason_label(ended: RunEndReason) -> &'static str {
@@ -237,21 +121,6 @@ pub fn end_reason_label(ended: RunEndReason) -> &'static str {
         RunEndReason::Recovered => "recovered",
     }
 }
-
-/// The space that a plan will need for its file and in memory. `None` if it is small.
-pub fn describe_resource_estimate(plan: &Plan) -> Option<String> {
-    let needs = resource_estimate::estimate_resources(plan);
-    (needs.file_bytes.max(needs.memory_bytes / 8.0) >= MIN_NOTABLE_FILE_BYTES).then(|| {
-        format!(
-            "It may need up to {} as a file and {} of memory.",
-            number_format::format_bytes(needs.file_bytes as u64),
-            number_format::format_bytes(needs.memory_bytes as u64)
-        )
-    })
-}
-
-/// Smaller estimates are not mentioned.
-const MIN_NOTABLE_FILE_BYTES: f64 = 20e6;
 
 /// The warning that another tab of this browser runs a load, with the consequences.
 pub fn other_tab_running_warning(name: &str) -> String {
@@ -371,9 +240,9 @@ pub fn run_setup_facts(run: &RunView) -> Vec<String> {
     } else if let Some(rate) = load.rate_per_s.filter(|_| load.is_open()) {
         facts.push(format!("fixed rate of {rate}/s"));
     } else if run.file.concurrency.clients > 0 {
-        facts.push(format_count_and_noun(run.file.concurrency.clients, "client", "clients"));
+        facts.push(format_count_with_noun(run.file.concurrency.clients.into(), "client"));
     }
-    facts.push(format_count_and_noun(run.file.nodes.len() as u32, "node", "nodes"));
+    facts.push(format_count_with_noun(run.file.nodes.len() as u64, "node"));
     facts.push(format_planned_duration(Micros::from_secs(run.file.window.measured_s)));
     if run.file.plan.has_leader() {
         facts.push(if run.is_sticky() { "leader-sticky" } else { "not sticky" }.to_string());
@@ -447,119 +316,9 @@ pub fn accessible_progress_message(live: &LiveSnapshot) -> String {
     format!("{phase}, {done} percent done, {errors}.")
 }
 
-/// A run's result in one sentence, for its heading and for screen readers.
-pub fn describe_run_totals(view: &RunView) -> String {
-    let cluster = &view.total.cluster;
-    let known = |p| {
-        cluster.percentile_us_if_enough_samples(p).is_some()
-            && !cluster.is_percentile_lower_bound(p)
-    };
-    let latency = match (known(Percentile::P50), known(Percentile::P99)) {
-        _ if view.latencies_include_failures() => String::new(),
-        (false, _) => String::new(),
-        (_, false) => format!(", half of them within {}", Micros(cluster.at_us[Percentile::P50])),
-        _ => format!(
-            ", half of them within {} and 99% within {}",
-            Micros(cluster.at_us[Percentile::P50]),
-            Micros(cluster.at_us[Percentile::P99])
-        ),
-    };
-    let errors = match view.total.errors() {
-        0 => "no errors".to_string(),
-        n => format!(
-            "{} {} ({})",
-            crate::number_format::format_integer(n),
-            if n == 1 { "error" } else { "errors" },
-            crate::number_format::format_percent(view.total.error_share())
-        ),
-    };
-    // Files of other tools may lack the duration of a run.
-    let rate = if view.file.window.measured_s > 0.0 {
-        let rate = format_three_significant_digits(view.total.rate_per_s);
-        format!(" in {}: {rate} per second", Micros::from_secs(view.file.window.measured_s))
-    } else {
-        String::new()
-    };
-    let prefix = if view.file.capacity.is_some() { "All rates together: " } else { "" };
-    let successes_text = match view.total.successes() {
-        1 => "1 successful request".to_string(),
-        n => format!("{} successful requests", crate::number_format::format_integer(n)),
-    };
-    format!(
-        "{prefix}{successes_text}{rate}{latency}; {errors}{}.",
-        crate::run::table_cells::format_non_error_outcomes(&view.total)
-    )
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use fwit_plan::plan::preset_plan;
-    use fwit_quantities::sample::RequestOutcome;
-    use fwit_run_file::import_source::{ImportSource, LatencyDetail, OmissionCorrection};
-
-    #[test]
-    fn omits_latencies_that_include_failed_requests() {
-        let mut view = fwit_analysis::run::sample::sample_run_view("a", 1.0);
-        assert!(
-            describe_run_totals(&view).contains("half of them within"),
-            "{}",
-            describe_run_totals(&view)
-        );
-        // Files of other tools may have the latencies of all requests.
-        view.file.source = Some(ImportSource {
-            tool: "JMeter".into(),
-            version: None,
-            form: "CSV".into(),
-            file: "a.jtl".into(),
-            unit: "ms".into(),
-            carries: LatencyDetail::Samples,
-            corrected: OmissionCorrection::Uncorrected,
-            latency: "elapsed".into(),
-            warnings: Vec::new(),
-            readings: Vec::new(),
-        });
-        let successes = view.total.successes();
-        view.total.outcomes[RequestOutcome::Rejected.index()] = 30;
-        view.total.cluster.count = successes + 30;
-        let text = describe_run_totals(&view);
-        assert!(!text.contains("half") && text.contains("30 errors"), "{text}");
-        view.total.cluster.count = successes;
-        assert!(describe_run_totals(&view).contains("half of them within"));
-    }
-
-    #[test]
-    fn mentions_memory_only_for_long_plans() {
-        let mut plan = fwit_plan::plan::preset_plan("quick").unwrap();
-        assert_eq!(describe_resource_estimate(&plan), None);
-        plan.load.duration = Micros::from_secs(86_400.0);
-        let text = describe_resource_estimate(&plan).unwrap();
-        assert!(text.starts_with("It may need up to ") && text.contains("as a file"), "{text}");
-    }
-
-    #[test]
-    fn describes_plans_in_one_sentence() {
-        let mut p = preset_plan("fwit-t").unwrap();
-        assert_eq!(
-            describe_plan(&p),
-            "50 clients (10–20 ms think time) on 3 nodes for 10 min after 10 s warm-up; all 9 \
-             operations evenly; leader-sticky, 2 subscribers."
-        );
-        p.load.model =
-            LoadModel::Open { rate_per_s: 200.0, arrivals: ArrivalDistribution::Constant };
-        p.load.warmup = Micros::ZERO;
-        p.mix.iter_mut().for_each(|(op, weight)| *weight = u32::from(op == "get" || op == "set"));
-        p.disable_leader_stickiness = true;
-        p.subscribers = 0;
-        p.cluster.nodes.truncate(1);
-        assert_eq!(
-            describe_plan(&p),
-            "200 requests/s (constant arrivals) on 1 node for 10 min; set, get evenly; not \
-             leader-sticky."
-        );
-        p.mix[0].1 = 4;
-        assert!(describe_plan(&p).contains("set 4 : get 1"));
-    }
 
     #[test]
     fn simulated_health_makes_no_claims_about_real_runs() {

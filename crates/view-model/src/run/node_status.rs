@@ -4,7 +4,9 @@
 use fwit_analysis::run::view::{NodeRecord, RunView, StatsRow};
 use fwit_quantities::units::Micros;
 
-use crate::number_format::{format_count_with_noun, format_integer, format_percent};
+use crate::number_format::{
+    format_count_with_noun, format_integer, format_percent, join_some_with_and,
+};
 use crate::tone::ColorTone;
 use fwit_analysis::run::view::Percentile;
 
@@ -61,13 +63,7 @@ pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
             format!("takes {times} times as long as the fastest node")
         }
     };
-    let slowest = crate::run::slowest_requests::slowest_requests(run, None, 20);
-    let slowest_note = match slowest.iter().filter(|slow| slow.node == node.name).count() {
-        n if 2 * n <= slowest.len() => String::new(),
-        n if n == slowest.len() => format!(": the {n} slowest requests went there"),
-        n => format!(": {n} of the {} slowest requests went there", slowest.len()),
-    };
-    Some(format!("{} {problem}{slowest_note}.", node.name))
+    Some(format!("{} {problem}.", node.name))
 }
 
 fn stats_row_for_node<'a>(run: &'a RunView, node: &NodeRecord) -> Option<&'a StatsRow> {
@@ -84,14 +80,7 @@ pub fn is_unresponsive(run: &RunView, node: &NodeRecord) -> bool {
 
 /// `n1`, `n1 and n2`, `n1, n2 and 3 more`.
 pub fn format_node_names(nodes: &[&NodeRecord]) -> String {
-    let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
-    match names.as_slice() {
-        [] => String::new(),
-        [one] => (*one).to_string(),
-        [first, second] => format!("{first} and {second}"),
-        [first, second, third] => format!("{first}, {second} and {third}"),
-        [first, second, rest @ ..] => format!("{first}, {second} and {} more", rest.len()),
-    }
+    join_some_with_and(&Vec::from_iter(nodes.iter().map(|node| &node.name)), 3)
 }
 
 /// The rows of a run's nodes, and the number of nodes omitted. If there are many, failing nodes,

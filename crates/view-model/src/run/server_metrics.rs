@@ -1,7 +1,6 @@
-//! Server metrics reported by the nodes: time series charts, and descriptions of steady memory
-//! growth.
+//! Server metrics reported by the nodes, as charts over time.
 
-use fwit_analysis::run::view::{NodeMetricSeries, RunView, ServerMetrics};
+use fwit_analysis::run::view::{NodeMetricSeries, ServerMetrics};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::LineChart;
@@ -9,7 +8,6 @@ use fwit_chart::number::AxisQuantity;
 
 use crate::charts::time_series::TimelineMarks;
 use crate::charts::{OptionalChart, some_chart};
-use crate::number_format::{format_bytes, format_percent};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerMetric {
@@ -78,32 +76,6 @@ pub fn server_metric_chart(
     Ok(some_chart(chart))
 }
 
-/// The metrics that at least one node reports.
-pub fn reported_server_metrics(vitals: &ServerMetrics) -> Vec<ServerMetric> {
-    let reported = |metric: &ServerMetric| {
-        vitals.nodes.iter().any(|node| metric.node_values(node).iter().any(Option::is_some))
-    };
-    ServerMetric::ALL.into_iter().filter(reported).collect()
-}
-
-/// One sentence for each node whose memory grew or shrank steadily.
-pub fn describe_memory_trends(run: &RunView) -> Vec<String> {
-    let growing = run.file.vitals.as_ref().map(ServerMetrics::memory_trends).unwrap_or_default();
-    growing
-        .iter()
-        .map(|g| {
-            let verb = if g.per_minute > 0.0 { "grew" } else { "shrank" };
-            format!(
-                "{}’s memory {verb} {} a minute, from {} to {}.",
-                g.node,
-                format_percent(g.per_minute.abs()),
-                format_bytes(g.from as u64),
-                format_bytes(g.to as u64)
-            )
-        })
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -132,10 +104,6 @@ mod tests {
             open_files: vec![Some(7.0); n],
         };
         let vitals = ServerMetrics { t_s, nodes: vec![node] };
-        assert_eq!(
-            reported_server_metrics(&vitals),
-            [ServerMetric::Memory, ServerMetric::OpenFiles]
-        );
         run.file.vitals = Some(vitals);
         assert!(
             server_metric_chart(
@@ -154,7 +122,5 @@ mod tests {
         .unwrap()
         .unwrap();
         assert_eq!(drawn.legend()[0].label, "n2");
-        let messages = describe_memory_trends(&run);
-        assert!(messages[0].starts_with("n2’s memory grew 5.77"), "{messages:?}");
     }
 }

@@ -1,37 +1,15 @@
-//! Estimates the wall-clock duration of simulated runs and experiments, and lists the facts that
-//! apply to them.
-//!
-//! A simulation runs as fast as the browser can compute it, so its wall-clock duration does not
-//! follow from the simulated time. Before the start, it is estimated from the size of the load;
-//! later, from the progress.
+//! The duration of experiments and simulations, and the facts that apply to a simulated run.
 
 use fwit_analysis::experiment::Experiment;
 use fwit_analysis::run::view::RunView;
-use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use super::messages::format_planned_duration;
 use crate::number_format::format_percent;
 use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 
-/// Simulation speed of a browser: client-seconds (closed load) or requests (open load) per
-/// wall-clock second. Ten minutes of 50 clients take one second on a fast machine.
-const SIMULATED_CLIENT_SECONDS_PER_S: f64 = 30_000.0;
-const SIMULATED_REQUESTS_PER_S: f64 = 300_000.0;
-
-/// From this fraction on, the progress gives a better estimate than the size of the load.
+/// Below this fraction, a simulation's progress says too little about its speed.
 const MIN_PROGRESS_FOR_ESTIMATE: f64 = 0.02;
-
-/// Estimated real duration of a simulation, s. The load is assumed to be at its highest level all
-/// the time.
-fn estimate_wall_time_s(plan: &Plan, simulated: Micros) -> f64 {
-    let load = &plan.load;
-    let cost_per_second = match load.model {
-        LoadModel::Closed { .. } => f64::from(load.clients) / SIMULATED_CLIENT_SECONDS_PER_S,
-        LoadModel::Open { rate_per_s, .. } => rate_per_s / SIMULATED_REQUESTS_PER_S,
-    };
-    simulated.as_secs() * cost_per_second
-}
 
 /// `about 1 s`: in whole seconds, or in minutes.
 fn format_rough_duration(seconds: f64) -> String {
@@ -45,42 +23,11 @@ fn format_whole_seconds(t: Micros) -> String {
     format_planned_duration(Micros(t.0 / 1_000_000 * 1_000_000))
 }
 
-/// The wall-clock duration of a simulated plan. `None` for other plans, which take their planned
-/// duration.
-pub fn describe_simulation_wall_time(plan: &Plan) -> Option<String> {
-    plan.cluster.sim.as_ref()?;
-    let simulated = plan.load.total_duration();
-    Some(format!(
-        "{} ({} simulated)",
-        format_rough_duration(estimate_wall_time_s(plan, simulated)),
-        format_whole_seconds(simulated)
-    ))
-}
-
 /// How long an experiment takes if no pair is repeated.
 pub fn describe_experiment_duration(experiment: &Experiment) -> String {
-    let all = experiment.estimated_duration();
-    if !is_simulated(experiment) {
-        return format!("about {}", format_whole_seconds(all));
-    }
-    format!(
-        "{} ({} simulated)",
-        format_rough_duration(estimate_experiment_wall_time_s(experiment)),
-        format_whole_seconds(all)
-    )
-}
-
-fn is_simulated(experiment: &Experiment) -> bool {
-    experiment.variants.iter().any(|variant| variant.plan.cluster.sim.is_some())
-}
-
-fn estimate_experiment_wall_time_s(experiment: &Experiment) -> f64 {
-    let pairs = experiment.pair_count() as f64;
-    experiment
-        .variants
-        .iter()
-        .map(|variant| pairs * estimate_wall_time_s(&variant.plan, experiment.period_duration()))
-        .sum()
+    let duration = format_whole_seconds(experiment.estimated_duration());
+    let is_simulated = experiment.file.base.cluster.sim.is_some();
+    if is_simulated { format!("{duration} of simulated time") } else { format!("about {duration}") }
 }
 
 /// The facts about a run's measurement. For a simulation, facts about the browser are left out,
@@ -140,34 +87,17 @@ pub fn describe_time_remaining(progress: SimulationProgress) -> Option<String> {
 mod tests {
     use super::*;
     use fwit_analysis::experiment::stickiness_experiment;
-    use fwit_plan::plan::{ArrivalDistribution, preset_plan};
+    use fwit_plan::plan::preset_plan;
 
     fn experiment_for_preset(preset_name: &str) -> Experiment {
         Experiment::from_file(&stickiness_experiment(&preset_plan(preset_name).unwrap())).unwrap()
     }
 
     #[test]
-    fn describes_wall_time_and_simulated_time() {
-        let mut plan = preset_plan("three regions").unwrap();
-        assert_eq!(
-            describe_simulation_wall_time(&plan).unwrap(),
-            "about 2 s (10 min 10 s simulated)"
-        );
-        plan.load.clients = 10_000;
-        assert_eq!(
-            describe_simulation_wall_time(&plan).unwrap(),
-            "about 3 min (10 min 10 s simulated)"
-        );
-        plan.load.model =
-            LoadModel::Open { rate_per_s: 100.0, arrivals: ArrivalDistribution::Poisson };
-        assert_eq!(
-            describe_simulation_wall_time(&plan).unwrap(),
-            "about 1 s (10 min 10 s simulated)"
-        );
-        assert_eq!(describe_simulation_wall_time(&preset_plan("quick").unwrap()), None);
+    fn simulated_time_is_not_called_a_wait() {
         assert_eq!(
             describe_experiment_duration(&experiment_for_preset("three regions")),
-            "about 1 s (3 min simulated)"
+            "3 min of simulated time"
         );
         assert_eq!(describe_experiment_duration(&experiment_for_preset("quick")), "about 3 min");
     }

@@ -6,7 +6,7 @@ use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 
-use crate::number_format::format_count_with_noun;
+use crate::number_format::{format_count_with_noun, join_with_and};
 
 /// Groups that differ by less are left to the tab Clients.
 const MIN_GROUP_RATIO: f64 = 1.5;
@@ -59,10 +59,7 @@ fn describe_place(run: &RunView, group: &LatencyGroup) -> String {
         _ if names.len() > MAX_NAMED_NODES => format!(" on {} nodes", names.len()),
         _ => {
             names.sort_unstable();
-            format!(
-                " on {}",
-                names.join(" and ").replacen(" and ", ", ", names.len().saturating_sub(2))
-            )
+            format!(" on {}", join_with_and(&names))
         }
     }
 }

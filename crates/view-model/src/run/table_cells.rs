@@ -99,24 +99,6 @@ pub fn format_error_summary(row: &StatsRow) -> String {
     format!("{}: {}", number_format::format_percent(row.error_share()), format_error_outcomes(row))
 }
 
-/// `. Valid responses: 3 × “not found”`, to append to the errors. These responses are
-/// not errors, but many of them show that the load does not do what it should.
-pub fn format_non_error_outcomes(row: &StatsRow) -> String {
-    let some = [RequestOutcome::NotFound, RequestOutcome::Conflict]
-        .into_iter()
-        .filter(|o| row.outcome_count(*o) > 0);
-    let parts: Vec<_> = some
-        .map(|o| {
-            format!("{} × “{}”", number_format::format_integer(row.outcome_count(o)), o.label())
-        })
-        .collect();
-    if parts.is_empty() {
-        String::new()
-    } else {
-        format!(". Valid responses: {}", parts.join(", "))
-    }
-}
-
 /// The failed requests by outcome: `timeout 3, network 2`.
 pub fn format_error_outcomes(row: &StatsRow) -> String {
     let failed =

@@ -10,7 +10,7 @@ use super::event_descriptions::{describe_election_outcome, describe_worst_fault}
 use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
 use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
 use super::{capacity, rolling};
-use crate::number_format::{format_integer, format_percent};
+use crate::number_format::{format_count_with_noun, format_integer, format_percent};
 use fwit_analysis::run::view::Percentile;
 
 /// Smallest ratio of their medians at which reads and writes are reported separately.
@@ -83,7 +83,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     let has_shifted = shifted.is_some();
     let speed = shifted
         .or_else(|| describe_median_latencies(run))
-        .unwrap_or_else(|| crate::run::messages::describe_run_totals(run));
+        .unwrap_or_else(|| describe_successes(run));
     if let Some(mut sentences) = describe_faults(run) {
         // A new leader explains why the medians before and after differ.
         let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
@@ -114,6 +114,11 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         states_only_medians,
         ..RunVerdict::from_sentences(failing_nodes.into_iter().chain([speed]).chain(cause))
     }
+}
+
+/// For a run whose medians are unknown.
+fn describe_successes(run: &RunView) -> String {
+    format!("{} succeeded.", format_count_with_noun(run.total.successes(), "request"))
 }
 
 /// Describes the medians before and after the first event that changed them substantially.

@@ -5,7 +5,7 @@ use fwit_analysis::run::view::{UncheckedCount, VerificationResult, ViolationKind
 use fwit_quantities::units::Micros;
 use fwit_run_file::verification::LinearizabilityResult;
 
-use crate::number_format::format_integer;
+use crate::number_format::{format_count_with_noun, format_integer};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VerificationSeverity {
@@ -202,10 +202,6 @@ fn describe_checked_reads(v: &VerificationResult) -> Option<(VerificationSeverit
         _ => VerificationSeverity::Bad,
     };
     Some((severity, message))
-}
-
-fn format_count_with_noun(n: u64, noun: &str) -> String {
-    if n == 1 { format!("1 {noun}") } else { format!("{} {noun}s", format_integer(n)) }
 }
 
 /// What could not be checked, and why.

@@ -241,10 +241,6 @@ impl MockServer {
         self.state.lock_log().peak_in_flight
     }
 
-    pub fn open_connection_count(&self) -> usize {
-        self.state.connections.load(Ordering::Relaxed)
-    }
-
     /// Deletes all records and counts. The next request is the first one again.
     pub fn clear_records_and_counts(&self) {
         let mut log = self.state.lock_log();

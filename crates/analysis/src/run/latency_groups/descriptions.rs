@@ -6,6 +6,7 @@ use super::view::{
 };
 use super::{LatencyGroupInput, MIN_CLIENTS_FOR_GROUPS, MIN_SAMPLES_PER_CLIENT};
 use fwit_quantities::units::format_three_significant_digits;
+use fwit_run_file::count_format::{format_count_with_noun, join_with_and};
 use fwit_stats::latency_groups::clients::{ClientClustering, DataAccessKind};
 
 /// Below this ratio, latencies are called neither faster nor slower.
@@ -21,26 +22,6 @@ fn format_percent(share: f64) -> String {
     let percent = (share * 100.0).clamp(0.0, 100.0);
     let rounded = if percent < 100.0 { percent.round().min(99.0) } else { 100.0 };
     format!("{rounded:.0} %")
-}
-
-fn format_small_percent(share: f64) -> String {
-    if share > 0.0 && share < 0.0005 {
-        "under 0.1 %".into()
-    } else {
-        format!("{:.1} %", share * 100.0)
-    }
-}
-
-fn join_with_and(items: &[String]) -> String {
-    match items {
-        [] => String::new(),
-        [item] => item.clone(),
-        [most @ .., last] => format!("{} and {last}", most.join(", ")),
-    }
-}
-
-fn format_client_count(n: usize) -> String {
-    if n == 1 { "1 client".into() } else { format!("{n} clients") }
 }
 
 fn format_p_value(p: f64) -> String {
@@ -106,20 +87,16 @@ fn describe_label_effect(label: &LatencyByRequestLabel) -> String {
         .iter()
         .map(|g| format!("{} {} ms", g.name, format_ms_without_unit(g.p50_us)))
         .collect();
-    format!(
-        "{} explains {} of the variation ({})",
-        explanatory_label_text(label),
-        format_percent(label.eta_squared),
-        groups.join(", ")
-    )
-}
-
-fn explanatory_label_text(label: &LatencyByRequestLabel) -> &'static str {
-    match label.name.as_str() {
+    let cause = match label.name.as_str() {
         "role" => "the role of the node asked",
         "redirect" => "whether it was redirected",
         _ => "the node asked",
-    }
+    };
+    format!(
+        "{cause} explains {} of the variation ({})",
+        format_percent(label.eta_squared),
+        groups.join(", ")
+    )
 }
 
 /// A sentence on the results for an operation's requests.
@@ -219,17 +196,10 @@ pub(super) fn fill_headline_and_details(
     by: Option<DataAccessKind>,
 ) {
     let n = input.clients.len();
-    let grouped: Vec<&OperationGrouping> =
-        view.requests.iter().filter(|r| r.bimodal_split.is_some()).collect();
-    let labelled: Vec<&OperationGrouping> = view
-        .requests
-        .iter()
-        .filter(|r| r.labels.first().is_some_and(LatencyByRequestLabel::explains_latency_groups))
-        .collect();
-    let names = |requests: &[&OperationGrouping]| {
-        join_with_and(&requests.iter().map(|r| r.op.clone()).collect::<Vec<_>>())
-    };
-    let mut details = Vec::new();
+    let split = view.requests.iter().filter(|requests| requests.bimodal_split.is_some());
+    let split_operations = Vec::from_iter(split.map(|requests| requests.op.clone()));
+    let mut labels = view.requests.iter().filter_map(|requests| requests.labels.first());
+    let has_explaining_label = labels.any(LatencyByRequestLabel::explains_latency_groups);
     view.headline = if by.is_some() {
         let members: Vec<String> = view.groups.iter().map(describe_group_members).collect();
         let count = if view.groups.len() == 2 { "Two" } else { "Three" };
@@ -246,155 +216,32 @@ pub(super) fn fill_headline_and_details(
             "Too few successful requests to look for groups: hardly any of the {n} clients has \
              {MIN_SAMPLES_PER_CLIENT} of one operation. Use a longer run."
         )
-    } else if grouped.is_empty() && labelled.is_empty() {
+    } else if split_operations.is_empty() && !has_explaining_label {
         format!(
             "All clients are about equally fast: the means of the {} form no groups, and neither do their requests.",
-            format_client_count(n)
+            format_count_with_noun(n as u64, "client")
         )
     } else {
-        format!("One group of clients: the means of the {} form no groups.", format_client_count(n))
+        format!(
+            "One group of clients: the means of the {} form no groups.",
+            format_count_with_noun(n as u64, "client")
+        )
     };
-    if by.is_some() {
-        details.extend(describe_group_differences(view, by));
-    } else if !grouped.is_empty() {
-        details.push(format!(
-            "But requests fall into two groups, at {}. This happens when requests of the same \
-             client take different paths.",
-            names(&grouped)
-        ));
-    }
-    details.extend(describe_explanatory_labels(&labelled));
-    let unexplained = grouped
-        .iter()
-        .any(|r| !r.labels.first().is_some_and(LatencyByRequestLabel::explains_latency_groups));
-    if let Some(share) = input.new_connection_share.filter(|_| unexplained) {
-        details.push(if share < 0.05 {
-            format!(
-                "New connections do not explain it: {} of the responses used one, and a group \
-                 contains at least 5 %.",
-                format_small_percent(share)
-            )
-        } else {
-            format!(
-                "{} of the responses used a new connection; their latencies were not recorded \
-                 separately.",
-                format_small_percent(share)
-            )
-        });
-    }
-    if let Some(r) = view.rank_correlation.filter(|_| by.is_some()) {
-        if r <= -0.5 {
-            details.push(format!(
-                "Clients that read fast write slowly (rank correlation −{:.2}). This happens when \
-                 each node serves reads itself and forwards writes to the leader.",
-                r.abs()
-            ));
-        } else if r >= 0.5 {
-            details.push(format!(
-                "Clients that read fast also write fast (rank correlation {r:.2}). This happens \
-                 when one node is near, or idle."
-            ));
+    if let [fast, slow] = &view.groups[..] {
+        let reads = describe_relative_speed("reads", fast.read_us, slow.read_us);
+        let writes = describe_relative_speed("writes", fast.write_us, slow.write_us);
+        let kinds = Vec::from_iter(reads.into_iter().chain(writes));
+        if !kinds.is_empty() {
+            view.details.push(format!("The {} {}.", fast.name, join_with_and(&kinds)));
         }
+    } else if by.is_none() && !split_operations.is_empty() {
+        let names = join_with_and(&split_operations);
+        view.details.push(format!("But requests fall into two groups, at {names}."));
     }
-    view.details = details;
 }
 
 /// `16 on n1 (leader)`.
 fn describe_group_members(group: &LatencyGroup) -> String {
     let n = group.clients.len();
     if group.place.is_empty() { n.to_string() } else { format!("{n} on {}", group.place) }
-}
-
-/// How the groups differ, for reads and writes and for each operation.
-fn describe_group_differences(view: &LatencyGroupsView, by: Option<DataAccessKind>) -> Vec<String> {
-    let [fast, slow] = view.groups.as_slice() else {
-        let line = |kind_label: &str, mean_of: fn(&LatencyGroup) -> Option<f64>| {
-            let each: Option<Vec<String>> = view
-                .groups
-                .iter()
-                .map(|c| {
-                    mean_of(c).map(|us| format!("{} {} ms", c.name, format_ms_without_unit(us)))
-                })
-                .collect();
-            each.map(|each| format!("{kind_label}: {}.", each.join(", ")))
-        };
-        return line("Reads", |c| c.read_us)
-            .into_iter()
-            .chain(line("Writes", |c| c.write_us))
-            .collect();
-    };
-    let mut out = Vec::new();
-    let kinds = [
-        describe_relative_speed("reads", fast.read_us, slow.read_us),
-        describe_relative_speed("writes", fast.write_us, slow.write_us),
-    ];
-    let kinds: Vec<String> = kinds.into_iter().flatten().collect();
-    if !kinds.is_empty() {
-        out.push(format!("The {} {}.", fast.name, join_with_and(&kinds)));
-    }
-    // With only one operation of each kind, this would repeat the sentence above.
-    if view.ops.len() > 2 || by == Some(DataAccessKind::Other) {
-        let parts: Vec<String> = [(true, "faster"), (false, "slower")]
-            .into_iter()
-            .filter_map(|(faster, word)| {
-                Some(format!(
-                    "{word} at {}",
-                    describe_speed_by_operation(view, fast, slow, faster)?
-                ))
-            })
-            .collect();
-        if !parts.is_empty() {
-            out.push(format!("Operation by operation it is {}.", parts.join(" and ")));
-        }
-    }
-    out
-}
-
-/// `get and blob_get (1.9 to 2.1 times)`: the operations at which `group` is faster (or slower)
-/// than `other`.
-fn describe_speed_by_operation(
-    view: &LatencyGroupsView,
-    group: &LatencyGroup,
-    other: &LatencyGroup,
-    faster: bool,
-) -> Option<String> {
-    let (mut names, mut min_ratio, mut max_ratio) = (Vec::new(), f64::INFINITY, 0.0_f64);
-    for (op, pair) in view.ops.iter().zip(group.ops.iter().zip(&other.ops)) {
-        let (Some(a), Some(b)) = pair else { continue };
-        let ratio = if faster { b.mean_us / a.mean_us } else { a.mean_us / b.mean_us };
-        if ratio >= MIN_NOTABLE_RATIO {
-            names.push(op.clone());
-            (min_ratio, max_ratio) = (min_ratio.min(ratio), max_ratio.max(ratio));
-        }
-    }
-    let (min_ratio, max_ratio) = (format!("{min_ratio:.1}"), format!("{max_ratio:.1}"));
-    let range =
-        if min_ratio == max_ratio { min_ratio } else { format!("{min_ratio} to {max_ratio}") };
-    (!names.is_empty()).then(|| format!("{} ({range} times)", join_with_and(&names)))
-}
-
-/// Which label explains the latencies of which operations. Operations with the same label are
-/// combined.
-fn describe_explanatory_labels(labelled: &[&OperationGrouping]) -> Vec<String> {
-    let mut out = Vec::new();
-    for name in ["role", "node", "redirect"] {
-        let explained: Vec<(&str, &LatencyByRequestLabel)> = labelled
-            .iter()
-            .filter_map(|r| Some((r.op.as_str(), r.labels.first().filter(|l| l.name == name)?)))
-            .collect();
-        let ops: Vec<String> = explained
-            .iter()
-            .map(|(op, l)| format!("{op} ({})", format_percent(l.eta_squared)))
-            .collect();
-        if let Some((_, first)) = explained.first() {
-            let label = explanatory_label_text(first);
-            out.push(format!(
-                "{}{} explains most of the variation of {}.",
-                label.chars().next().map_or(' ', |c| c.to_ascii_uppercase()),
-                label.chars().skip(1).collect::<String>(),
-                join_with_and(&ops)
-            ));
-        }
-    }
-    out
 }

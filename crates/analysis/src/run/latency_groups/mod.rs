@@ -48,8 +48,6 @@ pub struct LatencyGroupInput {
     pub requests: Vec<OperationLatencies>,
     /// The clock's resolution, µs; 0 if it is finer than that of the histograms.
     pub clock_resolution_us: f64,
-    /// Fraction of the successful requests that used a new connection.
-    pub new_connection_share: Option<f64>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -101,15 +99,12 @@ pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
         .iter()
         .filter_map(|o| labelled_operation_latencies(&histograms, &o.name, &roles))
         .collect();
-    let successes: u64 = requests.iter().map(|r| r.sample.sample_count()).sum();
-    let opened: u64 = file.nodes.iter().map(|n| n.new_connections).sum();
     LatencyGroupInput {
         clients: file.clients.iter().map(client).collect(),
         roles,
         clock_resolution_us: parse_clock_resolution_us(
             file.environment.get("clock step").map_or("", String::as_str),
         ),
-        new_connection_share: (successes > 0).then(|| opened as f64 / successes as f64),
         requests,
     }
 }

@@ -58,7 +58,7 @@ fn describes_two_groups_with_nodes_role_and_speed() {
     assert_eq!(view.groups[0].nodes, [("n2".into(), 17), ("n3".into(), 17)]);
     assert_eq!(view.groups[1].name, "leader group");
     assert_eq!(view.groups[0].ops[1].unwrap().count, 34 * 400);
-    assert!(view.details.iter().any(|s| s.contains("write slowly")), "{:?}", view.details);
+    assert!(view.rank_correlation.unwrap() < -0.5);
     let reads = &view.evidence[0];
     assert!(
         reads.groups == 2
@@ -93,11 +93,9 @@ fn describes_three_groups_on_nodes_without_a_role() {
         ..LatencyGroupInput::default()
     });
     assert_eq!(view.headline, "Three groups of clients: 10 on n1, 10 on n2 and 10 on n3.");
-    assert!(view.details[0].starts_with("Reads: group on n1 0.5"), "{:?}", view.details);
-    assert!(
-        view.details[0].contains(", group on n3 2.0")
-            || view.details[0].contains(", group on n3 1.9")
-    );
+    let means =
+        Vec::from_iter(view.groups.iter().map(|group| (group.read_us.unwrap() / 100.0).round()));
+    assert_eq!([means[0], means[2]], [5.0, 20.0]);
 }
 
 #[test]
@@ -151,10 +149,7 @@ fn detects_bimodal_requests_within_one_client_group() {
     let view = find_latency_groups(&input);
     assert_eq!(view.headline, "One group of clients: the means of the 20 clients form no groups.");
     assert!(view.details[0].contains("two groups, at get"), "{:?}", view.details);
-    assert!(
-        view.details[1]
-            .starts_with("The role of the node asked explains most of the variation of get (9")
-    );
+    assert!(view.requests[0].description.contains("the role of the node asked explains 9"));
     let get = &view.requests[0];
     assert!(
         get.description.starts_with("Two groups: 57 % around 1.2")

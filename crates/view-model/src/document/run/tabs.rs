@@ -1,7 +1,6 @@
 //! The tabs of a run besides its summary.
 
 use fwit_analysis::run::view::{NodeRecord, RunView};
-use fwit_plan::plan::validate_plan;
 use fwit_quantities::units::format_three_significant_digits;
 
 use super::{ShownRun, status};
@@ -14,7 +13,7 @@ use crate::document::{
     plan_json_block, requests, text_block, text_column, traffic,
 };
 use crate::run::table_cells::role_and_timing_header_labels;
-use crate::run::{import_source, latency_breakdown, messages, server_metrics, simulated};
+use crate::run::{import_source, latency_breakdown, server_metrics, simulated};
 use crate::statistical_methods;
 
 /// A connection limit of at least this value is shown as unlimited.
@@ -183,11 +182,7 @@ pub(in crate::document) fn latency_breakdown_blocks(run: &RunView) -> Vec<Block>
     match &run.total.parts {
         _ if run.file.source.is_some() || run.total.successes() == 0 => Vec::new(),
         None => vec![hint_block("The file does not have the parts of these response times.")],
-        Some(total) => vec![
-            text_block(
-                latency_breakdown::describe_largest_overhead(total, run.is_browser_run())
-                    .unwrap_or_default(),
-            ),
+        Some(_) => vec![
             Block::LatencyBreakdown(latency_breakdown::operation_breakdown_bars(
                 &run.total,
                 &run.by_op,
@@ -225,8 +220,7 @@ fn connections_table(run: &RunView) -> Block {
 }
 
 fn server_metrics_block(run: &RunView) -> Block {
-    let known = run.file.vitals.iter().flat_map(server_metrics::reported_server_metrics);
-    let charts = known.map(|vital| {
+    let charts = server_metrics::ServerMetric::ALL.into_iter().map(|vital| {
         server_metrics::server_metric_chart(
             run.file.vitals.as_ref(),
             TimelineMarks::from_run(run),
@@ -251,6 +245,5 @@ fn plan_blocks(run: &RunView) -> Vec<Block> {
     if run.file.source.is_some() {
         return Vec::new();
     }
-    let description = validate_plan(&run.file.plan).map(|plan| messages::describe_plan(&plan));
-    vec![text_block(description.unwrap_or_default()), plan_json_block(&run.file.plan)]
+    vec![plan_json_block(&run.file.plan)]
 }

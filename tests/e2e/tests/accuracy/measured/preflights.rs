@@ -6,11 +6,6 @@ use std::time::Duration;
 
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
-use fwit_engine::diagnostics::preflights::{
-    DEFAULT_PREFLIGHT_AGE, ForecastAssumptions, forecast_preflights,
-};
-use fwit_plan::plan::serialization;
-use fwit_quantities::units::Micros;
 use serde_json::{Value, json};
 
 use super::super::open_page;
@@ -21,8 +16,8 @@ const WARMUP_S: f64 = 1.0;
 
 /// Preflights in the measured window of a run with a key.
 struct PreflightStats {
-    /// Preflights per request, according to the server, the run's file, and the forecast.
-    per_request: [f64; 3],
+    /// Preflights per request, according to the server and to the run's file.
+    per_request: [f64; 2],
     /// Number of preflights for each URL in the whole run.
     by_url: HashMap<String, usize>,
 }
@@ -48,18 +43,6 @@ fn measure_preflights(max_age: Option<u32>, seconds: u32, changes: Value) -> Pre
     start_run_with_options(&browser, &plan, &json!({ "apiKey": "planted-key" }));
     let (_, _, view) = wait_for_run(&browser);
     assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
-    // The forecast depends on the number of requests. Use the response time that gives the same
-    // number as this run, with 12 clients, a think time of 70 ms and six connections.
-    let gap_s = f64::from(seconds) / view.total.issued as f64;
-    let response_time = Micros::from_secs((12.0 * gap_s - 0.07).min(6.0 * gap_s).max(0.001));
-    println!("answers took {response_time}, at the server {RESPONSE_TIME:?}");
-    let known = max_age.map_or(DEFAULT_PREFLIGHT_AGE, |s| Micros::from_secs(f64::from(s)));
-    let assumed =
-        ForecastAssumptions { max_age: known, response_time, ..ForecastAssumptions::default() };
-    let expected =
-        forecast_preflights(&serialization::parse_plan(&plan.to_string()).unwrap(), true, assumed);
-    let forecast_totals: (u64, u64) =
-        expected.iter().fold((0, 0), |(p, n), op| (p + op.preflights, n + op.requests));
     let (counts, records) = (server.request_counts(), server.request_records());
     let begin = records.0.iter().map(|r| r.arrived).min().unwrap();
     let inside = |at: Duration| {
@@ -76,30 +59,24 @@ fn measure_preflights(max_age: Option<u32>, seconds: u32, changes: Value) -> Pre
     let requests = records.0.iter().filter(|r| inside(r.arrived)).count() as f64;
     let share = |part: u64, of: u64| if of == 0 { 0.0 } else { part as f64 / of as f64 };
     let stats = PreflightStats {
-        per_request: [
-            preflights / requests,
-            share(view.total.preflights, view.total.issued),
-            share(forecast_totals.0, forecast_totals.1),
-        ],
+        per_request: [preflights / requests, share(view.total.preflights, view.total.issued)],
         by_url: load().fold(HashMap::new(), |mut urls, (path, _)| {
             *urls.entry(path.clone()).or_default() += 1;
             urls
         }),
     };
     println!(
-        "max-age {max_age:?}: preflights a request: server {:.4}, file {:.4}, forecast {:.4}; {} \
+        "max-age {max_age:?}: preflights a request: server {:.4}, file {:.4}; {} \
          URLs, at most {:?} each",
         stats.per_request[0],
         stats.per_request[1],
-        stats.per_request[2],
         stats.by_url.len(),
         stats.by_url.values().max()
     );
     stats
 }
 
-/// Executes two runs at the same time. That is safe because they only count requests, and each
-/// forecast uses the rate of its own run.
+/// Executes two runs at the same time. That is safe because they only count requests.
 fn measure_two_runs_concurrently(runs: [(Option<u32>, u32, Value); 2]) -> [PreflightStats; 2] {
     runs.map(|(max_age, seconds, changes)| {
         std::thread::spawn(move || measure_preflights(max_age, seconds, changes))
@@ -108,13 +85,10 @@ fn measure_two_runs_concurrently(runs: [(Option<u32>, u32, Value); 2]) -> [Prefl
 }
 
 impl PreflightStats {
-    /// Checks that the file agrees with the server within two percentage points. For the forecast,
-    /// a quarter of the server's value is allowed in addition.
-    fn assert_matches_server_and_forecast(&self) {
-        let [server, file, forecast] = self.per_request;
-        let allowed = 0.02 + 0.25 * server;
+    /// Checks that the file agrees with the server within two percentage points.
+    fn assert_matches_server(&self) {
+        let [server, file] = self.per_request;
         assert!((file - server).abs() < 0.02, "the file says {file}, the server {server}");
-        assert!((forecast - server).abs() < allowed, "the forecast is {forecast}, not {server}");
     }
 }
 
@@ -125,10 +99,10 @@ fn slow_preflights_occur_once_per_connection_and_url() {
         (Some(7_200), 3, json!({ "mix": { "set": 1 } })),
         (Some(7_200), 8, json!({ "mix": { "get": 1 }, "keys": { "space": 100 } })),
     ]);
-    posts.assert_matches_server_and_forecast();
+    posts.assert_matches_server();
     assert_eq!(posts.by_url.len(), 1);
     assert!(posts.by_url.values().all(|n| *n <= 6), "{:?}", posts.by_url);
-    gets.assert_matches_server_and_forecast();
+    gets.assert_matches_server();
     // One preflight per distinct URL. Each connection adds its own parameter to the URL.
     assert!(gets.by_url.values().all(|n| *n == 1), "{:?}", gets.by_url);
     assert!(gets.by_url.len() > 90, "{}", gets.by_url.len());
@@ -136,15 +110,15 @@ fn slow_preflights_occur_once_per_connection_and_url() {
 
 #[test]
 #[ignore = "slow: `cargo xtask prove slow` runs it"]
-fn slow_expired_preflights_are_repeated_as_forecast() {
+fn slow_expired_preflights_are_repeated() {
     // Without `Access-Control-Max-Age`, browsers cache the preflight result for 5 s.
     let [default, short] = measure_two_runs_concurrently([
         (None, 12, json!({ "mix": { "set": 1 } })),
         (Some(3), 9, json!({ "mix": { "set": 1, "get": 1 }, "keys": { "space": 30 } })),
     ]);
-    default.assert_matches_server_and_forecast();
+    default.assert_matches_server();
     assert!(default.by_url.values().all(|n| *n > 6), "{:?}", default.by_url);
-    short.assert_matches_server_and_forecast();
+    short.assert_matches_server();
     assert!(short.per_request[0] > 0.03, "{:?}", short.per_request);
 }
 
