@@ -93,7 +93,9 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
 }
 
 pub fn open_compared_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>> {
-    let (mut runs, mut skipped, mut result_files) = (Vec::new(), Vec::new(), 0);
+    let mut runs = Vec::new();
+    let mut skipped = Vec::new();
+    let mut result_files = 0;
     for group in FileGroup::from_paths(paths)? {
         let path = group.first_path();
         let opened = match group.open(read).and_then(|items| files::expect_runs(path, items)) {

@@ -157,7 +157,8 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
     let folder =
         ResultFolder::create(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
     runner.progress.line_printer()(&describe_sweep(&planned));
-    let (mut finished, mut unfinished_file) = (Vec::new(), None);
+    let mut finished = Vec::new();
+    let mut unfinished_file = None;
     let mut remaining =
         planned.iter().enumerate().take_while(|_| !runner.interrupt.is_interrupted());
     let outcome = remaining.try_for_each(|(index, SweepRun { plan, settings, combination })| {

@@ -73,10 +73,8 @@ impl Pen<'_> {
         let name_end = self.write(STRONG, ColorName::Text, &tile.name, x, top + 32.0)?;
         let title_end =
             self.write(PLAIN, ColorName::Muted, &tile.qualifier, name_end + 6.0, top + 32.0)?;
-        let (before, y) = (
-            tile.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default(),
-            top + 68.0,
-        );
+        let before = tile.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default();
+        let y = top + 68.0;
         let mut end = self.write((400, 20.0), ColorName::Muted, &before, x, y)?;
         end = self.write(HEADLINE, color_of(tile.tone), &tile.value, end, y)?;
         end = self.write(PLAIN, ColorName::Muted, &tile.unit, end + 4.0, y)?;
@@ -130,7 +128,8 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
         (REASON, ColorName::Muted, document.headline.reason.clone()),
         (PLAIN, ColorName::Warn, caveats_line(&document.caveats).unwrap_or_default()),
     ];
-    let (mut lines, mut y) = (Vec::new(), COLUMN_PADDING);
+    let mut lines = Vec::new();
+    let mut y = COLUMN_PADDING;
     for (font, color, text) in paragraphs {
         for line in pen.wrap(font, &text) {
             y += font.1 + 12.0;

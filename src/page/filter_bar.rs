@@ -83,7 +83,8 @@ pub fn select_menu(
     choose: Callback<String>,
 ) -> AnyView {
     let all = Memo::new(move |_| {
-        let (mut all, chosen) = (options.get(), chosen.get());
+        let mut all = options.get();
+        let chosen = chosen.get();
         if all.iter().all(|(value, _)| *value != chosen) {
             all.push((chosen.clone(), chosen));
         }
@@ -203,9 +204,7 @@ fn measure_menu(measure: RwSignal<Measure>, measures: Vec<Measure>) -> AnyView {
         measure
             .set(Measure::ALL.into_iter().find(|m| m.name() == name).unwrap_or(Measure::Cluster));
     });
-    let (options, chosen) = (
-        Vec::from_iter(measures.into_iter().map(option)),
-        Signal::derive(move || measure.get().name().into()),
-    );
+    let options = Vec::from_iter(measures.into_iter().map(option));
+    let chosen = Signal::derive(move || measure.get().name().into());
     select_menu("filter-measure".into(), "Kind of latency", options.into(), chosen, choose)
 }

@@ -136,7 +136,8 @@ pub async fn compare_with_intervals(
 ) -> Result<(RunComparison, Arc<ComparisonIntervals>), String> {
     let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     let mut comparison = build_run_comparison(&views, names, Measure::Cluster);
-    let (mut control, mut all) = (comparison.control.clone(), runs.to_vec());
+    let mut control = comparison.control.clone();
+    let mut all = runs.to_vec();
     if control.is_none()
         && let Some(run) = library.find_run_with_same_settings(runs).await
     {

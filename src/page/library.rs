@@ -34,7 +34,8 @@ pub fn LibraryView() -> impl IntoView {
     let search = Memo::new(move |_| route.library_search_text());
     // A search lists single runs, because a group's result is that of all its runs.
     let entries = Memo::new(move |_| {
-        let (groups, cards) = (list.groups.read(), library.cards.read());
+        let groups = list.groups.read();
+        let cards = library.cards.read();
         let query = LibraryQuery::parse(&search.read());
         let matches =
             |card: &&LibraryCard| query.matches_in_folder(card, &folder_path(&groups, &card.id));

@@ -176,7 +176,9 @@ pub fn render_live_frame(
         let [previous, live] = &*last_two.read();
         let total_s =
             engine.plan.read().as_ref().map_or(0.0, |plan| plan.load.total_duration().as_secs());
-        let (seconds, style, findings) = (engine.history.read(), style.get(), findings.read());
+        let seconds = engine.history.read();
+        let style = style.get();
+        let findings = findings.read();
         live_document(
             LiveInput {
                 live,

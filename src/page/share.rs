@@ -100,8 +100,9 @@ pub fn ShareButton(
     let contents = link
         .as_ref()
         .map(|link| describe_link_contents(&Vec::from_iter(link.runs.iter().map(|run| &run.view))));
-    let (has_link, dialog, linked) =
-        (link.is_some(), NodeRef::<leptos::html::Dialog>::new(), StoredValue::new(link));
+    let has_link = link.is_some();
+    let dialog = NodeRef::<leptos::html::Dialog>::new();
+    let linked = StoredValue::new(link);
     let is_summary = RwSignal::new(false);
     let link = RwSignal::new(None::<Result<String, String>>);
     // The link of an earlier filter may take longer than the current one.

@@ -59,7 +59,8 @@ pub fn TrendView() -> impl IntoView {
 
 #[component]
 fn TrendFrame(trend: Memo<RunTrend>, query: Memo<TrendQuery>) -> impl IntoView {
-    let (route, filters) = (expect_context::<CurrentRoute>(), ResultFilters::synced_with_url());
+    let route = expect_context::<CurrentRoute>();
+    let filters = ResultFilters::synced_with_url();
     let source = Callback::new(move |tabs| {
         let percentile =
             Some(filters.percentile.get()).filter(|chosen| MAIN_PERCENTILES.contains(chosen));

@@ -237,7 +237,8 @@ fn resolve_native(
 fn find_hint(arg: &str) -> Option<(&str, &'static str)> {
     let hint_of =
         |flag: &str| HINTS.iter().find(|(flags, _)| flags.contains(&flag)).map(|(_, hint)| *hint);
-    let (long, short) = (arg.split('=').next()?, arg.get(..2)?);
+    let long = arg.split('=').next()?;
+    let short = arg.get(..2)?;
     let of_long =
         hint_of(long).or_else(|| hint_of(&format!("-{long}")).filter(|_| long.starts_with('-')));
     of_long.map(|hint| (long, hint)).or_else(|| Some((short, hint_of(short)?)))

@@ -33,7 +33,8 @@ pub fn run_json_fields(run: &RunView, file: Option<&Path>) -> Value {
         None => fwit_view_model::run::verdict::run_verdict(run).headline,
     };
     let problem = fwit_view_model::run::checks::describe_worst_problem(run.file.checks.iter());
-    let (total, events) = (&run.total, &run.file.subscribers);
+    let total = &run.total;
+    let events = &run.file.subscribers;
     let events = (!events.list.is_empty())
         .then(|| json!({ "delivered": events.total_delivered(), "lost": events.total_lost() }));
     json!({

@@ -25,7 +25,9 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 /// # Errors
 /// When a file can't be opened. All others have been printed.
 pub fn run_show(flags: &ShowFlags) -> Result<()> {
-    let (mut last_error, mut skipped, mut has_items) = (None, Vec::new(), false);
+    let mut last_error = None;
+    let mut skipped = Vec::new();
+    let mut has_items = false;
     for group in FileGroup::from_paths(&flags.files)? {
         let items = match group.open(&flags.read) {
             Ok(items) => items,

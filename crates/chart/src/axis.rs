@@ -165,7 +165,8 @@ pub fn layout_xy_axes(
         ));
     }
     if y.kind == ScaleKind::Log {
-        let (at, text) = (PixelPoint::new(0.0, 0.0), "log scale".into());
+        let at = PixelPoint::new(0.0, 0.0);
+        let text = "log scale".into();
         items.push(text_item(at, text, TextAnchor::Start, TextBaseline::Top, ColorName::Muted));
     }
     draw_x_axis(&frame, x, size, measure, &mut items);
@@ -180,7 +181,8 @@ fn draw_x_axis(
     measure: MeasureText<'_>,
     items: &mut Vec<SceneItem>,
 ) -> Vec<f64> {
-    let (plot, bottom) = (frame.plot, frame.plot.bottom());
+    let plot = frame.plot;
+    let bottom = frame.plot.bottom();
     let orientation = AxisOrientation::Horizontal([0.0, size.width]);
     let mut ticks =
         ticks::fit_given_ticks(&frame.x, axis.quantity, orientation, &axis.ticks, measure)

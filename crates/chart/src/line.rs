@@ -301,7 +301,8 @@ impl LineChart {
 
     /// Adds the line or band to `behind_data`, and returns its label.
     fn draw_level(&self, frame: &PlotFrame, behind_data: &mut Vec<SceneItem>) -> Option<SceneItem> {
-        let (Level { value, label, is_band }, plot) = (self.level.as_ref()?, frame.plot);
+        let Level { value, label, is_band } = self.level.as_ref()?;
+        let plot = frame.plot;
         let y = frame.y.to_px(*value).clamp(plot.y, plot.bottom());
         let label_y = if *is_band {
             let rects = vec![Rect::from_corners(plot.x, y, plot.right(), plot.bottom())];
@@ -592,7 +593,8 @@ impl Chart for LineChart {
                     Stroke { width, ..Stroke::hairline(color) }.with_dash(self.dash_pattern(i));
                 data.push(SceneItem::Path { points, stroke });
             }
-            let (shape, fill) = (self.marker_shape(i), Fill::solid(color));
+            let shape = self.marker_shape(i);
+            let fill = Fill::solid(color);
             data.push(SceneItem::Markers {
                 points: marked,
                 shape,

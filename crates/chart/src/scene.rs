@@ -286,7 +286,8 @@ pub struct TextLabel {
 
 impl TextLabel {
     pub fn bounds(&self, measure: MeasureText<'_>) -> Rect {
-        let (width, height) = (measure(&self.text, self.size), self.size.font_size_px());
+        let width = measure(&self.text, self.size);
+        let height = self.size.font_size_px();
         let left = match self.anchor {
             TextAnchor::Start => 0.0,
             TextAnchor::Middle => width / 2.0,

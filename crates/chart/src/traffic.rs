@@ -120,7 +120,8 @@ impl Drawing<'_> {
         let room =
             if anchor == TextAnchor::Start { self.scene.width - x } else { self.scene.width };
         let text = truncate_to_width(text, size, room, self.measure);
-        let (position, baseline) = (PixelPoint::new(x, y), TextBaseline::Middle);
+        let position = PixelPoint::new(x, y);
+        let baseline = TextBaseline::Middle;
         self.scene.items.push(SceneItem::Text(TextLabel {
             position,
             text,
@@ -150,8 +151,9 @@ impl Drawing<'_> {
             let column = (index % DOTS_PER_ROW) as f64;
             PixelPoint::new(self.left - 12.0 - DOT_PITCH_PX * column, y + DOT_PITCH_PX * row)
         };
-        let (points, shape, fill) =
-            ((0..dots).map(dot).collect(), MarkerShape::Circle, Fill::solid(color));
+        let points = (0..dots).map(dot).collect();
+        let shape = MarkerShape::Circle;
+        let fill = Fill::solid(color);
         self.scene.items.push(SceneItem::Markers {
             points,
             shape,
@@ -168,7 +170,8 @@ impl Drawing<'_> {
         let name = truncate_to_width(name, TextSize::Strong, self.fork - self.left, self.measure);
         let width = (self.measure)(&name, TextSize::Strong) + 12.0;
         let rects = vec![Rect::new(self.fork - width / 2.0, y - 10.0, width, 20.0)];
-        let (points, shape) = (vec![PixelPoint::new(self.fork, y)], MarkerShape::Circle);
+        let points = vec![PixelPoint::new(self.fork, y)];
+        let shape = MarkerShape::Circle;
         let circle = |(color, hollow)| SceneItem::Markers {
             points: points.clone(),
             shape,
@@ -269,7 +272,8 @@ impl Chart for TrafficChart {
         // Bands leave and arrive in the order of the nodes, so that they cross as little as possible.
         let mut arrivals = last_tops.clone();
         for (row, node) in self.nodes.iter().enumerate() {
-            let (mut departure, width) = (first_tops[row], px(node.first_rate));
+            let mut departure = first_tops[row];
+            let width = px(node.first_rate);
             drawing.add_band(
                 PixelPoint::new(left, departure),
                 PixelPoint::new(fork, departure),

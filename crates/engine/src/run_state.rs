@@ -356,7 +356,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             ConcurrencyLimits::BROWSER => 1,
             limits => limits.per_address,
         };
-        let (recorder, topology) = (self.recorder.borrow(), self.topology.borrow());
+        let recorder = self.recorder.borrow();
+        let topology = self.topology.borrow();
         let nodes = recorder.node_tallies().iter().zip(&topology.nodes);
         let multiplexed = nodes.filter(|(node, _)| {
             matches!(node.http_version, HttpVersion::Http2 | HttpVersion::Http3)

@@ -174,7 +174,8 @@ impl HttpConnection {
         if is_http2 {
             return Ok(HttpConnection::Http2(Http2Connection::handshake(socket).await?));
         }
-        let (socket, failed) = (TokioIo::new(socket), |error| to_transport_error(&error));
+        let socket = TokioIo::new(socket);
+        let failed = |error| to_transport_error(&error);
         let mut settings = http1::Builder::new();
         settings.max_buf_size(MAX_HTTP1_BUFFER_BYTES);
         // One `send` of a copied buffer costs less than `writev` for requests of ordinary size.

@@ -365,7 +365,8 @@ impl ThreadHttpClient {
         &self,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<UnreadResponse, TransportError> {
-        let (origin, clock) = (outgoing.origin, &self.settings.clock);
+        let origin = outgoing.origin;
+        let clock = &self.settings.clock;
         let explain = |error| self.add_certificate_advice(origin, error);
         let (mut resends, mut first_sent_at, mut ticket) = (0, None, None);
         loop {

@@ -175,7 +175,8 @@ impl Target {
     }
 
     fn apply_addresses(&mut self, text: &str) -> Result<AppliedText, String> {
-        let (entries, addresses) = (parse_addresses(text), normalized_addresses(text));
+        let entries = parse_addresses(text);
+        let addresses = normalized_addresses(text);
         if entries.is_empty() && !text.trim().is_empty() {
             return Err("This is neither a URL nor a curl command.".into());
         }
@@ -203,7 +204,8 @@ impl Target {
         entries: &[AddressListEntry],
         text: &str,
     ) -> Result<AppliedText, String> {
-        let (mut nodes, mut urls) = (Vec::<AddressListEntry>::new(), Vec::new());
+        let mut nodes = Vec::<AddressListEntry>::new();
+        let mut urls = Vec::new();
         for AddressListEntry { name, address } in entries {
             let url =
                 TypedUrl::parse(address).ok_or("Only http:// and https:// URLs can be tested.")?;

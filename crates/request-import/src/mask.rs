@@ -34,7 +34,8 @@ impl ImportedProtocol {
             ranges.extend(found.filter(|range| !range.is_empty()).filter(is_value));
         }
         ranges.sort_by_key(|range| range.start);
-        let (mut masked, mut copied) = (String::new(), 0);
+        let mut masked = String::new();
+        let mut copied = 0;
         for range in ranges {
             if let Some(before) = text.get(copied..range.start) {
                 masked.extend([before, SECRET_MASK]);

@@ -126,7 +126,8 @@ fn replace_markers_by_names(
     variables: &[ResponseVariable],
 ) -> Vec<String> {
     let start = format!("${{{RESPONSE_VARIABLE_PREFIX}");
-    let (mut json, mut names) = (fwit_plan::json::to_compact_string(request), Vec::new());
+    let mut json = fwit_plan::json::to_compact_string(request);
+    let mut names = Vec::new();
     while let Some((before, rest)) = json.split_once(&start) {
         let (inside, after) = rest.split_once('}').unwrap_or((rest, ""));
         let id = inside.split(RESPONSE_VARIABLE_PREFIX).next().unwrap_or_default();

@@ -61,7 +61,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// What was sent, and what a fixed rate scheduled in vain.
     pub(crate) fn traffic_counts(&self, now: Micros) -> TrafficCounts {
         let shared = &self.run.shared;
-        let (mut traffic, recorder) = (shared.traffic_counts(), shared.recorder.borrow());
+        let mut traffic = shared.traffic_counts();
+        let recorder = shared.recorder.borrow();
         traffic.scheduled = self.run.due.get();
         let never_issued = traffic.scheduled.saturating_sub(recorder.issued_count());
         let without_resources = traffic.unsent.min(traffic.scheduled);

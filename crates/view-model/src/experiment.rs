@@ -155,7 +155,8 @@ pub fn pairs_chart(
     value_of: &dyn Fn(&PeriodView) -> Option<f64>,
 ) -> Result<OptionalChart, ChartError> {
     let point = |period: &PeriodView| {
-        let (x, label) = (f64::from(period.pair + 1), format!("pair {}", period.pair + 1));
+        let x = f64::from(period.pair + 1);
+        let label = format!("pair {}", period.pair + 1);
         CurvePoint { x, y: value_of(period).unwrap_or(f64::NAN), range: None, label }
     };
     let curves = Vec::from_iter((0..).zip(variant_styles(view)).map(|(variant, style)| {

@@ -54,7 +54,8 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
         Some(n) if n >= 1.0 && n.fract() == 0.0 && n < 1e6 => extend(n as u32),
         _ => notices.show_error("Pairs to add: give a whole number, 1 or more.".to_string()),
     };
-    let (is_extendable, has_no_pairs) = (view.extendable, view.pairs_used == 0);
+    let is_extendable = view.extendable;
+    let has_no_pairs = view.pairs_used == 0;
     if !is_inconclusive && !was_interrupted && !is_extendable {
         return None;
     }

@@ -47,8 +47,9 @@ pub fn ExperimentResultView(id: String) -> impl IntoView {
 
 #[component]
 fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
-    let (filters, stored, id) =
-        (ResultFilters::synced_with_url(), opened.clone(), opened.view.id.clone());
+    let filters = ResultFilters::synced_with_url();
+    let stored = opened.clone();
+    let id = opened.view.id.clone();
     let source = Callback::new(move |tabs| {
         experiment_document(&stored.view, filters.percentile.get(), tabs)
     });

@@ -60,7 +60,8 @@ pub fn ExperimentSetupView() -> impl IntoView {
 #[component]
 pub fn RepeatToConfirmButton(experiment: Callback<(), Option<ExperimentFile>>) -> impl IntoView {
     let actions = expect_context::<PageActions>();
-    let (dialog, is_open) = (NodeRef::<leptos::html::Dialog>::new(), RwSignal::new(false));
+    let dialog = NodeRef::<leptos::html::Dialog>::new();
+    let is_open = RwSignal::new(false);
     let open = move |_| {
         let Some(file) = experiment.run(()) else { return };
         actions.set_up_experiment(&file);

@@ -87,7 +87,8 @@ pub(super) fn GroupRows(
     let is_needed =
         Memo::new(move |_| headline.read().is_none() && !engine.status.read().is_busy());
     Effect::new(move |_| {
-        let (fingerprint, compared) = (fingerprint(&cards.read()), compared());
+        let fingerprint = fingerprint(&cards.read());
+        let compared = compared();
         if !is_needed.get() || compared.len() < 2 {
             return;
         }

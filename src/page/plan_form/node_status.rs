@@ -35,8 +35,9 @@ pub fn probe_nodes(
     plan.chaos.clear();
     let is_native = engine.runs_natively(&plan);
     for node in std::mem::take(&mut plan.cluster.nodes) {
-        let (url, with_key, protocol) =
-            (node.url.clone(), api_key.is_some(), draft.protocol.clone());
+        let url = node.url.clone();
+        let with_key = api_key.is_some();
+        let protocol = draft.protocol.clone();
         if !should_probe(form.node_statuses.read_untracked().probe_state(&protocol, &url)) {
             continue;
         }

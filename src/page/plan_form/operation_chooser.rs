@@ -13,7 +13,8 @@ pub fn OperationChooser(form: PlanFormState) -> impl IntoView {
     let choices = form.target.operations;
     let filter = RwSignal::new(String::new());
     let matching = Memo::new(move |_| {
-        let (words, all) = (filter.read().to_lowercase(), choices.read());
+        let words = filter.read().to_lowercase();
+        let all = choices.read();
         let matches = |choice: &OperationChoice| {
             let text = format!("{} {}", choice.label, choice.id).to_lowercase();
             words.split_whitespace().all(|word| text.contains(word))

@@ -39,7 +39,8 @@ pub fn MoreSettings(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
 /// The fields of a section that are not on the first screen, followed by its switches.
 fn render_section_fields(form: PlanFormState, section: &'static str) -> impl IntoView {
     let fields = Memo::new(move |_| {
-        let (draft, load) = (form.draft.read(), form.load.read());
+        let draft = form.draft.read();
+        let load = form.load.read();
         Vec::from_iter(
             fields_in_section(section, draft.load_model())
                 .filter(|field| !load.shows_first(&draft, field)),

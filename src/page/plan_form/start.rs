@@ -72,7 +72,8 @@ impl RunStarter {
     }
 
     pub(super) fn submit(self) {
-        let (form, actions) = (self.actions.plan_form, self.actions);
+        let form = self.actions.plan_form;
+        let actions = self.actions;
         if form.target.status.get_untracked() == BoxStatus::Reading {
             return self.waits_for_box.set_value(true);
         }
@@ -104,7 +105,8 @@ impl RunStarter {
     }
 
     fn start_without(self, nodes: &[String]) {
-        let (form, actions) = (self.actions.plan_form, self.actions);
+        let form = self.actions.plan_form;
+        let actions = self.actions;
         if !nodes.is_empty() {
             form.remove_nodes_by_name(nodes);
         }

@@ -83,7 +83,8 @@ pub fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
 
 #[component]
 fn TextBox(form: PlanFormState) -> impl IntoView {
-    let (target, id) = (form.target, control_id(BOX_FIELD));
+    let target = form.target;
+    let id = control_id(BOX_FIELD);
     let problems = Memo::new(move |_| match target.status.get() {
         _ if target.is_typing.get() => Vec::new(),
         BoxStatus::Failed(error) => vec![error],

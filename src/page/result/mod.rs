@@ -97,7 +97,8 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
             }
         });
     let source = Callback::new(move |tabs| {
-        let (part, viewer) = (filters.selection_metrics.get(), viewer.get());
+        let part = filters.selection_metrics.get();
+        let viewer = viewer.get();
         let measure = Some(filters.measure.get());
         let run_filters = RunFilters {
             measure,

@@ -168,7 +168,8 @@ impl PlanFormState {
 
     /// Fills the form with a plan, without adding extra addresses to it.
     pub fn fill_from_plan(self, plan: &Plan) {
-        let (before, draft) = (self.draft.get_untracked(), PlanDraft::from_plan(plan));
+        let before = self.draft.get_untracked();
+        let draft = PlanDraft::from_plan(plan);
         let fits_box = (&before.nodes, &before.protocol, &before.custom)
             == (&draft.nodes, &draft.protocol, &draft.custom)
             && self.target.status.get_untracked() == super::BoxStatus::Applied;

@@ -134,7 +134,8 @@ impl PlanFormState {
 
     /// Shows the draft's nodes in the box. Its protocol counts as chosen for them.
     pub fn show_nodes_in_box(self) {
-        let (draft, target) = (self.draft.read_untracked(), self.target);
+        let draft = self.draft.read_untracked();
+        let target = self.target;
         let text = format_node_list(&draft.nodes);
         target.source.set_value(Source::default());
         target.status.set(BoxStatus::Applied);
@@ -178,7 +179,8 @@ impl PlanFormState {
 
     /// `only` has the chosen operations of an OpenAPI document.
     pub fn apply_text(self, only: Vec<String>) {
-        let (source, before) = (self.target.source.get_value(), self.current_target());
+        let source = self.target.source.get_value();
+        let before = self.current_target();
         let request = ApplyText {
             target_json: json::to_compact_string(&before),
             text: source.text.to_string(),

@@ -109,7 +109,8 @@ fn describe_outliers(paired: &PairedValues, names: [&str; 2]) -> Option<String> 
     let mut variants = paired.values.iter().zip(names).filter(|_| paired.scale().is_none());
     variants.find_map(|(values, name)| {
         let badness: Vec<_> = values.iter().map(|v| sign * libm::log(*v)).enumerate().collect();
-        let (count, all) = (median_and_outliers(&badness).1.len(), values.len());
+        let count = median_and_outliers(&badness).1.len();
+        let all = values.len();
         let number = &paired.metric.name;
         (count > 0).then(|| {
             format!(

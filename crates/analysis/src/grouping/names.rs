@@ -137,7 +137,8 @@ pub(super) enum Boundary {
 pub(super) fn boundary_at(text: &str, at: usize) -> Option<Boundary> {
     let (head, tail) = text.split_at_checked(at)?;
     let mut earlier = head.chars().rev();
-    let (before, after) = (earlier.next()?, tail.chars().next()?);
+    let before = earlier.next()?;
+    let after = tail.chars().next()?;
     let is_in_number = before == '.'
         && after.is_ascii_digit()
         && earlier.next().is_some_and(|c| c.is_ascii_digit());
@@ -222,7 +223,8 @@ pub(super) fn remove_repeat_numbers(names: &mut [String], context: &[usize], nee
         numbers.entry(("", context)).and_modify(|set| set.extend(set.contains(&2).then_some(1)));
     }
     let last_if_consecutive = |set: &BTreeSet<u32>| {
-        let (first, last) = (*set.first()?, *set.last()?);
+        let first = *set.first()?;
+        let last = *set.last()?;
         (first <= 1 && last > first && (last - first) as usize == set.len() - 1).then_some(last)
     };
     let Some(last) = numbers.values().filter_map(last_if_consecutive).max() else { return };

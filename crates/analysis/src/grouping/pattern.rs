@@ -138,7 +138,9 @@ impl PathPattern {
         let (path, ends) = [short, path]
             .into_iter()
             .find_map(|path| Some((path, self.find_ends(path, 0, 0, &mut BTreeSet::new())?)))?;
-        let (mut values, mut unnamed, mut start) = (Vec::new(), Vec::new(), 0);
+        let mut values = Vec::new();
+        let mut unnamed = Vec::new();
+        let mut start = 0;
         for (piece, end) in self.pieces.iter().zip(ends.into_iter().rev()) {
             match piece {
                 Piece::Text(_) => {}

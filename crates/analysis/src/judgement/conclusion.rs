@@ -29,7 +29,8 @@ pub enum Conclusion<'a> {
 
 impl JudgedMetric {
     fn weight(&self) -> f64 {
-        let (estimate, metric) = (&self.estimate, &self.estimate.metric);
+        let estimate = &self.estimate;
+        let metric = &self.estimate.metric;
         let is_broad = metric.operation().is_none();
         if metric.counts_failures() {
             let [before, after] = estimate.values;
@@ -188,7 +189,8 @@ impl Ranking {
 
 /// Whether another variant's gain in the same metric may be as large.
 fn is_rival(lead: &JudgedMetric, other: &JudgedMetric) -> bool {
-    let (a, b) = (&lead.estimate, &other.estimate);
+    let a = &lead.estimate;
+    let b = &other.estimate;
     if a.metric != b.metric || !other.verdict.is_comparable() || !b.looks_better() {
         return false;
     }

@@ -97,7 +97,8 @@ fn find_level_changes(
 pub fn judge_steps(runs: &[&RunFigures]) -> Vec<JudgedStep> {
     let mut found = BTreeMap::<usize, (usize, Evidence)>::new();
     let mut add = |LevelChange { levels, values }, metric: Option<Metric>| {
-        let (run_before, run_after) = (levels[0][levels[0].len() - 1], levels[1][0]);
+        let run_before = levels[0][levels[0].len() - 1];
+        let run_after = levels[1][0];
         let (_, evidence) = found.entry(run_after).or_insert_with(|| {
             let [a, b] = levels
                 .map(|level| Vec::from_iter(level.iter().map(|run| runs[*run].responses.clone())));

@@ -370,7 +370,8 @@ fn is_beyond_each_operation(ratio: f64, groups: [&[&RunView]; 2], measure: Measu
 
 /// The two shares, and their difference in standard errors.
 fn compare_shares(counts: [u64; 2], totals: [u64; 2]) -> ([f64; 2], f64) {
-    let ([a, b], [m, n]) = (counts.map(|count| count as f64), totals.map(|total| total as f64));
+    let [a, b] = counts.map(|count| count as f64);
+    let [m, n] = totals.map(|total| total as f64);
     let pooled = (a + b) / (m + n);
     ([a / m, b / n], (b / n - a / m).abs() / (pooled * (1.0 - pooled) * (1.0 / m + 1.0 / n)).sqrt())
 }

@@ -115,7 +115,8 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         }
         _ => None,
     };
-    let (is_unknown, caveat) = (missing.is_some(), missing.unwrap_or(&redirect_caveat));
+    let is_unknown = missing.is_some();
+    let caveat = missing.unwrap_or(&redirect_caveat);
     let without_value = match threshold.metric.is_event_metric() {
         true => "no result yet, or no event was published while a subscriber listened",
         false if threshold.metric == ThresholdMetric::Outage => "no write was attempted",
@@ -171,8 +172,8 @@ fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<(f64, &'st
     let shown = Percentile::ALL
         .into_iter()
         .filter_map(|lower| summary.percentile_us_if_enough_samples(lower));
-    let (low, high) =
-        (shown.max().unwrap_or(summary.at_us[Percentile::P50]) as f64, summary.max_us as f64);
+    let low = shown.max().unwrap_or(summary.at_us[Percentile::P50]) as f64;
+    let high = summary.max_us as f64;
     if low > threshold.limit {
         return Some((low, "at least "));
     }

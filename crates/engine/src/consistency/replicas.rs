@@ -38,8 +38,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if pending.is_empty() {
             return;
         }
-        let (result, mut nodes) =
-            (result.get_or_insert_default(), self.find_reachable_nodes().await);
+        let result = result.get_or_insert_default();
+        let mut nodes = self.find_reachable_nodes().await;
         result.unreachable.extend(
             (0..self.plan.cluster.nodes.len() as u16)
                 .filter(|node| !nodes.contains(node))

@@ -181,7 +181,8 @@ impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
 
     fn record_redirect(&mut self, timing: TimingAvailability) {
         let Some(node) = self.current_node.take() else { return };
-        let (mut recorder, now) = (self.shared.recorder.borrow_mut(), self.shared.clock.now());
+        let mut recorder = self.shared.recorder.borrow_mut();
+        let now = self.shared.clock.now();
         recorder.record_hop_end(node, now);
         let overhead = self.hop_overhead.get_or_insert_default();
         recorder.time_earlier_hop((self.sample.sent, now), timing, overhead);

@@ -181,7 +181,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         mut hop: Hop,
         observer: &mut impl HopObserver,
     ) -> Option<Exchange> {
-        let (issued, first_node, operation) = (hop.sent, hop.node, request.operation);
+        let issued = hop.sent;
+        let first_node = hop.node;
+        let operation = request.operation;
         let mut deadline = issued + self.plan.load.timeout;
         let wants_text =
             |status| request.needs_text || self.protocol.needs_body_text(operation, status);

@@ -121,8 +121,8 @@ impl Plan {
 
     /// `GET http://host/health`, without the secrets in its query.
     pub fn name_from_urls(&self) -> String {
-        let (nodes, operations) =
-            (&self.cluster.nodes, &self.cluster.protocol.source_file().operations);
+        let nodes = &self.cluster.nodes;
+        let operations = &self.cluster.protocol.source_file().operations;
         let label = operations.first().map(|spec| spec.request.label()).unwrap_or_default();
         let origin = nodes.first().map(|node| node.url.to_string()).unwrap_or_default();
         let first: String =

@@ -115,7 +115,8 @@ impl Setting {
     }
 
     fn apply_to(&self, plan: &mut Value) -> Result<(), String> {
-        let (path, value) = (&*saved_path(&self.name), self.parse_value()?);
+        let path = &*saved_path(&self.name);
+        let value = self.parse_value()?;
         if !path.contains('.') && plan.get(path).is_none() && find_plan_field(path).is_none() {
             return Err(format!(
                 "a plan has no such field. Use a path such as keys.space, or one of: {}",

@@ -153,7 +153,8 @@ pub fn redact_setting(path: &str, text: &str) -> String {
     }
     let json = crate::json::parse_json::<Value>(text.as_bytes()).ok();
     let json = json.filter(|json| json.is_object() || json.is_array() || json.is_string());
-    let (is_json, mut redactor) = (json.is_some(), Redactor::default());
+    let is_json = json.is_some();
+    let mut redactor = Redactor::default();
     let mut value = json.unwrap_or_else(|| text.into());
     redactor.visit_change(path, &mut value);
     match value {

@@ -183,7 +183,8 @@ impl<'a> SchemaSampleGenerator<'a> {
             }
             _ => {
                 let fields = schema.get("properties").and_then(Value::as_object);
-                let (mut object, field_count) = (Map::new(), fields.map_or(0, Map::len));
+                let mut object = Map::new();
+                let field_count = fields.map_or(0, Map::len);
                 for (name, field) in fields.into_iter().flatten() {
                     let read_only = [field, resolve_ref(self.json, field)]
                         .iter()

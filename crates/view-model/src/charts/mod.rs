@@ -177,7 +177,8 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
 
 /// The distribution of latencies, with its modes.
 pub fn latency_histogram(run: &RunView) -> Result<OptionalChart, ChartError> {
-    let (title, color) = ("Latency distribution", RunStyle::for_run(run).color());
+    let title = "Latency distribution";
+    let color = RunStyle::for_run(run).color();
     let Some(h) = run.histograms.iter().find(|h| h.op.is_none()) else { return Ok(None) };
     if h.counts.iter().all(|c| *c == 0) {
         return Ok(None);

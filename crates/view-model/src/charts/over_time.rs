@@ -394,7 +394,8 @@ impl<'a> TimeCharts<'a> {
     fn annotations(&self) -> TimeAnnotations {
         let mut highlights = Vec::new();
         for (index, run) in self.runs.iter().enumerate() {
-            let (origin_s, is_alone) = (f64::from(run.origin_s), self.runs.len() == 1);
+            let origin_s = f64::from(run.origin_s);
+            let is_alone = self.runs.len() == 1;
             let is_shown = |range: &HighlightedRange| match range.kind {
                 _ if range.to - origin_s <= f64::from(self.from_s) => false,
                 HighlightKind::Excluded => index == 0,

@@ -191,7 +191,8 @@ fn add_differences_of_setup(caveats: &mut Caveats, input: HeadlineInput) {
         "A redirected request counts at the node that it was sent to first.",
     );
     let lengths = || runs.iter().map(|run| run.file.window.measured_s);
-    let (shortest, longest) = (lengths().fold(f64::MAX, f64::min), lengths().fold(0.0, f64::max));
+    let shortest = lengths().fold(f64::MAX, f64::min);
+    let longest = lengths().fold(0.0, f64::max);
     let is_by_count =
         runs.iter().all(|run| run.file.plan.load.requests > 0 || run.file.capacity.is_some());
     add_if(

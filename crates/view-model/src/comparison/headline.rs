@@ -63,7 +63,8 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
     let groups = ranked_groups(input);
     let judgements = Vec::from_iter(groups.iter().map(|group| table.judgements_of(*group)));
     if groups.is_empty() {
-        let (headline, row) = (curve_headline(table), peak_row(table));
+        let headline = curve_headline(table);
+        let row = peak_row(table);
         return ComparisonAnswer {
             headline,
             findings: Vec::new(),
@@ -171,7 +172,8 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
         Headline::new(describe_variant(names[1], &first.estimate, qualifier) + &place);
     if let Some(second) = second.filter(|second| second.verdict.outcome() != Outcome::Undecided) {
         let (qualifier, place) = qualifier_and_place(second);
-        let (estimate, metric) = (&second.estimate, &second.estimate.metric);
+        let estimate = &second.estimate;
+        let metric = &second.estimate.metric;
         headline.reason = format!(
             "Also: {}{place}{}",
             estimate.describe(qualifier),

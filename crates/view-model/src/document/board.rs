@@ -60,7 +60,9 @@ pub struct MetricTile {
 
 impl MetricTile {
     pub fn new(name: &str, qualifier: &str, value: String, unit: &str) -> MetricTile {
-        let (name, qualifier, unit) = (name.into(), qualifier.into(), unit.into());
+        let name = name.into();
+        let qualifier = qualifier.into();
+        let unit = unit.into();
         MetricTile { name, qualifier, value, unit, ..MetricTile::default() }
     }
 

@@ -126,10 +126,8 @@ fn live_headline(input: LiveInput) -> String {
 
 /// Medians and the rate are those of the last second, which has too few requests for a p99.
 fn live_board(input: LiveInput) -> Vec<BoardColumn> {
-    let (total, now) = (
-        &input.live.view.total,
-        input.seconds.last().filter(|_| input.live.phase != LiveRunPhase::Draining),
-    );
+    let total = &input.live.view.total;
+    let now = input.seconds.last().filter(|_| input.live.phase != LiveRunPhase::Draining);
     let median_tile = |name, us: Option<u32>| {
         MetricTile::new(name, "p50", us.map_or("–".into(), |us| format_ms(us.into())), "ms")
     };
@@ -189,7 +187,8 @@ fn node_sections(LiveInput { live, previous, style, .. }: LiveInput) -> Vec<Sect
 }
 
 fn detail_sections(LiveInput { live, seconds, .. }: LiveInput) -> Vec<Section> {
-    let (run, marks) = (&live.view, TimelineMarks::from_run(&live.view));
+    let run = &live.view;
+    let marks = TimelineMarks::from_run(&live.view);
     let list = [charts::concurrency_chart, request_errors::errors_by_kind_chart];
     let charts = charts_block(
         TAB_CHART_HEIGHT,

@@ -132,7 +132,8 @@ fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> O
 
 /// `Status codes: 200 × 9,120, 302 → /login → 200 × 30. Retries: 2.`
 pub(super) fn describe_status_counts(run: &RunView) -> Option<String> {
-    let (mut direct, traffic) = (run.file.statuses.clone(), &run.file.traffic);
+    let mut direct = run.file.statuses.clone();
+    let traffic = &run.file.traffic;
     for chain in &traffic.redirect_chains {
         direct
             .entry(chain.last_status)

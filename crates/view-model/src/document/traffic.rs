@@ -195,7 +195,8 @@ pub(super) fn served_section(
 
 /// `None` unless all runs have the same nodes.
 fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
-    let (first, nodes) = (runs.first()?, &runs.first()?.file.nodes);
+    let first = runs.first()?;
+    let nodes = &runs.first()?.file.nodes;
     let mut rows = Vec::from_iter(nodes.iter().enumerate().map(|(index, node)| {
         let has_one_role = runs
             .iter()
@@ -215,8 +216,8 @@ fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
             let counts = first_and_served(run).filter(|_| has_same_nodes)?;
             served.iter_mut().zip(counts).for_each(|(sum, [_, count])| *sum += count);
         }
-        let (style, total) =
-            (group[0].1, Some(served.iter().sum::<f64>()).filter(|total| *total > 0.0)?);
+        let style = group[0].1;
+        let total = Some(served.iter().sum::<f64>()).filter(|total| *total > 0.0)?;
         for (row, count) in rows.iter_mut().zip(served) {
             let series = if runs.len() > 1 { style.name.clone() } else { String::new() };
             let text = format!("{:.0}\u{202f}%", 100.0 * count / total);

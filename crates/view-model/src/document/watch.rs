@@ -19,7 +19,8 @@ pub fn watch_document(
     is_over: bool,
     built: BuiltTabs,
 ) -> Document {
-    let (now, sum) = (&watched.now, &watched.now.sum);
+    let now = &watched.now;
+    let sum = &watched.now.sum;
     let style = RunStyle { name: watched.name.clone(), ..RunStyle::default_for_index(0) };
     let [_, rate, _, p50, p99, _] = progress_cells(sum);
     let latency = vec![

@@ -51,7 +51,8 @@ pub(crate) fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
         ThroughputRecovery::Never => Some("throughput did not recover by the end".into()),
     };
     let mut effects = writes.into_iter().chain(throughput);
-    let (fault, time) = (&worst.description, format_elapsed(worst.at_s));
+    let fault = &worst.description;
+    let time = format_elapsed(worst.at_s);
     let mut sentences = vec![format!("After “{fault}” at {time}, {}.", effects.next()?)];
     sentences.extend(effects.map(|effect| fwit_quantities::units::capitalize(&effect) + "."));
     sentences.extend(

@@ -154,7 +154,8 @@ impl ResourceTimingState {
     ) -> Option<NetworkTiming> {
         let request = entry.request_start();
         if request <= 0.0 {
-            let (start, end) = (entry.start_time(), entry.response_end());
+            let start = entry.start_time();
+            let end = entry.response_end();
             return (end > start).then(|| NetworkTiming {
                 request_start: Micros::from_millis(start),
                 response_end: Micros::from_millis(end),

@@ -135,7 +135,8 @@ pub fn sweep_charts_block(table: &GroupTable) -> Block {
 
 /// Each further dimension has its own charts, and so have groups beyond the number of colours.
 pub(super) fn chart_pages<'a>(figures: &'a Figures) -> Vec<ChartedGroups<'a>> {
-    let (rows, group_count) = (&figures.table.grouping.rows, figures.styles.len());
+    let rows = &figures.table.grouping.rows;
+    let group_count = figures.styles.len();
     let mut pages = Vec::new();
     for facet in Vec::from_iter(0..rows.len()).chunk_by(|a, b| rows[*a].facet == rows[*b].facet) {
         for first in (1..group_count.max(2)).step_by(MAX_COMPARED_RUNS - 1) {
@@ -161,8 +162,9 @@ fn focused_groups<'a>(Compared { figures, answer, .. }: &'a Compared) -> Charted
 /// The baseline and the group that the headline is about. In a ranking, errors are those of the
 /// group that has most.
 fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
-    let (figures, row, names) =
-        (&compared.figures, compared.answer.row, &compared.grouping().names);
+    let figures = &compared.figures;
+    let row = compared.answer.row;
+    let names = &compared.grouping().names;
     let errors_of = |group: &usize| figures.value(row, *group, metric).typical.unwrap_or_default();
     let group = match compared.shape {
         Shape::Ranking if metric.counts_failures() => (1..names.len())
@@ -225,7 +227,8 @@ pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
 }
 
 fn bar_chart(compared: &Compared, charted: &ChartedGroups, metric: &Metric) -> BarChart {
-    let (figures, grouping) = (&compared.figures, compared.grouping());
+    let figures = &compared.figures;
+    let grouping = compared.grouping();
     let shares_color = compared.shape == Shape::Ranking && figures.styles.len() > MAX_NAMED_GROUPS;
     let bar = |row: usize, group: usize, series: &str| {
         let style = match group {

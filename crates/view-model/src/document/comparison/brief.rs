@@ -76,7 +76,8 @@ fn pair_table(compared: &Compared) -> DocumentTable {
 
 /// One line for each row: every group's value of the headline's metric, and what fits of the others.
 fn sweep_table(compared: &Compared) -> DocumentTable {
-    let (figures, grouping) = (&compared.figures, compared.grouping());
+    let figures = &compared.figures;
+    let grouping = compared.grouping();
     let mut others = metrics_of(compared, []);
     let named = compared.answer.findings.first().map(|finding| &finding.estimate.metric);
     let main =

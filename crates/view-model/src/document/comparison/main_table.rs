@@ -99,7 +99,8 @@ fn side_by_side_cells(figures: &Figures, row: usize, metric: &Metric) -> Vec<Tab
 
 /// Reads and writes with their single operations below them, at the chosen percentile and a tail.
 fn operations_table(compared: &Compared) -> DocumentTable {
-    let (figures, table) = (&compared.figures, compared.figures.table);
+    let figures = &compared.figures;
+    let table = compared.figures.table;
     let named = || compared.answer.findings.iter().map(|finding| &finding.estimate.metric);
     let tail = tails_of(table)
         .find(|tail| named().any(|metric| metric.statistic == tail.statistic))
@@ -163,7 +164,8 @@ type HeadersAndRows = (Vec<ColumnHeader>, Vec<Vec<TableCell>>);
 
 /// One line for each row of a sweep of one or two groups.
 fn sweep_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
-    let (figures, grouping) = (&compared.figures, compared.grouping());
+    let figures = &compared.figures;
+    let grouping = compared.grouping();
     let mut headers = vec![text_column(&capitalize(grouping.across.as_deref().unwrap_or("row")))];
     for metric in metrics {
         let MetricTile { name, qualifier, unit, .. } = MetricTile::from_metric(metric);
@@ -193,7 +195,8 @@ fn sweep_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
 
 /// One line for each group in each row, with its changes against the baseline.
 fn group_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
-    let (figures, grouping) = (&compared.figures, compared.grouping());
+    let figures = &compared.figures;
+    let grouping = compared.grouping();
     let mut headers = vec![text_column(if grouping.is_by_single_run { "Run" } else { "Group" })];
     for metric in metrics {
         let is_spare =

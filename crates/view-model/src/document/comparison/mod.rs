@@ -116,7 +116,8 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
 }
 
 fn build_document(input: ComparisonInput) -> Document {
-    let (names, measure) = (input.names(), input.comparison.measure);
+    let names = input.names();
+    let measure = input.comparison.measure;
     let single_runs = Grouping::of_single_runs(names.clone());
     let groups = input.grouping.filter(|grouping| !grouping.is_by_single_run);
     let grouping = groups.unwrap_or(&single_runs);
@@ -225,7 +226,8 @@ fn title_of(grouping: &Grouping) -> String {
 
 /// What all runs have in common, and how two of them differ.
 fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
-    let (runs, names) = (input.whole_runs, input.names());
+    let runs = input.whole_runs;
+    let names = input.names();
     let is_context = |fact: &String| !fact.starts_with("from “") && !fact.ends_with("sticky");
     let lists = Vec::from_iter(
         runs.iter().map(|run| Vec::from_iter(context_facts(run).into_iter().filter(is_context))),

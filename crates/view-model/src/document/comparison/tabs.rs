@@ -26,7 +26,8 @@ use crate::statistical_methods;
 const MAX_OVERLAID_HISTOGRAMS: usize = 3;
 
 pub(super) fn list_tabs(compared: &Compared) -> Vec<ResultTab> {
-    let (runs, table) = (compared.input.whole_runs, compared.figures.table);
+    let runs = compared.input.whole_runs;
+    let table = compared.figures.table;
     let any = |has: fn(&RunView) -> bool| {
         !table.is_of_capacities()
             && compared.figures.styles.len() <= MAX_COMPARED_RUNS
@@ -156,7 +157,8 @@ fn operation_tables(compared: &Compared) -> Block {
 
 /// Latency against throughput, and the curves that the board has no room for.
 fn further_curves(compared: &Compared) -> Block {
-    let (grouping, pages) = (compared.grouping(), chart_pages(&compared.figures));
+    let grouping = compared.grouping();
+    let pages = chart_pages(&compared.figures);
     let tail = tails_of(compared.figures.table).next_back();
     let option = |page: &ChartedGroups| {
         let rate = Metric::new(Statistic::Throughput, Scope::All);
@@ -214,7 +216,8 @@ fn distribution_charts(compared: &Compared) -> Block {
 
 fn detail_sections(compared: &Compared) -> Vec<Section> {
     let input @ ComparisonInput { comparison, runs, whole_runs, .. } = compared.input;
-    let (names, is_by_single_run) = (input.names(), compared.grouping().is_by_single_run);
+    let names = input.names();
+    let is_by_single_run = compared.grouping().is_by_single_run;
     let mut sections = Vec::from(
         problem_sections(input)
             .map(|section| section.clone().in_text_if(section.is_brief && is_by_single_run)),
@@ -300,7 +303,8 @@ fn findings_blocks(
 }
 
 fn problem_sections(input: ComparisonInput) -> [Section; 2] {
-    let (names, whole_runs) = (input.names(), input.whole_runs);
+    let names = input.names();
+    let whole_runs = input.whole_runs;
     let errors =
         names.iter().zip(whole_runs).filter(|(_, run)| !run.file.errors.is_empty()).flat_map(
             |(name, run)| {

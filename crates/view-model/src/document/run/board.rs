@@ -54,7 +54,8 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
         return board;
     }
     let is_split = has_reads_and_writes(whole, *measure);
-    let (latency_tiles, rate_tiles) = (latency_tiles(shown, is_split), rate_tiles(shown));
+    let latency_tiles = latency_tiles(shown, is_split);
+    let rate_tiles = rate_tiles(shown);
     if charts.has_data()
         && whole.total.latency(*measure).count_including_censored() == 0
         && whole.total.successes() == 0
@@ -93,8 +94,8 @@ fn round_trip_band(shown: &ShownRun) -> Option<Level> {
 
 /// The whole run decides which tiles there are, so that a filter moves none.
 fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
-    let (all, selected) =
-        (shown.whole.total.latency(shown.measure), shown.selected.total.latency(shown.measure));
+    let all = shown.whole.total.latency(shown.measure);
+    let selected = shown.selected.total.latency(shown.measure);
     if is_split {
         let tiles = OPERATION_KINDS.map(|(kind, _)| {
             percentile_tile(

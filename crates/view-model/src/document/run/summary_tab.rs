@@ -218,7 +218,8 @@ fn error_bars(groups: &[&ErrorGroup], names_nodes: bool) -> Block {
     let mut counts = Vec::from_iter(counts);
     counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
     let row = |(name, count): (String, u64)| {
-        let (text, value) = (format_integer(count), count as f64);
+        let text = format_integer(count);
+        let value = count as f64;
         BarRow {
             name,
             bars: vec![Bar {
