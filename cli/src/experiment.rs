@@ -31,6 +31,12 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
     if let Some(pairs) = flags.pairs.filter(|pairs| *pairs != file.design.pairs) {
+        // Pairs that are added after a look at the results need another analysis.
+        ensure!(
+            file.periods.is_empty(),
+            "--pairs: this experiment began with {} pairs. Leave out --pairs to resume it, or add pairs in the page",
+            file.design.pairs
+        );
         file.design.pairs = pairs;
         // A saved order has one entry per pair. Validation draws a new one.
         file.design.order.clear();

@@ -107,15 +107,12 @@ fn yaml_is_short_reads_back_and_errors_use_its_words() {
 }
 
 #[test]
-fn a_ramp_is_named_by_its_rate_and_a_saved_experiment_takes_other_pairs() {
+fn a_ramp_is_named_by_its_rate_and_a_begun_experiment_keeps_its_pairs() {
     let folder = TempDir::new().unwrap();
     let ramp = r#"run quick --sim --rate 50 --set load.stages=[{"duration":5,"rate":50}]"#;
     let out = run(&folder, ramp);
     assert!(out.contains("\nup to 50/s · ") && !out.contains("clients"), "{out}");
     run(&folder, "experiment quick --sim -c 2 --pairs 6 --period 2 -o e.json");
-    let arguments = ["experiment", "e.json", "--pairs", "2", "-o", "again.json"];
-    run_fwit(folder.path(), &arguments);
-    let again: Value =
-        serde_json::from_slice(&fs::read(folder.path().join("again.json")).unwrap()).unwrap();
-    assert_eq!(again["periods"].as_array().unwrap().len(), 4);
+    let (code, _, log) = run_fwit(folder.path(), &["experiment", "e.json", "--pairs", "12"]);
+    assert!(code == Some(1) && log.contains("began with 6 pairs"), "{log}");
 }
