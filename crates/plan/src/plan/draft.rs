@@ -464,7 +464,7 @@ mod tests {
             assert_eq!(draft.to_plan().unwrap().load.duration.as_secs(), seconds, "{text}");
         }
         draft.set_field_text("load.duration_s", "soon");
-        assert!(draft.to_plan().unwrap_err()[0].message.contains("not a number"));
+        assert!(draft.to_plan().unwrap_err()[0].message.contains("not a duration"));
     }
 
     #[test]

@@ -148,7 +148,7 @@ pub(super) fn detail_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Sect
             vec![Block::Facts(missing.collect())],
         ),
         new_section(Folded, "environment", "Environment", vec![environment_block(run)]),
-        new_section(Folded, "plan", "Plan", plan_blocks(run)).in_text_if(true),
+        new_section(Folded, "plan", "Plan", plan_blocks(run)),
     ]
 }
 
