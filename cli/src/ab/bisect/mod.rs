@@ -112,9 +112,13 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
         error
             .downcast::<FaultInjectionError>()
             .map(|fault| BisectResult::NotFound(fault.to_string()))
-    })?;
+    });
     bisection.progress.finish_and_clear();
-    result.print_report(flags, &skipped_checks)
+    if result.is_err() && bisection.interrupt.is_interrupted() {
+        print("Stopped. Run the same command to resume.");
+        return Ok(ExitOutcome::Interrupted);
+    }
+    result?.print_report(flags, &skipped_checks)
 }
 
 /// Removes `verify` and the thresholds from the plan. Returns the names of their checks. Faults are
@@ -323,7 +327,7 @@ impl Bisection<'_> {
         }
         for (i, pairs_so_far) in PAIRS_AT_ANALYSES.iter().enumerate() {
             let (measured, view) = ab_run.run_remaining_periods(&file)?;
-            ensure!(!interrupt.is_interrupted(), "stopped; run the same command to resume");
+            ensure!(!interrupt.is_interrupted(), "stopped");
             if let Some(failure) = &view.problem {
                 // The benchmark fails only with this commit.
                 if view.comparisons.iter().any(|c| matches!(c.excluded, [[0, _], [(1..), _]])) {
