@@ -89,6 +89,8 @@ pub(super) fn visit_field_editing_states(walker: &mut StateWalker<'_>) -> Result
         "stages-and-thresholds-problem",
         "states.field('Thresholds').ariaInvalid === 'true'",
     )?;
+    // Start moves the focus to the first problem.
+    walker.run_user_script("type('Stages', ''); type('Thresholds', '');", &[])?;
     walker
         .run_user_script("field('Fixed clients').click(); click('all 0'); click('Start');", &[])?;
     walker.capture_when("problem-shown", "document.activeElement.id === 'f-mix'")?;
