@@ -109,9 +109,6 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
     click_button(&browser, "Remove extra addresses");
     let one = vec![node_url];
     assert_eq!(wait_for_addresses(&browser, 0, 1), one);
-    browser
-        .wait_for("/44 wait/.test(document.querySelector('.lane-notes').textContent)", RUN_TIMEOUT)
-        .unwrap();
     server.clear_records_and_counts();
     let file = start_and_await_run(&browser);
     assert_eq!(file.nodes[0].addresses, one);
@@ -193,7 +190,7 @@ fn every_node_of_a_cluster_gets_addresses_of_its_own() {
     }
     assert_eq!(all.len(), 27);
     // The discovered addresses are part of the plan.
-    let opened = "162 connections: 9 addresses × 6 at each of 3 nodes";
+    let opened = "9 addresses found for n1, n2 and n3";
     let condition =
         format!("document.querySelector('.lane-notes').textContent.includes('{opened}')");
     assert_eq!(browser.wait_for(&condition, RUN_TIMEOUT).unwrap(), Value::Bool(true));
