@@ -4,7 +4,9 @@
 use std::io::{BufRead as _, BufReader};
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::{Command, Stdio};
-use std::{env, fs};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
+use std::{env, fs, thread};
 
 use fwit_test_support::rest_api::RestApi;
 use tempfile::TempDir;
@@ -62,6 +64,32 @@ fn short_help_fits_a_screen_and_no_help_has_a_refused_flag() {
     );
 }
 
+/// Stops the command as soon as it serves or reports progress. Returns its exit code and output.
+fn run_until_it_works(mut command: Command) -> (Option<i32>, String) {
+    const SIGNS: [&str; 5] = ["page: ", "open: ", " · ", "air 1 of ", "Builds are kept"];
+    let mut child = command.stdout(Stdio::piped()).spawn().unwrap();
+    let output = BufReader::new(child.stdout.take().unwrap());
+    let (sender, lines) = mpsc::channel();
+    thread::spawn(move || output.lines().try_for_each(|line| sender.send(line.unwrap())));
+    let mut text = String::new();
+    let mut is_stopped = false;
+    loop {
+        match lines.recv_timeout(Duration::from_secs(60)) {
+            Ok(line) => text += &(line + "\n"),
+            Err(RecvTimeoutError::Disconnected) => return (child.wait().unwrap().code(), text),
+            Err(RecvTimeoutError::Timeout) => {
+                child.kill().unwrap();
+                child.wait().unwrap();
+                panic!("{command:?} is silent after:\n{text}");
+            }
+        }
+        if !is_stopped && SIGNS.iter().any(|sign| text.contains(sign)) {
+            send_sigint(&child);
+            is_stopped = true;
+        }
+    }
+}
+
 #[test]
 fn every_example_runs() {
     let (folder, apis) = (TempDir::new().unwrap(), [(); 2].map(|()| RestApi::default()));
@@ -114,7 +142,7 @@ fn every_example_runs() {
             .fold(example.to_string(), |line, (from, to)| line.replace(from, to));
             let extra = match line.split(' ').next().unwrap() {
                 "serve" => "--page . --port 0",
-                "gateway" => "--port 0",
+                "gateway" => "--page . --port 0 --page-port 0",
                 "open" => "--page . --no-open",
                 "demo" => "--page . --no-open --port 0 --cluster-port 27400 -- --peer-port 27420",
                 "run" | "experiment" if line.contains("n1:2379") => "--sim",
@@ -122,22 +150,8 @@ fn every_example_runs() {
                 "bisect" => "--period 2",
                 _ => "",
             };
-            let mut child = shell(&format!("exec $FWIT {line} {extra} 2>&1"))
-                .stdout(Stdio::piped())
-                .spawn()
-                .unwrap();
-            let (mut text, mut is_stopped) = (String::new(), false);
-            for line in BufReader::new(child.stdout.take().unwrap()).lines().map(Result::unwrap) {
-                // It serves, or reports its progress.
-                let is_running = ["Ctrl-C", " · ", "air 1 of ", "Builds are kept"]
-                    .iter()
-                    .any(|sign| line.contains(sign));
-                if is_running && !std::mem::replace(&mut is_stopped, true) {
-                    send_sigint(&child);
-                }
-                text += &(line + "\n");
-            }
-            let code = child.wait().unwrap().code();
+            let (code, text) =
+                run_until_it_works(shell(&format!("exec $FWIT {line} {extra} 2>&1")));
             assert!(matches!(code, Some(0 | 4 | 99 | 130) | None), "{example}: {code:?}\n{text}");
         }
     }
