@@ -1,6 +1,7 @@
 //! Parses the command line: `fwit URL`, the flags that a URL implies, and hints for the flags of
 //! other load testers.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
@@ -249,11 +250,13 @@ fn with_hints(mut error: clap::Error, args: &[String]) -> clap::Error {
     if error.kind() != ErrorKind::UnknownArgument {
         return error;
     }
-    let hints = args.iter().filter_map(|arg| find_hint(arg));
-    let hints = Vec::from_iter(hints.map(|(flag, hint)| format!("for {flag}, {hint}").into()));
+    let hints = BTreeSet::from_iter(args.iter().filter_map(|arg| find_hint(arg)));
+    let hints =
+        Vec::from_iter(hints.into_iter().map(|(flag, hint)| format!("for {flag}, {hint}").into()));
     let is_hinted = matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if find_hint(flag).is_some());
     if is_hinted {
         error.remove(ContextKind::SuggestedArg);
+        error.remove(ContextKind::Usage);
     }
     // This also replaces clap's advice to pass the flag as the plan's name, after `--`.
     error.insert(ContextKind::Suggested, ContextValue::StyledStrs(hints));

@@ -220,7 +220,7 @@ fn parse_metric(text: &str) -> Result<ThresholdMetric, String> {
     let (measure, stat) = text.split_once('.').unwrap_or((text, ""));
     let Some(measure) = Measure::ALL.into_iter().find(|m| m.name() == measure) else {
         return Err(format!(
-            "“{text}” is not known: write p95 (or service.p95, wait.p95, response.p95, first_byte.p95), errors, rate, outage, events.lost or health, as in p95 < 200ms"
+            "“{text}” is not known: write p95 (or service.p95, wait.p95, response.p95, first_byte.p95), errors, rate, outage, events.lost or health, as in p95 < 200ms, errors < 1% or rate > 100"
         ));
     };
     let stat = match stat {

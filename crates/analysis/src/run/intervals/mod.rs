@@ -286,8 +286,8 @@ fn missing_interval_message(
         "A longer run has confidence intervals, and an interleaved experiment is more reliable.";
     if seconds == 0 {
         return Some(format!(
-            "{label} has no confidence intervals: its file has no per-second data, so its noise is \
-             unknown."
+            "{label} has no confidence intervals: they need {MIN_SECONDS_FOR_INTERVAL} s of per-second \
+             data, and its file has none."
         ));
     }
     let Some(estimates) = estimates else {
