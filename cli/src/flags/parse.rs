@@ -250,7 +250,10 @@ fn with_hints(mut error: clap::Error, args: &[String]) -> clap::Error {
     if error.kind() != ErrorKind::UnknownArgument {
         return error;
     }
-    let hints = BTreeSet::from_iter(args.iter().filter_map(|arg| find_hint(arg)));
+    let mut hints = BTreeSet::from_iter(args.iter().filter_map(|arg| find_hint(arg)));
+    if args.iter().any(|arg| arg.contains("p(") || arg.contains("http_req_")) {
+        hints.insert(("k6's thresholds", "write 'p95 < 200ms' or 'errors < 1%', with the unit"));
+    }
     let hints =
         Vec::from_iter(hints.into_iter().map(|(flag, hint)| format!("for {flag}, {hint}").into()));
     let is_hinted = matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if find_hint(flag).is_some());

@@ -81,3 +81,23 @@ fn the_json_summary_has_what_the_server_counted() {
     let latency = &shown["summary"]["latency_ms"];
     assert_eq!((&latency["mean"], &latency["p50"]), (&json!(0.376), &Value::Null));
 }
+
+#[test]
+fn ab_fits_its_budget() {
+    let folder = TempDir::new().unwrap();
+    let [a, b] = [(); 2].map(|()| RestApi::default().serve());
+    let plan = run(&folder, &format!("plan {a}/items --rate 50"));
+    std::fs::write(folder.path().join("plan.json"), plan).unwrap();
+    let line = format!("ab plan.json --a-nodes {a} --b-nodes {b} --pairs 2 --period 2");
+    let (_, text, _) = run_fwit(folder.path(), &Vec::from_iter(line.split(' ')));
+    assert!(text.contains("throughput") && text.lines().count() <= 25, "{text}");
+    assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+}
+
+#[test]
+fn one_refusal_has_each_hint_once() {
+    let arguments = ["http://127.0.0.1:1", "-q", "5", "-q", "5", "--threshold", "p(95)<10"];
+    let (code, _, log) = run_fwit(&std::env::temp_dir(), &arguments);
+    assert_eq!((code, log.matches("--rate N").count()), (Some(2), 1), "{log}");
+    assert!(log.contains("'errors < 1%'"), "{log}");
+}
