@@ -213,10 +213,11 @@ fn slow_long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
     browser.eval(script, &[]).unwrap();
     content_with(&browser, "");
     click_button(&browser, "Show or hide data");
-    assert_eq!(text_of(&browser, ".chart-pages span"), "Rows 1 to 50 of 181");
+    // Buckets of 30 s, without the warm-up.
+    assert_eq!(text_of(&browser, ".chart-pages span"), "Rows 1 to 50 of 180");
     fill_field(&browser, "filter-to", "120");
-    wait(&browser, "document.querySelector('.chart-pages span').innerText.endsWith('of 120')");
-    let before = content_with(&browser, "at=0-120");
+    wait(&browser, "document.querySelector('.chart-pages span').innerText.endsWith('of 110')");
+    let before = content_with(&browser, "at=10-120");
 
     let catch = "const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { window.saved = blob; return make.call(URL, blob); };";
@@ -234,7 +235,7 @@ fn slow_long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
         dataTransfer.items.add(new File([args[0]], 'comparison.html'));
         dispatchEvent(new DragEvent('drop', { dataTransfer, cancelable: true }));";
     other.eval(drop, &[report]).unwrap();
-    assert_eq!(content_with(&other, "at=0-120"), before);
+    assert_eq!(content_with(&other, "at=10-120"), before);
 }
 
 #[test]

@@ -184,7 +184,7 @@ pub(super) fn visit_experiment_states(walker: &mut StateWalker<'_>) -> Result<()
     walker.import_files_into_library(&[done])?;
     walker.capture_when("result", "document.querySelector('.board figure')")?;
     walker.run_user_script(SHOW_ALL_TABS_JS, &[])?;
-    walker.run_user_script("for (const d of all('details')) d.open = true; choose('Metric', 'read p99');
+    walker.run_user_script("for (const d of all('details')) d.open = true; field('p99').click();
         const of = field('Operations'); of.selectedIndex = 1; of.dispatchEvent(new Event('change', { bubbles: true }));", &[])?;
     walker
         .capture_when("result-opened", "states.all('details').filter((d) => d.open).length > 2")?;
