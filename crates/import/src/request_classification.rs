@@ -19,6 +19,20 @@ pub fn url_origin(url: &str) -> &str {
     }
 }
 
+/// The host and port of a URL.
+pub fn url_host(url: &str) -> &str {
+    let origin = url_origin(url);
+    origin.split_once("://").map_or(origin, |(_, host)| host)
+}
+
+/// The path of a URL. The query is removed because it may contain secrets, or differ between
+/// requests.
+pub fn url_path(url: &str) -> &str {
+    let without_query = url.split(['?', '#']).next().unwrap_or_default();
+    let rest = without_query.split_once("://").map_or(without_query, |(_, rest)| rest);
+    rest.find('/').and_then(|at| rest.get(at..)).unwrap_or("/")
+}
+
 /// Classifies an HTTP method as a read or a write.
 pub fn kind_from_method(method: &str) -> OperationKind {
     let reads = ["GET", "HEAD", "OPTIONS"].iter().any(|m| method.eq_ignore_ascii_case(m));

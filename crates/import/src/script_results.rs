@@ -13,7 +13,7 @@ use fwit_plan::plan::{Plan, validate_plan};
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::RunFile;
 
-use crate::request_classification::url_origin;
+use crate::request_classification::url_host;
 
 /// Maximum number of nodes that are counted here. It is higher than a draft's limit.
 const MAX_TRACKED_NODES: usize = 100;
@@ -51,8 +51,7 @@ impl ScriptPlanAndHopCounts {
     pub fn draft_node_name(&self, node: &str) -> String {
         let nodes = self.plan().map(|plan| plan.cluster.nodes.as_slice()).unwrap_or_default();
         let index = nodes.iter().position(|n| n.name == node);
-        let host = || url_origin(node).rsplit("://").next().unwrap_or_default().to_string();
-        index.map_or_else(host, |index| format!("node {index}"))
+        index.map_or_else(|| url_host(node).to_string(), |index| format!("node {index}"))
     }
 
     /// Counts a hop that reached a node in the measured window.

@@ -24,7 +24,7 @@ use fwit_stats::histogram::record_latency;
 use self::slowest::SlowestByOperation;
 use crate::overrides::ValueInterpretation;
 pub use crate::request_classification::{
-    classify_failure, kind_from_method, outcome_from_status, url_origin,
+    classify_failure, kind_from_method, outcome_from_status, url_host, url_origin,
 };
 use crate::script_results::ScriptPlanAndHopCounts;
 
@@ -306,9 +306,8 @@ impl RunDraft {
             return *index;
         }
         // Nodes are named by their hosts, so addresses that differ in scheme only are one node.
-        let host = |origin: &str| origin.split_once("://").map_or(origin, |(_, h)| h).to_string();
         let nodes = &mut self.measurements.nodes;
-        if let Some(index) = nodes.iter().position(|node| host(node) == host(origin)) {
+        if let Some(index) = nodes.iter().position(|node| url_host(node) == url_host(origin)) {
             self.node_indexes.insert(origin.to_string(), index);
             return index;
         }
@@ -605,7 +604,7 @@ impl RunDraft {
     pub(crate) fn node_name(&self, node: usize) -> String {
         match self.measurements.nodes.get(node).map(String::as_str) {
             None | Some("") => "unknown".to_string(),
-            Some(origin) => origin.split_once("://").map_or(origin, |(_, host)| host).to_string(),
+            Some(origin) => url_host(origin).to_string(),
         }
     }
 

@@ -10,6 +10,7 @@ use serde_json::Value;
 
 use crate::draft::{OpNodeIndex, RunDraft};
 use crate::error::ImportError;
+use crate::request_classification::url_path;
 use crate::units::MAX_LATENCY_US;
 use fwit_run_file::import_source::ReportedSummary;
 
@@ -73,17 +74,8 @@ pub(super) fn json_parse_error(format: &str, error: &serde_json::Error) -> Impor
     ImportError::malformed(format, location, reason)
 }
 
-/// The path of a URL, for use as an operation name. The query is removed because it may contain
-/// secrets, or differ between requests.
 pub(crate) fn op_name_from_url(url: &str) -> &str {
-    let after = url.find("://").map_or(0, |at| at + 3);
-    let rest = url.get(after..).unwrap_or_default();
-    let rest = rest.split(['?', '#']).next().unwrap_or_default();
-    match rest.find('/').and_then(|at| rest.get(at..)) {
-        Some(path) => path,
-        None if url.is_empty() => "request",
-        None => "/",
-    }
+    if url.is_empty() { "request" } else { url_path(url) }
 }
 
 /// A finite number, which may also be written as a string.

@@ -32,6 +32,7 @@ use crate::draft::{
 };
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::url_path;
 use crate::units::{millis_to_micros, parse_rfc3339_to_epoch_us};
 
 pub const JSON_IMPORTER: Importer = Importer {
@@ -159,14 +160,7 @@ fn add_request_to_draft(draft: &mut RunDraft, point: &RequestPoint<'_>) -> bool 
 
 /// The operation name, such as `GET /kv`. If the request's name is a URL, only its path is used.
 fn operation_name<'a>(method: &str, name: &'a str) -> Cow<'a, str> {
-    let path = match name.find("://").and_then(|at| name.get(at + 3..)) {
-        None => name,
-        Some(rest) => {
-            let path = rest.find('/').and_then(|at| rest.get(at..)).unwrap_or("/");
-            path.split(['?', '#']).next().unwrap_or(path)
-        }
-    };
-    let path = if path.is_empty() { "/" } else { path };
+    let path = if name.contains("://") || name.is_empty() { url_path(name) } else { name };
     if method.is_empty() { Cow::Borrowed(path) } else { Cow::Owned(format!("{method} {path}")) }
 }
 
@@ -633,7 +627,7 @@ mod tests {
     #[test]
     fn names_operation_by_url_path() {
         assert_eq!(operation_name("GET", "http://u:p@h:1/kv/a?token=x#y"), "GET /kv/a");
-        assert_eq!(operation_name("GET", "http://h:1"), "GET /");
+        assert_eq!(operation_name("GET", "http://h:1?token=a/b"), "GET /");
         assert_eq!(operation_name("POST", "set a key"), "POST set a key");
         assert_eq!(operation_name("", ""), "/");
     }

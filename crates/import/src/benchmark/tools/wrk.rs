@@ -19,6 +19,7 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSu
 use super::{Tool, ToolRun};
 use crate::benchmark::text::{Lines, Pattern, first_number, parse_decimal};
 use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
+use crate::request_classification::{url_origin, url_path};
 use crate::tools::percentile_table::{PercentileTable, is_percentile_header};
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, to_micros};
 
@@ -303,16 +304,9 @@ fn parse_threads_and_connections(line: &str) -> Option<(u32, u32)> {
     Some((threads.parse().ok()?, rest.strip_suffix(" connections")?.parse().ok()?))
 }
 
-/// The path of an address, without its query, which may contain secrets.
-fn url_path(url: &str) -> &str {
-    let after = url.split_once("://").map_or(url, |(_, rest)| rest);
-    let path = after.find('/').and_then(|at| after.get(at..)).unwrap_or("/");
-    path.split(['?', '#']).next().unwrap_or(path)
-}
-
 /// An address without user name, password and query.
 fn redacted_url(url: &str) -> String {
-    format!("{}{}", crate::draft::url_origin(url), url_path(url))
+    format!("{}{}", url_origin(url), url_path(url))
 }
 
 #[cfg(test)]

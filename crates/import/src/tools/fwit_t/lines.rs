@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
-use crate::draft::{classify_failure, url_origin};
+use crate::draft::{classify_failure, url_host};
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339_to_epoch_us};
 
 /// The operations of fwit-t, as `(start of the column title, name, kind)`.
@@ -204,8 +204,7 @@ pub fn parse_client_and_host(line: &str) -> Option<(&str, &str)> {
         line.get(at..)?.split_once('"').map(|(value, _)| value)
     };
     let url = quoted("\"url\":\"ws", 7)?;
-    let origin = url_origin(url);
-    Some((quoted("\"entity-", 1)?, origin.split_once("://").map_or(origin, |(_, host)| host)))
+    Some((quoted("\"entity-", 1)?, url_host(url)))
 }
 
 /// `[2026-01-31T12:00:00+01:00] Entity 'entity-6': what went wrong`.
