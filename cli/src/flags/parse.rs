@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use std::net::{Ipv4Addr, Ipv6Addr};
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
-use clap::{Command, CommandFactory as _, FromArgMatches as _};
+use clap::{Arg, Command, CommandFactory as _, FromArgMatches as _};
 
 use super::help::{with_examples, with_short_help};
 use super::{BrowserFlags, Cli, CliCommand, DemoFlags, NativeLoadFlags, ServeCommandFlags};
@@ -121,7 +121,13 @@ const HINTS: &[(&[&str], &str)] = &[
 
 /// The definition of the command line, with its examples.
 pub fn command_definition() -> Command {
-    with_examples(Cli::command(), "").mut_subcommands(with_short_help)
+    // So that the error about `--rate -5` is about the rate, and not about a flag `-5`.
+    let allow_negative = |flag: Arg| {
+        let has_value = !flag.is_positional() && flag.get_action().takes_values();
+        flag.allow_negative_numbers(has_value)
+    };
+    with_examples(Cli::command(), "")
+        .mut_subcommands(|command| with_short_help(command).mut_args(allow_negative))
 }
 
 pub fn parse_command_line(
@@ -300,6 +306,7 @@ mod tests {
         );
         assert!(error("fwit compare -n 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
         assert!(error("fwit report a.json --html r.html").contains("-o FILE"));
+        assert!(error("fwit -c -5 http://a:1/").contains("'-5' for '--clients"));
         assert!(error("fwit -h2 http://a:1/").contains("HTTP/2"));
         assert!(error("fwit -disable-keepalive http://a:1/").contains("Connection: close"));
         assert!(error("fwit -n 20 --urls-from-file urls.txt").contains("$(cat FILE)"));
