@@ -19,7 +19,7 @@ use fwit_process::{GroupSignal, signal_process_group, use_new_process_group};
 pub const STOP_GRACE_PERIOD: Duration = Duration::from_secs(10);
 
 /// On two cores with empty caches, the longest command takes a third of this.
-const COMMAND_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(90 * 60);
 
 /// After a command has ended, how long to wait for more output if another process still holds the
 /// pipe.
@@ -92,7 +92,7 @@ impl CommandOutcome {
 /// after each second without output.
 ///
 /// # Errors
-/// If it cannot be started, takes longer than 30 minutes, or this process receives a stop signal. A
+/// If it cannot be started, takes longer than 90 minutes, or this process receives a stop signal. A
 /// command that fails is not an error: its [`CommandOutcome`] has `success` set to `false`.
 pub fn run_command(
     command: &mut Command,
