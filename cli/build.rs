@@ -9,7 +9,7 @@ use std::{env, fs};
 use anyhow::{Context as _, Result, ensure};
 
 /// Inputs of the page's build.
-const PAGE_SOURCES: [&str; 11] = [
+const PAGE_SOURCES: [&str; 13] = [
     "Cargo.toml",
     "Cargo.lock",
     ".cargo/config.toml",
@@ -19,6 +19,8 @@ const PAGE_SOURCES: [&str; 11] = [
     "crates",
     "tools",
     "docs",
+    "CHANGELOG.md",
+    "CONTRIBUTING.md",
     "gateway/README.md",
     "cluster/README.md",
 ];

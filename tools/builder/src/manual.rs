@@ -14,9 +14,17 @@ use crate::{FileMap, folder};
 pub const MANUAL_DIR: &str = "docs";
 /// The pages of both become siblings, so that a page keeps its address when it moves between them.
 const SOURCE_DIRS: [&str; 2] = ["docs", "docs/reference"];
-/// Pages that are not in `docs/`.
-const EXTRA_PAGES: [(&str, &str); 2] =
-    [("gateway/README.md", "gateway.html"), ("cluster/README.md", "cluster.html")];
+/// The other pages that the manual links to.
+const EXTRA_PAGES: [(&str, &str); 8] = [
+    ("CHANGELOG.md", "changelog.html"),
+    ("CONTRIBUTING.md", "contributing.html"),
+    ("cluster/README.md", "cluster.html"),
+    ("docs/dev/architecture.md", "architecture.html"),
+    ("docs/dev/decisions.md", "decisions.html"),
+    ("docs/dev/evidence.md", "evidence.html"),
+    ("docs/dev/statistics.md", "derivations.html"),
+    ("gateway/README.md", "gateway.html"),
+];
 /// Former pages, which released versions of the page link to, and their content's new place.
 const MOVED_PAGES: [(&str, &str); 7] = [
     ("cli.html", "install.html"),
@@ -262,6 +270,7 @@ mod tests {
             }
         }
         assert!(text("docs/cors.html").unwrap().contains("url=browser-access.html"));
+        assert!(text("docs/versions.html").unwrap().contains("href=\"changelog.html\""));
         assert!(links > 100, "{links}");
     }
 
