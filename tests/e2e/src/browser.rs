@@ -275,9 +275,10 @@ impl Browser {
             }
             if started.elapsed() >= timeout {
                 bail!(
-                    "`{expression}` was {} after {} s; errors of the console: {:#?}",
+                    "`{expression}` was {} after {} s; the page says {}; errors of the console: {:#?}",
                     last[1],
                     timeout.as_secs(),
+                    self.eval("return document.body.innerText.slice(0, 1000);", &[])?,
                     self.take_console_errors().unwrap_or_default()
                 );
             }
