@@ -162,6 +162,8 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     assert!(text_of(&browser, ".lead").contains("the leader is far away"));
     choose(&browser, "Yes");
     fill_field(&browser, "f-load-entities", "12");
+    // Both runs must last until they are stopped, also on a busy machine.
+    fill_field(&browser, "f-load-duration_s", "600");
     click_button(&browser, "Start");
     let finish = || {
         wait_for_successes(&browser, 200);

@@ -67,7 +67,10 @@ fn current_thread_runtime() -> tokio::runtime::Runtime {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap()
 }
 
-/// Runs the experiment “Sticky or not?” with periods of three seconds.
+/// Longer than the time by which a browser on a busy machine can start late.
+const PERIOD_S: f64 = 8.0;
+
+/// Runs the experiment “Sticky or not?”.
 fn run_stickiness_experiment(
     cluster: &TestCluster,
     settings: &BrowserSettings,
@@ -75,7 +78,9 @@ fn run_stickiness_experiment(
     on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> BrowserExperimentOutcome {
     let mut file = stickiness_experiment(&cluster_plan(cluster, 6, 5));
-    (file.design.pairs, file.design.period_s, file.design.settle_s) = (pairs, 3.0, 1.0);
+    file.design.pairs = pairs;
+    file.design.period_s = PERIOD_S;
+    file.design.settle_s = 1.0;
     current_thread_runtime()
         .block_on(fwit_webdriver::run_experiment_in_browsers(
             &file,
@@ -216,11 +221,11 @@ fn slow_two_browsers_share_every_period_of_an_experiment() {
         file.periods.iter().map(|p| (p.pair + 1, file.variants[p.variant as usize].name.clone()));
     assert_eq!(variants, executed.collect());
     assert_eq!(variants.len(), 4);
-    let mut started_s = -1.0;
+    let mut started_s = -PERIOD_S;
     for period in &file.periods {
         let sent = period.run.browsers.iter().filter(|browser| browser.issued > 0);
         assert_eq!(sent.count(), 2, "{:?}", period.run.browsers);
-        assert!(period.started_s >= started_s + 3.0, "{} after {started_s}", period.started_s);
+        assert!(period.started_s >= started_s + PERIOD_S, "{} after {started_s}", period.started_s);
         started_s = period.started_s;
     }
     // Every request that the nodes received is counted in a period.
