@@ -4,7 +4,7 @@ use std::fs;
 use std::process::Command;
 
 use anyhow::{Result, ensure};
-use fwit_builder::{PageBuildProfile, write_hosted_page};
+use fwit_builder::write_hosted_page;
 
 use crate::tools::{cargo_command, find_on_path};
 use crate::{build, process, workspace};
@@ -27,7 +27,7 @@ pub fn run_smoke_test_under_wine() -> Result<()> {
     process::echo_and_run(Command::new("rustup").args(["target", "add", TARGET]))?;
     let target_dir = workspace::target_dir()?.join("windows");
     let page = target_dir.join("page");
-    write_hosted_page(&build::build_page(PageBuildProfile::Page)?, &page, "fwit")?;
+    write_hosted_page(&build::build_test_page()?, &page, "fwit")?;
     let mut compile = cargo_command();
     compile.args(["build", "--locked", "--package", "fwit", "--target", TARGET]);
     compile.args(["--config", "profile.dev.incremental = false", "--target-dir"]).arg(&target_dir);
