@@ -103,6 +103,8 @@ async fn serve_until_shutdown(
         upstream,
         body_limit_bytes: body_bytes,
     });
+    // Before any output, so that a script can stop the gateway as soon as it has read a line.
+    let stopped = shutdown_signal(flags.exit_on_stdin_eof).context("signals")?;
     for line in startup_lines(flags, &gateway, &listeners) {
         println!("{}", redact(&line));
     }
@@ -116,7 +118,6 @@ async fn serve_until_shutdown(
             tokio::spawn(listen::serve_with_limits(listener, router.clone(), HEADER_LIMITS));
         }
     }
-    let stopped = shutdown_signal(flags.exit_on_stdin_eof).context("signals")?;
     println!("ready");
     stopped.await;
     Ok(())
