@@ -36,7 +36,7 @@ fn rejects_inconsistent_parts_without_changing_the_merge() {
     assert_rejected(|run| run.nodes.clear(), "it knows no node");
     assert_rejected(
         |run| run.started_at = "2026-11-22T10:00:00Z".into(),
-        "were the clocks compared?",
+        "in all. Check that the clocks are synchronized.",
     );
     assert_rejected(|run| run.started_at = "soon".into(), "started_at");
     assert_rejected(|run| run.totals.values_mut().for_each(|c| c.ok += 1), "issued, ");

@@ -181,7 +181,7 @@ impl RunMerger {
             Some(other) => Err(MergeError::Mismatch {
                 browser: name.into(),
                 reason: format!(
-                    "it began {} from another that takes {length} in all; were the clocks compared?",
+                    "it began {} from another that takes {length} in all. Check that the clocks are synchronized",
                     Micros(start_us.abs_diff(*other))
                 ),
             }),
