@@ -278,7 +278,8 @@ impl Browser {
                     "`{expression}` was {} after {} s; the page says {}; errors of the console: {:#?}",
                     last[1],
                     timeout.as_secs(),
-                    self.eval("return document.body.innerText.slice(0, 1000);", &[])?,
+                    self.eval("return document.body.innerText.slice(0, 1000);", &[])
+                        .unwrap_or_default(),
                     self.take_console_errors().unwrap_or_default()
                 );
             }
