@@ -23,9 +23,8 @@ use fwit_stats::histogram::record_latency;
 
 use self::slowest::SlowestByOperation;
 use crate::overrides::ValueInterpretation;
-pub use crate::request_classification::{
-    classify_failure, kind_from_method, outcome_from_status, url_host, url_origin,
-};
+pub use crate::request_classification::{classify_failure, kind_from_method, outcome_from_status};
+use crate::request_classification::{url_host, url_origin};
 use crate::script_results::ScriptPlanAndHopCounts;
 
 /// Maximum number of distinct operations. The rest are counted as `(others)`.

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
-use crate::draft::{classify_failure, url_host};
+use crate::request_classification::{classify_failure, url_host};
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339_to_epoch_us};
 
 /// The operations of fwit-t, as `(start of the column title, name, kind)`.
