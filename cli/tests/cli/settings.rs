@@ -107,11 +107,13 @@ fn yaml_is_short_reads_back_and_errors_use_its_words() {
 }
 
 #[test]
-fn a_ramp_is_named_by_its_rate_and_a_begun_experiment_keeps_its_pairs() {
+fn a_ramp_is_named_by_its_peak_and_a_begun_experiment_keeps_its_pairs() {
     let folder = TempDir::new().unwrap();
     let ramp = r#"run quick --sim --rate 50 --set load.stages=[{"duration":5,"rate":50}]"#;
     let out = run(&folder, ramp);
     assert!(out.contains("\nup to 50/s · ") && !out.contains("clients"), "{out}");
+    let out = run(&folder, r#"run quick --sim --set load.stages=[{"duration":5,"clients":7}]"#);
+    assert!(out.contains("\nup to 7 clients · "), "{out}");
     run(&folder, "experiment quick --sim -c 2 --pairs 6 --period 2 -o e.json");
     let (code, _, log) = run_fwit(folder.path(), &["experiment", "e.json", "--pairs", "12"]);
     assert!(code == Some(1) && log.contains("began with 6 pairs"), "{log}");

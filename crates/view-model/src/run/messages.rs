@@ -240,7 +240,8 @@ pub fn run_setup_facts(run: &RunView) -> Vec<String> {
     } else if let Some(rate) = load.rate_per_s.filter(|_| load.is_open()) {
         facts.push(format!("fixed rate of {rate}/s"));
     } else if run.file.concurrency.clients > 0 {
-        facts.push(format_count_with_noun(run.file.concurrency.clients.into(), "client"));
+        let clients = format_count_with_noun(run.file.concurrency.clients.into(), "client");
+        facts.push(if load.stages.is_empty() { clients } else { format!("up to {clients}") });
     }
     facts.push(format_count_with_noun(run.file.nodes.len() as u64, "node"));
     facts.push(format_planned_duration(Micros::from_secs(run.file.window.measured_s)));
