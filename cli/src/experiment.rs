@@ -42,6 +42,7 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         file.design.order.clear();
     }
     if let Some(period_s) = flags.period.map(f64::from) {
+        ensure!((2.0..=3_600.0).contains(&period_s), "--period: write a time from 2s to 1h");
         (file.design.period_s, file.design.settle_s) = (period_s, period_s / 4.0);
     }
     check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;

@@ -271,6 +271,7 @@ fn what_can_not_work_is_refused_before_any_request_with_its_replacement() {
         ("run script.js", "fwit run URL"),
         ("capacity URL -z 5s", "--time"),
         ("experiment URL", "second URL"),
+        ("experiment URL/a URL/b --period 1s", "--period: write a time from 2s"),
     ] {
         let (code, text) = fixture.run(line);
         assert!(code != 0 && text.contains(advice) && fixture.log().is_empty(), "{line}: {text}");
