@@ -18,7 +18,7 @@ use crate::plan_runner::PlanRunner;
 use crate::save::{
     check_outputs_writable, check_stdout_conflict, print_sheet, save_result, write_saved_path,
 };
-use crate::targets::Target;
+use crate::targets::{COMPARE_URLS_HINT, Target};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 use crate::{browsers, show};
 
@@ -65,6 +65,11 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
             plan,
             &NativeClientConfig::new(&flags.native.sender, &flags.browsers)?,
         );
+    }
+    if flags.plan.len() > 1 && flags.target.protocol.is_none() {
+        terminal::print_stderr_line(&format!(
+            "The URLs share one load. To compare them, {COMPARE_URLS_HINT}."
+        ));
     }
     let protocol = plan.cluster.protocol.clone();
     let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();

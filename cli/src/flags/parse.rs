@@ -10,7 +10,7 @@ use clap::{Arg, Command, CommandFactory as _, FromArgMatches as _};
 
 use super::help::{with_examples, with_short_help};
 use super::{BrowserFlags, Cli, CliCommand, DemoFlags, NativeLoadFlags, ServeCommandFlags};
-use crate::targets::{is_url, is_url_list};
+use crate::targets::{COMPARE_URLS_HINT, is_url, is_url_list};
 
 /// Flags of oha, hey, wrk, ab, k6, vegeta, hyperfine and curl, and what to write instead.
 const HINTS: &[(&[&str], &str)] = &[
@@ -80,22 +80,30 @@ const HINTS: &[(&[&str], &str)] = &[
         "leave it out: fwit waits for the last responses. For workers, write -c N",
     ),
     (
-        &["-j", "--output-format", "--summary-export", "--format"],
-        "write --json for the summary. -o FILE saves the whole run, and `fwit convert` makes CSV of it",
+        &[
+            "-j",
+            "--output-format",
+            "--summary-export",
+            "--format",
+            "--out",
+            "--export-json",
+            "--export-csv",
+        ],
+        "write --json for the summary, or -o run.json for the whole run. For CSV, then run `fwit convert run.json -o run.csv`; --to seconds-csv gives a row per second. Single requests are not saved",
     ),
-    (&["--out"], "write -o FILE to save the run. `fwit convert` makes other formats of it"),
     (
         &["-s", "--script", "--stage", "--stages"],
         "write --set 'load.stages=[{\"duration\":\"30s\",\"clients\":20}]' for stages. fwit runs no scripts: for several requests, see `fwit protocol --help`",
     ),
-    (&["--compare", "--reference"], "write `fwit experiment URL URL`, or `fwit compare FILE FILE`"),
-    (&["--warmup", "--warm-up"], "write --set warmup=5s, and -z 10s instead of -n"),
+    (&["--compare", "--reference"], COMPARE_URLS_HINT),
+    (
+        &["--warmup", "--warm-up"],
+        "write --set warmup=5s with -z 10s. To warm up with N requests, run `fwit URL -n N` first",
+    ),
     (&["--think", "--think-time", "--sleep", "--delay"], "write --set think=100ms"),
     (&["--runs", "--min-runs", "--max-runs"], "write --repeat N, or -n N for requests"),
     (&["-P", "--parameter-list", "--parameter-scan"], "write --vary clients=2,8,32"),
-    (&["--export-json"], "write --json for the summary, or -o FILE to save the whole run"),
     (&["--export-markdown"], "write --markdown FILE"),
-    (&["--export-csv"], "write -o run.json, then `fwit convert run.json -o run.csv`"),
     (&["--html", "--report"], "write -o run.json, then `fwit report run.json -o report.html`"),
     (&["--cpus"], "write --threads N"),
     (&["--thresholds"], "write --threshold 'p95 < 200ms'"),
@@ -151,7 +159,7 @@ pub fn parse_command_line(
         ["run", "plan", "capacity", "experiment"].iter().any(|known| name == known)
     });
     if has_url && args[0] == "compare" {
-        let hint = "compare reads saved results. To load two URLs in turns: `fwit experiment URL URL`, with --pairs and --period for its length\n";
+        let hint = format!("compare reads saved results. For URLs, {COMPARE_URLS_HINT}\n");
         return Err(clap::Error::raw(ErrorKind::InvalidValue, hint));
     }
     // clap would read hey's `-h2` and `-host` as `-h`, and send no load.
@@ -273,17 +281,19 @@ fn with_hints(mut error: clap::Error, args: &[String]) -> clap::Error {
     error
 }
 
-/// An unknown flag of these commands usually asks for an output. clap would advise to pass it as
-/// a file's name.
+/// An unknown flag of these commands usually asks for an output or a check. clap would advise to
+/// pass it as a file's name.
 fn with_output_hint(mut error: clap::Error, command: Option<&str>) -> clap::Error {
     let hint = match command.filter(|_| error.kind() == ErrorKind::UnknownArgument) {
         Some("report") => "the report is HTML, and -o FILE names it",
-        Some("convert") => "--to FORMAT chooses the format, and -o FILE the file",
+        Some("convert") => {
+            "write `fwit convert FILE -o run.csv`. --to FORMAT chooses another format"
+        }
         Some("show") => {
             "--json prints JSON, `fwit report` writes HTML, and `fwit convert` other formats"
         }
         Some("compare") => {
-            "--json, --csv and --markdown print those formats, and `fwit report FILE FILE` writes HTML"
+            "--json, --csv and --markdown print those formats, and `fwit report FILE FILE` writes HTML. To fail on a regression, run `fwit check NEW --baseline OLD --fail-on 'p95 +10%'` with runs of at least 60 s, or `fwit experiment URL URL --fail-if-worse`"
         }
         Some("check") => "thresholds belong to the run: `fwit run … --threshold 'p95 < 200ms'`",
         _ => return error,
@@ -305,6 +315,7 @@ mod tests {
             "{wrk}"
         );
         assert!(error("fwit compare -n 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
+        assert!(error("fwit compare a.json b.json --threshold 10%").contains("--fail-on"));
         assert!(error("fwit report a.json --html r.html").contains("-o FILE"));
         assert!(error("fwit -c -5 http://a:1/").contains("'-5' for '--clients"));
         assert!(error("fwit -h2 http://a:1/").contains("HTTP/2"));

@@ -20,6 +20,9 @@ use crate::files::{self, OpenedItem};
 use crate::flags::TargetFlags;
 use crate::simulate;
 
+pub const COMPARE_URLS_HINT: &str =
+    "use `fwit experiment URL URL --pairs 10 --period 2s`, which loads them in turns";
+
 /// A plan, and what the flags supply that a plan never contains.
 #[derive(Debug)]
 pub struct Target {

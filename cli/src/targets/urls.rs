@@ -17,6 +17,7 @@ use fwit_request_import::{
 };
 use serde::de::IgnoredAny;
 
+use super::COMPARE_URLS_HINT;
 use crate::flags::TargetFlags;
 use crate::{files, inputs};
 
@@ -115,7 +116,7 @@ fn protocol_for_urls(
         |origin: &str, path: &str| urls.iter().any(|url| url.origin == origin && url.path == path);
     ensure!(
         origins.iter().all(|origin| paths.iter().all(|path| is_given(origin, path))),
-        "every node gets every request, so URLs may differ in their host or in their path, but not in both. To compare them: `fwit experiment URL URL`"
+        "every node gets every request, so URLs may differ in their host or in their path, but not in both. To compare them, {COMPARE_URLS_HINT}"
     );
     let default_method = if flags.body.is_some() { HttpMethod::Post } else { HttpMethod::Get };
     let mut request = RequestSpec::new(flags.method.unwrap_or(default_method), "");

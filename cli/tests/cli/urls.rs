@@ -277,3 +277,10 @@ fn what_can_not_work_is_refused_before_any_request_with_its_replacement() {
         assert!(code != 0 && text.contains(advice) && fixture.log().is_empty(), "{line}: {text}");
     }
 }
+
+#[test]
+fn several_urls_say_how_to_compare_them() {
+    let fixture = Fixture::new();
+    assert!(fixture.succeed("run URL/items URL/items?a -n 10").contains("`fwit experiment URL"));
+    assert!(!fixture.succeed("run URL/items -n 10").contains("experiment"));
+}
