@@ -284,3 +284,16 @@ fn several_urls_say_how_to_compare_them() {
     assert!(fixture.succeed("run URL/items URL/items?a -n 10").contains("`fwit experiment URL"));
     assert!(!fixture.succeed("run URL/items -n 10").contains("experiment"));
 }
+
+#[test]
+fn a_slow_server_is_not_called_distant() {
+    let (fixture, slow) = (Fixture::new(), RestApi::default());
+    slow.respond_instead(|_, _| {
+        std::thread::sleep(std::time::Duration::from_millis(100));
+        None
+    });
+    let text =
+        fixture.succeed(&format!("run URL/items {}/items -c 2 -z 3s --details", slow.serve()));
+    assert!(text.contains("n2"), "{text}");
+    assert!(["away", "RTT", "round-trip"].iter().all(|word| !text.contains(word)), "{text}");
+}

@@ -282,12 +282,19 @@ pub struct NodeRecord {
     /// Status requests (leader polls) in the whole run. They are not part of the load.
     #[serde(default)]
     pub status_requests: u64,
-    /// Round-trip time: the shortest latency of a status request, µs. Absent in older files.
+    /// The shortest latency of any request, µs. Absent in older files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[serde(rename = "away_us")]
     pub rtt_us: Option<u64>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub discovered: bool,
+}
+
+impl NodeRecord {
+    /// µs. Without status requests, it can't be told from the time that the server takes.
+    pub fn round_trip_us(&self) -> Option<u64> {
+        self.rtt_us.filter(|_| self.status_requests > 0)
+    }
 }
 
 /// `issued` is the sum of the rest.

@@ -115,7 +115,7 @@ fn traffic_diagram(
             role: role_of(run, node),
             has_problem: problem.is_some(),
             detail: problem
-                .or(node.rtt_us.map(|us| format!("{} away", Micros(us))))
+                .or(node.round_trip_us().map(|us| format!("{} away", Micros(us))))
                 .unwrap_or_default(),
             clients: clients_at(node),
             first_rate: first / length_s.max(1e-3),

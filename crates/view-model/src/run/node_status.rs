@@ -50,8 +50,8 @@ pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
     };
     let rows = || run.file.nodes.iter().filter(is_node).filter_map(comparable);
     let row = Some(node).filter(is_node).and_then(comparable)?;
-    let rtts = run.file.nodes.iter().filter_map(|node| node.rtt_us);
-    let problem = match node.rtt_us.and_then(|us| notable_slowdown_factor(us, rtts)) {
+    let rtts = run.file.nodes.iter().filter_map(NodeRecord::round_trip_us);
+    let problem = match node.round_trip_us().and_then(|us| notable_slowdown_factor(us, rtts)) {
         Some(times) => format!("has {times} times the round-trip time of the nearest node"),
         // Requests to a leader, and redirected ones, are slower for other reasons.
         None if node.leads == Some(true) || row.redirected > 0 => return None,
@@ -91,7 +91,7 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
         let first = stats_row_for_node(run, node).cloned().unwrap_or_default();
         let row = first.at_last_hop();
         let is_slow = node.leads != Some(true) && describe_slow_node(run, node).is_some();
-        let (tone, state) = match node.rtt_us {
+        let (tone, state) = match node.round_trip_us() {
             Some(us) => (
                 if is_slow { ColorTone::Warn } else { ColorTone::Plain },
                 format!("RTT {}", Micros(us)),

@@ -99,7 +99,7 @@ pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
     }
     let rtts = |group: &LatencyGroup| {
         let rtt = |(name, _): &(String, u32)| {
-            run.file.nodes.iter().find(|node| *name == node.name)?.rtt_us.map(Micros)
+            run.file.nodes.iter().find(|node| *name == node.name)?.round_trip_us().map(Micros)
         };
         group.nodes.iter().map(rtt).collect::<Option<Vec<_>>>()
     };
