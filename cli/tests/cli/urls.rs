@@ -310,3 +310,9 @@ fn a_missing_or_rough_percentile_is_explained() {
         assert_eq!(text.contains("≈ is a rough value"), is_rough, "{text}");
     }
 }
+
+#[test]
+fn requested_new_connections_are_no_warning() {
+    let text = Fixture::new().succeed("run URL/items -c 2 -n 200 -H 'connection: Close'");
+    assert!(!text.contains("something closes them"), "{text}");
+}

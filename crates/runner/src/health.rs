@@ -426,8 +426,14 @@ fn cached_responses_warning(input: &HealthInput) -> Option<String> {
 }
 
 /// Warns about new connections beyond those that the load needed and those that replaced a
-/// connection lost to a failed request.
+/// connection lost to a failed request, unless the plan asks for them.
 fn new_connections_warning(input: &HealthInput) -> Option<String> {
+    let mut headers = input.plan.cluster.protocol.source_file().headers.iter();
+    if headers
+        .any(|(name, value)| format!("{name}:{value}").eq_ignore_ascii_case("connection:close"))
+    {
+        return None;
+    }
     let new: u64 = input.recorder.node_tallies().iter().map(|n| n.new_connections).sum();
     let timed = input.recorder.measurements().time_sources.wire;
     let without_response =
