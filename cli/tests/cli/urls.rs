@@ -316,3 +316,16 @@ fn requested_new_connections_are_no_warning() {
     let text = Fixture::new().succeed("run URL/items -c 2 -n 200 -H 'connection: Close'");
     assert!(!text.contains("something closes them"), "{text}");
 }
+
+#[test]
+fn the_duration_of_a_number_of_requests_is_not_a_setting() {
+    let fixture = Fixture::new();
+    fixture.succeed("run URL/items -c 1 -n 20 -o a.json");
+    fixture.api.respond_instead(|_, _| {
+        std::thread::sleep(std::time::Duration::from_millis(40));
+        None
+    });
+    fixture.succeed("run URL/items -c 1 -n 20 -o b.json");
+    let text = fixture.succeed("compare a.json b.json --details");
+    assert!(text.contains("slower") && !text.contains("Duration"), "{text}");
+}

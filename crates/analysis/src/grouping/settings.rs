@@ -88,7 +88,9 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
         count => (count.to_string(), format_count_with_noun(count, "client")),
     });
     let lengths = || runs.iter().map(|run| run.file.window.measured_s);
-    let has_other_length = lengths().any(|long| lengths().any(|short| long > 1.1 * short));
+    // The duration of a number of requests is a result.
+    let has_other_length = runs.iter().any(|run| run.file.plan.load.requests == 0)
+        && lengths().any(|long| lengths().any(|short| long > 1.1 * short));
     let is_planned = runs.iter().all(|RunView { file, .. }| {
         file.source.is_none()
             && file.plan.load.requests == 0
