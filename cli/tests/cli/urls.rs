@@ -303,11 +303,13 @@ fn a_missing_or_rough_percentile_is_explained() {
     let fixture = Fixture::new();
     for (count, has_p99, is_rough) in [(299, false, false), (300, true, true), (1000, true, false)]
     {
-        let text = fixture.succeed(&format!("run URL/items -c 2 -n {count} --json"));
+        let text = fixture.succeed(&format!("run URL/items -c 2 -n {count} --json -o run.json"));
         let json: Value = serde_json::from_str(&text[text.find('{').unwrap()..]).unwrap();
         assert_eq!(json["summary"]["latency_ms"]["p99"].is_number(), has_p99, "{text}");
         assert_eq!(text.contains("A p99 needs 300 "), !has_p99, "{text}");
-        assert_eq!(text.contains("≈ is a rough value"), is_rough, "{text}");
+        for text in [text, fixture.succeed("show run.json")] {
+            assert_eq!(text.contains("≈ marks a rough value"), is_rough, "{text}");
+        }
     }
 }
 

@@ -7,7 +7,9 @@ use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, OperationKind};
 use fwit_run_file::warning::WarningKind;
 
 use super::run::status;
-use super::{Block, Document, TextStyle, hint_block, note_block, requests, text_block};
+use super::{
+    Block, Document, TextStyle, hint_block, note_block, requests, rough_value_legend, text_block,
+};
 use crate::number_format::format_percent;
 use crate::run::browser_limit::describe_browser_limit;
 use crate::run::table_cells::StatColumn;
@@ -17,6 +19,7 @@ use crate::tone::ColorTone;
 
 /// With fewer, `percentile_visibility` hides a p99.
 const MIN_P99_SAMPLES: u64 = 300;
+const MIN_SAMPLES_NOTE: &str = "A p99 needs 300 successful requests, and a p95 needs 60.";
 
 /// The parts of a summary, in order. A histogram may go between the first two.
 #[derive(Debug)]
@@ -97,14 +100,10 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
             .position(|column| head.text.starts_with(&*column.heading()))
             .map_or(0, |index| index as u8 + 1);
     }
-    let is_rough = table.rows.iter().flatten().any(|cell| cell.text.starts_with('≈'));
     let lacks_p99 = run.by_op.iter().any(|row| (1..MIN_P99_SAMPLES).contains(&row.cluster.count));
     let mut blocks = vec![table.into_block()];
-    blocks.extend(
-        lacks_p99
-            .then(|| hint_block(format!("A p99 needs {MIN_P99_SAMPLES} successful requests."))),
-    );
-    blocks.extend(is_rough.then(|| hint_block("≈ is a rough value, from few requests.")));
+    blocks.extend(lacks_p99.then(|| hint_block(MIN_SAMPLES_NOTE)));
+    blocks.extend(rough_value_legend(&blocks));
     blocks.extend(requests::describe_status_counts(run).map(text_block));
     let nodes = status::node_status_blocks(run, false)
         .into_iter()
