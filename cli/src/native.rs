@@ -2,7 +2,6 @@
 
 use crate::checkpoint::CheckpointFile;
 use crate::inputs;
-use fwit_engine::environment::RedirectMode;
 use fwit_gateway::client_certificate::ClientCertificate;
 use fwit_native_transport::transport::CertificateAdvice;
 use fwit_plan::data::{RunInputs, SuppliedInputs};
@@ -214,13 +213,7 @@ pub async fn fetch_node_status(
     clock: NativeClock,
 ) -> Option<Result<TransportResponse, TransportError>> {
     let (base, request) = (node.url.to_string(), &cluster.protocol.status_request());
-    let call = TransportRequest {
-        address: 0,
-        base: &base,
-        request,
-        wants_text: &|_| true,
-        redirects: RedirectMode::SameNode,
-    };
+    let call = TransportRequest::with_text(0, &base, request);
     with_timeout(&clock, STATUS_TIMEOUT, transport.send(&call)).await
 }
 

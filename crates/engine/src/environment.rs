@@ -55,15 +55,20 @@ pub struct TransportRequest<'a> {
 }
 
 impl<'a> TransportRequest<'a> {
-    /// A request whose response's text is always needed, and whose redirects are not followed.
+    /// A request whose response's text is never needed. It follows redirects within the node.
+    pub fn new(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
+        let redirects = RedirectMode::SameNode;
+        TransportRequest { address, base, request, wants_text: &|_| false, redirects }
+    }
+
+    /// Like [`TransportRequest::new`], but the response's text is always needed.
     pub fn with_text(address: usize, base: &'a str, request: &'a ProtocolRequest<'a>) -> Self {
-        TransportRequest {
-            address,
-            base,
-            request,
-            wants_text: &|_| true,
-            redirects: RedirectMode::SameNode,
-        }
+        TransportRequest { wants_text: &|_| true, ..Self::new(address, base, request) }
+    }
+
+    #[must_use]
+    pub fn with_redirects(self, redirects: RedirectMode) -> Self {
+        TransportRequest { redirects, ..self }
     }
 
     pub fn follows_any_redirect(&self) -> bool {

@@ -1,6 +1,5 @@
 //! Executes a whole run: connecting, load, draining, and waiting for the last events.
 
-use crate::environment::RedirectMode;
 use crate::workload::session::WorkloadSession;
 use fwit_run_file::workload::CleanupResult;
 use std::cell::{Cell, RefCell};
@@ -573,13 +572,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     }
                     return version.is_ok();
                 }
-                let call = super::environment::TransportRequest {
-                    address: *address,
-                    base,
-                    request: &request,
-                    wants_text: &|_| false,
-                    redirects: RedirectMode::SameNode,
-                };
+                let call = super::environment::TransportRequest::new(*address, base, &request);
                 self.auth().send(&call).await.is_ok()
             })
             .collect();

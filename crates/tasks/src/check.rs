@@ -145,13 +145,8 @@ async fn probe_address(
     let mut follow = false;
     for _ in 0..options.max_requests {
         let start = clock.now();
-        let call = TransportRequest {
-            address: 0,
-            base: &base,
-            request: &request,
-            wants_text: &|_| true,
-            redirects: if follow { RedirectMode::Any } else { RedirectMode::SameNode },
-        };
+        let redirects = if follow { RedirectMode::Any } else { RedirectMode::SameNode };
+        let call = TransportRequest::with_text(0, &base, &request).with_redirects(redirects);
         let reply = match with_timeout(clock, timeout, transport.send(&call)).await {
             Some(Ok(reply)) => reply,
             Some(Err(error)) => {

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 
-use crate::environment::RedirectMode;
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::run_state::SharedRunState;
 use fwit_quantities::units::Micros;
@@ -115,13 +114,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let probe = async {
             let _permit = self.permits.acquire_with_priority(address).await;
             self.recorder.borrow_mut().record_status_request(node);
-            let call = TransportRequest {
-                address,
-                base: &base,
-                request: &request,
-                wants_text: &|_| false,
-                redirects: RedirectMode::SameNode,
-            };
+            let call = TransportRequest::new(address, &base, &request);
             self.auth().send(&call).await.ok().map(|response| response.status)
         };
         with_timeout(&self.clock, PROBE_TIMEOUT, probe).await.flatten()

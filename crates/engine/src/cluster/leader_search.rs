@@ -199,13 +199,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let (address, base) = self.topology.borrow().first_address(node)?;
         let _permit = self.permits.acquire_with_priority(address).await;
         self.recorder.borrow_mut().record_status_request(node);
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request: &request,
-            wants_text: &|_| false,
-            redirects: RedirectMode::Any,
-        };
+        let call =
+            TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Any);
         let sent = self.auth().send(&call);
         let reply = with_timeout(&self.clock, self.plan.load.timeout, sent).await?.ok()?;
         let served_by = reply.served_by.as_deref();
@@ -300,13 +295,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let (address, base) = self.topology.borrow().first_address(node)?;
         let _permit = self.permits.acquire_with_priority(address).await;
         self.recorder.borrow_mut().record_status_request(node);
-        let call = TransportRequest {
-            address,
-            base: &base,
-            request: &request,
-            wants_text: &|_| false,
-            redirects: RedirectMode::Manual,
-        };
+        let call =
+            TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Manual);
         let reply = self.auth().send(&call).await.ok()?;
         let target = reply
             .leader

@@ -7,7 +7,6 @@
 //! from this machine, because other hosts did not agree to the load.
 
 use futures_util::future::join_all;
-use fwit_engine::environment::RedirectMode;
 use hdrhistogram::Histogram;
 
 use std::cell::RefCell;
@@ -60,13 +59,7 @@ pub(super) async fn calibrate_browser(
     let transport = FetchTransport::new(performance, &plan.cluster, None);
     let (base, path) = find_calibration_origin_and_path(port, &transport, &clock).await?;
     let request = ProtocolRequest::get(path.clone());
-    let call = TransportRequest {
-        address: 0,
-        base: &base,
-        request: &request,
-        wants_text: &|_| false,
-        redirects: RedirectMode::SameNode,
-    };
+    let call = TransportRequest::new(0, &base, &request);
     // Never fails, because the histogram grows with its values.
     let count = |into: &RefCell<Histogram<u64>>, us: Micros| into.borrow_mut().record(us.0).ok();
     // Service times from the timing entries.
@@ -139,13 +132,7 @@ async fn find_calibration_origin_and_path(
     let base = location.origin();
     for path in ["/null".to_string(), location.pathname()] {
         let request = ProtocolRequest::get(path.clone());
-        let call = TransportRequest {
-            address: 0,
-            base: &base,
-            request: &request,
-            wants_text: &|_| false,
-            redirects: RedirectMode::SameNode,
-        };
+        let call = TransportRequest::new(0, &base, &request);
         if let Some(Ok(reply)) = with_timeout(clock, REQUEST_TIMEOUT, transport.send(&call)).await
             && matches!(reply.status, 200 | 204)
             && reply.bytes <= 4_096
