@@ -331,3 +331,12 @@ fn the_duration_of_a_number_of_requests_is_not_a_setting() {
     let text = fixture.succeed("compare a.json b.json --details");
     assert!(text.contains("slower") && !text.contains("Duration"), "{text}");
 }
+
+#[test]
+fn a_higher_requested_rate_is_no_gain_in_throughput() {
+    let fixture = Fixture::new();
+    fixture.succeed("run URL/items --rate 20 -z 2s -o a.json");
+    fixture.succeed("run URL/items --rate 60 -z 2s -o b.json");
+    let text = fixture.succeed("compare a.json b.json");
+    assert!(text.contains("requests/s") && !text.contains("higher"), "{text}");
+}

@@ -8,6 +8,7 @@ use super::view::{MetricComparison, MetricUnit};
 use crate::judgement::browser_limit::BrowserLimit;
 use crate::judgement::work::{
     OutcomeShift, ResponseClass, ResponseCounts, RunResponses, WorkDifference, mostly_unsent,
+    rates_differ,
 };
 use crate::judgement::{Conclusion, Judgement, Metric, Scope, Statistic, Verdict};
 use crate::run::columns::BetterDirection;
@@ -20,6 +21,7 @@ pub(super) fn compare_work(periods: [&[&RunFile]; 2], is_native: bool) -> WorkDi
         periods.map(|runs| Vec::from_iter(runs.iter().map(|run| RunResponses::of_period(run))));
     let mut work = WorkDifference::between_responses([&a, &b]);
     work.has_unsent_load = periods.map(|runs| mostly_unsent(runs.iter().copied()));
+    work.rate_differs = rates_differ(periods.map(|runs| runs.first().copied()));
     let is_redirected = |run: &&RunFile| run.counts.iter().any(|counts| counts.redirected > 0);
     if !is_native && !work.has_rise() && periods.concat().iter().any(is_redirected) {
         let views = periods.map(|runs| {

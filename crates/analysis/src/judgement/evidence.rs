@@ -39,6 +39,7 @@ pub enum Reason {
     Responses(ResponseClass),
     Mix,
     UnsentLoad,
+    OtherRate,
     FailuresInLatency,
     Browser(BrowserLimit),
     GeneratorDelay,

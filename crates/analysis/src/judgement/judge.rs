@@ -221,6 +221,9 @@ fn what_distorts(metric: &Metric, work: &WorkDifference) -> Option<Reason> {
     if work.mix_differs && judged_operation(metric).is_none() {
         return Some(Reason::Mix);
     }
+    if work.rate_differs && metric.statistic == Statistic::Throughput {
+        return Some(Reason::OtherRate);
+    }
     (work.latencies_include_failures && metric.is_latency()).then_some(Reason::FailuresInLatency)
 }
 

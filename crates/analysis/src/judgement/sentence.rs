@@ -51,6 +51,7 @@ impl Reason {
             Reason::Responses(class) => return format!("the share of {} differs", class.label()),
             Reason::Mix => "the mix of operations differs",
             Reason::UnsentLoad => "a part of the load was never sent",
+            Reason::OtherRate => "different rates were requested",
             Reason::FailuresInLatency => "the latencies include failed requests",
             Reason::Browser(BrowserLimit::Overloaded) => "this browser was the limit",
             Reason::Browser(BrowserLimit::TooSmall) => {

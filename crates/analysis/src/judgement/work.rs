@@ -225,6 +225,9 @@ pub struct WorkDifference {
     /// For A and for B: whether a material share of the scheduled requests was never sent.
     #[serde(skip)]
     pub has_unsent_load: [bool; 2],
+    /// Whether the plans ask for different rates, which then decide the throughput.
+    #[serde(skip)]
+    pub rate_differs: bool,
     /// Set if the browser's own delay could explain the difference.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub browser_limit: Option<BrowserLimit>,
@@ -243,6 +246,7 @@ impl WorkDifference {
                 run.latencies_include_failures() && run.total.error_share() > MIN_ERROR_RISE
             }),
             has_unsent_load: groups.map(|runs| mostly_unsent(runs.iter().map(|run| &run.file))),
+            rate_differs: rates_differ(groups.map(|runs| runs.first().map(|run| &run.file))),
             browser_limit: BrowserLimit::between(groups),
             ..WorkDifference::between_responses([&a, &b])
         }
@@ -318,6 +322,12 @@ impl WorkDifference {
     pub fn has_rise(&self) -> bool {
         self.all_shifts().any(|shift| shift.rise() > 0.0)
     }
+}
+
+pub(crate) fn rates_differ(runs: [Option<&RunFile>; 2]) -> bool {
+    let loads = runs.map(|run| run.filter(|run| run.capacity.is_none()).map(|run| &run.plan.load));
+    let [Some(a), Some(b)] = loads else { return false };
+    a.is_open() && b.is_open() && (a.rate_per_s, &a.stages) != (b.rate_per_s, &b.stages)
 }
 
 /// Whether most of these runs or periods have left load unsent. One stall does not count.
