@@ -340,3 +340,16 @@ fn a_higher_requested_rate_is_no_gain_in_throughput() {
     let text = fixture.succeed("compare a.json b.json");
     assert!(text.contains("requests/s") && !text.contains("higher"), "{text}");
 }
+
+#[test]
+fn a_failed_threshold_shows_that_its_value_is_a_lower_bound() {
+    let fixture = Fixture::new();
+    fixture.api.respond_instead(|_, _| {
+        std::thread::sleep(std::time::Duration::from_millis(300));
+        None
+    });
+    let (code, text) =
+        fixture.run("run URL/items -c 1 -n 2 --timeout 100ms --threshold 'max < 5ms'");
+    let line = text.lines().find(|line| line.contains("max < 5ms: ")).unwrap_or_default();
+    assert!(code == 99 && line.starts_with('✗') && line.contains(" or more"), "{text}");
+}

@@ -105,17 +105,17 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         });
     // The missing requests could have been slower than the limit.
     let could_fail = value.is_some_and(passes) && !passes(f64::MAX);
+    let has_own_value = value.is_some() && bound.is_none();
     let missing = match threshold.metric {
-        _ if !could_fail => None,
-        metric if row.is_some_and(|row| is_among_timeouts(row, metric)) => {
+        metric if has_own_value && row.is_some_and(|row| is_among_timeouts(row, metric)) => {
             Some(" or more, because these requests timed out")
         }
-        ThresholdMetric::Latency(..) if input.has_unsent_load => {
+        ThresholdMetric::Latency(..) if could_fail && input.has_unsent_load => {
             Some(", but a part of the load was never sent")
         }
         _ => None,
     };
-    let is_unknown = missing.is_some();
+    let is_unknown = could_fail && missing.is_some();
     let caveat = missing.unwrap_or(&redirect_caveat);
     let without_value = match threshold.metric.is_event_metric() {
         true => "no result yet, or no event was published while a subscriber listened",
