@@ -353,3 +353,19 @@ fn a_failed_threshold_shows_that_its_value_is_a_lower_bound() {
     let line = text.lines().find(|line| line.contains("max < 5ms: ")).unwrap_or_default();
     assert!(code == 99 && line.starts_with('✗') && line.contains(" or more"), "{text}");
 }
+
+#[test]
+fn a_server_that_stays_down_does_not_pass() {
+    let fixture = Fixture::new();
+    let mut count = 0;
+    fixture.api.respond_instead(move |_, _| {
+        count += 1;
+        // Slow failures keep the share of errors far below half.
+        (count > 100).then(|| {
+            std::thread::sleep(std::time::Duration::from_millis(500));
+            (500, json!({}))
+        })
+    });
+    let text = fixture.succeed("run URL/items -c 1 -z 7s");
+    assert!(text.contains("\nInconclusive. ") && text.contains("in the second half"), "{text}");
+}

@@ -54,6 +54,16 @@ fn describe_failure_count(counts: &OutcomeCounts) -> String {
     )
 }
 
+/// For how many seconds before the end all requests have failed.
+fn final_outage_s(file: &RunFile) -> Option<f64> {
+    let seconds = &file.series.seconds;
+    let last = seconds.iter().rposition(|second| second.ops.values().any(|op| op.successes > 0))?;
+    let has_errors =
+        seconds[last..].iter().flat_map(|second| second.ops.values()).any(|op| op.errors > 0);
+    let end_s = file.window.warmup_s + file.window.measured_s;
+    has_errors.then(|| end_s - f64::from(seconds[last].t_s) - 1.0)
+}
+
 /// Fails if no request succeeded, or more than half of those without an error threshold failed.
 pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     let total = sum_counts(file.totals.values());
@@ -81,6 +91,10 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
         let scope = if thresholds.is_empty() { "" } else { " in operations without a threshold" };
         let error = describe_most_frequent_error(file, has_no_threshold);
         return (Failed, format!("{}{scope}{error}", describe_failure_count(&rest)));
+    }
+    // Clients pause after failed connections, so an outage adds few errors.
+    if final_outage_s(file).is_some_and(|s| s > MOSTLY_FAILED_SHARE * file.window.measured_s) {
+        return (Inconclusive, "no request succeeded in the second half of the run".into());
     }
     let (not_found, conflicts) = (format_integer(total.not_found), format_integer(total.conflict));
     (
