@@ -249,7 +249,7 @@ fn headlines_begin_with_what_makes_runs_unequal() {
     faster.0.thresholds.push(ThresholdResult {
         text: "p95 < 1ms".into(),
         value: None,
-        value_text: String::new(),
+        value_text: "4.00 ms".into(),
         pass: Some(false),
         stopped: false,
     });
@@ -275,7 +275,7 @@ fn headlines_begin_with_what_makes_runs_unequal() {
             ],
             "B: p95 >100× slower, but p50 2.0× faster",
         ),
-        (&[&healthy, &faster], "Failed: the check “p95 < 1ms” with B."),
+        (&[&healthy, &faster], "Failed: the check “p95 < 1ms” (B: 4.00 ms)."),
         (
             &[&run(&[(2, 8, 200), (2, 8, 409)]), &run(&[(2, 4, 200), (2, 4, 409), (2, 4, 409)])],
             "B is 2.0× faster",

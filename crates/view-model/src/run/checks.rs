@@ -60,13 +60,17 @@ pub fn describe_worst_problem<'a>(
 pub fn check_headline(checks: &[Check]) -> Option<String> {
     let worst = worst_problem(checks.iter())?;
     let is_same = |check: &&Check| (&check.name, check.status) == (&worst.name, worst.status);
-    let place = match (checks.iter().filter(is_same).count(), &worst.variant) {
-        (1, Some(variant)) => format!(" with {variant}"),
-        (1, None) => String::new(),
-        (count, _) => format!(", {count} times"),
+    let count = checks.iter().filter(is_same).count();
+    let times = if count > 1 { format!(", {count} times") } else { String::new() };
+    let place = match &worst.variant {
+        Some(variant) if worst.kind == CheckKind::Threshold => {
+            format!(" ({variant}: {})", worst.detail)
+        }
+        Some(variant) if count == 1 => format!(" with {variant}"),
+        _ => String::new(),
     };
     let status = capitalize(worst.status.label());
-    Some(format!("{status}: the check “{}”{place}.", display_name(worst)))
+    Some(format!("{status}: the check “{}”{times}{place}.", display_name(worst)))
 }
 
 /// The headline of a run if a check matters more than the latency: a fault that was not
