@@ -151,6 +151,12 @@ pub struct RunFile {
     pub opened_from: Option<String>,
 }
 
+impl Default for RunFile {
+    fn default() -> RunFile {
+        RunFile::new(PlanFile::default())
+    }
+}
+
 impl RunFile {
     /// An empty run of this plan.
     pub fn new(plan: PlanFile) -> RunFile {

@@ -13,7 +13,6 @@ use super::intervals::view::RunIntervalEstimates;
 pub use super::latency_groups::view::LatencyGroupsView;
 pub use super::outages::Outage;
 pub use super::time_buckets::TimeBuckets;
-use fwit_plan::plan::serialization::PlanFile;
 pub use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
 use fwit_quantities::sample::RequestOutcome;
@@ -349,7 +348,7 @@ pub struct ClientOpStats {
 }
 
 /// One run, ready to be displayed: the run itself, and what was computed from its measurements.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunView {
     /// The run without its counts, latencies, seconds and clients, which are summed up below.
     #[serde(with = "fwit_plan::json::as_json_string")]
@@ -409,30 +408,7 @@ impl RunView {
 
     /// The view of a run without measurements.
     pub fn new(file: RunFile) -> RunView {
-        RunView {
-            file,
-            ops: Vec::new(),
-            by_kind: Vec::new(),
-            total: StatsRow::default(),
-            intervals: None,
-            by_op: Vec::new(),
-            by_node: Vec::new(),
-            by_op_node: Vec::new(),
-            seconds: Vec::new(),
-            buckets: TimeBuckets::default(),
-            outages: Vec::new(),
-            op_seconds: Vec::new(),
-            cluster_curves: Vec::new(),
-            response_curves: Vec::new(),
-            histograms: Vec::new(),
-            heat: LatencyHeatMap::default(),
-            headlines: Vec::new(),
-            inconclusive_reason: None,
-            clients: Vec::new(),
-            latency_groups: LatencyGroupsView::default(),
-            event_impacts: Vec::new(),
-            warnings: Vec::new(),
-        }
+        RunView { file, ..RunView::default() }
     }
 
     /// The row of an operation, or the total.
@@ -473,7 +449,7 @@ impl RunView {
 
 /// A run in progress, sent about once a second: its view so far, with the seconds that were
 /// completed since the last snapshot.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LiveSnapshot {
     /// During the warm-up, its tables are those of the warm-up.
     pub view: RunView,
@@ -507,24 +483,4 @@ pub struct LiveSnapshot {
     /// What was known to go wrong before the load began. It is also the first headline.
     #[serde(default)]
     pub start_warning: Option<String>,
-}
-
-impl Default for LiveSnapshot {
-    fn default() -> LiveSnapshot {
-        LiveSnapshot {
-            progress: None,
-            lacks_faults: false,
-            start_warning: None,
-            view: RunView::new(RunFile::new(PlanFile::default())),
-            phase: LiveRunPhase::default(),
-            elapsed_us: 0,
-            total_us: 0,
-            in_flight: 0,
-            waiting: 0,
-            clients_by_node: Vec::new(),
-            events_received: 0,
-            pending_user_actions: Vec::new(),
-            target_load: 0.0,
-        }
-    }
 }

@@ -67,21 +67,7 @@ impl MergedNodes {
 
 impl MergedNode {
     fn new(name: String, url: String, discovered: bool) -> MergedNode {
-        let file = NodeRecord {
-            name,
-            url,
-            addresses: Vec::new(),
-            leads: None,
-            http_version: String::new(),
-            timing_header: None,
-            in_flight: 0.0,
-            slots: 0,
-            new_connections: 0,
-            hops: 0,
-            status_requests: 0,
-            rtt_us: None,
-            discovered,
-        };
+        let file = NodeRecord { name, url, discovered, ..NodeRecord::default() };
         MergedNode { file, in_flight: 0, http_versions: BTreeSet::new(), leads_rank: None }
     }
 
