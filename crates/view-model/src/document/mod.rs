@@ -152,7 +152,7 @@ impl Document {
         ];
         blocks.extend(self.brief.iter().cloned());
         blocks.extend(self.summary_blocks().filter(|_| self.brief.is_empty()));
-        blocks.extend(rough_value_legend(&blocks));
+        add_rough_value_legend(&mut blocks);
         blocks.extend(self.caveats.iter().map(|(cause, line)| match cause.is_warning() {
             true => {
                 Block::Text(TextStyle::Warning, format!("{}: {line}", capitalize(cause.title())))
@@ -439,11 +439,13 @@ pub fn text_block(text: impl Into<String>) -> Block {
     Block::Text(TextStyle::Plain, text.into())
 }
 
-/// The legend for `≈`, if a table has that mark.
-fn rough_value_legend(blocks: &[Block]) -> Option<Block> {
+/// Explains `≈` below the last table that has this mark.
+fn add_rough_value_legend(blocks: &mut Vec<Block>) {
     let is_rough = |row: &Vec<TableCell>| row.iter().any(|cell| cell.text.starts_with('≈'));
     let has_mark = |block: &Block| matches!(block, Block::Table(table) if table.rows.iter().chain(&table.total).any(is_rough));
-    blocks.iter().any(has_mark).then(|| hint_block("≈ marks a rough value."))
+    if let Some(index) = blocks.iter().rposition(has_mark) {
+        blocks.insert(index + 1, hint_block("≈ marks a rough value."));
+    }
 }
 
 pub fn hint_block(text: impl Into<String>) -> Block {

@@ -8,7 +8,8 @@ use fwit_run_file::warning::WarningKind;
 
 use super::run::status;
 use super::{
-    Block, Document, TextStyle, hint_block, note_block, requests, rough_value_legend, text_block,
+    Block, Document, TextStyle, add_rough_value_legend, hint_block, note_block, requests,
+    text_block,
 };
 use crate::number_format::format_percent;
 use crate::run::browser_limit::describe_browser_limit;
@@ -103,7 +104,7 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
     let lacks_p99 = run.by_op.iter().any(|row| (1..MIN_P99_SAMPLES).contains(&row.cluster.count));
     let mut blocks = vec![table.into_block()];
     blocks.extend(lacks_p99.then(|| hint_block(MIN_SAMPLES_NOTE)));
-    blocks.extend(rough_value_legend(&blocks));
+    add_rough_value_legend(&mut blocks);
     blocks.extend(requests::describe_status_counts(run).map(text_block));
     let nodes = status::node_status_blocks(run, false)
         .into_iter()
