@@ -369,3 +369,9 @@ fn a_server_that_stays_down_does_not_pass() {
     let text = fixture.succeed("run URL/items -c 1 -z 7s");
     assert!(text.contains("\nInconclusive. ") && text.contains("in the second half"), "{text}");
 }
+
+#[test]
+fn clients_without_a_request_are_not_counted() {
+    let text = Fixture::new().succeed("run URL/items -c 50 -n 7");
+    assert!(text.contains("\n7 clients · "), "{text}");
+}

@@ -240,7 +240,10 @@ pub fn run_setup_facts(run: &RunView) -> Vec<String> {
     } else if let Some(rate) = load.rate_per_s.filter(|_| load.is_open()) {
         facts.push(format!("fixed rate of {rate}/s"));
     } else if run.file.concurrency.clients > 0 {
-        let clients = format_count_with_noun(run.file.concurrency.clients.into(), "client");
+        // Clients beyond the number of requests send nothing.
+        let max_clients = if load.requests > 0 { load.requests } else { u32::MAX };
+        let clients = run.file.concurrency.clients.min(max_clients);
+        let clients = format_count_with_noun(clients.into(), "client");
         facts.push(if load.stages.is_empty() { clients } else { format!("up to {clients}") });
     }
     facts.push(format_count_with_noun(run.file.nodes.len() as u64, "node"));
