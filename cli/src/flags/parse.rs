@@ -56,8 +56,8 @@ const HINTS: &[(&[&str], &str)] = &[
         "leave it out: progress goes to standard error, and has no colors in a pipe or with NO_COLOR",
     ),
     (
-        &["-L"],
-        "write --vary clients=2,8,32 for a list of values. Redirects within the node are followed without a flag",
+        &["-L", "-P", "--parameter-list", "--parameter-scan"],
+        "write --vary clients=2,8,32 for a setting, or `fwit experiment URL?n=1 URL?n=10` for a value in the URL. Redirects within the node are followed without a flag",
     ),
     (
         &["-r", "--redirect", "--max-redirects", "--disable-redirects"],
@@ -89,7 +89,7 @@ const HINTS: &[(&[&str], &str)] = &[
             "--export-json",
             "--export-csv",
         ],
-        "write --json for the summary, or -o run.json for the whole run. For CSV, then run `fwit convert run.json -o run.csv`; --to seconds-csv gives a row per second. Single requests are not saved",
+        "write --json, as in `--json | jq .summary.latency_ms.p99`; a p99 needs -n 300 or more. For CSV, write -o run.json, then run `fwit convert run.json -o run.csv`; --to seconds-csv gives a row per second. Single requests are not saved",
     ),
     (
         &["-s", "--script", "--stage", "--stages"],
@@ -101,8 +101,14 @@ const HINTS: &[(&[&str], &str)] = &[
         "write --set warmup=5s with -z 10s. To warm up with N requests, run `fwit URL -n N` first",
     ),
     (&["--think", "--think-time", "--sleep", "--delay"], "write --set think=100ms"),
-    (&["--runs", "--min-runs", "--max-runs"], "write --repeat N, or -n N for requests"),
-    (&["-P", "--parameter-list", "--parameter-scan"], "write --vary clients=2,8,32"),
+    (
+        &["--runs", "--min-runs", "--max-runs"],
+        "write -n N -c 1 for N requests in a row, or --repeat N for N loads",
+    ),
+    (
+        &["--setup", "--prepare", "--conclude"],
+        "run commands in the shell: SETUP && fwit run URL; CLEANUP. fwit's --cleanup takes no command",
+    ),
     (&["--export-markdown"], "write --markdown FILE"),
     (&["--html", "--report"], "write -o run.json, then `fwit report run.json -o report.html`"),
     (&["--cpus"], "write --threads N"),
@@ -269,6 +275,11 @@ fn with_hints(mut error: clap::Error, args: &[String]) -> clap::Error {
     if args.iter().any(|arg| arg.contains("p(") || arg.contains("http_req_")) {
         hints.insert(("k6's thresholds", "write 'p95 < 200ms' or 'errors < 1%', with the unit"));
     }
+    if args.iter().filter(|arg| arg.starts_with("http") && is_url(arg)).count() > 1
+        && args[0] != "experiment"
+    {
+        hints.insert(("a comparison of the URLs", COMPARE_URLS_HINT));
+    }
     let hints =
         Vec::from_iter(hints.into_iter().map(|(flag, hint)| format!("for {flag}, {hint}").into()));
     let is_hinted = matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if find_hint(flag).is_some());
@@ -293,7 +304,7 @@ fn with_output_hint(mut error: clap::Error, command: Option<&str>) -> clap::Erro
             "--json prints JSON, `fwit report` writes HTML, and `fwit convert` other formats"
         }
         Some("compare") => {
-            "--json, --csv and --markdown print those formats, and `fwit report FILE FILE` writes HTML. To fail on a regression, run `fwit check NEW --baseline OLD --fail-on 'p95 +10%'` with runs of at least 60 s, or `fwit experiment URL URL --fail-if-worse`"
+            "--json, --csv and --markdown print those formats, and `fwit report FILE FILE` writes HTML. To fail on a regression, run `fwit check NEW --baseline OLD --fail-on 'p95 +10%'` with runs of at least 60 s, or `fwit experiment URL URL --fail-if-worse`. Add --strict to also fail on an inconclusive result"
         }
         Some("check") => "thresholds belong to the run: `fwit run … --threshold 'p95 < 200ms'`",
         _ => return error,
@@ -316,6 +327,8 @@ mod tests {
         );
         assert!(error("fwit compare -n 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
         assert!(error("fwit compare a.json b.json --threshold 10%").contains("--fail-on"));
+        assert!(error("fwit --runs 5 http://a:1/x http://a:1/y").contains("fwit experiment"));
+        assert!(!error("fwit --stage 2s:10 http://a:1/").contains("fwit experiment"));
         assert!(error("fwit report a.json --html r.html").contains("-o FILE"));
         assert!(error("fwit -c -5 http://a:1/").contains("'-5' for '--clients"));
         assert!(error("fwit -h2 http://a:1/").contains("HTTP/2"));
