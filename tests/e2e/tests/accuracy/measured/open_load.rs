@@ -12,6 +12,8 @@ use fwit_analysis::run::view::Percentile;
 /// Requests per second. This is low enough for a busy machine.
 const RATE_PER_S: f64 = 60.0;
 const DURATION_S: f64 = 5.0;
+/// Far below the stall, so that a wrong service time can't excuse a missing wait.
+const MAX_BROWSER_DELAY_MS: f64 = 150.0;
 
 /// The server stalls for 1.5 of 5 seconds. Waiting times are compared with the server's records:
 /// the k-th request was due k intervals after the first one, and the server recorded its arrival
@@ -52,6 +54,10 @@ fn server_stall_delays_every_request_due_during_it() {
         });
         times.collect()
     };
+    // The server does not see how long the browser takes to send a request and deliver its response.
+    let browser_delay_ms = total.service.at_us[Percentile::P95] as f64 / 1e3
+        - percentile(&expected_ms(Measure::Service), 0.95);
+    let browser_delay_ms = browser_delay_ms.clamp(0.0, MAX_BROWSER_DELAY_MS);
     for measure in Measure::ALL {
         let (ours, theirs) = (total.latency(measure), expected_ms(measure));
         for column in [Percentile::P90, Percentile::P95, Percentile::P99] {
@@ -65,7 +71,7 @@ fn server_stall_delays_every_request_due_during_it() {
             // Three of ten requests became due during the stall, and waited until it ended.
             if matches!(measure, Measure::Wait | Measure::Response) {
                 assert!(
-                    (ours / theirs - 1.0).abs() < RELATIVE_TOLERANCE,
+                    (ours - theirs).abs() < RELATIVE_TOLERANCE * theirs + browser_delay_ms,
                     "{ours} ms, not {theirs} ms"
                 );
             }
