@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::{ExperimentFile, VariantSpec};
-use fwit_analysis::experiment::{Experiment, stickiness_experiment};
+use fwit_analysis::experiment::{Experiment, PERIOD_RANGE_S, stickiness_experiment};
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
 use fwit_plan::plan::serialization::to_plan_file;
@@ -42,7 +42,7 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         file.design.order.clear();
     }
     if let Some(period_s) = flags.period.map(f64::from) {
-        ensure!((2.0..=3_600.0).contains(&period_s), "--period: write a time from 2s to 1h");
+        ensure!(PERIOD_RANGE_S.contains(&period_s), "--period: write a time from 2s to 1h");
         (file.design.period_s, file.design.settle_s) = (period_s, period_s / 4.0);
     }
     check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;

@@ -43,8 +43,9 @@ pub use from_runs::experiment_from_plans;
 pub use fwit_stats::verdict::more_pairs_label;
 pub use metrics::PRIMARY_METRIC_NAMES;
 pub use model::{
-    Experiment, ExperimentVariant, MAX_VARIANTS, STICKINESS_PATHS, default_experiment_file,
-    min_pairs_for_period_order, min_pairs_for_significance, stickiness_experiment,
+    Experiment, ExperimentVariant, MAX_VARIANTS, PERIOD_RANGE_S, STICKINESS_PATHS,
+    default_experiment_file, min_pairs_for_period_order, min_pairs_for_significance,
+    stickiness_experiment,
 };
 pub use overall::{OverallVerdict, analyze_experiments_together};
 pub use read::{ExperimentReadError, read_and_analyze_experiment, read_experiment};

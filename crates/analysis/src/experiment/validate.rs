@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use super::apply_changes::apply_changes_and_list_problems;
 use super::format::ExperimentFile;
 use super::metrics::PRIMARY_METRIC_NAMES;
-use super::model::{Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PILOT_PAIRS};
+use super::model::{
+    Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S, PILOT_PAIRS,
+};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::{Plan, ValidationProblem, validate_plan};
 use fwit_quantities::units::Micros;
@@ -68,7 +70,7 @@ fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<Validati
             add("design.stop_when_decided", message.into());
         }
     }
-    if !(2.0..=3_600.0).contains(&design.period_s) {
+    if !PERIOD_RANGE_S.contains(&design.period_s) {
         add("design.period_s", format!("{} is out of range: from 2 to 3600", design.period_s));
     }
     if !(0.0..=design.period_s - 1.0).contains(&design.settle_s) {
