@@ -18,8 +18,7 @@ use crate::run::verdict::run_verdict;
 use crate::run::{checks, messages, rolling, stickiness, subscribers};
 use crate::tone::ColorTone;
 
-/// With fewer, `percentile_visibility` hides a p99.
-const MIN_P99_SAMPLES: u64 = 300;
+/// The limits of `percentile_visibility`.
 const MIN_SAMPLES_NOTE: &str = "A p99 needs 300 successful requests, and a p95 needs 60.";
 
 /// The parts of a summary, in order. A histogram may go between the first two.
@@ -101,7 +100,9 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
             .position(|column| head.text.starts_with(&*column.heading()))
             .map_or(0, |index| index as u8 + 1);
     }
-    let lacks_p99 = run.by_op.iter().any(|row| (1..MIN_P99_SAMPLES).contains(&row.cluster.count));
+    let lacks_p99 = run.by_op.iter().any(|row| {
+        row.cluster.count > 0 && row.cluster.percentile_us_if_enough_samples(P99).is_none()
+    });
     let mut blocks = vec![table.into_block()];
     blocks.extend(lacks_p99.then(|| hint_block(MIN_SAMPLES_NOTE)));
     add_rough_value_legend(&mut blocks);
