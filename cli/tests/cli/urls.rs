@@ -54,6 +54,13 @@ impl Fixture {
     }
 }
 
+fn delay_responses(api: &RestApi, ms: u64) {
+    api.respond_instead(move |_, _| {
+        std::thread::sleep(std::time::Duration::from_millis(ms));
+        None
+    });
+}
+
 #[test]
 fn the_server_gets_exactly_the_url_and_exactly_that_many_requests() {
     let fixture = Fixture::new();
@@ -288,10 +295,7 @@ fn several_urls_say_how_to_compare_them() {
 #[test]
 fn a_slow_server_is_not_called_distant() {
     let (fixture, slow) = (Fixture::new(), RestApi::default());
-    slow.respond_instead(|_, _| {
-        std::thread::sleep(std::time::Duration::from_millis(100));
-        None
-    });
+    delay_responses(&slow, 100);
     let text =
         fixture.succeed(&format!("run URL/items {}/items -c 2 -z 3s --details", slow.serve()));
     assert!(text.contains("n2"), "{text}");
@@ -323,10 +327,7 @@ fn requested_new_connections_are_no_warning() {
 fn the_duration_of_a_number_of_requests_is_not_a_setting() {
     let fixture = Fixture::new();
     fixture.succeed("run URL/items -c 1 -n 20 -o a.json");
-    fixture.api.respond_instead(|_, _| {
-        std::thread::sleep(std::time::Duration::from_millis(40));
-        None
-    });
+    delay_responses(&fixture.api, 40);
     fixture.succeed("run URL/items -c 1 -n 20 -o b.json");
     let text = fixture.succeed("compare a.json b.json --details");
     assert!(text.contains("slower") && !text.contains("Duration"), "{text}");
@@ -344,10 +345,7 @@ fn a_higher_requested_rate_is_no_gain_in_throughput() {
 #[test]
 fn a_failed_threshold_shows_that_its_value_is_a_lower_bound() {
     let fixture = Fixture::new();
-    fixture.api.respond_instead(|_, _| {
-        std::thread::sleep(std::time::Duration::from_millis(300));
-        None
-    });
+    delay_responses(&fixture.api, 300);
     let (code, text) =
         fixture.run("run URL/items -c 1 -n 2 --timeout 100ms --threshold 'max < 5ms'");
     let line = text.lines().find(|line| line.contains("max < 5ms: ")).unwrap_or_default();
