@@ -297,7 +297,7 @@ pub struct NodeRecord {
 }
 
 impl NodeRecord {
-    /// µs. Without status requests, it can't be told from the time that the server takes.
+    /// `None` without status requests, because a request of the load includes the server's work.
     pub fn round_trip_us(&self) -> Option<u64> {
         self.rtt_us.filter(|_| self.status_requests > 0)
     }
