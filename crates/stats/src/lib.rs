@@ -24,13 +24,13 @@ pub mod buckets;
 pub mod multiplicity;
 
 pub mod e_process;
+pub mod metric_family;
 pub mod paired;
 pub mod power;
 pub mod randomization;
 pub mod shift;
 pub mod signed_rank;
 pub mod survival;
-pub mod verdict;
 
 pub mod capacity;
 pub mod design;

@@ -4,7 +4,7 @@
 //! percentile is the Hodges-Lehmann estimate over the pairs with its Wilcoxon interval. The
 //! p-values have Hochberg's correction over the percentiles. Source: the hierarchical shift
 //! function of Rousselet and Wilcox (rogme), with paired rank methods instead of trimmed means. The
-//! shift function is exploratory; the primary metrics have their own correction in `verdict`.
+//! shift function is exploratory; the primary metrics have their own correction in `metric_family`.
 
 use super::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use super::error::StatsError;

@@ -6,17 +6,16 @@
 //! periods (AR(1), 0.5), a drift of 0, 1 or 2 % per period, and balanced or random orders.
 #![allow(clippy::unwrap_used, reason = "a measurement that fails may panic")]
 
+use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_stats::design::{PairOrder, balanced_pair_orders, draw_variant_order_for_pair};
+use fwit_stats::metric_family::{
+    InferenceDesign, MetricTests, SIGNIFICANCE_LEVEL, evaluate_metric_family, log_e_threshold,
+};
 use fwit_stats::power::pairs_needed;
 use fwit_stats::random::RandomStream;
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
-use fwit_stats::verdict::{
-    ComparedMetric, InferenceDesign, MarginVerdict, MetricVerdict, SIGNIFICANCE_LEVEL,
-    VariantNames, evaluate_metric_family, log_e_threshold,
-};
 use fwit_studies::format_proportion_with_interval;
 
-const VARIANTS: VariantNames<'static> = VariantNames { a: "A", b: "B" };
 /// Standard deviation of a pair's log ratio: for throughput and medians, and for p99.
 const LOG_RATIO_SD: [f64; 2] = [0.05, 0.15];
 
@@ -33,14 +32,10 @@ struct SimulationScenario {
     is_sequential: bool,
 }
 
-fn primary_metrics() -> [ComparedMetric; 5] {
-    [
-        ComparedMetric::throughput(),
-        ComparedMetric::latency("read", 0.5),
-        ComparedMetric::latency("read", 0.99),
-        ComparedMetric::latency("write", 0.5),
-        ComparedMetric::latency("write", 0.99),
-    ]
+/// Throughput, and p50 and p99 of reads and of writes.
+fn primary_metrics() -> [Metric; 5] {
+    let [p50, p99] = [0.5, 0.99].map(Statistic::Percentile);
+    [Statistic::Throughput, p50, p99, p50, p99].map(|statistic| Metric::new(statistic, Scope::All))
 }
 
 /// Draws one experiment: the orders, and each metric's log ratios.
@@ -89,22 +84,18 @@ fn evaluate_experiment(
     orders: &[PairOrder],
     ratios: &[Vec<f64>],
     seed: u64,
-) -> Vec<(MetricVerdict, PairedComparison)> {
+) -> Vec<(MetricTests, PairedComparison)> {
     let redraws = RandomizationTest::new(orders, seed);
     let list = primary_metrics();
     let comparisons: Vec<PairedComparison> =
         ratios.iter().map(|d| redraws.compare_variants(d.clone()).unwrap()).collect();
-    let family: Vec<_> = list.iter().zip(&comparisons).collect();
+    let family: Vec<_> = list.iter().map(Metric::log_margin).zip(&comparisons).collect();
     let basis = InferenceDesign {
         random_order: scenario.random_order,
         is_sequential: scenario.is_sequential,
         ..InferenceDesign::FIXED_SAMPLE
     };
-    evaluate_metric_family(&redraws, &family, basis, VARIANTS)
-        .unwrap()
-        .into_iter()
-        .zip(comparisons)
-        .collect()
+    evaluate_metric_family(&redraws, &family, basis).unwrap().into_iter().zip(comparisons).collect()
 }
 
 /// Runs `experiment_count` experiments in two threads, and adds up the counts.
@@ -134,17 +125,17 @@ fn count_scenario_outcomes(scenario: SimulationScenario, experiment_count: u64) 
         let (orders, ratios) = simulate_experiment(scenario, seed);
         let all = evaluate_experiment(scenario, &orders, &ratios, seed);
         let mut out = [0; 9];
-        out[0] = u64::from(all.iter().any(|(j, _)| j.verdict.is_difference()));
-        let verdict = all[0].0.verdict;
-        out[1] = u64::from(verdict.is_difference());
-        let place = [
-            MarginVerdict::LargerThanMargin,
-            MarginVerdict::MarginUndecided,
-            MarginVerdict::SmallerThanMargin,
-            MarginVerdict::Equivalent,
-            MarginVerdict::Inconclusive,
-        ];
-        out[2 + place.iter().position(|v| *v == verdict).unwrap()] = 1;
+        out[0] = u64::from(all.iter().any(|(j, _)| j.is_different));
+        let tests = &all[0].0;
+        out[1] = u64::from(tests.is_different);
+        let verdict = match (tests.is_different, tests.is_equivalent) {
+            (true, false) if tests.is_beyond_margin => 0,
+            (true, false) => 1,
+            (true, true) => 2,
+            (false, true) => 3,
+            (false, false) => 4,
+        };
+        out[2 + verdict] = 1;
         for ((_, c), metric) in all.iter().zip(primary_metrics()) {
             let truth = scenario.effect * metric.log_margin();
             if let Some(i) = c.ci95 {
@@ -205,7 +196,7 @@ fn main() {
     println!("| --- | --- | --- | --- |");
     for spread in [0.6, 1.0, 1.6] {
         let sd = LOG_RATIO_SD[0] * spread;
-        let effect = 1.5 * ComparedMetric::throughput().log_margin();
+        let effect = 1.5 * primary_metrics()[0].log_margin();
         for random_order in [false, true] {
             // The fewest pairs that can show a difference, see `min_pairs_for_period_order` in
             // fwit-analysis.
@@ -260,7 +251,7 @@ fn main() {
                 ratios[0][*place] += 0.8_f64.ln();
             }
             let all = evaluate_experiment(scenario, &orders, &ratios, seed);
-            [u64::from(all[0].0.verdict == MarginVerdict::Equivalent)]
+            [u64::from(all[0].0.is_equivalent && !all[0].0.is_different)]
         });
         println!(
             "| {} | {} |",

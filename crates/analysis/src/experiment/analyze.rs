@@ -89,10 +89,7 @@ pub(super) fn analyze_among_others(
         extendable: file.design.extendable,
         period_s: file.design.period_s,
         settle_s: file.design.settle_s,
-        metrics: metrics
-            .iter()
-            .map(|w| (w.to_compared_metric(&file.margins).name, w.unit()))
-            .collect(),
+        metrics: metrics.iter().map(|w| (w.to_metric(&file.margins).name, w.unit())).collect(),
         periods: periods.collect(),
         drift: detect_drift_in_first_variant(file, &compared),
         headline: describe_experiment(file, &compared),
@@ -162,7 +159,7 @@ fn detect_drift_in_first_variant(
             .map(|i| metric.value_in_period(compared.period_metrics.get(*i)?))
             .collect();
         let d = mann_kendall_test(&values?).ok()?;
-        let name = metric.to_compared_metric(&file.margins).name;
+        let name = metric.to_metric(&file.margins).name;
         Some(DriftView {
             name,
             p: d.p,

@@ -5,11 +5,11 @@ use fwit_run_file::RunFileError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
 use fwit_stats::randomization::RandomizationTest;
-use fwit_stats::verdict::VariantNames;
 
 use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
 use super::format::ExperimentFile;
 use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
+use super::metric_text::VariantNames;
 use super::outlier_detection::median_and_outliers;
 use super::paired::{PairTests, PairedValues};
 use super::view::{ExperimentView, MetricUnit, PeriodView, VariantComparison};

@@ -7,12 +7,13 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::traffic::describe_redirects;
 use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
+use fwit_stats::metric_family::InferenceDesign;
 use fwit_stats::paired::LogRatioInterval;
 use fwit_stats::randomization::RandomizationTest;
 use fwit_stats::shift::log_ratios_by_percentile;
-use fwit_stats::verdict::{InferenceDesign, VariantNames};
 
 use super::format::ExperimentFile;
+use super::metric_text::VariantNames;
 use super::metrics::{
     OperationGroup, PeriodMetricSelector, PeriodMetrics, exploratory_metrics,
     extract_period_metrics, primary_metrics,

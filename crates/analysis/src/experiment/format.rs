@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::judgement::Statistic;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -187,7 +188,8 @@ pub struct MetricMargins {
 
 impl Default for MetricMargins {
     fn default() -> Self {
-        MetricMargins { throughput: 0.05, p50: 0.05, p90: 0.1, p99: 0.2 }
+        let [p50, p90, p99] = [0.5, 0.9, 0.99].map(|p| Statistic::Percentile(p).default_margin());
+        MetricMargins { throughput: Statistic::Throughput.default_margin(), p50, p90, p99 }
     }
 }
 

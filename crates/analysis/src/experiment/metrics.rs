@@ -15,7 +15,6 @@ use fwit_run_file::format::RunFile;
 use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use fwit_stats::histogram::new_latency_histogram;
 use fwit_stats::survival;
-use fwit_stats::verdict::ComparedMetric;
 
 /// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
 /// service), or response times if the variants' clocks differ.
@@ -230,23 +229,14 @@ impl PeriodMetricSelector {
         }
     }
 
-    pub(super) fn to_compared_metric(&self, margins: &MetricMargins) -> ComparedMetric {
-        match self {
-            PeriodMetricSelector::Throughput => {
-                margins.metric_with_margin(ComparedMetric::throughput(), None)
-            }
-            PeriodMetricSelector::Group(group, p) => {
-                let name = group.metric_prefix();
-                margins.metric_with_margin(ComparedMetric::latency(name, *p), Some(*p))
-            }
-            PeriodMetricSelector::Op(op, p) => {
-                margins.metric_with_margin(ComparedMetric::latency(op, *p), Some(*p))
-            }
-        }
-    }
-
     pub(super) fn to_metric(&self, margins: &MetricMargins) -> Metric {
-        let ComparedMetric { name, margin, .. } = self.to_compared_metric(margins);
+        let name = match self {
+            PeriodMetricSelector::Throughput => "throughput".into(),
+            PeriodMetricSelector::Group(group, p) => {
+                format!("{} {}", group.metric_prefix(), percentile_name(*p))
+            }
+            PeriodMetricSelector::Op(op, p) => format!("{op} {}", percentile_name(*p)),
+        };
         let (statistic, scope) = match self {
             PeriodMetricSelector::Throughput => (Statistic::Throughput, Scope::All),
             PeriodMetricSelector::Group(group, p) => (Statistic::Percentile(*p), group.scope()),
@@ -254,7 +244,7 @@ impl PeriodMetricSelector {
                 (Statistic::Percentile(*p), Scope::Operation(op.clone()))
             }
         };
-        Metric { name, margin, ..Metric::new(statistic, scope) }
+        Metric { name, margin: margins.margin_of(statistic), ..Metric::new(statistic, scope) }
     }
 
     /// Its identifier in JSON, which never changes.

@@ -6,13 +6,14 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 
 use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
+use crate::judgement::Statistic;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
+use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 use fwit_stats::random::RandomStream;
 use fwit_stats::randomization::smallest_attainable_p;
-use fwit_stats::verdict::{ComparedMetric, SIGNIFICANCE_LEVEL};
 
 /// The smallest number of pairs of an experiment: a pilot, which shows how many are needed.
 pub const PILOT_PAIRS: u32 = 2;
@@ -101,19 +102,13 @@ impl Experiment {
 }
 
 impl MetricMargins {
-    /// Returns the metric with the margin for `percentile`, or for throughput if that is `None`.
-    pub fn metric_with_margin(
-        &self,
-        mut metric: ComparedMetric,
-        percentile: Option<f64>,
-    ) -> ComparedMetric {
-        metric.margin = match percentile {
-            None => self.throughput,
-            Some(percentile) if percentile <= 0.5 => self.p50,
-            Some(percentile) if percentile <= 0.95 => self.p90,
-            Some(_) => self.p99,
-        };
-        metric
+    pub(super) fn margin_of(&self, statistic: Statistic) -> f64 {
+        match statistic {
+            Statistic::Percentile(percentile) if percentile <= 0.5 => self.p50,
+            Statistic::Percentile(percentile) if percentile <= 0.95 => self.p90,
+            Statistic::Percentile(_) => self.p99,
+            _ => self.throughput,
+        }
     }
 }
 

@@ -86,7 +86,7 @@ pub(super) fn outlier_period_note(
 
 /// "read p50 300 ms instead of 41.0 ms".
 fn describe_outlier(selector: &PeriodMetricSelector, value: f64, center: f64) -> String {
-    let name = selector.to_compared_metric(&super::format::MetricMargins::default()).name;
+    let name = selector.to_metric(&super::format::MetricMargins::default()).name;
     let [value, center] = [value, center].map(|log| match selector {
         PeriodMetricSelector::Throughput => {
             format!(
@@ -122,7 +122,7 @@ pub(super) fn carryover_effect_note(
             }
             let [(a, var_a), (b, var_b)] = after.each_ref().map(|v| mean_and_variance(v));
             let error = (var_a / after[0].len() as f64 + var_b / after[1].len() as f64).sqrt();
-            let margin = selector.to_compared_metric(&file.margins).log_margin();
+            let margin = selector.to_metric(&file.margins).log_margin();
             let enough = after.iter().all(|group| group.len() >= MIN_PERIODS_PER_PREDECESSOR);
             if enough
                 && error > 0.0
@@ -136,7 +136,7 @@ pub(super) fn carryover_effect_note(
                 return Some(format!(
                     "Periods after “{slow}” are worse than periods after “{fast}” ({}). Use a longer settle time, or for \
                      `fwit ab`, --one-at-a-time.",
-                    selector.to_compared_metric(&file.margins).name
+                    selector.to_metric(&file.margins).name
                 ));
             }
         }

@@ -2,14 +2,12 @@
 
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_stats::error::StatsError;
+use fwit_stats::metric_family::{InferenceDesign, MetricTests, evaluate_metric_family};
 use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_stats::repeats::geometric_mean;
-use fwit_stats::verdict::{
-    BetterDirection, ComparedMetric, InferenceDesign, MarginVerdict, MetricVerdict, VariantNames,
-    evaluate_metric_family,
-};
 
+use super::metric_text::{VariantNames, describe_verdict};
 use super::view::{AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict};
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{Basis, Certainty, Estimate, Metric, Outcome, Reason, Verdict};
@@ -29,7 +27,7 @@ pub(super) struct TestedMetric {
     pub paired: PairedValues,
     pub estimate: Estimate,
     comparison: PairedComparison,
-    result: MetricVerdict,
+    result: MetricTests,
 }
 
 /// How the pairs of two variants are tested.
@@ -66,30 +64,18 @@ impl PairedValues {
             None => paired_log_ratios(a, b),
         }
     }
-
-    fn to_compared_metric(&self) -> ComparedMetric {
-        let is_higher_better = self.metric.is_higher_better();
-        let better =
-            if is_higher_better { BetterDirection::Higher } else { BetterDirection::Lower };
-        ComparedMetric { name: self.metric.name.clone(), better, margin: self.metric.margin }
-    }
 }
 
 impl PairTests<'_> {
     /// The p-values are corrected for the whole family.
     pub fn test_family(&self, family: Vec<PairedValues>) -> Result<Vec<TestedMetric>, StatsError> {
-        let compare = |paired: &PairedValues| {
-            Ok((
-                paired.to_compared_metric(),
-                self.permutations.compare_variants(paired.changes()?)?,
-            ))
-        };
+        let compare = |paired: &PairedValues| self.permutations.compare_variants(paired.changes()?);
         let compared = family.iter().map(compare).collect::<Result<Vec<_>, StatsError>>()?;
-        let each = Vec::from_iter(compared.iter().map(|(metric, comparison)| (metric, comparison)));
-        let results =
-            evaluate_metric_family(&self.permutations, &each, self.design, self.variants)?;
+        let margins = family.iter().map(|paired| paired.metric.log_margin());
+        let each = Vec::from_iter(margins.zip(&compared));
+        let results = evaluate_metric_family(&self.permutations, &each, self.design)?;
         let tested = family.into_iter().zip(compared).zip(results);
-        Ok(Vec::from_iter(tested.map(|((paired, (_, comparison)), result)| TestedMetric {
+        Ok(Vec::from_iter(tested.map(|((paired, comparison), result)| TestedMetric {
             estimate: self.estimate(&paired, &comparison, &result),
             paired,
             comparison,
@@ -101,19 +87,16 @@ impl PairTests<'_> {
         &self,
         paired: &PairedValues,
         comparison: &PairedComparison,
-        result: &MetricVerdict,
+        result: &MetricTests,
     ) -> Estimate {
         let has_ratios = paired.scale().is_none();
         let values = paired.values.each_ref().map(|values| {
             geometric_mean(values).filter(|_| has_ratios).unwrap_or_else(|| mean(values))
         });
         let basis = Basis::Pairs {
-            is_different: result.verdict.is_difference(),
+            is_different: result.is_different,
             p_among_experiments: self.p_among_experiments,
-            is_equivalent: matches!(
-                result.verdict,
-                MarginVerdict::Equivalent | MarginVerdict::SmallerThanMargin
-            ),
+            is_equivalent: result.is_equivalent,
             ci90: comparison
                 .ci90
                 .filter(|_| has_ratios && !self.design.is_sequential)
@@ -137,10 +120,12 @@ impl PairTests<'_> {
         });
         let is_proven = verdict.certainty() == Certainty::BeyondNoise;
         let reported = match verdict.outcome() {
-            Outcome::Better | Outcome::Worse if is_proven => match result.verdict {
-                MarginVerdict::MarginUndecided => ReportedVerdict::DifferentMarginOpen,
-                _ => ReportedVerdict::Different,
-            },
+            Outcome::Better | Outcome::Worse
+                if is_proven && result.is_different && !result.is_beyond_margin =>
+            {
+                ReportedVerdict::DifferentMarginOpen
+            }
+            Outcome::Better | Outcome::Worse if is_proven => ReportedVerdict::Different,
             Outcome::Equivalent if is_proven => ReportedVerdict::SmallerThanMargin,
             Outcome::Equivalent => ReportedVerdict::NoRelevantDifference,
             _ => ReportedVerdict::Inconclusive,
@@ -173,7 +158,7 @@ impl PairTests<'_> {
             more_pairs: advice.map(|advice| advice.additional.pairs),
             more_pairs_at_most: advice.map(|advice| advice.additional.upper_bound),
             planned_effect: advice.filter(|_| difference.is_none()).map(|advice| advice.effect),
-            text: self.describe(tested, verdict, difference),
+            text: self.describe(tested, verdict, reported, difference),
             pairs: comparison.log_ratios.len() as u32,
             // The spread of a single pair is undefined.
             sd: if comparison.sd.is_finite() { comparison.sd } else { 0.0 },
@@ -187,23 +172,29 @@ impl PairTests<'_> {
         &self,
         TestedMetric { paired, estimate, result, .. }: &TestedMetric,
         verdict: Verdict,
+        reported: ReportedVerdict,
         difference: Option<AbsoluteDifference>,
     ) -> String {
         let name = &paired.metric.name;
         if let Outcome::NotComparable(reason) = verdict.outcome() {
             return format!("{name}: not comparable, because {}", reason.describe());
         }
-        if result.verdict.is_difference() && verdict.certainty() != Certainty::BeyondNoise {
+        if result.is_different && verdict.certainty() != Certainty::BeyondNoise {
             let change = format_ratio_short(estimate.ratio);
             return format!("{name}: {change} is significant alone, but not among all tests");
         }
-        // The test's own text calls a lower value faster, and knows only its own result.
-        let has_words = (paired.metric.is_latency() || paired.metric.is_higher_better())
-            && result.verdict.is_difference() == (verdict.certainty() == Certainty::BeyondNoise);
+        let has_comparative = paired.metric.is_latency() || paired.metric.is_higher_better();
         let interval = match (difference, estimate.interval) {
             (Some(difference), _) => difference.format_interval(paired.unit),
-            (None, Some([low, high])) if !has_words => format_ratio_range(low, high),
-            _ => return result.text.clone(),
+            (None, Some([low, high])) if !has_comparative => format_ratio_range(low, high),
+            _ => {
+                return describe_verdict(
+                    estimate,
+                    reported,
+                    self.variants,
+                    result.sample_size_advice,
+                );
+            }
         };
         let [a, b] = estimate.values.map(|value| paired.unit.format(value));
         format!(

@@ -196,5 +196,5 @@ fn is_rival(lead: &JudgedMetric, other: &JudgedMetric) -> bool {
     }
     let intervals_overlap =
         a.interval.zip(b.interval).is_some_and(|(a, b)| a[0] <= b[1] && b[0] <= a[1]);
-    intervals_overlap || a.size() <= b.size() + libm::log1p(a.metric.margin)
+    intervals_overlap || a.size() <= b.size() + a.metric.log_margin()
 }

@@ -1,7 +1,7 @@
 //! The policy that turns evidence into verdicts. docs/reference/statistics.md describes it for users.
 
 use fwit_run_file::checks::CheckStatus;
-use fwit_stats::verdict::SIGNIFICANCE_LEVEL;
+use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 
 use super::browser_limit::BrowserLimit;
 use super::evidence::{Basis, Estimate, Evidence, Reason};

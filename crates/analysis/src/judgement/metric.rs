@@ -1,6 +1,5 @@
 //! What is compared, and its value in a run.
 
-use fwit_stats::verdict::ComparedMetric;
 use serde::{Deserialize, Serialize};
 
 use super::work::{ResponseClass, WorkDifference};
@@ -19,6 +18,17 @@ pub enum Statistic {
     /// A benchmark's count or percentage of failures.
     Failures,
     Other(BetterDirection),
+}
+
+impl Statistic {
+    /// The smallest ratio that matters unless the user sets another, minus 1.
+    pub fn default_margin(self) -> f64 {
+        match self {
+            Statistic::Percentile(p) if p > 0.9 => 0.2,
+            Statistic::Percentile(p) if p > 0.5 => 0.1,
+            _ => 0.05,
+        }
+    }
 }
 
 /// The requests that a metric is about.
@@ -81,11 +91,12 @@ impl Metric {
             Scope::Kind(_) => format!("write {name}"),
             Scope::Operation(op) => format!("“{op}” {name}"),
         };
-        let margin = match statistic {
-            Statistic::Percentile(p) => ComparedMetric::latency("", p).margin,
-            _ => ComparedMetric::throughput().margin,
-        };
-        Metric { name, unit, statistic, scope, margin }
+        Metric { name, unit, statistic, scope, margin: statistic.default_margin() }
+    }
+
+    /// The margin as a log ratio.
+    pub fn log_margin(&self) -> f64 {
+        libm::log1p(self.margin)
     }
 
     pub fn is_latency(&self) -> bool {

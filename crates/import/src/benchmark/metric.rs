@@ -2,7 +2,7 @@
 
 use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
 use fwit_analysis::experiment::view::MetricUnit;
-use fwit_stats::verdict::ComparedMetric;
+use fwit_analysis::judgement::Statistic;
 
 use super::units::CommaUse;
 
@@ -23,7 +23,7 @@ impl MetricValue {
             name: name.into(),
             unit,
             higher_is_better: unit == MetricUnit::PerSecond,
-            margin: ComparedMetric::throughput().margin,
+            margin: Statistic::Throughput.default_margin(),
             kind: BenchmarkMetricKind::Standard,
             direction_assumed: false,
         };
@@ -37,7 +37,7 @@ impl MetricValue {
     /// A latency that a known tool reports. `percentile` sets the margin.
     pub fn latency(name: impl Into<String>, us: f64, percentile: f64) -> MetricValue {
         let mut value = MetricValue::new(name, MetricUnit::Micros, us);
-        value.number.margin = ComparedMetric::latency("", percentile).margin;
+        value.number.margin = Statistic::Percentile(percentile).default_margin();
         value.number.kind = BenchmarkMetricKind::Rounded;
         value
     }

@@ -1,0 +1,180 @@
+//! Tests the metrics of one comparison together, for a difference and for equivalence.
+//!
+//! A difference is shown if its p is at most 0.05, corrected for all primary metrics and all
+//! comparisons with the first variant. Equivalence is shown if the p of equivalence, with the same
+//! correction, is at most 0.05. A large p-value alone never leads to "no relevant difference",
+//! because equivalence has to be shown (two one-sided tests; Schuirmann 1987). Margins are set
+//! before the run.
+//!
+//! If pairs were added after an interim analysis, or the experiment stopped as soon as it was
+//! decided, the e-process replaces both p-values: see [`super::e_process`].
+
+use super::e_process;
+use super::error::StatsError;
+use super::paired::LogRatioInterval;
+use super::power::{PLANNED_EFFECT_IN_MARGINS, RequiredPairs, pairs_needed};
+use super::randomization::{PairedComparison, RandomizationTest};
+
+/// The number of additional pairs needed to show a true difference of a given size.
+#[derive(Debug, Clone, Copy, PartialEq)]
+pub struct SampleSizeAdvice {
+    /// The difference as a ratio, minus 1. Always above 0.
+    pub effect: f64,
+    /// Pairs needed in addition to the existing ones.
+    pub additional: RequiredPairs,
+}
+
+/// The results of one metric's tests.
+#[derive(Debug, Clone, PartialEq)]
+pub struct MetricTests {
+    pub is_different: bool,
+    pub is_equivalent: bool,
+    /// Whether the whole confidence interval is outside the margin.
+    pub is_beyond_margin: bool,
+    /// p of the difference, corrected for the other metrics and comparisons.
+    pub p: f64,
+    /// p of equivalence, with the same correction.
+    pub p_equivalence: f64,
+    /// ln of the largest e-value so far, if all orders were random.
+    pub log_e: Option<f64>,
+    /// The 95 % confidence interval that matches the tests. After an interim analysis, it is the
+    /// anytime-valid one.
+    pub interval: Option<LogRatioInterval>,
+    /// The number of additional pairs that would show a difference which this experiment is too
+    /// small for, based on the spread of its pairs. `None` if there are too few pairs to calculate
+    /// it.
+    pub sample_size_advice: Option<SampleSizeAdvice>,
+}
+
+/// The significance level of all tests.
+pub const SIGNIFICANCE_LEVEL: f64 = 0.05;
+
+/// The design of an experiment, as far as its tests depend on it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct InferenceDesign {
+    /// The number of comparisons with the first variant.
+    pub comparisons: usize,
+    /// Whether the order of each pair was random, as by a fair coin. Only then are there e-values.
+    pub random_order: bool,
+    /// Whether pairs were added after an interim analysis, or the experiment stopped as soon as it
+    /// was decided. If so, only e-values are used.
+    pub is_sequential: bool,
+    /// The minimum number of pairs that can show a difference.
+    pub min_pairs: u64,
+}
+
+impl InferenceDesign {
+    /// One comparison with a fixed number of pairs, and no interim analysis.
+    pub const FIXED_SAMPLE: InferenceDesign =
+        InferenceDesign { comparisons: 1, random_order: false, is_sequential: false, min_pairs: 6 };
+}
+
+/// ln of the smallest e-value that shows a difference at any time, for this number of metrics and
+/// comparisons.
+pub fn log_e_threshold(metrics: usize, comparisons: usize) -> f64 {
+    libm::log((metrics * comparisons).max(1) as f64 / SIGNIFICANCE_LEVEL)
+}
+
+/// Tests all metrics of one comparison. Each has its margin as a log ratio. A difference is reported only if its
+/// p is at most 0.05. This p is corrected for the other metrics by testing them with the same
+/// random orders, and multiplied by the number of comparisons. If only e-values are used (see
+/// [`InferenceDesign::is_sequential`]), the e-value has to be large enough instead. Without a
+/// correction, about every fifth experiment with five metrics would report a difference where there
+/// is none.
+pub fn evaluate_metric_family(
+    test: &RandomizationTest,
+    family: &[(f64, &PairedComparison)],
+    design: InferenceDesign,
+) -> Result<Vec<MetricTests>, StatsError> {
+    let ratios: Vec<&[f64]> = family.iter().map(|(_, c)| c.log_ratios.as_slice()).collect();
+    let margins: Vec<f64> = family.iter().map(|(margin, _)| *margin).collect();
+    let with_margins: Vec<(&[f64], f64)> =
+        ratios.iter().copied().zip(margins.iter().copied()).collect();
+    let times = design.comparisons.max(1) as f64;
+    let p = test.adjusted_p_values(&ratios)?;
+    let p_equivalence = test.adjusted_equivalence_p_values(&with_margins)?;
+    let threshold = log_e_threshold(family.len(), design.comparisons);
+    let mut list = Vec::with_capacity(family.len());
+    for (i, (_, comparison)) in family.iter().enumerate() {
+        // The corrected p is never smaller than the metric's own, so that the test can't
+        // contradict the interval.
+        let p = (p[i] * times).min(1.0).max(comparison.p);
+        let p_equivalence = (p_equivalence[i] * times).min(1.0);
+        let log_e = design
+            .random_order
+            .then(|| e_process::log_e_values_for_difference(&comparison.log_ratios, margins[i]))
+            .transpose()?
+            .map(|path| e_process::max_log_e_value(&path));
+        let (is_different, is_equivalent, interval) = if design.is_sequential {
+            let is_equivalent =
+                e_process::log_e_values_for_equivalence(&comparison.log_ratios, margins[i])?;
+            let interval = e_process::anytime_valid_interval(
+                &comparison.log_ratios,
+                margins[i],
+                SIGNIFICANCE_LEVEL,
+            )?;
+            let enough = |log: f64| design.random_order && log >= threshold;
+            let interval = interval.filter(|_| design.random_order);
+            (
+                log_e.is_some_and(enough),
+                enough(e_process::max_log_e_value(&is_equivalent)),
+                interval,
+            )
+        } else {
+            (p <= SIGNIFICANCE_LEVEL, p_equivalence <= SIGNIFICANCE_LEVEL, comparison.ci95)
+        };
+        let advice = advise_sample_size(
+            margins[i],
+            comparison,
+            family.len() * design.comparisons.max(1),
+            design.min_pairs,
+        );
+        list.push(MetricTests {
+            is_different,
+            is_equivalent,
+            is_beyond_margin: interval
+                .is_some_and(|ends| ends.low > margins[i] || ends.high < -margins[i]),
+            p,
+            p_equivalence,
+            log_e,
+            interval,
+            sample_size_advice: advice,
+        });
+    }
+    Ok(list)
+}
+
+/// Advice to add more pairs than this is not shown.
+const MAX_ADVISED_PAIRS: u64 = 50;
+
+/// The additional pairs needed to show a difference of 1.5 margins, or the observed difference if
+/// that is larger. If there are enough pairs for this already, the advice is for 1 margin, then for
+/// half a margin. `None` if more than [`MAX_ADVISED_PAIRS`] pairs are needed.
+fn advise_sample_size(
+    log_margin: f64,
+    comparison: &PairedComparison,
+    tests: usize,
+    min_pairs: u64,
+) -> Option<SampleSizeAdvice> {
+    let existing_pairs = comparison.log_ratios.len() as u64;
+    let plan_for = |margins: f64| {
+        let effect = (margins * log_margin).max(comparison.estimate.abs());
+        let needed = pairs_needed(
+            comparison.sd,
+            comparison.degrees_of_freedom,
+            effect,
+            SIGNIFICANCE_LEVEL / tests as f64,
+            min_pairs,
+        )
+        .ok()?;
+        let pairs = needed.pairs.checked_sub(existing_pairs).filter(|more| *more > 0)?;
+        let more = RequiredPairs { pairs, upper_bound: needed.upper_bound - existing_pairs };
+        Some(SampleSizeAdvice { effect: libm::expm1(effect), additional: more })
+    };
+    let advice = [PLANNED_EFFECT_IN_MARGINS, 1.0, 0.5].into_iter().find_map(plan_for);
+    advice.filter(|advice| advice.additional.pairs <= MAX_ADVISED_PAIRS)
+}
+
+#[cfg(test)]
+#[path = "metric_family_tests.rs"]
+mod tests;
