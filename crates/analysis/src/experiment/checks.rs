@@ -49,13 +49,24 @@ fn load_completed_check(file: &ExperimentFile, view: &ExperimentView) -> Check {
         _ if !browsers.all(BrowserResult::is_complete) => {
             (NotChecked, "a browser did not finish".into())
         }
-        (_, Some(RunEndReason::Completed)) => (Passed, pairs),
+        (_, Some(RunEndReason::Completed)) => match describe_unsent_load(view) {
+            Some(unsent) => (Inconclusive, format!("{pairs}, but {unsent}")),
+            None => (Passed, pairs),
+        },
         (_, Some(RunEndReason::Stopped)) => (Inconclusive, format!("stopped after {pairs}")),
         (_, Some(RunEndReason::Recovered) | None) => {
             (NotChecked, format!("interrupted after {pairs}"))
         }
     };
     check_with_default_name(CheckKind::LoadCompleted).with_result(status, detail)
+}
+
+/// For the first variant whose periods together left load unsent.
+fn describe_unsent_load(view: &ExperimentView) -> Option<String> {
+    view.variants.iter().find_map(|variant| {
+        let unsent = variant.run.as_ref()?.file.describe_unsent_load()?;
+        Some(format!("with {}, {unsent}", variant.name))
+    })
 }
 
 /// Evaluates the plan's checks over all periods of a variant, including those of incomplete pairs.

@@ -5,87 +5,52 @@
 //! treated as a different client in each pair.
 
 use super::format::PeriodRecord;
-use crate::run::merge::findings::MergedErrorsAndViolations;
-use crate::run::view::ErrorGroup;
-use fwit_run_file::faults::merge_fault_results;
+use crate::run::merge::{Arrangement, RunSums};
 use fwit_run_file::format::{ClientRecord, RunFile};
-use fwit_run_file::measurements::Measurements;
-use fwit_run_file::verification::VerificationResult;
+use fwit_run_file::health::GeneratorHealth;
 use fwit_run_file::warning::WarningLevel;
 
-/// The periods as one run; `None` if there are no periods.
+/// The periods as one run; `None` if there are no periods. It has no seconds, and the leaders and
+/// events of the first period. The times of errors count from the start of the experiment.
 pub(super) fn merge_periods(periods: &[&PeriodRecord], name: &str) -> Option<RunFile> {
-    let (first, rest) = periods.split_first()?;
-    let mut sums = Measurements::default();
-    for period in periods {
-        sums.add_run(&period.run);
-    }
-    let mut out = first.run.clone();
-    out.name = name.into();
-    out.series.seconds.clear();
-    out.clients = Vec::new();
-    for period in rest {
-        accumulate_run(&mut out, &period.run);
-    }
-    sums.to_canonical().write_to_run(&mut out);
-    for period in periods {
-        out.clients.extend(period.run.clients.iter().map(|e| ClientRecord {
-            name: format!("pair {}, {}", period.pair + 1, e.name),
-            ..e.clone()
-        }));
-    }
-    (out.errors, out.verification) = merged_findings(periods);
-    let n = periods.len() as f64;
-    out.concurrency.effective /= n;
-    out.concurrency.waiting /= n;
-    out.concurrency.littles_law_ratio = None;
-    Some(out)
-}
-
-/// The errors and the results of `verify` of all periods. Times count from the start of the
-/// experiment.
-fn merged_findings(periods: &[&PeriodRecord]) -> (Vec<ErrorGroup>, Option<VerificationResult>) {
-    let mut findings = MergedErrorsAndViolations::default();
-    for period in periods {
+    let mut merged = periods.first()?.run.clone();
+    merged.name = name.into();
+    merged.series.seconds.clear();
+    merged.clients.clear();
+    let mut sums = RunSums::new(&merged.plan, Arrangement::Sequential);
+    for (index, period) in periods.iter().enumerate() {
         let start_us = (period.started_s * 1e6) as i64;
-        findings.add_errors(0, start_us, period.run.errors.clone());
-        if let Some(found) = &period.run.verification {
-            findings.add_verification(0, start_us, found.clone());
+        let details = sums.add(0, start_us, period.run.clone());
+        merged.clients.extend(details.clients.into_iter().map(|client| ClientRecord {
+            name: format!("pair {}, {}", period.pair + 1, client.name),
+            ..client
+        }));
+        if index == 0 {
+            continue;
+        }
+        add_warnings(&mut merged.health, &details.health);
+        for (sum, subscriber) in merged.subscribers.list.iter_mut().zip(&details.subscribers) {
+            sum.merge(subscriber);
         }
     }
-    findings.into_errors_and_verification(0, &[])
+    sums.write_to_run(&mut merged, 0, &[]);
+    Some(merged)
 }
 
-fn accumulate_run(out: &mut RunFile, run: &RunFile) {
-    out.window.warmup_s += run.window.warmup_s;
-    out.window.measured_s += run.window.measured_s;
-    out.concurrency.effective += run.concurrency.effective;
-    out.concurrency.waiting += run.concurrency.waiting;
-    for node in &run.nodes {
-        match out.nodes.iter_mut().find(|n| n.name == node.name) {
-            Some(known) => {
-                known.hops = known.hops.saturating_add(node.hops);
-                known.status_requests = known.status_requests.saturating_add(node.status_requests);
-            }
-            None => out.nodes.push(node.clone()),
+fn add_warnings(merged: &mut GeneratorHealth, period: &GeneratorHealth) {
+    for warning in period.warnings.iter().filter(|warning| warning.level != WarningLevel::Hint) {
+        if !merged.warnings.contains(warning) {
+            merged.add_warning(warning.level, warning.kind, &warning.text);
         }
     }
-    for warning in run.health.warnings.iter().filter(|w| w.level != WarningLevel::Hint) {
-        if !out.health.warnings.contains(warning) {
-            out.health.add_warning(warning.level, warning.kind, &warning.text);
-        }
-    }
-    out.health.verdict = out.health.verdict.max(run.health.verdict);
-    out.subscribers.published = out.subscribers.published.saturating_add(run.subscribers.published);
-    out.subscribers.list.iter_mut().zip(&run.subscribers.list).for_each(|(a, b)| a.merge(b));
-    merge_fault_results(&mut out.faults, &run.faults);
-    out.longest_outage_us = out.longest_outage_us.max(run.longest_outage_us);
+    merged.verdict = merged.verdict.max(period.verdict);
 }
 
 #[cfg(test)]
 pub(crate) mod tests {
     use super::*;
     use fwit_run_file::fixtures::sample_run_with_slowdown;
+    use fwit_run_file::format::ErrorGroup;
 
     pub(in crate::experiment) fn sample_period(
         pair: u32,
@@ -119,6 +84,27 @@ pub(crate) mod tests {
         assert!((view.file.concurrency.effective - 1.5).abs() < 1e-9);
         assert!(view.warnings.is_empty(), "{:?}", view.warnings);
         assert!(merge_periods(&[], "none").is_none());
+    }
+
+    #[test]
+    fn load_that_a_later_period_did_not_send_is_reported() {
+        use crate::checks::{CheckKind, CheckStatus};
+        let mut file = super::super::compare::tests::experiment_with_slowdown(1.0);
+        file.ended = Some(fwit_run_file::timeline::RunEndReason::Completed);
+        file.base.thresholds = vec!["p50 < 10s".into()];
+        for period in &mut file.periods {
+            period.run.traffic.scheduled = 2_000;
+            period.run.traffic.unsent =
+                if period.variant == 1 && period.pair > 0 { 900 } else { 0 };
+        }
+        let checks = super::super::analyze_experiment(&file).unwrap().checks;
+        let statuses = |kind| {
+            Vec::from_iter(
+                checks.iter().filter(|check| check.kind == kind).map(|check| check.status),
+            )
+        };
+        assert_eq!(statuses(CheckKind::LoadCompleted), [CheckStatus::Inconclusive]);
+        assert_eq!(statuses(CheckKind::Threshold), [CheckStatus::Passed, CheckStatus::NotChecked]);
     }
 
     #[test]

@@ -1,7 +1,7 @@
-//! The actual concurrency of all browsers together.
+//! The actual concurrency of merged runs.
 
 use super::fixed_point::{time_weighted_mean, to_thousandths};
-use fwit_plan::plan::{LoadModel, Plan};
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::format::ConcurrencyStats;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 
@@ -40,8 +40,8 @@ impl ConcurrencySums {
         }
     }
 
-    pub(super) fn into_concurrency(self, plan: &Plan, measured_s: f64) -> ConcurrencyStats {
-        let open = matches!(plan.load.model, LoadModel::Open { .. });
+    pub(super) fn into_concurrency(self, plan: &PlanFile, measured_s: f64) -> ConcurrencyStats {
+        let open = plan.load.is_open();
         let ratio = || round_to_three_decimals(self.recorded as f64 / self.counted as f64);
         ConcurrencyStats {
             clients: plan.load.clients,

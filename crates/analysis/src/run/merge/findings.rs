@@ -35,7 +35,7 @@ struct ErrorGroupSums {
 
 /// The errors and violations so far.
 #[derive(Debug, Default)]
-pub(crate) struct MergedErrorsAndViolations {
+pub(super) struct MergedErrorsAndViolations {
     errors: BTreeMap<ErrorGroupKey, ErrorGroupSums>,
     slowest: Vec<WithTimeAndPart<SlowRequest>>,
     verification: Option<VerificationResult>,
@@ -69,7 +69,7 @@ impl MergedErrorsAndViolations {
         }
     }
 
-    pub(crate) fn add_errors(&mut self, part: u32, start_us: i64, errors: Vec<ErrorGroup>) {
+    fn add_errors(&mut self, part: u32, start_us: i64, errors: Vec<ErrorGroup>) {
         let at = |us: u64| start_us.saturating_add_unsigned(us);
         for group in errors {
             let samples = group.samples.into_iter().map(|s| (at(s.at_us), part, s));
@@ -82,12 +82,7 @@ impl MergedErrorsAndViolations {
     }
 
     /// Adds the results of `verify` of a part or a period.
-    pub(crate) fn add_verification(
-        &mut self,
-        part: u32,
-        start_us: i64,
-        mut more: VerificationResult,
-    ) {
+    fn add_verification(&mut self, part: u32, start_us: i64, mut more: VerificationResult) {
         for reads in std::mem::take(&mut more.reads) {
             let (sum, stale) =
                 self.reads.entry((reads.op.clone(), reads.node.clone())).or_default();
@@ -192,7 +187,7 @@ impl MergedErrorsAndViolations {
 
     /// The groups of errors, most frequent first, and the verification results. `client_ranges` has
     /// the first client number and the number of clients of each part.
-    pub(crate) fn into_errors_and_verification(
+    pub(super) fn into_errors_and_verification(
         mut self,
         run_start_us: i64,
         client_ranges: &[(u32, u32)],

@@ -1,14 +1,11 @@
 //! Adds up the parts of a run, one after the other.
 
-use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, LoginResult};
 use std::collections::BTreeMap;
 
-use hdrhistogram::Histogram;
-
-use super::concurrency::ConcurrencySums;
 use super::fixed_point::seconds_since;
 use super::part::{MergeError, RunPart};
-use super::{events, findings, health, nodes, seconds, validate};
+use super::sums::{Arrangement, RunSums};
+use super::{events, health, seconds, validate};
 use crate::run::summary;
 use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};
 use fwit_plan::plan::Plan;
@@ -18,15 +15,13 @@ use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
 use fwit_run_file::browsers::BrowserResult;
-use fwit_run_file::faults::{FaultResult, merge_fault_results};
 use fwit_run_file::format::{
     ClientRecord, NodeCountsRecord, OperationRecord, RunFile, TimeSeriesRecord, WindowDurations,
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latencies::EncodedHistogram;
-use fwit_run_file::measurements::Measurements;
 use fwit_run_file::timestamp;
-use fwit_stats::histogram::{canonical_histogram, new_latency_histogram};
+use fwit_run_file::workload::CleanupSkipReason;
 
 /// Prefix of a client's name, before its number.
 const CLIENT_NAME_PREFIX: &str = "entity-";
@@ -40,28 +35,14 @@ pub struct RunMerger {
     browsers: Vec<Option<BrowserResult>>,
     /// Properties that all parts must share with the first one.
     common: Option<validate::SharedPartProperties>,
-    measurements: Measurements,
+    sums: RunSums,
     /// When each part began, µs since 1970, by the clock of the merging program.
     starts: Vec<Option<i64>>,
     ended_us: i64,
-    window: WindowDurations,
     seconds: seconds::MergedSeconds,
-    nodes: nodes::MergedNodes,
     clients: MergedClients,
-    findings: findings::MergedErrorsAndViolations,
     events: events::MergedEvents,
     subscribers: Vec<(u32, Vec<SubscriberStats>)>,
-    statuses: BTreeMap<u16, u64>,
-    traffic: fwit_run_file::traffic::TrafficCounts,
-    published: u64,
-    faults: Vec<FaultResult>,
-    longest_outage_us: Option<u64>,
-    login: Option<LoginResult>,
-    cleanup: Option<CleanupResult>,
-    deliveries: Histogram<u64>,
-    /// Sums for the concurrency: requests in flight and waiting, each multiplied by the time, and
-    /// arrivals that were due and dropped.
-    concurrency: ConcurrencySums,
 }
 
 impl RunMerger {
@@ -73,25 +54,13 @@ impl RunMerger {
         Ok(RunMerger {
             browsers: vec![None; parts.len()],
             common: None,
-            measurements: Measurements::default(),
+            sums: RunSums::new(&to_plan_file(&plan), Arrangement::Concurrent),
             starts: vec![None; parts.len()],
             ended_us: i64::MIN,
-            window: WindowDurations { warmup_s: 0.0, measured_s: 0.0 },
             seconds: seconds::MergedSeconds::default(),
-            nodes: nodes::MergedNodes::new(&to_plan_file(&plan)),
             clients: MergedClients::default(),
-            findings: findings::MergedErrorsAndViolations::default(),
             events: events::MergedEvents::default(),
             subscribers: Vec::new(),
-            statuses: BTreeMap::new(),
-            traffic: Default::default(),
-            published: 0,
-            faults: Vec::new(),
-            longest_outage_us: None,
-            login: None,
-            cleanup: None,
-            deliveries: new_latency_histogram(),
-            concurrency: ConcurrencySums::default(),
             parts,
             plan,
         })
@@ -125,7 +94,8 @@ impl RunMerger {
         let index = self.pending_part_index(part_number)?;
         let clients = self.parts[index].load.clients;
         if self.plan.cleanup {
-            self.cleanup.get_or_insert_default().skipped = Some(CleanupSkipReason::Interrupted);
+            self.sums.cleanup.get_or_insert_default().skipped =
+                Some(CleanupSkipReason::Interrupted);
         }
         self.browsers[index] = Some(BrowserResult {
             name: browser_name.into(),
@@ -154,8 +124,8 @@ impl RunMerger {
         let ahead_us = (part.clock.ahead_s * 1e6) as i64;
         let start_us = started.saturating_sub(ahead_us);
         self.validate_start_time(&part.name, start_us)?;
-        let deliveries = run.deliveries.clone().unwrap_or_default();
-        if deliveries.count() != run.subscribers.delivery.count {
+        let deliveries = run.deliveries.as_ref().map_or(0, EncodedHistogram::count);
+        if deliveries != run.subscribers.delivery.count {
             return Err(broken("deliveries", "they are not as many as the subscribers received"));
         }
         // From here on, nothing can fail.
@@ -165,9 +135,7 @@ impl RunMerger {
         let service = summary::summarize_histogram(&EncodedHistogram::sum_histograms(
             service.map(|entry| &entry.hist),
         ));
-        self.measurements.add_run(run);
         self.seconds.add_part(start_us, run);
-        deliveries.add_to(&mut self.deliveries);
         self.merge_validated_part(part, start_us, service);
         Ok(())
     }
@@ -192,34 +160,13 @@ impl RunMerger {
     fn merge_validated_part(&mut self, part: RunPart, start_us: i64, service: LatencySummary) {
         let RunPart { number, name, clock, error: problem, mut run } = part;
         let WindowDurations { warmup_s, measured_s } = run.window;
-        self.window.warmup_s = self.window.warmup_s.max(warmup_s);
-        self.window.measured_s = self.window.measured_s.max(measured_s);
         let end_us = start_us.saturating_add(((warmup_s + measured_s) * 1e6) as i64);
         self.ended_us = self.ended_us.max(end_us);
-        self.nodes.add_part(number, &run);
-        self.findings.add_part(number, start_us, &mut run);
         self.events.add_part(number, (start_us, end_us), &mut run);
-        self.clients.add_part(number, std::mem::take(&mut run.clients));
-        merge_fault_results(&mut self.faults, &run.faults);
-        self.longest_outage_us = self.longest_outage_us.max(run.longest_outage_us);
-        if let Some(login) = run.login.take() {
-            self.login.get_or_insert_default().merge(login);
-        }
-        if let Some(cleanup) = run.cleanup.take() {
-            self.cleanup.get_or_insert_default().merge(cleanup);
-        }
-        self.concurrency.add_part(&run.concurrency, measured_s);
-        self.published = self.published.saturating_add(run.subscribers.published);
-        self.traffic.merge(run.traffic);
-        for (status, count) in run.statuses {
-            let sum = self.statuses.entry(status).or_default();
-            *sum = sum.saturating_add(count);
-        }
-        self.subscribers.push((number, run.subscribers.list));
         let sum = |count_of: fn(&NodeCountsRecord) -> u64| {
             run.counts.iter().fold(0_u64, |sum, counts| sum.saturating_add(count_of(counts)))
         };
-        self.browsers[number as usize] = Some(BrowserResult {
+        let browser = BrowserResult {
             name,
             ended: Some(run.ended),
             problem,
@@ -237,8 +184,15 @@ impl RunMerger {
             waiting: run.concurrency.waiting,
             service,
             time_sources: run.time_sources,
-            environment: run.environment,
-            health: run.health,
+            ..BrowserResult::default()
+        };
+        let details = self.sums.add(number, start_us, run);
+        self.clients.add_part(number, details.clients);
+        self.subscribers.push((number, details.subscribers));
+        self.browsers[number as usize] = Some(BrowserResult {
+            environment: details.environment,
+            health: details.health,
+            ..browser
         });
     }
 
@@ -254,11 +208,7 @@ impl RunMerger {
             browser.started_s = start.map_or(0.0, |start| seconds_since(run_start_us, start));
             (browser.first_client, browser.clients) = *range;
         }
-        let WindowDurations { measured_s, .. } = self.window;
-        let unchecked = self.findings.unverified_parts().clone();
-        let slowest = self.findings.take_slowest_requests(run_start_us, &ranges);
-        let (errors, verification) =
-            self.findings.into_errors_and_verification(run_start_us, &ranges);
+        let unchecked = self.sums.findings.unverified_parts().clone();
         self.subscribers.sort_by_key(|(part, _)| *part);
         let names: Vec<String> = browsers.iter().map(|b| b.name.clone()).collect();
         let mut health = health::merge_browser_health(&browsers);
@@ -274,43 +224,28 @@ impl RunMerger {
             started_at: timestamp::format_rfc3339(run_start_us),
             finished_at: timestamp::format_rfc3339(self.ended_us),
             ended: health::merged_end_reason(&browsers),
-            window: self.window,
             environment: health::common_environment(&browsers),
             operations: operations
                 .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
                 .collect(),
-            nodes: self.nodes.into_node_records(measured_s),
             series: TimeSeriesRecord {
                 coarse: None,
                 interval_s: 1,
                 seconds: self.seconds.into_per_second_records(&self.plan.load),
             },
             clients: self.clients.into_renumbered(&ranges),
-            statuses: self.statuses,
-            traffic: self.traffic,
             subscribers: SubscriberResults {
                 list: self.subscribers.into_iter().flat_map(|(_, list)| list).collect(),
-                published: self.published,
-                delivery: summary::summarize_histogram(&self.deliveries),
+                ..SubscriberResults::default()
             },
-            deliveries: (!self.deliveries.is_empty())
-                .then(|| EncodedHistogram::from_histogram(&canonical_histogram(&self.deliveries))),
-            errors,
-            slowest,
-            concurrency: self.concurrency.into_concurrency(&self.plan, measured_s),
             health,
-            verification,
-            faults: self.faults,
-            longest_outage_us: self.longest_outage_us,
-            login: self.login,
-            cleanup: self.cleanup,
             leadership: self.events.take_leadership((run_start_us, self.ended_us)),
             timeline: self.events.take_timeline(run_start_us),
             vitals: self.events.take_server_metrics(run_start_us),
             browsers,
             ..RunFile::new(to_plan_file(&self.plan))
         };
-        self.measurements.to_canonical().write_to_run(&mut file);
+        self.sums.write_to_run(&mut file, run_start_us, &ranges);
         health::evaluate_merged_run(&self.plan, &mut file);
         Ok(file)
     }

@@ -5,6 +5,8 @@
 //! take more memory with more browsers. The parts are those of [`fwit_plan::plan::split`]. The
 //! caller provides the offset of each browser's clock.
 //!
+//! The periods of an experiment are added up by the same `RunSums`.
+//!
 //! Invariants:
 //! - The order of the parts does not matter.
 //! - `issued` is always the sum of the outcomes.
@@ -14,14 +16,16 @@
 
 mod concurrency;
 mod events;
-pub(crate) mod findings;
+mod findings;
 mod fixed_point;
 mod health;
 mod merger;
 mod nodes;
 mod part;
 mod seconds;
+mod sums;
 mod validate;
 
 pub use merger::RunMerger;
 pub use part::{ClockOffset, MergeError, RunPart};
+pub(crate) use sums::{Arrangement, RunSums};

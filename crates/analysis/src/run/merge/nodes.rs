@@ -1,8 +1,9 @@
-//! Merges the data on nodes from all browsers.
+//! Merges the data on nodes of several runs.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use super::Arrangement;
 use super::fixed_point::{time_weighted_mean, to_thousandths};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::sample::HttpVersion;
@@ -24,13 +25,17 @@ struct MergedNode {
 
 /// The plan's nodes in its order, then those that were discovered.
 #[derive(Debug)]
-pub(super) struct MergedNodes(Vec<MergedNode>);
+pub(super) struct MergedNodes {
+    list: Vec<MergedNode>,
+    arrangement: Arrangement,
+}
 
 impl MergedNodes {
     /// The plan's nodes, without data.
-    pub(super) fn new(plan: &PlanFile) -> MergedNodes {
+    pub(super) fn new(plan: &PlanFile, arrangement: Arrangement) -> MergedNodes {
         let nodes = plan.cluster.nodes.iter();
-        MergedNodes(nodes.map(|n| MergedNode::new(n.name.clone(), n.url.clone(), false)).collect())
+        let list = nodes.map(|n| MergedNode::new(n.name.clone(), n.url.clone(), false)).collect();
+        MergedNodes { list, arrangement }
     }
 
     /// Adds the data of a part.
@@ -38,12 +43,20 @@ impl MergedNodes {
         let polls = run.leadership.as_ref().map_or(0, |leadership| leadership.polls);
         for file in &run.nodes {
             let index =
-                self.0.iter().position(|n| n.file.name == file.name).unwrap_or(self.0.len());
-            if index == self.0.len() {
-                self.0.push(MergedNode::new(file.name.clone(), file.url.clone(), true));
+                self.list.iter().position(|n| n.file.name == file.name).unwrap_or(self.list.len());
+            if index == self.list.len() {
+                self.list.push(MergedNode::new(
+                    file.name.clone(),
+                    file.url.clone(),
+                    file.discovered,
+                ));
             }
-            if let Some(node) = self.0.get_mut(index) {
+            if let Some(node) = self.list.get_mut(index) {
                 node.merge_node_record(file, (polls, Reverse(part)), run.window.measured_s);
+                node.file.slots = match self.arrangement {
+                    Arrangement::Concurrent => node.file.slots.saturating_add(file.slots),
+                    Arrangement::Sequential => node.file.slots.max(file.slots),
+                };
             }
         }
     }
@@ -51,7 +64,7 @@ impl MergedNodes {
     /// The entries for the merged file, for a measured window of this length.
     pub(super) fn into_node_records(mut self, measured_s: f64) -> Vec<NodeRecord> {
         // The plan's nodes keep their order, because the sort is stable.
-        self.0.sort_by_key(|n| n.file.discovered.then(|| n.file.name.clone()));
+        self.list.sort_by_key(|n| n.file.discovered.then(|| n.file.name.clone()));
         let node_file = |node: MergedNode| {
             let seen: Vec<String> = node.http_versions.into_iter().collect();
             let unknown = || HttpVersion::Unknown.label().to_string();
@@ -61,7 +74,7 @@ impl MergedNodes {
                 ..node.file
             }
         };
-        self.0.into_iter().map(node_file).collect()
+        self.list.into_iter().map(node_file).collect()
     }
 }
 
@@ -89,7 +102,6 @@ impl MergedNode {
             (Some(a), Some(b)) => Some(a && b),
             (a, b) => a.or(b),
         };
-        file.slots = file.slots.saturating_add(more.slots);
         file.new_connections = file.new_connections.saturating_add(more.new_connections);
         file.hops = file.hops.saturating_add(more.hops);
         file.status_requests = file.status_requests.saturating_add(more.status_requests);
