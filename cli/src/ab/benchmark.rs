@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
-use fwit_analysis::experiment::benchmark::{MAX_BENCHMARK_METRICS, MAX_FAILED_PERIODS};
+use fwit_analysis::experiment::benchmark::MAX_BENCHMARK_METRICS;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::format::{BenchmarkPeriod, BenchmarkResults};
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{Experiment, analyze_experiment};
+use fwit_analysis::judgement::failures::MAX_FAILED_PERIODS;
 use fwit_run_file::timeline::RunEndReason;
 
 use super::output::{CommaUse, ParsedBenchmarkOutput};

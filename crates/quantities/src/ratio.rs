@@ -31,6 +31,20 @@ pub fn describe_ratio(ratio: f64, wording: ChangeWording) -> String {
     }
 }
 
+/// Like [`describe_ratio`], for a bound: the size is never larger than that of the ratio.
+pub fn describe_ratio_rounded_down(ratio: f64, wording: ChangeWording) -> String {
+    // A ratio such as 1.2 has no exact binary form.
+    let floor = |value: f64| (value + 1e-9).floor();
+    let factor = if wording == ChangeWording::Latency { ratio.max(1.0 / ratio) } else { ratio };
+    let size = match factor {
+        _ if !factor.is_finite() => return describe_ratio(ratio, wording),
+        3.0.. => format!("{}×", format_with_digit_groups(floor(factor) as i64)),
+        2.0.. => format!("{:.1}×", floor(10.0 * factor) / 10.0),
+        _ => format!("{} %", floor(100.0 * (ratio - 1.0).abs())),
+    };
+    format!("{size} {}", wording.comparative(ratio))
+}
+
 impl ChangeWording {
     pub fn comparative(self, ratio: f64) -> &'static str {
         match (self, ratio > 1.0) {
@@ -113,6 +127,20 @@ mod tests {
         }
         assert_eq!(describe_ratio(0.05, ChangeWording::Magnitude), "95 % lower");
         assert_eq!(format_ratio_range(1.8, 2.3), "+80 % to 2.3×");
+    }
+
+    #[test]
+    fn a_bound_is_rounded_down() {
+        for (ratio, text) in [
+            (1.0 / 6.8, "6× faster"),
+            (2.59, "2.5× slower"),
+            (1.999, "99 % slower"),
+            (1.2, "20 % slower"),
+            (0.701, "29 % faster"),
+        ] {
+            assert_eq!(describe_ratio_rounded_down(ratio, ChangeWording::Latency), text);
+        }
+        assert_eq!(describe_ratio_rounded_down(0.104, ChangeWording::Magnitude), "89 % lower");
     }
 
     #[test]

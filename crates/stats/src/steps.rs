@@ -11,7 +11,7 @@ const FALSE_ALARM_PROBABILITY: f64 = 0.03;
 /// A single value is an outlier, not a level.
 const MIN_LEVEL_LENGTH: usize = 2;
 /// The noise can't be estimated from fewer values.
-const MIN_SERIES_LENGTH: usize = 6;
+pub const MIN_SERIES_LENGTH: usize = 6;
 /// Smaller steps are ignored, even without noise. The logarithm of their ratio.
 const MIN_STEP: f64 = 0.03;
 /// A value is an outlier if it is this many standard deviations above, or below, both neighbours.

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::charts::OptionalChart;
+use crate::comparison::change::{AT_LEAST, CANT_TELL};
 use crate::comparison::compared_runs::RunStyle;
 use crate::run::checks::check_headline;
 use crate::tone::ColorTone;
@@ -20,7 +21,9 @@ use fwit_chart::figure::ChartError;
 use fwit_chart::line::{Curve, CurvePoint, LineChart};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
-use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
+use fwit_quantities::ratio::{
+    describe_ratio, describe_ratio_rounded_down, format_ratio_range, format_ratio_short,
+};
 use fwit_quantities::units::format_three_significant_digits;
 
 /// A value of a metric with its unit.
@@ -40,6 +43,9 @@ pub fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
 pub fn format_metric_change(m: &MetricComparison) -> String {
     match m.difference {
         Some(difference) => m.unit.format_signed(difference.mean),
+        None if let Some(bound) = m.ratio_bound => {
+            format!("{AT_LEAST}{}", describe_ratio_rounded_down(bound, m.unit.ratio_wording()))
+        }
         None if m.is_relevant_difference() => describe_ratio(m.ratio, m.unit.ratio_wording()),
         None => format_ratio_short(m.ratio),
     }
@@ -55,8 +61,9 @@ pub fn experiment_headline(view: &ExperimentView) -> Headline {
     let mut headline = view.headline.clone();
     if let [comparison] = &view.comparisons[..] {
         let reason = view.caveats.line(Cause::AssumedDirection).map(String::as_str);
-        headline.reason =
-            reason.or(stickiness_recommendation(view, comparison)).unwrap_or_default().into();
+        let advice = reason.or(stickiness_recommendation(view, comparison)).unwrap_or_default();
+        let open_figures = std::mem::replace(&mut headline.reason, advice.into());
+        headline.add_reason(Some(open_figures).filter(|sentence| !sentence.is_empty()));
     }
     let is_outside_verdict = |check: &&Check| {
         !matches!(
@@ -133,6 +140,7 @@ pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
 /// Includes the direction of a difference.
 pub fn verdict_label(m: &MetricComparison) -> String {
     match (m.verdict, m.improves) {
+        _ if m.masked_by_delay => CANT_TELL.into(),
         (ReportedVerdict::Different, true) => "better".into(),
         (ReportedVerdict::Different, false) => "worse".into(),
         (ReportedVerdict::DifferentMarginOpen, true) => "better, by an uncertain amount".into(),
@@ -263,7 +271,7 @@ pub fn experiment_progress_message(p: &ExperimentProgress, variants: &[String]) 
 }
 
 /// Advice, if the two variants differ only in whether clients stick to the leader, and the medians
-/// of reads or writes differ.
+/// of reads or writes differ. It says nothing about a kind without a proven difference.
 fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Option<&'static str> {
     let sticky = |variant: usize| {
         let changes = &view.variants.get(variant)?.changes;
@@ -278,16 +286,17 @@ fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Op
         let found = c.primaries.iter().find(|m| m.id == id && m.is_relevant_difference());
         found.map(|m| m.improves == b)
     };
-    match (faster("read.p50"), faster("write.p50")) {
-        (Some(false), Some(true) | None) => {
-            Some("Stick to the leader for writes, but not for reads.")
-        }
-        (Some(true) | None, Some(true)) | (Some(true), None) => {
-            Some("Let clients stick to the leader.")
-        }
-        (Some(false) | None, Some(false)) => Some("Don't let clients stick to the leader."),
-        (Some(true), Some(false)) | (None, None) => None,
-    }
+    Some(match (faster("read.p50"), faster("write.p50")) {
+        (Some(true), Some(true)) => "Let clients stick to the leader.",
+        (Some(false), Some(false)) => "Don't let clients stick to the leader.",
+        (Some(false), Some(true)) => "Stick to the leader for writes, but not for reads.",
+        (Some(true), Some(false)) => "Stick to the leader for reads, but not for writes.",
+        (Some(true), None) => "Stick to the leader for reads.",
+        (Some(false), None) => "Don't stick to the leader for reads.",
+        (None, Some(true)) => "Stick to the leader for writes.",
+        (None, Some(false)) => "Don't stick to the leader for writes.",
+        (None, None) => return None,
+    })
 }
 
 #[cfg(test)]

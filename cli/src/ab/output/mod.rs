@@ -8,6 +8,7 @@ use std::io::Cursor;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
+use fwit_analysis::judgement::failures;
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 pub use fwit_import::benchmark::CommaUse;
@@ -21,8 +22,6 @@ use regex_lite::Regex;
 use crate::files::{self, OpenedItem};
 use crate::terminal;
 
-/// If a larger fraction of requests fails, a period's metrics say nothing about the build's speed.
-const MAX_FAILED_SHARE: f64 = 0.05;
 /// Limits on how many ignored lines are shown, and on the length of each.
 const MAX_IGNORED_LINES: usize = 12;
 const MAX_LINE_CHARS: usize = 100;
@@ -147,7 +146,7 @@ impl BenchmarkOutputParser {
             return Ok(output.with_failure_metric(failed_share));
         }
         let share = failed_share.unwrap_or_default();
-        ensure!(share <= MAX_FAILED_SHARE, "{} of its requests failed", format_percent(share));
+        ensure!(!failures::are_notable(share), "{} of its requests failed", format_percent(share));
         let mut output = self.add_tool_numbers(tools)?;
         let parsed = Vec::from_iter(
             streams

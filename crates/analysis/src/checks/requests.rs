@@ -9,7 +9,7 @@ use fwit_run_file::format::{OutcomeCounts, RunFile};
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;
-use crate::run::headline_warnings::MOSTLY_FAILED_SHARE;
+use crate::judgement::failures::MOSTLY_FAILED_SHARE;
 use crate::run::useless_responses::describe_useless_operation;
 
 /// With fewer requests, an operation's failures may be due to chance.

@@ -9,7 +9,8 @@ use super::merge::merge_periods;
 use super::metrics::{LatencyDistribution, OperationGroup, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
-use crate::judgement::sentence::{Headline, describe_variants};
+use crate::judgement::Conclusion;
+use crate::judgement::sentence::{Headline, describe_open_figures, describe_variants};
 use crate::run::summary;
 use fwit_run_file::RunFileError;
 use fwit_stats::drift::mann_kendall_test;
@@ -113,7 +114,12 @@ pub(super) fn analyze_among_others(
 fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> Headline {
     let VariantComparisons { comparisons, judgements, pairs, .. } = compared;
     match &comparisons[..] {
-        [first, ..] if comparisons.len() == 1 || pairs.is_empty() => Headline::new(&first.headline),
+        [first, ..] if comparisons.len() == 1 || pairs.is_empty() => {
+            let open = judgements.first().and_then(|judgement| {
+                describe_open_figures(Conclusion::new(&[judgement]), judgement)
+            });
+            Headline { text: first.headline.clone(), reason: open.unwrap_or_default() }
+        }
         _ => {
             let names = comparisons.iter().map(|comparison| comparison.b.as_str());
             let baseline = file.variants.first().map_or("", |variant| &variant.name);

@@ -7,23 +7,24 @@ use fwit_stats::error::StatsError;
 use fwit_stats::randomization::RandomizationTest;
 
 use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
+use super::evidence::{build_evidence, choose_all};
 use super::format::ExperimentFile;
 use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
 use super::metric_text::VariantNames;
 use super::outlier_detection::median_and_outliers;
 use super::paired::{PairTests, PairedValues};
 use super::view::{ExperimentView, MetricUnit, PeriodView, VariantComparison};
-use crate::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
 use crate::checks::{Check, CheckKind, check_with_default_name};
 use crate::judgement::caveat::{Cause, Caveats};
+use crate::judgement::failures::judge_failed_periods;
 use crate::judgement::sentence::Headline;
-use crate::judgement::{Evidence, Metric, Policy, Scope, Statistic, judge};
+use crate::judgement::{EvidenceBuilder, Metric, Policy, Scope, Statistic, judge};
 use crate::run::columns::{BetterDirection, ValueUnit};
+use crate::run::view::Measure;
 
 /// Maximum number of metrics per period. Each additional one makes a difference harder to prove.
 pub const MAX_BENCHMARK_METRICS: usize = 256;
-/// Number of failed periods that ends an experiment. If all belong to variant B, B is worse.
-pub const MAX_FAILED_PERIODS: u32 = 3;
 
 /// Fills in the view of an experiment that has no runs. Returns the checks of its periods and
 /// metrics.
@@ -133,14 +134,9 @@ fn is_missing_only_in_b(metric: &BenchmarkMetric, [a, b]: &[Vec<Option<f64>>; 2]
 
 /// The check that the command does not fail with B alone.
 fn only_b_fails_check(tests: &PairTests, [[a, _], [b, all]]: [[u32; 2]; 2]) -> Check {
-    let status = match (a, b) {
-        (0, MAX_FAILED_PERIODS..) => Failed,
-        (_, 0) => Passed,
-        _ => Inconclusive,
-    };
     let VariantNames { a: a_name, b: b_name } = tests.variants;
     let detail = format!("{b} of {all} periods of {b_name} failed, and {a} of {a_name}");
-    tests.new_check("failed periods").with_result(status, detail)
+    tests.new_check("failed periods").with_result(judge_failed_periods(a, b), detail)
 }
 
 /// Checks that the metrics could have revealed a difference between the builds.
@@ -231,9 +227,10 @@ fn compare_benchmark_variants(
     let is_useless = numbers.as_ref().is_some_and(Check::is_failed_or_unchecked);
     checks.extend(numbers);
 
-    let tested = tests.test_family(family)?;
-    let estimates = tested.iter().map(|metric| metric.estimate.clone()).collect();
-    let judgement = judge(Evidence { estimates, ..Evidence::default() }, Policy::Gate);
+    let mut tested = tests.test_family(family)?;
+    let builder = EvidenceBuilder::new([], [], Measure::Cluster);
+    let judgement =
+        judge(build_evidence(&builder, &choose_all(&tested), &mut tested), Policy::Gate);
     let mut primaries = Vec::new();
     for (metric, judged) in tested.iter().zip(&judgement.metrics) {
         let reported = tests.report(metric, judged.verdict);

@@ -30,7 +30,8 @@ pub(super) fn list_caveats(file: &ExperimentFile, compared: &VariantComparisons)
         caveats.add(Cause::Mix, "Only single operations are comparable.".to_string());
     }
     if compared.judgements.iter().any(|judgement| judgement.work.browser_limit.is_some()) {
-        caveats.add(Cause::Browser, "Use a lighter load, or “fwit serve --native”.".to_string());
+        let line = "It leaves figures undecided. Use a lighter load, or “fwit serve --native”.";
+        caveats.add(Cause::ClientDelay, line.to_string());
     }
     caveats.add(Cause::FewPairs, describe_lack_of_pairs(file, compared));
     if !file.extended.is_empty() || file.design.stop_when_decided.is_some() {
@@ -87,8 +88,15 @@ fn describe_missing_metrics(
         let names = Vec::from_iter(matching.map(|metric| metric.to_metric(&file.margins).name));
         (!names.is_empty()).then(|| names.join(", "))
     };
+    let listed = || {
+        compared
+            .comparisons
+            .iter()
+            .flat_map(|comparison| comparison.primaries.iter().chain(&comparison.exploratory))
+    };
     let missing = names_where(&|metric| {
-        periods().any(|period| metric.applies_to(period))
+        listed().all(|pooled| pooled.id != metric.id())
+            && periods().any(|period| metric.applies_to(period))
             && periods().any(|period| metric.value_in_period(period).is_none())
     });
     let bounded = names_where(&|metric| periods().any(|period| metric.is_lower_bound(period)));

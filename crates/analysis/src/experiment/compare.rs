@@ -12,22 +12,22 @@ use fwit_stats::paired::LogRatioInterval;
 use fwit_stats::randomization::RandomizationTest;
 use fwit_stats::shift::log_ratios_by_percentile;
 
+use super::evidence::{PairEstimator, TestedEvidence, paired_values, report_without_gate};
 use super::format::ExperimentFile;
 use super::metric_text::VariantNames;
 use super::metrics::{
-    OperationGroup, PeriodMetricSelector, PeriodMetrics, exploratory_metrics,
-    extract_period_metrics, primary_metrics,
+    OperationGroup, PeriodMetrics, exploratory_metrics, extract_period_metrics, primary_metrics,
 };
 use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
-use super::paired::{PairTests, PairedValues, TestedMetric};
+use super::paired::PairTests;
+use super::pooled_tails::VariantPeriods;
 use super::view::{MetricComparison, VariantComparison, VariantPercentileRatio};
 use super::{client_delay, responses};
 use crate::checks::Check;
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::sentence::describe_conclusion;
-use crate::judgement::work::WorkDifference;
 use crate::judgement::{
-    Certainty, Conclusion, Evidence, Judgement, Policy, Reason, judge, judge_metric,
+    Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Outcome, Policy, Role, judge,
 };
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
@@ -60,6 +60,10 @@ fn have_different_clocks(file: &ExperimentFile) -> bool {
     TimeSourceCounts::have_different_clocks((0..file.variants.len()).map(share))
 }
 
+fn compared_measure(has_different_clocks: bool) -> Measure {
+    if has_different_clocks { Measure::Response } else { Measure::Cluster }
+}
+
 /// Compares each variant with the first.
 pub fn compare_variants_with_first(
     file: &ExperimentFile,
@@ -87,7 +91,7 @@ pub(super) fn compare_variants(
     analysis: Analysis,
 ) -> Result<VariantComparisons, RunFileError> {
     let has_different_clocks = have_different_clocks(file);
-    let measure = if has_different_clocks { Measure::Response } else { Measure::Cluster };
+    let measure = compared_measure(has_different_clocks);
     let mut out = VariantComparisons {
         period_metrics: file
             .periods
@@ -125,28 +129,34 @@ impl VariantComparisons {
                 Analysis::Final { p_among_experiments } => p_among_experiments,
             },
         };
-        let runs = [0, variant].map(|variant| {
-            Vec::from_iter(self.pairs.iter().map(|pair| &file.periods[pair[variant]].run))
+        let records = [0, variant].map(|variant| {
+            Vec::from_iter(self.pairs.iter().map(|pair| &file.periods[pair[variant]]))
         });
+        let runs = records
+            .each_ref()
+            .map(|records| Vec::from_iter(records.iter().map(|record| &record.run)));
         let runs = runs.each_ref().map(Vec::as_slice);
         let measured = [0, variant].map(|variant| self.included_period_metrics(variant));
         let periods = measured.each_ref().map(Vec::as_slice);
-        let is_native = file.environment.get("client").is_some_and(|client| client == "native");
-        let work = responses::compare_work(runs, is_native);
-
-        let mut tested = test_with_and_without_delay(file, &tests, &primary_metrics(), periods)?;
-        if analysis != Analysis::Interim {
-            tested.extend(outstanding_operations(file, &tests, &tested, &work, periods)?);
+        let variants =
+            [0, 1].map(|side| VariantPeriods { records: &records[side], metrics: periods[side] });
+        let estimator =
+            PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
+        let TestedEvidence { evidence, tested } = match analysis {
+            Analysis::Interim => estimator.primary_evidence(&tests)?,
+            Analysis::Final { .. } => estimator.complete_evidence(&tests)?,
+        };
+        let judgement = judge(evidence, Policy::Gate);
+        let conclusion = Conclusion::new(&[&judgement]);
+        let mut reported = Vec::new();
+        let mut unlisted_tails = Vec::new();
+        for (tested, judged) in tested.iter().zip(&judgement.metrics) {
+            if is_listed(judged, conclusion) {
+                reported.push((tests.report(tested, judged.verdict), judged.verdict));
+            } else if matches!(judged.estimate.basis, Basis::PooledPairs { .. }) {
+                unlisted_tails.push(tests.report(tested, judged.verdict));
+            }
         }
-        let estimates = tested.iter().map(|metric| metric.estimate.clone()).collect();
-        let judgement = judge(Evidence { work, estimates }, Policy::Gate);
-        let verdicts = judgement.metrics.iter().map(|judged| judged.verdict);
-        let mut reported = Vec::from_iter(
-            tested
-                .iter()
-                .zip(verdicts)
-                .map(|(metric, verdict)| (tests.report(metric, verdict), verdict)),
-        );
         reported.extend(responses::report_main_shift(&tests, &judgement, runs)?);
         let min_pairs = min_pairs_for_significance(file.variants.len());
         let checks = Vec::from_iter(
@@ -168,12 +178,12 @@ impl VariantComparisons {
             shift: Vec::new(),
         };
         if analysis != Analysis::Interim {
-            // Exploratory metrics are evaluated one by one, without a correction.
             let tests = PairTests { p_among_experiments: 0.0, ..tests };
-            for selector in exploratory_metrics(&self.period_metrics) {
-                let family = Vec::from_iter(paired_values(file, &selector, periods));
-                comparison.exploratory.extend(report_family(&tests, family, &judgement.work)?);
-            }
+            comparison.exploratory =
+                estimator.report_each(&tests, &exploratory_metrics(&self.period_metrics))?;
+            unlisted_tails
+                .retain(|tail| comparison.exploratory.iter().all(|known| known.id != tail.id));
+            comparison.exploratory.extend(unlisted_tails);
             comparison.control = self.aa_control_metrics(file, variant)?;
             comparison.shift = self.percentile_ratios_by_group(file, variant)?;
         }
@@ -183,6 +193,15 @@ impl VariantComparisons {
         self.judgements.push(judgement);
         Ok(())
     }
+}
+
+/// Whether a metric is among the primary ones, and so has a check. A supplementary one is not,
+/// unless it has changed or may be a regression.
+fn is_listed(judged: &JudgedMetric, conclusion: Conclusion) -> bool {
+    judged.estimate.role == Role::Main
+        || matches!(judged.verdict.outcome(), Outcome::Better | Outcome::Worse)
+        || judged.looks_like_regression()
+        || conclusion.findings().any(|finding| finding == judged)
 }
 
 /// The sentence that the file stores.
@@ -218,102 +237,6 @@ fn list_warnings(
         );
     }
     warnings
-}
-
-/// `None` if a period lacks the metric.
-fn paired_values(
-    file: &ExperimentFile,
-    selector: &PeriodMetricSelector,
-    periods: [&[&PeriodMetrics]; 2],
-) -> Option<PairedValues> {
-    let [a, b] = periods.map(|periods| {
-        periods.iter().map(|period| selector.value_in_period(period)).collect::<Option<Vec<f64>>>()
-    });
-    Some(PairedValues {
-        id: selector.id(),
-        metric: selector.to_metric(&file.margins),
-        unit: selector.unit(),
-        values: [a.filter(|values| !values.is_empty())?, b?],
-    })
-}
-
-/// For metrics that no gate or headline rests on.
-fn report_family(
-    tests: &PairTests,
-    family: Vec<PairedValues>,
-    work: &WorkDifference,
-) -> Result<Vec<MetricComparison>, StatsError> {
-    let report = |tested: &TestedMetric| {
-        tests.report(tested, judge_metric(&tested.estimate, work, Policy::Report))
-    };
-    Ok(tests.test_family(family)?.iter().map(report).collect())
-}
-
-/// Tests a family. If the client-side delay could matter, the tests are repeated with it
-/// subtracted, and a result that they don't confirm has a flaw.
-fn test_with_and_without_delay(
-    file: &ExperimentFile,
-    tests: &PairTests,
-    selectors: &[PeriodMetricSelector],
-    periods: [&[&PeriodMetrics]; 2],
-) -> Result<Vec<TestedMetric>, StatsError> {
-    let (selectors, family): (Vec<_>, Vec<_>) = selectors
-        .iter()
-        .filter_map(|selector| Some((selector, paired_values(file, selector, periods)?)))
-        .unzip();
-    let mut tested = tests.test_family(family.clone())?;
-    let is_negligible = selectors.iter().zip(&family).all(|(selector, paired)| {
-        selector.is_client_delay_negligible(paired.metric.margin, &periods.concat())
-    });
-    if is_negligible {
-        return Ok(tested);
-    }
-    let without_delay = selectors.iter().zip(family).map(|(selector, paired)| {
-        let value = |period: &&PeriodMetrics| selector.value_without_client_delay(period);
-        PairedValues {
-            values: periods.map(|side| side.iter().filter_map(value).collect()),
-            ..paired
-        }
-    });
-    let without_delay = tests.test_family(without_delay.collect())?;
-    for ((metric, without), selector) in tested.iter_mut().zip(&without_delay).zip(selectors) {
-        let estimate = &mut metric.estimate;
-        if !client_delay::is_confirmed_without_delay(estimate, &without.estimate, selector, periods)
-        {
-            estimate.flaw = Some(Reason::GeneratorDelay);
-        }
-    }
-    Ok(tested)
-}
-
-/// The metrics of single operations that join the primary ones: all if the mix differs, and
-/// otherwise large changes of medians that those of reads and writes would hide.
-fn outstanding_operations(
-    file: &ExperimentFile,
-    tests: &PairTests,
-    primaries: &[TestedMetric],
-    work: &WorkDifference,
-    periods: [&[&PeriodMetrics]; 2],
-) -> Result<Vec<TestedMetric>, StatsError> {
-    let ops = periods[0].first().map(|period| &period.by_op).filter(|ops| ops.len() > 1);
-    let percentiles: &[f64] = if work.mix_differs { &[0.5, 0.99] } else { &[0.5] };
-    let selectors = Vec::from_iter(
-        ops.into_iter()
-            .flat_map(|ops| ops.keys())
-            .flat_map(|op| percentiles.iter().map(|p| PeriodMetricSelector::Op(op.clone(), *p))),
-    );
-    let mut tested = test_with_and_without_delay(file, tests, &selectors, periods)?;
-    tested.retain(|TestedMetric { estimate, .. }| {
-        let is_shown = primaries.iter().map(|primary| &primary.estimate).any(|primary| {
-            primary.metric.statistic == estimate.metric.statistic
-                && primary.certainty() == estimate.certainty()
-                && primary.looks_better() == estimate.looks_better()
-                && 2.0 * primary.size() > estimate.size()
-        });
-        let is_notable = estimate.is_large() && estimate.certainty() != Certainty::WithinNoise;
-        work.mix_differs || is_notable && !is_shown
-    });
-    Ok(tested)
 }
 
 /// The basis of this experiment's verdicts.
@@ -417,7 +340,8 @@ impl VariantComparisons {
         let selectors = primary_metrics();
         let family =
             selectors.iter().filter_map(|selector| paired_values(file, selector, [&a, &b]));
-        report_family(&tests, family.collect(), &WorkDifference::default())
+        let builder = EvidenceBuilder::new([], [], compared_measure(self.has_different_clocks));
+        Ok(report_without_gate(&tests, &builder, tests.test_family(family.collect())?))
     }
 
     fn percentile_ratios_by_group(

@@ -308,6 +308,10 @@ pub struct MetricComparison {
     /// Whether the verdict is inconclusive because of client-side delay.
     #[serde(default)]
     pub masked_by_delay: bool,
+    /// The ratio in the worst case of the load generator's error. Null unless there is a difference,
+    /// and that error matters.
+    #[serde(default)]
+    pub ratio_bound: Option<f64>,
     /// Its 95 % confidence interval; null below 6 pairs. If pairs were added after seeing results,
     /// an interval that is valid at any time.
     pub ci95: Option<[f64; 2]>,

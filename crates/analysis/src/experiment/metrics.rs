@@ -30,8 +30,6 @@ pub(super) struct PeriodMetrics {
     pub error_share: f64,
     /// Client-side delay: mean and p99, µs.
     pub client_delay_us: [f64; 2],
-    /// Closed load: the mean time from one request of a client to its next one, µs.
-    pub cycle_us: Option<f64>,
 }
 
 /// Latencies of some operations, µs.
@@ -73,10 +71,7 @@ impl LatencyDistribution {
     /// A percentile, interpolated so that periods with different counts are comparable. With too
     /// few samples, it is the timeout if most requests failed, otherwise `None`.
     pub(super) fn quantile(&self, p: f64) -> Option<f64> {
-        let bounds = self.censored.as_ref().map_or(0, |censored| censored.lower_bounds.len());
-        if percentile_visibility(p, self.successes.sample_count().saturating_add(bounds))
-            == PercentileVisibility::Hidden
-        {
+        if percentile_visibility(p, self.sample_count()) == PercentileVisibility::Hidden {
             return self.timeout_if_mostly_failed;
         }
         let Some(censored) = &self.censored else { return self.successes.interpolated_quantile(p) };
@@ -92,6 +87,19 @@ impl LatencyDistribution {
                 censored.successes.max().max(censored.lower_bounds.max()) as f64
             }),
         )
+    }
+
+    /// Includes those with only a lower bound.
+    pub(super) fn sample_count(&self) -> u64 {
+        let bounds = self.censored.as_ref().map_or(0, |censored| censored.lower_bounds.len());
+        self.successes.sample_count().saturating_add(bounds)
+    }
+
+    /// The share of requests that took longer, or got no response.
+    pub(super) fn share_above(&self, us: f64) -> f64 {
+        let successes = self.successes.sample_count() as f64;
+        let faster = if successes > 0.0 { successes * self.successes.cdf(us) } else { 0.0 };
+        ((self.sample_count() as f64 - faster) / self.sample_count().max(1) as f64).max(0.0)
     }
 
     /// Whether the percentile is only a lower bound.
@@ -204,7 +212,9 @@ impl PeriodMetricSelector {
             PeriodMetricSelector::Group(group, p) => period.group_latencies(*group).quantile(*p),
             PeriodMetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
         };
-        value.filter(|v| v.is_finite() && *v > 0.0)
+        // A clock with coarse steps can measure a latency of 0, which has no ratio.
+        let smallest = if *self == PeriodMetricSelector::Throughput { 0.0 } else { 1.0 };
+        value.map(|value| value.max(smallest)).filter(|value| value.is_finite() && *value > 0.0)
     }
 
     /// Whether a period has any request that the metric is about.
@@ -330,11 +340,8 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         .iter_mut()
         .zip(kinds)
         .for_each(|(group, kind)| group.timeout_if_mostly_failed = failed(kind));
-    let is_closed = !run.plan.load.is_open() && completed > 0;
     PeriodMetrics {
         client_delay_us: run.health.own_delay_us.unwrap_or_default().map(|us| us as f64),
-        cycle_us: is_closed
-            .then(|| 1e6 * f64::from(run.plan.load.clients) * seconds / completed as f64),
         // If no request succeeded, count half a request, because a rate of 0 has no ratio.
         throughput: if seconds > 0.0 { (completed as f64).max(0.5) / seconds } else { 0.0 },
         groups: latencies,

@@ -16,6 +16,7 @@ mod caveats;
 mod checks;
 mod client_delay;
 mod compare;
+mod evidence;
 mod extend;
 pub mod format;
 mod from_runs;
@@ -27,6 +28,7 @@ mod name;
 mod outlier_detection;
 mod overall;
 mod paired;
+mod pooled_tails;
 mod read;
 mod responses;
 #[cfg(any(test, feature = "sample"))]
@@ -36,6 +38,7 @@ mod validate;
 pub mod view;
 
 pub use self::assemble::ExperimentOutcome;
+pub use crate::judgement::OverallVerdict;
 pub use analyze::analyze_experiment;
 pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, period_from_run};
 pub use compare::{VariantComparisons, compare_variants_with_first};
@@ -48,6 +51,6 @@ pub use model::{
     default_experiment_file, min_pairs_for_period_order, min_pairs_for_significance,
     stickiness_experiment,
 };
-pub use overall::{OverallVerdict, analyze_experiments_together};
+pub use overall::analyze_experiments_together;
 pub use read::{ExperimentReadError, read_and_analyze_experiment, read_experiment};
 pub use sequence::{ExperimentEvent, ExperimentStartingPoint, run_periods_in_order};

@@ -101,6 +101,13 @@ impl Experiment {
     }
 }
 
+impl ExperimentFile {
+    /// Whether the load was sent without a browser.
+    pub(super) fn is_native(&self) -> bool {
+        self.environment.get("client").is_some_and(|client| client == "native")
+    }
+}
+
 impl MetricMargins {
     pub(super) fn margin_of(&self, statistic: Statistic) -> f64 {
         match statistic {

@@ -1,24 +1,12 @@
-//! The one verdict of an experiment that scripts read, and of several experiments together.
+//! Collects what the overall verdict of an experiment rests on, and analyzes several together.
 
 use fwit_run_file::RunFileError;
-use serde::Serialize;
 
 use super::analyze::analyze_among_others;
 use super::format::ExperimentFile;
 use super::view::{ExperimentView, MetricComparison, ReportedVerdict};
 use crate::checks::{Check, CheckKind, CheckStatus};
-
-/// Of several, the first in this order applies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum OverallVerdict {
-    Mixed,
-    Worse,
-    NotChecked,
-    Inconclusive,
-    Better,
-    NoRelevantDifference,
-}
+use crate::judgement::{OverallFindings, OverallVerdict};
 
 impl OverallVerdict {
     /// It follows from the verdicts of the metrics, and from the checks that are not waived.
@@ -38,23 +26,12 @@ impl OverallVerdict {
         let is_worse = metrics().any(|metric| metric.is_relevant_difference() && !metric.improves)
             || counted().filter(has_failed).any(fails_only_with_b);
         let is_open = |metric: &MetricComparison| metric.verdict == ReportedVerdict::Inconclusive;
-        match (is_better, is_worse) {
-            (true, true) => OverallVerdict::Mixed,
-            (false, true) => OverallVerdict::Worse,
-            _ if counted().any(is_invalid) => OverallVerdict::NotChecked,
-            (true, false) => OverallVerdict::Better,
-            _ if metrics().next().is_none() || metrics().any(is_open) => {
-                OverallVerdict::Inconclusive
-            }
-            _ => OverallVerdict::NoRelevantDifference,
-        }
-    }
-
-    pub fn of_several(verdicts: &[OverallVerdict]) -> OverallVerdict {
-        if verdicts.contains(&OverallVerdict::Worse) && verdicts.contains(&OverallVerdict::Better) {
-            return OverallVerdict::Mixed;
-        }
-        verdicts.iter().copied().min().unwrap_or(OverallVerdict::NotChecked)
+        OverallVerdict::from(OverallFindings {
+            has_gain: is_better,
+            has_cost: is_worse,
+            is_invalid: counted().any(is_invalid),
+            has_open_metric: metrics().next().is_none() || metrics().any(is_open),
+        })
     }
 }
 

@@ -10,7 +10,7 @@ use fwit_stats::repeats::geometric_mean;
 use super::metric_text::{VariantNames, describe_verdict};
 use super::view::{AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict};
 use crate::checks::{Check, CheckKind, CheckStatus};
-use crate::judgement::{Basis, Certainty, Estimate, Metric, Outcome, Reason, Verdict};
+use crate::judgement::{Basis, Certainty, Estimate, JudgedMetric, Metric, Outcome, Verdict};
 
 /// A metric that both variants have in every pair.
 #[derive(Clone, Debug)]
@@ -114,14 +114,16 @@ impl PairTests<'_> {
     pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> MetricComparison {
         let TestedMetric { paired, estimate, comparison, result } = tested;
         let [a, b] = estimate.values;
-        let difference = paired.scale().map(|scale| AbsoluteDifference {
+        // The tests of a pooled tail are of shares, whose sizes say nothing about the latency.
+        let is_pooled = matches!(estimate.basis, Basis::PooledPairs { .. });
+        let difference = paired.scale().filter(|_| !is_pooled).map(|scale| AbsoluteDifference {
             mean: b - a,
             ci95: result.interval.map(|ends| [ends.low * scale, ends.high * scale]),
         });
         let is_proven = verdict.certainty() == Certainty::BeyondNoise;
         let reported = match verdict.outcome() {
             Outcome::Better | Outcome::Worse
-                if is_proven && result.is_different && !result.is_beyond_margin =>
+                if is_proven && !is_pooled && result.is_different && !result.is_beyond_margin =>
             {
                 ReportedVerdict::DifferentMarginOpen
             }
@@ -130,9 +132,9 @@ impl PairTests<'_> {
             Outcome::Equivalent => ReportedVerdict::NoRelevantDifference,
             _ => ReportedVerdict::Inconclusive,
         };
-        let advice = result
-            .sample_size_advice
-            .filter(|_| verdict.is_comparable() && !estimate.metric.counts_failures());
+        let advice = result.sample_size_advice.filter(|_| {
+            verdict.is_comparable() && !is_pooled && !estimate.metric.counts_failures()
+        });
         let ci90 = if let Basis::Pairs { ci90, .. } = estimate.basis { ci90 } else { None };
         MetricComparison {
             id: paired.id.clone(),
@@ -142,16 +144,14 @@ impl PairTests<'_> {
             b,
             ratio: estimate.ratio,
             difference,
-            masked_by_delay: matches!(
-                verdict.outcome(),
-                Outcome::NotComparable(Reason::GeneratorDelay | Reason::Browser(_))
-            ),
+            masked_by_delay: verdict.masked_by().is_some(),
+            ratio_bound: verdict.bound(),
             ci95: estimate.interval.filter(|_| difference.is_none()),
             ci90: ci90.filter(|_| verdict.is_comparable()),
             p: comparison.p,
             p_corrected: result.p.max(self.p_among_experiments),
             p_valid: !self.design.is_sequential,
-            p_equivalence: Some(result.p_equivalence),
+            p_equivalence: (!is_pooled).then_some(result.p_equivalence),
             e: result.log_e.map(libm::exp),
             margin: paired.metric.margin,
             verdict: reported,
@@ -176,8 +176,29 @@ impl PairTests<'_> {
         difference: Option<AbsoluteDifference>,
     ) -> String {
         let name = &paired.metric.name;
+        if let Some(reason) = verdict.masked_by() {
+            return format!("{name}: can't tell, because {}", reason.describe());
+        }
         if let Outcome::NotComparable(reason) = verdict.outcome() {
             return format!("{name}: not comparable, because {}", reason.describe());
+        }
+        let VariantNames { a: a_name, b: b_name } = self.variants;
+        let [a, b] = estimate.values.map(|value| paired.unit.format(value));
+        let values = format!("{b} with {b_name} instead of {a} with {a_name}");
+        if verdict.bound().is_some() {
+            let size =
+                JudgedMetric { estimate: estimate.clone(), verdict }.describe_size("at least ");
+            return format!(
+                "{name}: {b_name} is {size} than {a_name}, allowing for the load generator's error ({values})"
+            );
+        }
+        if matches!(estimate.basis, Basis::PooledPairs { .. }) {
+            let doubt = if verdict.certainty() == Certainty::BeyondNoise {
+                ""
+            } else {
+                ", which may be noise"
+            };
+            return format!("{name}: {values} (all periods together){doubt}");
         }
         if result.is_different && verdict.certainty() != Certainty::BeyondNoise {
             let change = format_ratio_short(estimate.ratio);
@@ -196,11 +217,7 @@ impl PairTests<'_> {
                 );
             }
         };
-        let [a, b] = estimate.values.map(|value| paired.unit.format(value));
-        format!(
-            "{name}: {b} with {} instead of {a} with {} (95 % confidence interval of the change: {interval})",
-            self.variants.b, self.variants.a
-        )
+        format!("{name}: {values} (95 % confidence interval of the change: {interval})")
     }
 
     /// The check that B is not worse than A in a metric.

@@ -1,37 +1,13 @@
-//! The work that two variants have done, and the metrics of its errors and other cheap responses.
+//! The metrics of two variants' errors and other cheap responses.
 
 use fwit_run_file::format::RunFile;
 use fwit_stats::error::StatsError;
 
 use super::paired::{PairTests, PairedValues};
 use super::view::{MetricComparison, MetricUnit};
-use crate::judgement::browser_limit::BrowserLimit;
-use crate::judgement::work::{
-    OutcomeShift, ResponseClass, ResponseCounts, RunResponses, WorkDifference, mostly_unsent,
-    rates_differ,
-};
+use crate::judgement::work::{OutcomeShift, ResponseClass, ResponseCounts, RunResponses};
 use crate::judgement::{Conclusion, Judgement, Metric, Scope, Statistic, Verdict};
 use crate::run::columns::BetterDirection;
-use crate::run::summary::build_first_screen_view;
-use crate::run::view::Measure;
-
-/// Each side has the runs of a variant's periods.
-pub(super) fn compare_work(periods: [&[&RunFile]; 2], is_native: bool) -> WorkDifference {
-    let [a, b] =
-        periods.map(|runs| Vec::from_iter(runs.iter().map(|run| RunResponses::of_period(run))));
-    let mut work = WorkDifference::between_responses([&a, &b]);
-    work.has_unsent_load = periods.map(|runs| mostly_unsent(runs.iter().copied()));
-    work.rate_differs = rates_differ(periods.map(|runs| runs.first().copied()));
-    let is_redirected = |run: &&RunFile| run.counts.iter().any(|counts| counts.redirected > 0);
-    if !is_native && !work.has_rise() && periods.concat().iter().any(is_redirected) {
-        let views = periods.map(|runs| {
-            Vec::from_iter(runs.iter().map(|run| build_first_screen_view(run, Measure::Cluster)))
-        });
-        let [a, b] = views.each_ref().map(Vec::from_iter);
-        work.browser_limit = BrowserLimit::between([&a, &b]);
-    }
-    work
-}
 
 /// The metrics of the shift that the headline names, or else of the first. Their verdict is that
 /// of the shift, and does not rest on their own tests.
@@ -50,7 +26,7 @@ pub(super) fn report_main_shift(
     // The headline has the shares of all periods together.
     tested[0].estimate.values = shift.shares.map(|share| 100.0 * share);
     tested[0].estimate.ratio = judged.estimate.ratio;
-    let text = format!("with {}, {}", tests.variants.b, judged.estimate.describe(""));
+    let text = format!("with {}, {}", tests.variants.b, judged.describe(""));
     let report =
         |metric| MetricComparison { text: text.clone(), ..tests.report(metric, judged.verdict) };
     Ok(tested.iter().map(|metric| (report(metric), judged.verdict)).collect())

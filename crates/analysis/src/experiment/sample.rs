@@ -8,6 +8,7 @@ pub fn sample_latency_metric(name: &str, ratio: f64, verdict: ReportedVerdict) -
         id: name.replace(' ', "."),
         difference: None,
         masked_by_delay: false,
+        ratio_bound: None,
         name: name.into(),
         unit: MetricUnit::Micros,
         a: 1_000.0,

@@ -18,6 +18,7 @@ pub enum Cause {
     UnsentLoad,
     Redirects,
     Browser,
+    ClientDelay,
     SimulatedAndReal,
     OtherTools,
     OtherTests,
@@ -68,6 +69,7 @@ impl Cause {
             Cause::UnsentLoad => "load was not sent",
             Cause::Redirects => "requests were redirected",
             Cause::Browser => "the browser was the limit",
+            Cause::ClientDelay => "client-side delay",
             Cause::SimulatedAndReal => "simulated and real runs",
             Cause::OtherTools => "different tools",
             Cause::OtherTests => "different tests",
@@ -151,7 +153,6 @@ impl Caveats {
             Reason::Mix => self.0.remove(&Cause::Mix),
             Reason::UnsentLoad => self.0.remove(&Cause::UnsentLoad),
             Reason::FailuresInLatency => self.0.remove(&Cause::FailuresInLatency),
-            Reason::Browser(_) => self.0.remove(&Cause::Browser),
             _ => None,
         }
     }

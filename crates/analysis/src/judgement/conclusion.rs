@@ -1,6 +1,6 @@
 //! Chooses the findings that a headline names.
 
-use super::evidence::{Basis, Reason};
+use super::evidence::{Basis, Reason, Role};
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::metric::{Scope, Statistic};
 
@@ -10,6 +10,8 @@ const SECONDARY_WEIGHT: f64 = 0.75;
 /// Above the weight of any ratio.
 const FEWER_FAILURES_WEIGHT: f64 = 100.0;
 const MORE_FAILURES_WEIGHT: f64 = 1_000.0;
+/// Of many operations, some are slower by chance. An unproven one is named from this factor on.
+const MIN_UNPROVEN_OPERATION_FACTOR: f64 = 2.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Conclusion<'a> {
@@ -22,7 +24,12 @@ pub enum Conclusion<'a> {
     NotComparable(Reason, &'a JudgedMetric),
     /// A large change that the noise could explain.
     MayBeNoise(&'a JudgedMetric),
+    /// The load generator's own error leaves this finding undecided, and perhaps others beside it.
+    Masked(&'a Judgement, &'a JudgedMetric),
     Equivalent,
+    /// Some figures are equivalent, and the others have no verdict. This judgement has the fewest
+    /// equivalent ones.
+    PartlyEquivalent(&'a Judgement),
     Undecided,
     NoValues,
 }
@@ -39,7 +46,8 @@ impl JudgedMetric {
         }
         let narrowings = [!is_broad, metric.is_tail(), !metric.is_latency()];
         let factor = |is_narrow| if is_narrow { SECONDARY_WEIGHT } else { 1.0 };
-        estimate.size().min(10.0) * narrowings.map(factor).iter().product::<f64>()
+        let size = self.verdict.bound().map_or(estimate.size(), |ratio| libm::log(ratio).abs());
+        size.min(10.0) * narrowings.map(factor).iter().product::<f64>()
     }
 
     /// Whether naming both would say much the same twice.
@@ -56,10 +64,70 @@ impl JudgedMetric {
     }
 
     fn may_be_noise(&self) -> bool {
-        let is_share = matches!(self.estimate.metric.statistic, Statistic::Share(_));
+        let estimate = &self.estimate;
+        let is_notable = match (estimate.metric.statistic, estimate.metric.operation()) {
+            (Statistic::Share(_), op) => {
+                op.is_none() || estimate.ratio >= MIN_UNPROVEN_OPERATION_FACTOR
+            }
+            (_, Some(_)) => estimate.ratio >= MIN_UNPROVEN_OPERATION_FACTOR,
+            (_, None) => estimate.is_large(),
+        };
         self.verdict.outcome() == Outcome::Undecided
             && self.verdict.certainty() == Certainty::WithinNoise
-            && (is_share || self.estimate.is_large() && self.estimate.metric.operation().is_none())
+            && is_notable
+    }
+
+    /// Whether “no relevant difference” needs its verdict.
+    fn is_decisive(&self) -> bool {
+        self.is_broad() && self.estimate.basis != Basis::TooFewSamples
+    }
+
+    fn is_equivalent(&self) -> bool {
+        self.verdict.outcome() == Outcome::Equivalent
+    }
+}
+
+impl Judgement {
+    /// Those that are equivalent for all operations, or for reads and for writes.
+    pub fn equivalent_statistics(&self) -> Vec<Statistic> {
+        let broad = || self.metrics.iter().filter(|judged| judged.is_broad());
+        let mut statistics = Vec::new();
+        for statistic in broad().map(|judged| judged.estimate.metric.statistic) {
+            let is_open = broad().any(|judged| {
+                judged.estimate.metric.statistic == statistic && !judged.is_equivalent()
+            }) || self
+                .unmeasured
+                .iter()
+                .any(|metric| metric.statistic == statistic && metric.operation().is_none());
+            if !is_open && !statistics.contains(&statistic) {
+                statistics.push(statistic);
+            }
+        }
+        statistics
+    }
+
+    /// Whether a figure of all operations, reads or writes has no verdict of equivalence. Latencies
+    /// without any tail lack one.
+    pub fn lacks_broad_figure(&self) -> bool {
+        let broad = || self.metrics.iter().filter(|judged| judged.is_broad());
+        let has_latency = broad().any(|judged| judged.estimate.metric.is_typical_latency());
+        let has_tail = broad().any(|judged| judged.estimate.metric.is_tail());
+        has_latency && !has_tail
+            || !broad().all(JudgedMetric::is_equivalent)
+            || self.unmeasured.iter().any(|metric| metric.operation().is_none())
+    }
+
+    fn is_wholly_equivalent(&self) -> bool {
+        let mut judged = self.all().filter(|judged| judged.estimate.role != Role::Selected);
+        !self.lacks_broad_figure()
+            && self.unmeasured.is_empty()
+            && judged.all(JudgedMetric::is_equivalent)
+    }
+
+    /// The most important figure that measured worse by more than its margin, without a proof.
+    pub fn possible_regression(&self) -> Option<&JudgedMetric> {
+        let undecided = self.all().filter(|judged| judged.verdict.outcome() == Outcome::Undecided);
+        most_important(undecided.filter(|judged| judged.looks_like_regression()))
     }
 }
 
@@ -95,21 +163,18 @@ impl<'a> Conclusion<'a> {
 
     fn without_change(judgements: &[&'a Judgement]) -> Conclusion<'a> {
         let all = || judgements.iter().flat_map(|judgement| judgement.all());
-        let is_decisive = |judged: &&JudgedMetric| {
-            judged.estimate.metric.operation().is_none()
-                && judged.estimate.basis != Basis::TooFewSamples
+        if let Some(conclusion) =
+            judgements.iter().find_map(|judgement| Conclusion::find_objection(judgement))
+        {
+            return conclusion;
+        }
+        let is_notable = |judged: &&JudgedMetric| {
+            !judged.estimate.metric.is_tail() || judged.estimate.is_large()
         };
         for judgement in judgements {
-            let mut decisive =
-                judgement.responses.iter().chain(judgement.metrics.iter().filter(is_decisive));
-            let objection = decisive.find_map(|judged| match judged.verdict.outcome() {
-                Outcome::NotComparable(reason) => Some((reason, judged)),
-                _ => None,
-            });
-            let Some((reason, judged)) = objection else { continue };
-            let is_cause = |share: &&JudgedMetric| matches!(share.estimate.metric.statistic, Statistic::Share(class) if reason == Reason::Responses(class));
-            let cause = judgement.responses.iter().find(is_cause);
-            return Conclusion::NotComparable(reason, cause.unwrap_or(judged));
+            if let Some(judged) = judgement.masked().find(is_notable) {
+                return Conclusion::Masked(judgement, judged);
+            }
         }
         if let Some(judged) = most_important(all().filter(|judged| judged.may_be_noise())) {
             return Conclusion::MayBeNoise(judged);
@@ -117,19 +182,68 @@ impl<'a> Conclusion<'a> {
         if all().next().is_none() {
             return Conclusion::NoValues;
         }
-        let mut decisive = all().filter(is_decisive).peekable();
-        let is_equivalent = decisive.peek().is_some()
-            && decisive.all(|judged| judged.verdict.outcome() == Outcome::Equivalent);
-        if is_equivalent { Conclusion::Equivalent } else { Conclusion::Undecided }
+        let decisive =
+            all().filter(|judged| judged.is_decisive() && judged.verdict.masked_by().is_none());
+        let mut decisive = decisive.peekable();
+        if decisive.peek().is_none() || !decisive.all(JudgedMetric::is_equivalent) {
+            return Conclusion::Undecided;
+        }
+        Conclusion::limit_equivalence(judgements)
+    }
+
+    fn find_objection(judgement: &'a Judgement) -> Option<Conclusion<'a>> {
+        let metrics = judgement.metrics.iter().filter(|judged| judged.is_decisive());
+        let (reason, judged) = judgement.responses.iter().chain(metrics).find_map(|judged| {
+            match judged.verdict.outcome() {
+                Outcome::NotComparable(reason) if !reason.is_generator_error() => {
+                    Some((reason, judged))
+                }
+                _ => None,
+            }
+        })?;
+        let is_cause = |share: &&JudgedMetric| match share.estimate.metric.statistic {
+            Statistic::Share(class) => reason == Reason::Responses(class),
+            _ => false,
+        };
+        Some(Conclusion::NotComparable(
+            reason,
+            judgement.responses.iter().find(is_cause).unwrap_or(judged),
+        ))
+    }
+
+    /// The decisive figures are equivalent. What has no verdict is not.
+    fn limit_equivalence(judgements: &[&'a Judgement]) -> Conclusion<'a> {
+        let regressions = judgements.iter().filter_map(|judgement| judgement.possible_regression());
+        let large =
+            regressions.filter(|judged| judged.estimate.is_large_ratio(judged.estimate.ratio));
+        if let Some(judged) = most_important(large) {
+            return Conclusion::MayBeNoise(judged);
+        }
+        let compared = || judgements.iter().filter(|judgement| !judgement.metrics.is_empty());
+        let partial = compared().filter(|judgement| !judgement.is_wholly_equivalent());
+        let narrowest = partial.min_by_key(|judgement| {
+            (!judgement.lacks_broad_figure(), judgement.equivalent_statistics().len())
+        });
+        let Some(narrowest) = narrowest else { return Conclusion::Equivalent };
+        let statistics = narrowest.equivalent_statistics();
+        let is_covered = |judgement: &&Judgement| {
+            let own = judgement.equivalent_statistics();
+            !judgement.lacks_broad_figure()
+                || statistics.iter().all(|statistic| own.contains(statistic))
+        };
+        if statistics.is_empty() || !compared().all(is_covered) {
+            return Conclusion::Undecided;
+        }
+        Conclusion::PartlyEquivalent(narrowest)
     }
 
     /// The findings that it names.
     pub fn findings(self) -> impl Iterator<Item = &'a JudgedMetric> {
         let named = match self {
             Conclusion::Changed { first, second } => [Some(first), second],
-            Conclusion::NotComparable(_, judged) | Conclusion::MayBeNoise(judged) => {
-                [Some(judged), None]
-            }
+            Conclusion::NotComparable(_, judged)
+            | Conclusion::Masked(_, judged)
+            | Conclusion::MayBeNoise(judged) => [Some(judged), None],
             _ => [None, None],
         };
         named.into_iter().flatten()
@@ -143,9 +257,10 @@ impl<'a> Conclusion<'a> {
     pub fn importance(self) -> f64 {
         match self {
             Conclusion::Changed { first, .. } => first.weight(),
-            Conclusion::NotComparable(..) => 0.0,
+            Conclusion::NotComparable(..) | Conclusion::Masked(..) => 0.0,
             Conclusion::MayBeNoise(_) => -1.0,
             Conclusion::Undecided => -2.0,
+            Conclusion::PartlyEquivalent(_) => -2.5,
             Conclusion::Equivalent => -3.0,
             Conclusion::NoValues => -4.0,
         }

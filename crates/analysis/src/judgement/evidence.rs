@@ -1,6 +1,6 @@
 //! What an estimator has measured, before it is judged.
 
-use super::browser_limit::BrowserLimit;
+use super::generator_error::{GeneratorError, LoadGenerator};
 use super::metric::Metric;
 use super::work::{ResponseClass, WorkDifference};
 
@@ -9,6 +9,31 @@ use super::work::{ResponseClass, WorkDifference};
 pub struct Evidence {
     pub work: WorkDifference,
     pub estimates: Vec<Estimate>,
+    /// The chosen metrics that a side has no value of.
+    pub unmeasured: Vec<Metric>,
+}
+
+/// Why a metric is in the evidence. The p-values of each role are corrected separately, so that the
+/// others don't make the main metrics harder to prove.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    Main,
+    /// The reader has selected its percentile.
+    Selected,
+    /// It covers what the main metrics would miss. Of many, some would differ a little by chance, so
+    /// only a large change can be proven.
+    Supplementary,
+}
+
+/// How a true value relates to the one in an estimate.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ValueLimit {
+    #[default]
+    Exact,
+    /// Requests timed out, or a search ended before a rate failed.
+    AtLeast,
+    /// A tool has rounded it to 0, and the estimate has that tool's resolution instead.
+    AtMost,
 }
 
 /// What is known of an estimate's noise.
@@ -29,6 +54,9 @@ pub enum Basis {
         /// If several experiments have a common verdict: its p-value among them. Otherwise 0.
         p_among_experiments: f64,
     },
+    /// A tail of all periods together, because each has too few samples. The test is of each
+    /// period's share of slow requests.
+    PooledPairs { is_different: bool },
     /// A series has stepped to a new level.
     Step,
 }
@@ -41,12 +69,19 @@ pub enum Reason {
     UnsentLoad,
     OtherRate,
     FailuresInLatency,
-    Browser(BrowserLimit),
-    GeneratorDelay,
+    GeneratorDelay(LoadGenerator),
+    ConnectionWait,
     Rounding,
     LowerBound,
     /// Two capacity searches had different limits.
     OtherLimit,
+}
+
+impl Reason {
+    /// Whether it is the load generator's own error, which concerns only one figure.
+    pub fn is_generator_error(self) -> bool {
+        matches!(self, Reason::GeneratorDelay(_) | Reason::ConnectionWait)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -59,11 +94,15 @@ pub struct Estimate {
     /// The 95 % confidence interval of the ratio.
     pub interval: Option<[f64; 2]>,
     pub basis: Basis,
-    /// What the estimator has found wrong with these two values.
-    pub flaw: Option<Reason>,
+    pub limits: [ValueLimit; 2],
     /// Whether a value comes from the coarse data of a link.
     pub is_approximate: bool,
-    /// Whether the larger value is only a lower bound, so that the change is at least this large.
+    // The evidence builder sets the remaining fields.
+    pub role: Role,
+    /// What is wrong with these two values.
+    pub flaw: Option<Reason>,
+    pub error: GeneratorError,
+    /// Whether a value is only a limit. Without a flaw, the change is then at least this large.
     pub is_lower_bound: bool,
 }
 
@@ -77,7 +116,10 @@ impl Estimate {
             ratio: if a == b { 1.0 } else { b / a },
             interval: None,
             basis: Basis::SingleRuns,
+            limits: Default::default(),
+            role: Role::Main,
             flaw: None,
+            error: GeneratorError::default(),
             is_approximate: false,
             is_lower_bound: false,
         }
@@ -85,6 +127,16 @@ impl Estimate {
 
     pub fn looks_better(&self) -> bool {
         self.ratio != 1.0 && (self.ratio > 1.0) == self.metric.is_higher_better()
+    }
+
+    /// Converts a ratio of values to one of costs, of which less is better, and back.
+    pub(super) fn orient(&self, ratio: f64) -> f64 {
+        if self.metric.is_higher_better() { 1.0 / ratio } else { ratio }
+    }
+
+    /// Converts the ends of an interval like [`Estimate::orient`].
+    pub(super) fn orient_interval(&self, [low, high]: [f64; 2]) -> [f64; 2] {
+        if self.metric.is_higher_better() { [1.0 / high, 1.0 / low] } else { [low, high] }
     }
 
     /// The absolute logarithm of the ratio, so that doubling and halving are equally large.

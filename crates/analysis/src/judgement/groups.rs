@@ -4,11 +4,16 @@ use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
 use serde::Serialize;
 
-use super::evidence::{Basis, Estimate, Evidence, Reason};
+use super::builder::EvidenceBuilder;
+use super::conclusion::Conclusion;
+use super::evidence::{Basis, Estimate, Evidence, Role, ValueLimit};
+use super::failures::has_mostly_failed;
 use super::judge::{Certainty, JudgedMetric, Judgement, Policy, judge};
-use super::metric::{Metric, Statistic, has_mostly_failed, list_metrics};
-use super::work::{WorkDifference, find_flaw};
+use super::metric::{Metric, Statistic};
+use super::metric_choice::{self, ChosenMetric};
+use super::profile::RunProfile;
 use crate::grouping::Grouping;
+use crate::grouping::run_names::has_injected_fault;
 use crate::run::compare::RunComparison;
 use crate::run::view::{Measure, Percentile, RunView};
 
@@ -51,28 +56,44 @@ pub struct GroupValue {
     pub is_approximate: bool,
     #[serde(skip)]
     pub has_enough_samples: bool,
-    /// Whether there is no typical latency because a tool has rounded it to 0.
+    /// Whether there is no typical value because all repeats have 0.
     #[serde(skip)]
     pub is_rounded_to_zero: bool,
+    /// Like `values`, with the tool's resolution in place of 0.
+    #[serde(skip)]
+    pub positive_values: Vec<f64>,
     pub change: Option<GroupChange>,
 }
 
 impl GroupValue {
     fn new(metric: &Metric, runs: &[&RunView], measure: Measure) -> GroupValue {
         let found = Vec::from_iter(runs.iter().filter_map(|run| metric.value_in(run, measure)));
-        let mut values = Vec::from_iter(found.iter().map(|found| found.value));
+        let mut positive_values = Vec::from_iter(found.iter().map(|found| found.value));
+        positive_values.sort_by(f64::total_cmp);
+        let reported = found
+            .iter()
+            .map(|found| if found.limit == ValueLimit::AtMost { 0.0 } else { found.value });
+        let mut values = Vec::from_iter(reported);
         values.sort_by(f64::total_cmp);
+        let is_rounded_to_zero = values.last() == Some(&0.0);
         let reliable = found.iter().filter(|found| found.has_enough_samples).count();
         GroupValue {
-            typical: geometric_mean(&values),
+            typical: geometric_mean(&positive_values).filter(|_| !is_rounded_to_zero),
             values,
-            is_lower_bound: found.iter().any(|found| found.is_lower_bound),
+            positive_values,
+            is_lower_bound: found.iter().any(|found| found.limit == ValueLimit::AtLeast),
             is_approximate: found.iter().any(|found| found.is_approximate),
             has_enough_samples: 2 * reliable > found.len(),
-            is_rounded_to_zero: found.is_empty()
-                && metric.is_latency()
-                && runs.iter().any(|run| metric.reported_value_in(run, measure).is_some()),
+            is_rounded_to_zero,
             change: None,
+        }
+    }
+
+    fn limit(&self) -> ValueLimit {
+        match self.values.first() {
+            _ if self.is_lower_bound => ValueLimit::AtLeast,
+            Some(0.0) => ValueLimit::AtMost,
+            _ => ValueLimit::Exact,
         }
     }
 
@@ -81,7 +102,7 @@ impl GroupValue {
     }
 
     fn exact_values(&self) -> &[f64] {
-        if self.is_lower_bound { &[] } else { &self.values }
+        if self.limit() == ValueLimit::Exact { &self.values } else { &[] }
     }
 }
 
@@ -135,12 +156,15 @@ pub struct GroupTable<'a> {
     pub metrics: Vec<Metric>,
     /// By row and group.
     pub cells: Vec<Vec<GroupCell>>,
+    /// Of the latencies in tiles and charts: the selected percentile, or the mean if a file has no
+    /// median.
+    #[serde(skip)]
+    pub displayed: Statistic,
 }
 
-/// What the evidence of a table's cells is computed from.
+/// Supplies the intervals of a table's cells.
 struct Estimator<'a> {
     runs: &'a [&'a RunView],
-    measure: Measure,
     metrics: &'a [Metric],
     /// One for each metric.
     variances: Vec<PooledVariance>,
@@ -157,13 +181,17 @@ impl<'a> GroupTable<'a> {
         percentile: Percentile,
         single_runs: Option<&RunComparison>,
     ) -> GroupTable<'a> {
-        GroupTable::with_metrics(
-            grouping,
-            runs,
-            measure,
-            list_metrics(runs, measure, percentile),
-            single_runs,
-        )
+        let profiles = list_profiles(runs, measure);
+        let mix_differs = profiles.iter().any(|other| {
+            EvidenceBuilder::new(profiles.first(), [other], measure).work().mix_differs
+        });
+        let displayed = metric_choice::displayed_statistic(runs, measure, percentile);
+        let chosen = metric_choice::for_groups(runs, measure, displayed, mix_differs);
+        let table = GroupTable::build(grouping, runs, &profiles, measure, &chosen, single_runs);
+        GroupTable {
+            displayed: if table.is_of_capacities() { Statistic::Capacity } else { displayed },
+            ..table
+        }
     }
 
     /// A table of these metrics, of which there must be at least one.
@@ -174,6 +202,26 @@ impl<'a> GroupTable<'a> {
         metrics: Vec<Metric>,
         single_runs: Option<&RunComparison>,
     ) -> GroupTable<'a> {
+        let chosen = Vec::from_iter(metrics.into_iter().map(ChosenMetric::from));
+        GroupTable::build(
+            grouping,
+            runs,
+            &list_profiles(runs, measure),
+            measure,
+            &chosen,
+            single_runs,
+        )
+    }
+
+    fn build(
+        grouping: &'a Grouping,
+        runs: &[&RunView],
+        profiles: &[RunProfile],
+        measure: Measure,
+        chosen: &[ChosenMetric],
+        single_runs: Option<&RunComparison>,
+    ) -> GroupTable<'a> {
+        let metrics = Vec::from_iter(chosen.iter().map(|chosen| chosen.metric.clone()));
         let cell = |group: &Vec<usize>| GroupCell::new(&members(runs, group), &metrics, measure);
         let mut cells: Vec<Vec<GroupCell>> =
             grouping.rows.iter().map(|row| row.runs.iter().map(cell).collect()).collect();
@@ -185,7 +233,6 @@ impl<'a> GroupTable<'a> {
             (0..metrics.len()).map(|metric| PooledVariance::of_typical_groups(&values_of(metric)));
         let estimator = Estimator {
             runs,
-            measure,
             metrics: &metrics,
             variances: variances.collect(),
             single_runs: single_runs.filter(|_| grouping.is_by_single_run),
@@ -194,10 +241,20 @@ impl<'a> GroupTable<'a> {
         for (row, cells) in grouping.rows.iter().zip(&cells) {
             evidence.push(Evidence::default());
             for (group, cell) in row.runs.iter().zip(cells).skip(1) {
-                evidence.push(estimator.compare([&row.runs[0], group], [&cells[0], cell]));
+                let groups = [&row.runs[0][..], group];
+                let [baseline, candidate] =
+                    groups.map(|group| group.iter().map(|run| &profiles[*run]));
+                let builder = EvidenceBuilder::new(baseline, candidate, measure);
+                evidence.push(
+                    builder.build(chosen, |metric| {
+                        estimator.estimate(metric, groups, [&cells[0], cell])
+                    }),
+                );
             }
         }
-        correct_p_values(&mut evidence);
+        for role in [Role::Main, Role::Selected, Role::Supplementary] {
+            correct_p_values(&mut evidence, role);
+        }
         for ((cell, evidence), is_disturbed) in
             cells.iter_mut().flatten().zip(evidence).zip(disturbed)
         {
@@ -209,7 +266,7 @@ impl<'a> GroupTable<'a> {
                     cell.judged(metric).filter(has_ratio).map(GroupChange::new);
             }
         }
-        GroupTable { grouping, metrics, cells }
+        GroupTable { grouping, displayed: metrics[0].statistic, metrics, cells }
     }
 
     pub fn is_of_capacities(&self) -> bool {
@@ -219,6 +276,21 @@ impl<'a> GroupTable<'a> {
     /// One for each row.
     pub fn judgements_of(&self, group: usize) -> Vec<&Judgement> {
         self.cells.iter().map(|cells| &cells[group].judgement).collect()
+    }
+
+    /// The groups besides the baseline that a headline may name. Among several, one with a fault or
+    /// an outage can only be worse.
+    pub fn ranked_groups(&self, whole_runs: &[&RunView]) -> Vec<usize> {
+        let all = Vec::from_iter(1..self.grouping.names.len());
+        let is_undisturbed = |run: &usize| {
+            whole_runs[*run].outages.is_empty() && !has_injected_fault(whole_runs[*run])
+        };
+        let is_ranked = |group: &usize| {
+            let mut runs = self.grouping.rows.iter().flat_map(|row| &row.runs[*group]);
+            Conclusion::new(&self.judgements_of(*group)).has_cost() || runs.any(is_undisturbed)
+        };
+        let ranked = Vec::from_iter(all.iter().copied().filter(is_ranked));
+        if ranked.is_empty() { all } else { ranked }
     }
 
     /// The rows in which a group has this finding's outcome in its metric.
@@ -253,71 +325,64 @@ impl<'a> GroupTable<'a> {
     }
 }
 
+fn list_profiles(runs: &[&RunView], measure: Measure) -> Vec<RunProfile> {
+    runs.iter().map(|run| RunProfile::from_run(run, measure)).collect()
+}
+
 fn members<'a>(runs: &[&'a RunView], group: &[usize]) -> Vec<&'a RunView> {
     group.iter().map(|run| runs[*run]).collect()
 }
 
 impl Estimator<'_> {
     /// `groups` has the indexes of each side's runs.
-    fn compare(&self, groups: [&[usize]; 2], cells: [&GroupCell; 2]) -> Evidence {
-        let [a, b] = groups.map(|group| members(self.runs, group));
-        let sides = [&a[..], &b[..]];
-        let estimate = |(index, metric): (usize, &Metric)| {
-            let [before, after] = cells.map(|cell| &cell.metrics[index]);
-            let mut estimate = Estimate::new(metric.clone(), [before.typical?, after.typical?]);
-            estimate.is_approximate = before.is_approximate || after.is_approximate;
-            let (smaller, larger) =
-                if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
-            estimate.is_lower_bound = larger.is_lower_bound;
-            if smaller.is_lower_bound || larger.is_lower_bound && !estimate.is_large() {
-                return Some(Estimate {
-                    is_lower_bound: true,
-                    flaw: Some(Reason::LowerBound),
-                    ..estimate
-                });
-            }
-            let limits = sides.map(|runs| runs[0].file.capacity.as_ref().map(|found| &found.limit));
-            estimate.flaw = (limits[0] != limits[1])
-                .then_some(Reason::OtherLimit)
-                .or_else(|| find_flaw(&estimate, sides, self.measure));
-            let test = self.variances[index]
-                .test_ratio(before.exact_values(), after.exact_values())
-                .or_else(|| {
-                    test_capacities(sides).filter(|_| metric.statistic == Statistic::Capacity)
-                });
-            let needs_samples = metric.is_tail() || test.is_none();
-            match test {
-                _ if needs_samples && !(before.has_enough_samples && after.has_enough_samples) => {
-                    estimate.basis = Basis::TooFewSamples;
-                }
-                Some(test) => {
-                    estimate.basis = Basis::Repeats { p: test.p };
-                    estimate.interval = Some(test.interval);
-                }
-                None => {
-                    estimate.interval =
-                        self.single_runs.and_then(|runs| runs.interval_of(&estimate, groups[1][0]));
-                }
-            }
-            Some(estimate)
-        };
-        let is_loaded = sides.into_iter().all(has_load);
-        Evidence {
-            work: if is_loaded {
-                WorkDifference::between_groups(sides)
-            } else {
-                Default::default()
-            },
-            estimates: self.metrics.iter().enumerate().filter_map(estimate).collect(),
+    fn estimate(
+        &self,
+        metric: &Metric,
+        groups: [&[usize]; 2],
+        cells: [&GroupCell; 2],
+    ) -> Option<Estimate> {
+        let index = self.metrics.iter().position(|known| known == metric)?;
+        let [before, after] = cells.map(|cell| &cell.metrics[index]);
+        if before.is_rounded_to_zero && after.is_rounded_to_zero {
+            return None;
         }
+        let values =
+            [geometric_mean(&before.positive_values)?, geometric_mean(&after.positive_values)?];
+        let mut estimate = Estimate {
+            limits: [before.limit(), after.limit()],
+            is_approximate: before.is_approximate || after.is_approximate,
+            ..Estimate::new(metric.clone(), values)
+        };
+        let test = self.variances[index]
+            .test_ratio(before.exact_values(), after.exact_values())
+            .or_else(|| {
+                let [a, b] = groups.map(|group| members(self.runs, group));
+                test_capacities([&a, &b]).filter(|_| metric.statistic == Statistic::Capacity)
+            });
+        let needs_samples = metric.is_tail() || test.is_none();
+        match test {
+            _ if needs_samples && !(before.has_enough_samples && after.has_enough_samples) => {
+                estimate.basis = Basis::TooFewSamples;
+            }
+            Some(test) => {
+                estimate.basis = Basis::Repeats { p: test.p };
+                estimate.interval = Some(test.interval);
+            }
+            None if estimate.limits.contains(&ValueLimit::AtMost) => {}
+            None => {
+                estimate.interval =
+                    self.single_runs.and_then(|runs| runs.interval_of(&estimate, groups[1][0]));
+            }
+        }
+        Some(estimate)
     }
 }
 
-/// By Hochberg's method, for all tests of a table together.
-fn correct_p_values(evidence: &mut [Evidence]) {
+/// By Hochberg's method, for all tests of a table with this role together.
+fn correct_p_values(evidence: &mut [Evidence], role: Role) {
     let estimates = evidence.iter_mut().flat_map(|evidence| &mut evidence.estimates);
     let tested = Vec::from_iter(estimates.filter_map(|estimate| match &mut estimate.basis {
-        Basis::Repeats { p } => Some(p),
+        Basis::Repeats { p } if estimate.role == role => Some(p),
         _ => None,
     }));
     let corrected =

@@ -3,16 +3,25 @@
 use fwit_run_file::checks::CheckStatus;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 
-use super::browser_limit::BrowserLimit;
-use super::evidence::{Basis, Estimate, Evidence, Reason};
+use serde::Serialize;
+
+use super::evidence::{Basis, Estimate, Evidence, Reason, Role};
+use super::generator_error::LoadGenerator;
 use super::metric::{Metric, Scope, Statistic};
 use super::work::{MIN_ERROR_RISE, OutcomeShift, ResponseClass, ShiftKind, WorkDifference};
+use crate::run::columns::BetterDirection;
 
 /// Without an interval, a value must change by this share, and a tail by this factor.
 const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
 const MIN_UNCONFIRMED_TAIL_FACTOR: f64 = 2.0;
 /// A smaller change is within the precision of the histograms.
 const MIN_CHANGE: f64 = 0.01;
+/// In JSON's `tendency`, values that differ by less are the same.
+const MIN_TENDENCY: f64 = 0.005;
+/// The load generator's error is ignored if it moves a ratio by less than this share of the margin,
+/// or of the change.
+const NEGLIGIBLE_SHARE_OF_MARGIN: f64 = 0.5;
+const NEGLIGIBLE_SHARE_OF_CHANGE: f64 = 0.1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Policy {
@@ -40,12 +49,13 @@ pub enum Certainty {
     Unconfirmed,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Verdict {
     outcome: Outcome,
     certainty: Certainty,
     /// Whether B is proven not to be worse by more than the margin.
     excludes_regression: bool,
+    bound: Option<f64>,
 }
 
 impl Verdict {
@@ -59,6 +69,20 @@ impl Verdict {
 
     pub fn is_comparable(self) -> bool {
         !matches!(self.outcome, Outcome::NotComparable(_))
+    }
+
+    /// Why the load generator's own error leaves the figure undecided, if it does.
+    pub fn masked_by(self) -> Option<Reason> {
+        match self.outcome {
+            Outcome::NotComparable(reason) if reason.is_generator_error() => Some(reason),
+            _ => None,
+        }
+    }
+
+    /// The ratio in the worst case of the load generator's error, if B is better or worse and that
+    /// error is not negligible.
+    pub fn bound(self) -> Option<f64> {
+        self.bound
     }
 
     /// The result of the check that B is not worse.
@@ -77,6 +101,57 @@ pub struct JudgedMetric {
     pub verdict: Verdict,
 }
 
+/// The direction of a change of any size, unless its verdict speaks against it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChangeAssessment {
+    Better,
+    Worse,
+    /// The values differ by less than half a percent.
+    Same,
+    /// The values differ, but neither direction is better, or there are too few samples to tell.
+    Neutral,
+}
+
+impl JudgedMetric {
+    /// Whether it is a main figure of all operations, reads or writes.
+    pub fn is_broad(&self) -> bool {
+        self.estimate.role == Role::Main && self.estimate.metric.operation().is_none()
+    }
+
+    /// Whether B measured worse by more than the margin, proven or not.
+    pub fn looks_like_regression(&self) -> bool {
+        let Estimate { metric, ratio, values: [before, after], .. } = &self.estimate;
+        match metric.statistic {
+            _ if self.verdict.excludes_regression => false,
+            Statistic::Share(_) => after - before > MIN_ERROR_RISE,
+            _ => self.estimate.orient(*ratio) > 1.0 + metric.margin,
+        }
+    }
+
+    pub fn assess(&self, work: &WorkDifference) -> ChangeAssessment {
+        let JudgedMetric { estimate, verdict } = self;
+        let metric = &estimate.metric;
+        if (estimate.ratio - 1.0).abs() < MIN_TENDENCY {
+            return ChangeAssessment::Same;
+        }
+        let has_direction = metric.statistic != Statistic::Other(BetterDirection::Neither)
+            && estimate.basis != Basis::TooFewSamples
+            && verdict.is_comparable()
+            && verdict.certainty != Certainty::WithinNoise;
+        let may_be_due_to_errors =
+            !metric.counts_failures() && (work.has_rise() || work.has_more_errors(metric));
+        match estimate.looks_better() {
+            _ if !has_direction => ChangeAssessment::Neutral,
+            true if may_be_due_to_errors && verdict.outcome != Outcome::Better => {
+                ChangeAssessment::Neutral
+            }
+            true => ChangeAssessment::Better,
+            false => ChangeAssessment::Worse,
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Judgement {
     pub work: WorkDifference,
@@ -84,15 +159,25 @@ pub struct Judgement {
     pub metrics: Vec<JudgedMetric>,
     /// The shares of errors and other cheap responses that have changed. Rises come first.
     pub responses: Vec<JudgedMetric>,
+    /// See [`Evidence::unmeasured`].
+    pub unmeasured: Vec<Metric>,
 }
 
 impl Judgement {
     pub fn all(&self) -> impl Iterator<Item = &JudgedMetric> + Clone {
         self.responses.iter().chain(&self.metrics)
     }
+
+    /// The figures of all operations, reads or writes that the load generator's error leaves
+    /// undecided.
+    pub fn masked(&self) -> impl Iterator<Item = &JudgedMetric> {
+        self.metrics
+            .iter()
+            .filter(|judged| judged.is_broad() && judged.verdict.masked_by().is_some())
+    }
 }
 
-pub fn judge(Evidence { work, estimates }: Evidence, policy: Policy) -> Judgement {
+pub fn judge(Evidence { work, estimates, unmeasured }: Evidence, policy: Policy) -> Judgement {
     let has_more_failures = estimates.iter().any(|estimate| {
         estimate.metric.statistic == Statistic::Failures
             && estimate.certainty() == Certainty::BeyondNoise
@@ -103,14 +188,19 @@ pub fn judge(Evidence { work, estimates }: Evidence, policy: Policy) -> Judgemen
         if has_more_failures && verdict.outcome == Outcome::Better {
             verdict.outcome = Outcome::NotComparable(Reason::Responses(ResponseClass::Errors));
             verdict.excludes_regression = false;
+            verdict.bound = None;
         }
         JudgedMetric { estimate, verdict }
     };
-    Judgement {
+    let mut judgement = Judgement {
         metrics: estimates.into_iter().map(judge_one).collect(),
         responses: work.all_shifts().map(judge_shift).collect(),
+        unmeasured,
         work,
-    }
+    };
+    let browser_limit = judgement.masked().find_map(|judged| judged.estimate.error.browser);
+    judgement.work.browser_limit = browser_limit;
+    judgement
 }
 
 pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) -> Verdict {
@@ -120,24 +210,115 @@ pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) 
     let certainty = estimate.certainty();
     let measured = estimate.outcome_at_face_value();
     let hidden_by = estimate.flaw.or_else(|| what_could_hide_a_regression(&estimate.metric, work));
-    let has_no_change = measured == Outcome::Equivalent && certainty == Certainty::WithinNoise;
-    let browser = work.browser_limit.filter(|_| !has_no_change).map(Reason::Browser);
     let objection = match measured {
-        Outcome::Equivalent => hidden_by.or(browser),
-        Outcome::Worse if policy == Policy::Gate => estimate.flaw.or(browser),
+        Outcome::Equivalent => hidden_by,
+        Outcome::Worse if policy == Policy::Gate => estimate.flaw,
         Outcome::Better => what_could_explain(estimate, work)
             .or_else(|| what_prevents_better(&estimate.metric, certainty, work)),
         _ => what_could_explain(estimate, work),
     };
+    let objection = objection.or_else(|| estimate.masked_by(measured));
     let is_not_worse = match measured {
         Outcome::Equivalent => true,
         Outcome::Better => certainty == Certainty::BeyondNoise,
         _ => estimate.has_bounded_regression(),
     };
+    let has_direction = objection.is_none() && matches!(measured, Outcome::Better | Outcome::Worse);
     Verdict {
         outcome: objection.map_or(measured, Outcome::NotComparable),
         certainty,
-        excludes_regression: is_not_worse && hidden_by.or(browser).is_none(),
+        excludes_regression: is_not_worse
+            && hidden_by.is_none()
+            && !estimate.could_error_hide_regression(),
+        bound: (has_direction && !estimate.is_error_negligible_at(estimate.cost()))
+            .then(|| estimate.worst_case().ratio),
+    }
+}
+
+/// The effect of the load generator's own error.
+impl Estimate {
+    /// The ratio of the costs, of which less is better.
+    fn cost(&self) -> f64 {
+        self.orient(self.ratio)
+    }
+
+    fn is_error_negligible_at(&self, cost: f64) -> bool {
+        let change = 1.0 - cost.min(1.0 / cost);
+        let tolerance = f64::max(
+            NEGLIGIBLE_SHARE_OF_MARGIN * self.metric.margin,
+            NEGLIGIBLE_SHARE_OF_CHANGE * change,
+        );
+        self.error
+            .cost_range(cost)
+            .iter()
+            .all(|end| *end == cost || (end / cost - 1.0).abs() <= tolerance)
+    }
+
+    /// The range of the true costs. A negligible error is left out.
+    fn true_costs(&self, cost: f64) -> [f64; 2] {
+        if self.is_error_negligible_at(cost) { [cost; 2] } else { self.error.cost_range(cost) }
+    }
+
+    /// The estimate if the error explains as much of the change as it can.
+    fn worst_case(&self) -> Estimate {
+        let end = usize::from(self.looks_better());
+        let moved = |ratio: f64| self.orient(self.error.cost_range(self.orient(ratio))[end]);
+        Estimate {
+            ratio: moved(self.ratio),
+            interval: self.interval.map(|ends| ends.map(moved)),
+            ..self.clone()
+        }
+    }
+
+    /// The costs at the ends of the interval that a test of equivalence rests on.
+    fn tested_costs(&self) -> [f64; 2] {
+        let ci90 = if let Basis::Pairs { ci90, .. } = self.basis { ci90 } else { None };
+        self.orient_interval(ci90.or(self.interval).unwrap_or([self.ratio; 2]))
+    }
+
+    fn could_error_hide_regression(&self) -> bool {
+        let [_, highest] = self.tested_costs();
+        let [_, worst] = self.true_costs(highest);
+        worst > highest.max(1.0 + self.metric.margin)
+    }
+
+    /// `Some` if the `measured` outcome does not survive the worst case.
+    fn masked_by(&self, measured: Outcome) -> Option<Reason> {
+        let cost = self.cost();
+        let is_masked = match measured {
+            Outcome::Equivalent => {
+                let [lowest, _] = self.tested_costs();
+                let [best, _] = self.true_costs(lowest);
+                best < lowest.min(1.0 / (1.0 + self.metric.margin))
+                    || self.could_error_hide_regression()
+            }
+            _ if self.basis == Basis::TooFewSamples || self.is_error_negligible_at(cost) => false,
+            Outcome::Better | Outcome::Worse => {
+                let worst_case = self.worst_case();
+                let excludes_one = |estimate: &Estimate| {
+                    estimate.interval.map(|[low, high]| low > 1.0 || high < 1.0)
+                };
+                worst_case.outcome_at_face_value() != measured
+                    || excludes_one(&worst_case) < excludes_one(self)
+            }
+            _ => {
+                let [low, high] = self.error.cost_range(cost);
+                (low..=high).contains(&1.0)
+            }
+        };
+        is_masked.then(|| self.generator_reason(measured))
+    }
+
+    fn generator_reason(&self, measured: Outcome) -> Reason {
+        let is_due_to_wait = match measured {
+            Outcome::Equivalent => self.error.has_wait(),
+            _ => self.error.is_explained_by_wait(self.cost()),
+        };
+        match self.error.browser {
+            _ if is_due_to_wait => Reason::ConnectionWait,
+            Some(_) => Reason::GeneratorDelay(LoadGenerator::Browser),
+            None => Reason::GeneratorDelay(LoadGenerator::Native),
+        }
     }
 }
 
@@ -145,6 +326,7 @@ impl Estimate {
     pub fn certainty(&self) -> Certainty {
         let is_beyond_noise = match (self.basis, self.interval) {
             (Basis::Step, _) => true,
+            (Basis::PooledPairs { is_different }, _) => is_different,
             (Basis::Pairs { .. }, _) if self.is_surely_large() => true,
             (Basis::Pairs { is_different: true, p_among_experiments, .. }, _) => {
                 p_among_experiments <= SIGNIFICANCE_LEVEL
@@ -154,7 +336,8 @@ impl Estimate {
             (Basis::Repeats { p }, _) => p < SIGNIFICANCE_LEVEL && self.size() >= MIN_CHANGE,
             (Basis::SingleRuns, Some([low, high])) => low > 1.0 || high < 1.0,
         };
-        if is_beyond_noise { Certainty::BeyondNoise } else { Certainty::WithinNoise }
+        let is_provable = self.role != Role::Supplementary || self.is_large();
+        if is_beyond_noise && is_provable { Certainty::BeyondNoise } else { Certainty::WithinNoise }
     }
 
     /// Whether the change is worth stating even without an interval.
@@ -170,7 +353,7 @@ impl Estimate {
         })
     }
 
-    fn is_large_ratio(&self, ratio: f64) -> bool {
+    pub(super) fn is_large_ratio(&self, ratio: f64) -> bool {
         if self.metric.is_tail() {
             return ratio.max(1.0 / ratio) >= MIN_UNCONFIRMED_TAIL_FACTOR;
         }
@@ -237,7 +420,6 @@ fn what_could_explain(estimate: &Estimate, work: &WorkDifference) -> Option<Reas
     });
     let has_less_load = metric.is_latency() && work.has_unsent_load[usize::from(looks_better)];
     (shift.map(|shift| Reason::Responses(shift.class)))
-        .or(work.browser_limit.map(Reason::Browser))
         .or(what_distorts(metric, work))
         .or(has_less_load.then_some(Reason::UnsentLoad))
         .or(*flaw)
@@ -261,19 +443,19 @@ fn what_could_hide_a_regression(metric: &Metric, work: &WorkDifference) -> Optio
         shift.rise() > 0.0
             && (metric.is_latency() || shift.class != ResponseClass::Errors || shift.has_lost_most)
     });
-    let overload = work.browser_limit.filter(|limit| *limit == BrowserLimit::Overloaded);
     (rise.map(|shift| Reason::Responses(shift.class)))
-        .or(overload.map(Reason::Browser))
         .or(what_distorts(metric, work))
         .or((metric.is_latency() && work.has_unsent_load[1]).then_some(Reason::UnsentLoad))
 }
 
 fn judge_share(class: ResponseClass, op: Option<&str>, work: &WorkDifference) -> Verdict {
-    let shift = work.all_shifts().find(|shift| shift.class == class && shift.op.as_deref() == op);
+    let mut proven = work.all_shifts().filter(|shift| shift.kind != ShiftKind::Unproven);
+    let shift = proven.find(|shift| shift.class == class && shift.op.as_deref() == op);
     let unchanged = Verdict {
         outcome: Outcome::Undecided,
         certainty: Certainty::Unconfirmed,
         excludes_regression: false,
+        bound: None,
     };
     shift.map_or(unchanged, |shift| judge_shift(shift).verdict)
 }
@@ -282,7 +464,7 @@ fn judge_shift(shift: &OutcomeShift) -> JudgedMetric {
     let has_risen = shift.rise() > 0.0;
     let outcome = match shift.kind {
         ShiftKind::Slight => Outcome::Equivalent,
-        ShiftKind::Uneven => Outcome::Undecided,
+        ShiftKind::Uneven | ShiftKind::Unproven => Outcome::Undecided,
         _ if shift.has_lost_most => Outcome::Worse,
         _ if shift.class != ResponseClass::Errors => {
             Outcome::NotComparable(Reason::Responses(shift.class))
@@ -291,7 +473,7 @@ fn judge_shift(shift: &OutcomeShift) -> JudgedMetric {
         _ => Outcome::Better,
     };
     let certainty = match shift.kind {
-        ShiftKind::Uneven => Certainty::WithinNoise,
+        ShiftKind::Uneven | ShiftKind::Unproven => Certainty::WithinNoise,
         ShiftKind::Counted if !shift.has_lost_most => Certainty::Unconfirmed,
         _ => Certainty::BeyondNoise,
     };
@@ -299,7 +481,7 @@ fn judge_shift(shift: &OutcomeShift) -> JudgedMetric {
     let scope = Scope::of_operation(shift.op.as_deref());
     JudgedMetric {
         estimate: Estimate::new(Metric::new(Statistic::Share(shift.class), scope), shift.shares),
-        verdict: Verdict { outcome, certainty, excludes_regression },
+        verdict: Verdict { outcome, certainty, excludes_regression, bound: None },
     }
 }
 
@@ -310,8 +492,6 @@ pub struct RuleEvidence {
     pub limit: f64,
     /// The smallest and the largest ratio of a section of the run to one of the baseline.
     pub section_ratios: [f64; 2],
-    /// The share of the run's latency that is additional delay in the load generator.
-    pub delay_share: f64,
 }
 
 /// A rule has its own limit in place of a margin: “equivalent” is not worse than that.
@@ -321,29 +501,28 @@ pub struct RuleEvidence {
 /// 0.95, that happens in 0.5 % of pairs with a limit of 10 %, and in 1.7 % with 5 %.
 pub fn judge_rule(estimate: &Estimate, work: &WorkDifference, rule: RuleEvidence) -> Verdict {
     // From here on, a higher ratio is worse.
-    let is_inverted = estimate.metric.is_higher_better();
-    let orient = |[low, high]: [f64; 2]| {
-        if is_inverted { [1.0 / high, 1.0 / low] } else { [low, high] }
-    };
-    let [limit, _] = orient([rule.limit; 2]);
-    let interval = estimate.interval.map(orient);
-    let mut bounds = interval.into_iter().chain([orient(rule.section_ratios)]);
+    let limit = estimate.orient(rule.limit);
+    let interval = estimate.interval.map(|ends| estimate.orient_interval(ends));
+    let mut bounds = interval.into_iter().chain([estimate.orient_interval(rule.section_ratios)]);
     let proven = bounds.find(|[low, _]| *low > limit);
     let has_more_errors = estimate.metric.is_latency() && work.has_more_errors(&estimate.metric);
     let hidden_by = (has_more_errors.then_some(Reason::Responses(ResponseClass::Errors)))
         .or(what_could_hide_a_regression(&estimate.metric, work))
-        .or(estimate.flaw);
-    let outcome = match (proven, hidden_by) {
-        (Some([low, _]), _) if low * (1.0 - rule.delay_share) > limit => Outcome::Worse,
-        (Some(_), _) => Outcome::NotComparable(Reason::GeneratorDelay),
-        (None, Some(reason)) => Outcome::NotComparable(reason),
-        _ if interval.is_some_and(|[_, high]| high <= limit) => Outcome::Equivalent,
+        .or(estimate.flaw.filter(|flaw| *flaw == Reason::Mix && estimate.looks_better()));
+    let masked = |measured| Outcome::NotComparable(estimate.generator_reason(measured));
+    let outcome = match (proven, hidden_by, interval) {
+        (Some([low, _]), ..) if estimate.true_costs(low)[0] > limit => Outcome::Worse,
+        (Some(_), ..) => masked(Outcome::Worse),
+        (None, Some(reason), _) => Outcome::NotComparable(reason),
+        (_, _, Some([_, high])) if estimate.true_costs(high)[1] <= limit => Outcome::Equivalent,
+        (_, _, Some([_, high])) if high <= limit => masked(Outcome::Equivalent),
         _ => Outcome::Undecided,
     };
     Verdict {
         outcome,
         certainty: proven.map_or(estimate.certainty(), |_| Certainty::BeyondNoise),
         excludes_regression: outcome == Outcome::Equivalent,
+        bound: None,
     }
 }
 

@@ -2,7 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::work::{ResponseClass, WorkDifference};
+use super::evidence::ValueLimit;
+use super::failures::has_mostly_failed;
+use super::profile::latency_step_us;
+use super::work::ResponseClass;
 use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
 use crate::run::view::{CapacityFinding, Measure, OperationKind, Percentile, RunView, StatsRow};
 
@@ -44,6 +47,10 @@ impl Scope {
     pub fn of_operation(op: Option<&str>) -> Scope {
         op.map_or(Scope::All, |op| Scope::Operation(op.into()))
     }
+
+    pub fn operation(&self) -> Option<&str> {
+        if let Scope::Operation(op) = self { Some(op) } else { None }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -62,14 +69,9 @@ pub struct Metric {
 
 pub(super) struct RunValue {
     pub value: f64,
-    pub is_lower_bound: bool,
+    pub limit: ValueLimit,
     pub is_approximate: bool,
     pub has_enough_samples: bool,
-}
-
-/// The values of such a run say nothing about speed.
-pub(super) fn has_mostly_failed(run: &RunView) -> bool {
-    run.file.capacity.is_none() && run.total.error_share() > 0.5
 }
 
 impl Metric {
@@ -119,7 +121,7 @@ impl Metric {
     }
 
     pub fn operation(&self) -> Option<&str> {
-        if let Scope::Operation(op) = &self.scope { Some(op) } else { None }
+        self.scope.operation()
     }
 
     /// The column of a run's table that has its values.
@@ -132,18 +134,33 @@ impl Metric {
         }
     }
 
-    /// `None` unless it is positive.
+    /// Always positive, so that it has a ratio.
     pub(super) fn value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
-        self.reported_value_in(run, measure).filter(|found| found.value > 0.0)
+        /// The coarsest resolution of tools that don't state theirs.
+        const WHOLE_MILLISECONDS_US: f64 = 1_000.0;
+        let found = self.reported_value_in(run, measure)?;
+        if found.value > 0.0 {
+            return Some(found);
+        }
+        let resolution = match self.is_latency() {
+            true => latency_step_us(&run.file).unwrap_or(WHOLE_MILLISECONDS_US),
+            // Less than one request in the whole run.
+            false => 1.0 / run.file.window.measured_s,
+        };
+        let has_resolution = resolution.is_finite() && resolution > 0.0;
+        has_resolution.then_some(RunValue { value: resolution, limit: ValueLimit::AtMost, ..found })
     }
 
-    /// May be 0, which has no ratio, if a tool has rounded to whole milliseconds.
-    pub(super) fn reported_value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
+    fn reported_value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
         let of_row = |row: &StatsRow| {
             let column = self.column()?;
             Some(RunValue {
                 value: column.comparison_value(row, measure)?,
-                is_lower_bound: column.is_lower_bound(row, measure),
+                limit: if column.is_lower_bound(row, measure) {
+                    ValueLimit::AtLeast
+                } else {
+                    ValueLimit::Exact
+                },
                 is_approximate: row.latency(measure).is_approximate,
                 has_enough_samples: column.is_reliable(row, measure),
             })
@@ -169,80 +186,12 @@ fn capacity_of(run: &RunView) -> Option<RunValue> {
     let is_found = matches!(capacity.found, CapacityFinding::Between | CapacityFinding::AtLeast);
     is_found.then_some(RunValue {
         value: capacity.per_s,
-        is_lower_bound: capacity.found == CapacityFinding::AtLeast,
+        limit: if capacity.found == CapacityFinding::AtLeast {
+            ValueLimit::AtLeast
+        } else {
+            ValueLimit::Exact
+        },
         is_approximate: false,
         has_enough_samples: true,
     })
-}
-
-/// The metrics in which groups of runs are compared. The broadest come first.
-pub(super) fn list_metrics(
-    runs: &[&RunView],
-    measure: Measure,
-    percentile: Percentile,
-) -> Vec<Metric> {
-    if runs.iter().all(|run| run.file.capacity.is_some()) {
-        return vec![Metric::new(Statistic::Capacity, Scope::All)];
-    }
-    let count_where = |metric: &Metric, matches: fn(&RunValue) -> bool| {
-        runs.iter().filter_map(|run| metric.value_in(run, measure)).filter(matches).count()
-    };
-    let count = |metric: &Metric| count_where(metric, |_| true);
-    let has_only_mean = |run: &&RunView| {
-        !run.total.latency(measure).has_percentile(percentile)
-            && Metric::new(Statistic::Mean, Scope::All).value_in(run, measure).is_some()
-    };
-    let statistic = match percentile {
-        Percentile::P50 if runs.iter().any(has_only_mean) => Statistic::Mean,
-        _ => Statistic::Percentile(percentile.quantile()),
-    };
-    let overall = Metric::new(statistic, Scope::All);
-    let known = count(&overall);
-    let by_kind = [OperationKind::Read, OperationKind::Write]
-        .map(|kind| Metric::new(statistic, Scope::Kind(kind)));
-    // The common percentile of fast reads and slow writes jumps between them.
-    let is_split = by_kind.iter().all(|metric| count(metric) >= known.max(1));
-    let mut metrics = if is_split { by_kind.into() } else { vec![overall] };
-    let has_more_operations = |run: &&RunView| {
-        run.by_op.iter().filter(|row| row.issued > 0).count() > if is_split { 2 } else { 1 }
-    };
-    let highest_tail = |scope: &Scope, is_usable: fn(&RunValue) -> bool| {
-        [0.99, 0.95, 0.9]
-            .map(|p| Metric::new(Statistic::Percentile(p), scope.clone()))
-            .into_iter()
-            .find(|tail| 2 * count_where(tail, is_usable) > known)
-            .filter(|tail| tail.statistic != statistic)
-    };
-    metrics.extend(highest_tail(&Scope::All, |_| true));
-    metrics.push(Metric::new(Statistic::Throughput, Scope::All));
-    // With another mix, only single operations are comparable.
-    let mix_differs = runs.iter().any(|run| WorkDifference::between(runs[0], run).mix_differs);
-    let operations = most_frequent_operations(runs).into_iter();
-    let operations = Vec::from_iter(operations.map(|op| Scope::Operation(op.clone())));
-    if mix_differs || runs.iter().any(has_more_operations) {
-        metrics.extend(operations.iter().map(|scope| Metric::new(statistic, scope.clone())));
-    }
-    // The tails with enough samples for a verdict are last, so that the others keep their places
-    // in JSON.
-    for scope in [&Scope::All].into_iter().chain(operations.iter().filter(|_| mix_differs)) {
-        let tail = highest_tail(scope, |value| value.has_enough_samples);
-        metrics.extend(tail.filter(|tail| !metrics.contains(tail)));
-    }
-    metrics
-}
-
-/// Sorted by name. Each further metric makes a difference harder to prove, so they are limited.
-fn most_frequent_operations<'a>(runs: &[&'a RunView]) -> Vec<&'a String> {
-    const MAX_OPERATIONS: usize = 20;
-    let mut rows =
-        Vec::from_iter(runs.iter().flat_map(|run| &run.by_op).filter(|row| row.issued > 0));
-    rows.sort_by_key(|row| std::cmp::Reverse(row.issued));
-    let mut ops = Vec::new();
-    for op in rows.iter().filter_map(|row| row.op.as_ref()) {
-        if ops.len() < MAX_OPERATIONS && !ops.contains(&op) {
-            ops.push(op);
-        }
-    }
-    ops.sort();
-    ops
 }

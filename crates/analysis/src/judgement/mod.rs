@@ -1,27 +1,38 @@
-//! Decides whether B is worse than A, by one policy for all comparisons.
+//! Decides what results show, by one policy for all comparisons.
 //!
 //! Estimators differ: two runs (`run::compare`), repeats ([`groups`]), pairs of periods
-//! (`experiment`), a series ([`series`]) and rules against a baseline. Each produces [`Evidence`].
-//! Only [`judge`] constructs a [`Verdict`], and nothing changes it afterwards. Headlines, cells,
-//! checks and JSON are derived from verdicts.
+//! (`experiment`), a series ([`series`]) and rules against a baseline. They supply only values and
+//! confidence intervals. [`EvidenceBuilder`] asks them for the metrics that `metric_choice` lists,
+//! and attaches the objections. Only [`judge`] constructs a [`Verdict`], and nothing changes it
+//! afterwards. Headlines, cells, checks and JSON are derived from verdicts.
 //!
 //! crates/export/tests/agreement passes generated scenarios through all entry points.
 
-pub mod browser_limit;
+mod builder;
 pub mod caveat;
 mod conclusion;
 mod evidence;
+pub mod failures;
+pub mod generator_error;
 pub mod groups;
 mod judge;
 mod metric;
+pub(crate) mod metric_choice;
+mod overall;
+mod profile;
 pub mod sentence;
 pub mod series;
+pub mod single_run;
 pub mod work;
 
+pub use builder::EvidenceBuilder;
 pub use conclusion::{Conclusion, Ranking};
-pub use evidence::{Basis, Estimate, Evidence, Reason};
+pub use evidence::{Basis, Estimate, Evidence, Reason, Role, ValueLimit};
 pub use judge::{
-    Certainty, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict, judge,
-    judge_metric, judge_rule,
+    Certainty, ChangeAssessment, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict,
+    judge, judge_metric, judge_rule,
 };
 pub use metric::{Metric, Scope, Statistic};
+pub use metric_choice::ChosenMetric;
+pub use overall::{OverallFindings, OverallVerdict};
+pub use profile::RunProfile;

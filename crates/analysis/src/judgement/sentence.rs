@@ -1,19 +1,21 @@
 //! The templates of headlines that experiment files store. Other comparisons use them too.
 
-use fwit_quantities::ratio::describe_ratio;
+use fwit_quantities::ratio::{describe_ratio, describe_ratio_rounded_down};
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::count_format::format_percent;
 use serde::{Deserialize, Serialize};
 
-use super::browser_limit::BrowserLimit;
 use super::conclusion::{Conclusion, Ranking};
-use super::evidence::{Estimate, Reason};
+use super::evidence::{Basis, Estimate, Reason};
+use super::generator_error::LoadGenerator;
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::metric::{Metric, Scope, Statistic};
 use super::work::ResponseClass;
 use crate::grouping::run_names::capitalize_generated;
 use crate::run::columns::ValueUnit;
 use crate::run::view::OperationKind;
+
+const AT_LEAST: &str = "at least ";
 
 /// One sentence of at most 16 words, and an optional second line.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -35,6 +37,13 @@ impl Headline {
         self.text.strip_prefix(Headline::FAILED)
     }
 
+    /// Adds a sentence to the second line.
+    pub fn add_reason(&mut self, sentence: Option<String>) {
+        if let Some(sentence) = sentence {
+            self.reason = format!("{} {sentence}", self.reason).trim_start().into();
+        }
+    }
+
     /// This headline becomes the second line of a more important one, if there is one.
     #[must_use]
     pub fn below(self, text: Option<String>) -> Headline {
@@ -53,11 +62,11 @@ impl Reason {
             Reason::UnsentLoad => "a part of the load was never sent",
             Reason::OtherRate => "different rates were requested",
             Reason::FailuresInLatency => "the latencies include failed requests",
-            Reason::Browser(BrowserLimit::Overloaded) => "this browser was the limit",
-            Reason::Browser(BrowserLimit::TooSmall) => {
-                "the difference is too small for this browser to measure"
+            Reason::GeneratorDelay(LoadGenerator::Browser) => {
+                "the difference is within this browser's delay"
             }
-            Reason::GeneratorDelay => "the load generator delayed requests",
+            Reason::GeneratorDelay(_) => "the load generator delayed requests",
+            Reason::ConnectionWait => "clients waited for connections",
             Reason::Rounding => "the difference is within the rounding of the files",
             Reason::LowerBound => "a value is only a lower bound",
             Reason::OtherLimit => "the limits differ",
@@ -67,7 +76,7 @@ impl Reason {
 }
 
 impl Metric {
-    fn is_typical_latency(&self) -> bool {
+    pub(super) fn is_typical_latency(&self) -> bool {
         self.is_latency() && !self.is_tail() && self.column().is_some()
     }
 
@@ -82,21 +91,25 @@ impl Metric {
     }
 }
 
-impl Estimate {
-    /// `48 % slower`.
-    pub fn describe_size(&self) -> String {
-        let mark = match self {
+impl JudgedMetric {
+    /// `48 % slower`. `at_least` precedes a size that is a bound.
+    pub fn describe_size(&self, at_least: &str) -> String {
+        let wording = self.estimate.metric.unit.ratio_wording();
+        if let Some(ratio) = self.verdict.bound() {
+            return format!("{at_least}{}", describe_ratio_rounded_down(ratio, wording));
+        }
+        let mark = match self.estimate {
             Estimate { is_lower_bound: true, .. } => ">",
             Estimate { is_approximate: true, .. } => "≈",
             _ => "",
         };
-        format!("{mark}{}", describe_ratio(self.ratio, self.metric.unit.ratio_wording()))
+        format!("{mark}{}", describe_ratio(self.estimate.ratio, wording))
     }
 
     /// `reads 48 % slower`, or `errors rose from 0 % to 31.0 %`. `qualifier` precedes a size.
     pub fn describe(&self, qualifier: &str) -> String {
-        let Estimate { metric, values, .. } = self;
-        let verb = if self.ratio > 1.0 { "rose" } else { "fell" };
+        let Estimate { metric, values, ratio, .. } = &self.estimate;
+        let verb = if *ratio > 1.0 { "rose" } else { "fell" };
         if let Statistic::Share(class) = metric.statistic {
             let [before, after] = values.map(format_percent);
             let op = metric.operation().map(|op| format!(" in “{op}”")).unwrap_or_default();
@@ -106,20 +119,21 @@ impl Estimate {
             let [before, after] = values.map(format_three_significant_digits);
             return format!("{} {verb} from {before} to {after}", metric.name);
         }
-        format!("{} {qualifier}{}", metric.subject(), self.describe_size())
+        format!("{} {qualifier}{}", metric.subject(), self.describe_size(AT_LEAST))
     }
 }
 
 /// `B is 48 % slower`, or `B: reads 48 % slower`.
-pub fn describe_variant(name: &str, estimate: &Estimate, qualifier: &str) -> String {
+pub fn describe_variant(name: &str, judged: &JudgedMetric, qualifier: &str) -> String {
+    let metric = &judged.estimate.metric;
     let name = capitalize_generated(name);
-    let is_overall = estimate.metric.is_typical_latency() && estimate.metric.scope == Scope::All;
+    let is_overall = metric.is_typical_latency() && metric.scope == Scope::All;
     // “50 clients is slower” would not be English.
     let is_noun = !name.starts_with(|c: char| c.is_ascii_digit()) && !name.contains(", ");
     if is_overall && is_noun {
-        return format!("{name} is {qualifier}{}", estimate.describe_size());
+        return format!("{name} is {qualifier}{}", judged.describe_size(AT_LEAST));
     }
-    format!("{name}: {}", estimate.describe(qualifier))
+    format!("{name}: {}", judged.describe(qualifier))
 }
 
 /// The end of a sentence that names these findings.
@@ -139,14 +153,14 @@ pub fn describe_conclusion(conclusion: Conclusion, names: [&str; 2], place: &str
     match conclusion {
         Conclusion::Changed { first, second } => format!(
             "{}{place}{}{}",
-            describe_variant(name, &first.estimate, ""),
+            describe_variant(name, first, ""),
             second.map(|second| describe_second(first, second)).unwrap_or_default(),
             sentence_end(conclusion.findings())
         ),
-        Conclusion::NotComparable(Reason::Responses(class), JudgedMetric { estimate, .. })
-            if estimate.metric.counts_failures() =>
+        Conclusion::NotComparable(Reason::Responses(class), judged)
+            if judged.estimate.metric.counts_failures() =>
         {
-            let shares = estimate.describe("");
+            let shares = judged.describe("");
             if class == ResponseClass::Errors {
                 return format!(
                     "{} looks better{place}, but {shares}.",
@@ -158,8 +172,15 @@ pub fn describe_conclusion(conclusion: Conclusion, names: [&str; 2], place: &str
         Conclusion::NotComparable(reason, _) => {
             format!("Not comparable{place}: {}.", reason.describe())
         }
-        Conclusion::MayBeNoise(JudgedMetric { estimate, .. }) => {
-            format!("Undecided for {name}: {}{place}, which may be noise.", estimate.describe(""))
+        Conclusion::MayBeNoise(judged) => {
+            format!("Undecided for {name}: {}{place}, which may be noise.", judged.describe(""))
+        }
+        Conclusion::Masked(judgement, _) => describe_masked(judgement, place).unwrap_or_default(),
+        Conclusion::PartlyEquivalent(judgement) => {
+            format!(
+                "No relevant difference between {baseline} and {name} {}.",
+                describe_scope(judgement)
+            )
         }
         Conclusion::Equivalent => format!("No relevant difference between {baseline} and {name}."),
         Conclusion::Undecided => format!("No clear difference between {baseline} and {name}."),
@@ -169,13 +190,82 @@ pub fn describe_conclusion(conclusion: Conclusion, names: [&str; 2], place: &str
     }
 }
 
+/// `a`, `a and b`, `a, b and c`.
+fn join_names(names: &[String]) -> String {
+    match names {
+        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => names.concat(),
+    }
+}
+
+/// `in p50 and throughput`, or `overall` if only single operations have no verdict.
+fn describe_scope(judgement: &Judgement) -> String {
+    if !judgement.lacks_broad_figure() {
+        return "overall".into();
+    }
+    let mut metrics = Vec::from_iter(
+        judgement
+            .equivalent_statistics()
+            .into_iter()
+            .map(|statistic| Metric::new(statistic, Scope::All)),
+    );
+    metrics.sort_by_key(|metric| !metric.is_latency());
+    format!("in {}", join_names(&Vec::from_iter(metrics.into_iter().map(|metric| metric.name))))
+}
+
+/// Tails are named only if nothing else is masked.
+fn describe_masked(judgement: &Judgement, place: &str) -> Option<String> {
+    let mut masked = Vec::from_iter(judgement.masked());
+    if masked.iter().any(|judged| !judged.estimate.metric.is_tail()) {
+        masked.retain(|judged| !judged.estimate.metric.is_tail());
+    }
+    masked.sort_by_key(|judged| !judged.estimate.metric.is_latency());
+    let mut reasons = masked.iter().filter_map(|judged| judged.verdict.masked_by());
+    let first = reasons.next()?;
+    let reason = match reasons.all(|other| other == first) {
+        true => first.describe(),
+        false => "the load generator was the limit".into(),
+    };
+    let subjects = Vec::from_iter(masked.iter().map(|judged| judged.estimate.metric.subject()));
+    Some(format!("Can't tell for {}{place}: {reason}.", join_names(&subjects)))
+}
+
+/// A sentence on the figures that a conclusion leaves open. `judgement` is the one that it is about.
+pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> Option<String> {
+    const MAX_NAMED: usize = 3;
+    let judgement = match conclusion {
+        Conclusion::Masked(..) | Conclusion::NotComparable(..) => return None,
+        Conclusion::PartlyEquivalent(judgement) => judgement,
+        _ => return describe_masked(judgement, ""),
+    };
+    if let Some(judged) = judgement.possible_regression() {
+        return Some(format!("Undecided: {}, which may be noise.", judged.describe("")));
+    }
+    if let Some(sentence) = describe_masked(judgement, "") {
+        return Some(sentence);
+    }
+    let thin = judgement
+        .metrics
+        .iter()
+        .map(|judged| &judged.estimate)
+        .filter(|estimate| estimate.basis == Basis::TooFewSamples);
+    let metrics = thin.map(|estimate| &estimate.metric).chain(&judgement.unmeasured);
+    let mut names = Vec::from_iter(metrics.map(Metric::subject));
+    if names.len() > MAX_NAMED {
+        let more = names.split_off(MAX_NAMED - 1).len();
+        names.push(format!("{more} more"));
+    }
+    (!names.is_empty())
+        .then(|| format!("There is too little data for a verdict on {}.", join_names(&names)))
+}
+
 fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {
     match second.verdict.outcome() {
-        Outcome::Undecided => format!(", but {}", second.estimate.describe("may be ")),
+        Outcome::Undecided => format!(", but {}", second.describe("may be ")),
         outcome if outcome == first.verdict.outcome() => {
-            format!(", {}", second.estimate.describe(""))
+            format!(", {}", second.describe(""))
         }
-        _ => format!(", but {}", second.estimate.describe("")),
+        _ => format!(", but {}", second.describe("")),
     }
 }
 
@@ -201,6 +291,15 @@ pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Hea
             Conclusion::Equivalent => {
                 Headline::new(format!("No relevant difference among all {count}."))
             }
+            Conclusion::PartlyEquivalent(_) => {
+                match Conclusion::new(&Vec::from_iter(variants.iter().map(|(_, row)| *row))) {
+                    Conclusion::PartlyEquivalent(judgement) => Headline::new(format!(
+                        "No relevant difference among all {count} {}.",
+                        describe_scope(judgement)
+                    )),
+                    _ => Headline::new(format!("No clear difference among all {count}.")),
+                }
+            }
             Conclusion::Undecided => {
                 Headline::new(format!("No clear difference among all {count}."))
             }
@@ -215,7 +314,7 @@ pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Hea
     let mut headline = Headline::new(format!(
         "{} is {place}: {}",
         capitalize_generated(variants[best].0),
-        gain.estimate.describe("")
+        gain.describe("")
     ));
     if other.has_cost() {
         headline.text += &format!("; {} is worse", variants[ranking.most_important].0);

@@ -1,18 +1,26 @@
-//! Finds and judges the steps in a series of runs with equal settings.
+//! Finds and judges the steps in a series of runs.
 
 use std::collections::BTreeMap;
 
+pub use fwit_stats::steps::MIN_SERIES_LENGTH;
 use fwit_stats::steps::find_steps;
 use serde::{Deserialize, Serialize};
 
+use super::builder::EvidenceBuilder;
 use super::conclusion::Conclusion;
-use super::evidence::{Basis, Estimate, Evidence};
+use super::evidence::{Basis, Estimate};
 use super::judge::{Judgement, Policy, judge};
 use super::metric::{Metric, Scope, Statistic};
-use super::work::{ResponseCounts, RunResponses, WorkDifference};
+use super::metric_choice::{self, ChosenMetric, SERIES_PERCENTILES};
+use super::profile::RunProfile;
+use super::work::ResponseCounts;
+use crate::grouping::Grouping;
+use crate::run::intervals::settings_hash;
 use crate::run::view::{Measure, RunView};
 
-const PERCENTILES: [f64; 3] = [0.5, 0.95, 0.99];
+/// Runs are one series although their plan changes, if there are this many for each change. In a
+/// sweep, it changes more often.
+const MIN_RUNS_PER_PLAN_CHANGE: usize = 3;
 /// Bounds the size of a library's card. The first by name are kept, so that all runs have the same.
 const MAX_OPERATIONS: usize = 50;
 /// Added to shares, whose steps are found in their logarithms.
@@ -22,10 +30,10 @@ const SHARE_OFFSET: f64 = 0.01;
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct RunFigures {
     rate_per_s: Option<f64>,
-    /// At [`PERCENTILES`].
+    /// At [`SERIES_PERCENTILES`].
     latency_us: [Option<f64>; 3],
     latency_us_by_op: BTreeMap<String, [Option<f64>; 3]>,
-    responses: RunResponses,
+    profile: RunProfile,
 }
 
 impl RunFigures {
@@ -38,10 +46,15 @@ impl RunFigures {
             let found = Metric::new(statistic, scope).value_in(run, measure)?;
             found.has_enough_samples.then_some(found.value)
         };
-        let mut responses = RunResponses::of_run(run);
-        responses.by_op = responses.by_op.into_iter().take(MAX_OPERATIONS).collect();
-        let latencies =
-            |scope: Scope| PERCENTILES.map(|p| value(Statistic::Percentile(p), scope.clone()));
+        let mut profile = RunProfile::from_run(run, measure);
+        // A trend has only what libraries store, and a comparison must find the same steps.
+        profile.percentiles_by_op.clear();
+        let responses = &mut profile.responses;
+        responses.by_op =
+            std::mem::take(&mut responses.by_op).into_iter().take(MAX_OPERATIONS).collect();
+        let latencies = |scope: Scope| {
+            SERIES_PERCENTILES.map(|p| value(Statistic::Percentile(p), scope.clone()))
+        };
         let ops = responses.by_op.keys().filter(|_| responses.by_op.len() > 1);
         RunFigures {
             rate_per_s: value(Statistic::Throughput, Scope::All),
@@ -49,9 +62,69 @@ impl RunFigures {
             latency_us_by_op: ops
                 .map(|op| (op.clone(), latencies(Scope::Operation(op.clone()))))
                 .collect(),
-            responses,
+            profile,
         }
     }
+
+    fn value_of(&self, metric: &Metric) -> Option<f64> {
+        let Statistic::Percentile(p) = metric.statistic else { return self.rate_per_s };
+        let index = SERIES_PERCENTILES.iter().position(|known| *known == p)?;
+        match metric.operation() {
+            None => self.latency_us[index],
+            Some(op) => self.latency_us_by_op.get(op)?[index],
+        }
+    }
+}
+
+/// What decides whether two runs belong to one series.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct RunSetup<'a> {
+    /// Empty for fwit.
+    pub tool: &'a str,
+    pub is_simulated: bool,
+    pub settings_hash: u64,
+}
+
+/// The indexes of the runs of each series. `setups` are in the order of time. A series continues
+/// across a change of its plan, unless plans change so often that each has its own series.
+pub fn split_into_series(setups: &[RunSetup]) -> Vec<Vec<usize>> {
+    let mut all = Vec::new();
+    for of_tool in group_by_key(0..setups.len(), |run| (setups[run].tool, setups[run].is_simulated))
+    {
+        let changes = of_tool.windows(2).filter(|pair| setups[pair[0]] != setups[pair[1]]).count();
+        if MIN_RUNS_PER_PLAN_CHANGE * changes <= of_tool.len() {
+            all.push(of_tool);
+        } else {
+            all.extend(group_by_key(of_tool, |run| setups[run].settings_hash));
+        }
+    }
+    all
+}
+
+fn group_by_key<K: Ord>(
+    runs: impl IntoIterator<Item = usize>,
+    key_of: impl Fn(usize) -> K,
+) -> Vec<Vec<usize>> {
+    let mut groups = BTreeMap::<K, Vec<usize>>::new();
+    runs.into_iter().for_each(|run| groups.entry(key_of(run)).or_default().push(run));
+    groups.into_values().collect()
+}
+
+/// The compared runs in the order of time, if they are not in groups and form one series.
+pub fn find_series(grouping: &Grouping, runs: &[&RunView]) -> Option<Vec<usize>> {
+    let [row] = &grouping.rows[..] else { return None };
+    let is_ungrouped = row.runs.len() == 1 || row.runs.iter().all(|group| group.len() == 1);
+    let mut order = row.runs.concat();
+    if !is_ungrouped || order.len() < MIN_SERIES_LENGTH {
+        return None;
+    }
+    order.sort_by_key(|run| &runs[*run].file.started_at);
+    let setups = Vec::from_iter(order.iter().map(|run| RunSetup {
+        tool: runs[*run].file.source.as_ref().map_or("", |source| &source.tool),
+        is_simulated: runs[*run].is_simulated(),
+        settings_hash: settings_hash(&runs[*run].file.plan),
+    }));
+    (split_into_series(&setups).len() == 1).then_some(order)
 }
 
 /// The indexes are those of the series' runs.
@@ -93,60 +166,61 @@ fn find_level_changes(
     changes.collect()
 }
 
+/// The values that step at one run.
+struct Step {
+    /// Those of the first value.
+    levels: [Vec<usize>; 2],
+    metrics: Vec<ChosenMetric>,
+    estimates: Vec<Estimate>,
+}
+
+/// The step at which a change begins. `steps` are by the first run of their new level.
+fn step_of(steps: &mut BTreeMap<usize, Step>, levels: [Vec<usize>; 2]) -> &mut Step {
+    steps.entry(levels[1][0]).or_insert(Step { levels, metrics: Vec::new(), estimates: Vec::new() })
+}
+
 /// The steps with a finding, in the order of the runs.
-pub fn judge_steps(runs: &[&RunFigures]) -> Vec<JudgedStep> {
-    let mut found = BTreeMap::<usize, (usize, Evidence)>::new();
-    let mut add = |LevelChange { levels, values }, metric: Option<Metric>| {
-        let run_before = levels[0][levels[0].len() - 1];
-        let run_after = levels[1][0];
-        let (_, evidence) = found.entry(run_after).or_insert_with(|| {
-            let [a, b] = levels
-                .map(|level| Vec::from_iter(level.iter().map(|run| runs[*run].responses.clone())));
-            let work = WorkDifference::between_responses([&a, &b]);
-            (run_before, Evidence { work, estimates: Vec::new() })
-        });
-        let estimate =
-            metric.map(|metric| Estimate { basis: Basis::Step, ..Estimate::new(metric, values) });
-        // Of many operations, some would have small steps by chance.
-        evidence.estimates.extend(
-            estimate
-                .filter(|estimate| estimate.metric.operation().is_none() || estimate.is_large()),
-        );
-    };
-    let mut add_metric = |metric: Metric, value_of: &dyn Fn(&RunFigures) -> Option<f64>| {
-        for change in find_level_changes(runs, value_of) {
-            add(change, Some(metric.clone()));
-        }
-    };
-    let ops = Vec::from_iter(runs.last().into_iter().flat_map(|run| run.latency_us_by_op.keys()));
-    let scopes = || [None].into_iter().chain(ops.iter().map(|op| Some(op.as_str())));
-    add_metric(Metric::new(Statistic::Throughput, Scope::All), &|run| run.rate_per_s);
-    for op in scopes() {
-        for (index, p) in PERCENTILES.into_iter().enumerate() {
-            let metric = Metric::new(Statistic::Percentile(p), Scope::of_operation(op));
-            add_metric(metric, &|run| match op {
-                None => run.latency_us[index],
-                Some(op) => run.latency_us_by_op.get(op)?[index],
+pub fn judge_steps(runs: &[&RunFigures], measure: Measure) -> Vec<JudgedStep> {
+    let mut steps = BTreeMap::new();
+    let ops = runs.last().into_iter().flat_map(|run| run.latency_us_by_op.keys());
+    let ops = Vec::from_iter(ops.map(String::as_str));
+    for chosen in metric_choice::for_series(&ops) {
+        for LevelChange { levels, values } in
+            find_level_changes(runs, |run| run.value_of(&chosen.metric))
+        {
+            let step = step_of(&mut steps, levels);
+            step.estimates.push(Estimate {
+                basis: Basis::Step,
+                ..Estimate::new(chosen.metric.clone(), values)
             });
+            step.metrics.push(chosen.clone());
         }
     }
     let failed: fn(&ResponseCounts) -> u64 = |counts| counts.errors;
     let useless: fn(&ResponseCounts) -> u64 = |counts| counts.ended() - counts.ok;
-    for op in scopes() {
+    for op in [None].into_iter().chain(ops.iter().copied().map(Some)) {
         for count in [failed, useless] {
             let share = |run: &RunFigures| {
-                let counts = run.responses.of(op).filter(|counts| counts.ended() > 0)?;
+                let counts = run.profile.responses.of(op).filter(|counts| counts.ended() > 0)?;
                 Some(SHARE_OFFSET + count(counts) as f64 / counts.ended() as f64)
             };
-            find_level_changes(runs, share).into_iter().for_each(|change| add(change, None));
+            for change in find_level_changes(runs, share) {
+                step_of(&mut steps, change.levels);
+            }
         }
     }
-    let steps = found.into_iter().map(|(run_after, (run_before, evidence))| JudgedStep {
-        run_before,
-        run_after,
-        judgement: judge(evidence, Policy::Report),
-    });
-    steps.filter(|step| step.conclusion().importance() >= 0.0).collect()
+    let judge_step = |(run_after, Step { levels, metrics, estimates })| {
+        let [old, new] = levels.each_ref().map(|level| level.iter().map(|run| &runs[*run].profile));
+        let estimate =
+            |metric: &Metric| estimates.iter().find(|estimate| estimate.metric == *metric).cloned();
+        let evidence = EvidenceBuilder::new(old, new, measure).build(&metrics, estimate);
+        JudgedStep {
+            run_before: levels[0][levels[0].len() - 1],
+            run_after,
+            judgement: judge(evidence, Policy::Report),
+        }
+    };
+    steps.into_iter().map(judge_step).filter(|step| step.conclusion().importance() >= 0.0).collect()
 }
 
 /// The most important step. A regression comes before a gain of about its size, such as its fix.

@@ -4,20 +4,22 @@
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::import_source::LATENCY_STEP_US;
-use fwit_stats::repeats::{geometric_mean, test_difference};
+use fwit_stats::repeats::test_difference;
 use serde::{Deserialize, Serialize};
 
-use super::browser_limit::BrowserLimit;
-use super::evidence::{Estimate, Reason};
+use super::generator_error::BrowserLimit;
 use super::metric::{Metric, Scope};
-use crate::run::view::{Measure, Percentile, RunFile, RunView};
+use crate::run::view::{RunFile, RunView};
 
 /// Two shares of counted requests differ from this many standard errors on. A comparison tests
 /// dozens of shares.
 const MIN_STANDARD_ERRORS: f64 = 3.0;
 /// The same for the variation between runs or periods, as a p-value.
 const MAX_P_BETWEEN_RUNS: f64 = 0.01;
+/// If all runs of one side have a higher share than all of the other, this many on each side prove
+/// a shift by themselves. By chance, that happens in 2 of 924 comparisons.
+const MIN_SEPARATED_RUNS: usize = 6;
+/// The margin of the share of errors.
 pub(super) const MIN_ERROR_RISE: f64 = 0.01;
 /// Healthy runs differ in “not found” and conflicts too, for example with more clients.
 const MIN_MISS_RISE: f64 = 0.2;
@@ -140,15 +142,17 @@ impl RunResponses {
 pub enum ShiftKind {
     /// Large, and beyond that noise.
     Repeated,
-    /// Large, in too few runs to know that noise.
+    /// Large in every run, but they are too few or too different for a proof.
     Counted,
     /// A large rise within that noise, as after one election.
     Uneven,
     /// A proven rise of errors that is not large.
     Slight,
+    /// A large rise of errors among too few requests to prove it.
+    Unproven,
 }
 
-/// A change in the share of such responses that the counts of requests prove.
+/// A change in the share of such responses.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct OutcomeShift {
     /// `None` for all operations together.
@@ -178,27 +182,34 @@ impl OutcomeShift {
         let counts = [sums[0].of(op)?, sums[1].of(op)?];
         let (shares, standard_errors) =
             compare_shares(counts.map(|side| side.count(class)), counts.map(ResponseCounts::ended));
-        if standard_errors.is_nan() || standard_errors <= MIN_STANDARD_ERRORS {
-            return None;
-        }
         let rise = shares[1] - shares[0];
         let is_errors = class == ResponseClass::Errors;
-        let is_large = rise.abs() > if is_errors { MIN_ERROR_RISE } else { MIN_MISS_RISE };
-        let [useful_before, useful_after] =
-            counts.map(|side| side.ok as f64 / side.issued.max(1) as f64);
-        let has_lost_most = is_large && rise > 0.0 && 2.0 * useful_after < useful_before;
+        let margin = if is_errors { MIN_ERROR_RISE } else { MIN_MISS_RISE };
+        let is_large = rise.abs() > margin;
         let [a, b] = sides.map(|runs| {
             Vec::from_iter(runs.iter().filter_map(|run| Some(run.of(op)?.share(class))))
         });
+        let is_each_beyond =
+            |margin: f64| a.iter().all(|a| b.iter().all(|b| (b - a) * rise.signum() > margin));
+        let is_counted = standard_errors > MIN_STANDARD_ERRORS;
+        let [useful_before, useful_after] =
+            counts.map(|side| side.ok as f64 / side.issued.max(1) as f64);
+        let has_lost_most =
+            is_counted && is_large && rise > 0.0 && 2.0 * useful_after < useful_before;
         let is_repeated = match test_difference(&a, &b) {
             Some(p) => Some(p <= MAX_P_BETWEEN_RUNS),
             // Two repeats prove nothing, but each must show the shift.
-            None => a.iter().any(|a| b.iter().any(|b| (b - a) * rise <= 0.0)).then_some(false),
+            None => (!is_each_beyond(0.0)).then_some(false),
         };
         let kind = match is_repeated {
+            _ if is_large && a.len().min(b.len()) >= MIN_SEPARATED_RUNS && is_each_beyond(0.0) => {
+                ShiftKind::Repeated
+            }
+            _ if !is_counted && is_errors && rise > margin => ShiftKind::Unproven,
+            _ if !is_counted => return None,
             Some(true) if is_large => ShiftKind::Repeated,
             None if is_large => ShiftKind::Counted,
-            _ if has_lost_most => ShiftKind::Counted,
+            _ if has_lost_most || rise > 0.0 && is_each_beyond(margin) => ShiftKind::Counted,
             _ if rise < 0.0 => return None,
             Some(false) if is_large => ShiftKind::Uneven,
             Some(true) | None if is_errors => ShiftKind::Slight,
@@ -216,6 +227,9 @@ pub struct WorkDifference {
     /// The uneven and the slight rises, in the same order.
     #[serde(skip)]
     pub lesser_rises: Vec<OutcomeShift>,
+    /// Nothing else depends on them, because runs with many errors have some by chance.
+    #[serde(skip)]
+    pub unproven_rises: Vec<OutcomeShift>,
     /// Each rise of the share of errors, proven or not, in all requests or in an operation.
     #[serde(skip)]
     pub(crate) error_rises: Vec<(Option<String>, f64)>,
@@ -228,30 +242,12 @@ pub struct WorkDifference {
     /// Whether the plans ask for different rates, which then decide the throughput.
     #[serde(skip)]
     pub rate_differs: bool,
-    /// Set if the browser's own delay could explain the difference.
+    /// The judge sets it if a figure is undecided because of a browser.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub browser_limit: Option<BrowserLimit>,
 }
 
 impl WorkDifference {
-    pub fn between(baseline: &RunView, other: &RunView) -> WorkDifference {
-        WorkDifference::between_groups([&[baseline], &[other]])
-    }
-
-    pub fn between_groups(groups: [&[&RunView]; 2]) -> WorkDifference {
-        let [a, b] =
-            groups.map(|runs| Vec::from_iter(runs.iter().map(|run| RunResponses::of_run(run))));
-        WorkDifference {
-            latencies_include_failures: groups.into_iter().flatten().any(|run| {
-                run.latencies_include_failures() && run.total.error_share() > MIN_ERROR_RISE
-            }),
-            has_unsent_load: groups.map(|runs| mostly_unsent(runs.iter().map(|run| &run.file))),
-            rate_differs: rates_differ(groups.map(|runs| runs.first().map(|run| &run.file))),
-            browser_limit: BrowserLimit::between(groups),
-            ..WorkDifference::between_responses([&a, &b])
-        }
-    }
-
     /// Each side has the responses of its runs or periods.
     pub fn between_responses(sides: [&[RunResponses]; 2]) -> WorkDifference {
         let sums = sides.map(RunResponses::sum);
@@ -268,6 +264,8 @@ impl WorkDifference {
         }
         let rank = |shift: &OutcomeShift| (shift.rise() < 0.0, shift.op.is_some());
         all.sort_by(|a, b| rank(a).cmp(&rank(b)).then(b.rise().abs().total_cmp(&a.rise().abs())));
+        let unproven_rises =
+            all.extract_if(.., |shift| shift.kind == ShiftKind::Unproven).collect();
         let (shifts, lesser_rises) = all
             .into_iter()
             .partition(|shift| matches!(shift.kind, ShiftKind::Repeated | ShiftKind::Counted));
@@ -281,6 +279,7 @@ impl WorkDifference {
         WorkDifference {
             shifts,
             lesser_rises,
+            unproven_rises,
             error_rises: ops.filter_map(error_rise).collect(),
             mix_differs,
             ..WorkDifference::default()
@@ -307,7 +306,7 @@ impl WorkDifference {
     /// Rises come first.
     pub fn all_shifts(&self) -> impl Iterator<Item = &OutcomeShift> {
         let (rises, falls) = self.shifts.split_at(self.shifts.partition_point(|s| s.rise() > 0.0));
-        rises.iter().chain(&self.lesser_rises).chain(falls)
+        rises.iter().chain(&self.lesser_rises).chain(&self.unproven_rises).chain(falls)
     }
 
     /// The large shifts that affect an operation, or all together.
@@ -319,63 +318,10 @@ impl WorkDifference {
         self.lesser_rises.iter().find(|shift| op.is_none() || shift.op.as_deref() == op)
     }
 
+    /// Whether one is proven.
     pub fn has_rise(&self) -> bool {
-        self.all_shifts().any(|shift| shift.rise() > 0.0)
+        self.shifts.iter().chain(&self.lesser_rises).any(|shift| shift.rise() > 0.0)
     }
-}
-
-pub(crate) fn rates_differ(runs: [Option<&RunFile>; 2]) -> bool {
-    let loads = runs.map(|run| run.filter(|run| run.capacity.is_none()).map(|run| &run.plan.load));
-    let [Some(a), Some(b)] = loads else { return false };
-    a.is_open() && b.is_open() && (a.rate_per_s, &a.stages) != (b.rate_per_s, &b.stages)
-}
-
-/// Whether most of these runs or periods have left load unsent. One stall does not count.
-pub(crate) fn mostly_unsent<'a>(runs: impl ExactSizeIterator<Item = &'a RunFile>) -> bool {
-    let count = runs.len();
-    2 * runs.filter(|run| run.describe_unsent_load().is_some()).count() > count
-}
-
-/// What is wrong with the change of a latency between two groups of runs, if anything.
-pub(crate) fn find_flaw(
-    estimate: &Estimate,
-    groups: [&[&RunView]; 2],
-    measure: Measure,
-) -> Option<Reason> {
-    if !estimate.metric.is_latency() {
-        return None;
-    }
-    if is_within_rounding(estimate.values, &groups.concat()) {
-        return Some(Reason::Rounding);
-    }
-    let is_common_percentile = estimate.metric.operation().is_none();
-    (is_common_percentile && is_beyond_each_operation(estimate.ratio, groups, measure))
-        .then_some(Reason::Mix)
-}
-
-/// Whether a latency of several operations together has changed by a `ratio` that no percentile of
-/// any operation comes near. A slight change of the mix does that, if it moves a percentile across
-/// the gap between a fast and a slow operation.
-fn is_beyond_each_operation(ratio: f64, groups: [&[&RunView]; 2], measure: Measure) -> bool {
-    const TOLERANCE: f64 = 1.25;
-    let ops = groups[0].first().map(|run| run.op_names()).unwrap_or_default();
-    let typical = |runs: &[&RunView], op: &str, percentile: Percentile| {
-        let rows = runs.iter().flat_map(|run| &run.by_op);
-        let values = rows
-            .filter(|row| row.op.as_deref() == Some(op))
-            .filter_map(|row| row.latency(measure).percentile_us_if_enough_samples(percentile));
-        geometric_mean(&Vec::from_iter(values.map(|us| us.max(1) as f64)))
-    };
-    let ratios_of = |op: &&str| {
-        Vec::from_iter(Percentile::ALL.into_iter().filter_map(|percentile| {
-            Some(typical(groups[1], op, percentile)? / typical(groups[0], op, percentile)?)
-        }))
-    };
-    let by_op = Vec::from_iter(ops.iter().map(ratios_of).filter(|ratios| !ratios.is_empty()));
-    let mut ratios = by_op.iter().flatten();
-    by_op.len() > 1
-        && (ratios.clone().all(|part| ratio > part * TOLERANCE)
-            || ratios.all(|part| ratio < part / TOLERANCE))
 }
 
 /// The two shares, and their difference in standard errors.
@@ -401,12 +347,4 @@ fn mixes_differ(sides: [&BTreeMap<String, ResponseCounts>; 2]) -> bool {
         }
     }
     moved >= MIN_MIX_DIFFERENCE
-}
-
-/// Whether the rounding in one of these runs' files could explain the difference of two latencies.
-fn is_within_rounding([a_us, b_us]: [f64; 2], runs: &[&RunView]) -> bool {
-    let steps = runs
-        .iter()
-        .filter_map(|run| run.file.environment.get(LATENCY_STEP_US)?.parse::<f64>().ok());
-    steps.reduce(f64::max).is_some_and(|step| a_us != b_us && (a_us - b_us).abs() <= step)
 }

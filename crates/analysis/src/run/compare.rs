@@ -10,10 +10,11 @@ use super::intervals::{OperationIntervals, have_same_settings, interval_quantile
 use super::view::{
     LatencyGroupsView, Measure, Percentile, RunView, StatsRow, SubscriberResults, TimeSourceCounts,
 };
-use crate::judgement::work::{ResponseClass, WorkDifference, find_flaw};
+pub use crate::judgement::ChangeAssessment;
+use crate::judgement::work::{ResponseClass, WorkDifference};
 use crate::judgement::{
-    Basis, Certainty, Estimate, JudgedMetric, Metric, Outcome, Policy, Scope, Statistic,
-    judge_metric,
+    Basis, ChosenMetric, Estimate, Evidence, EvidenceBuilder, JudgedMetric, Metric, Outcome,
+    Policy, RunProfile, Scope, Statistic, judge, judge_metric,
 };
 
 pub(in crate::run) mod plans;
@@ -48,20 +49,6 @@ pub fn have_different_clocks(runs: &[&RunView]) -> bool {
     )
 }
 
-/// The direction of a change of any size, unless its verdict speaks against it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ChangeAssessment {
-    /// It improved.
-    Better,
-    /// It got worse.
-    Worse,
-    /// The values differ by less than half a percent.
-    Same,
-    /// The values differ, but neither direction is better, or there are too few samples to tell.
-    Neutral,
-}
-
 /// How a value differs from the first run's.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct MetricChange {
@@ -90,27 +77,14 @@ pub struct MetricChange {
 impl MetricChange {
     pub(super) fn new(estimate: Estimate, work: &WorkDifference) -> MetricChange {
         let verdict = judge_metric(&estimate, work, Policy::Report);
-        let Estimate { metric, ratio, values: [first, value], .. } = &estimate;
-        let is_same = (ratio - 1.0).abs() < 0.005;
-        let has_direction = metric.statistic != Statistic::Other(BetterDirection::Neither)
-            && estimate.basis != Basis::TooFewSamples
-            && verdict.is_comparable()
-            && verdict.certainty() != Certainty::WithinNoise;
-        let may_be_due_to_errors =
-            !metric.counts_failures() && (work.has_rise() || work.has_more_errors(metric));
-        let assessment = match estimate.looks_better() {
-            _ if is_same => ChangeAssessment::Same,
-            _ if !has_direction => ChangeAssessment::Neutral,
-            true if may_be_due_to_errors && verdict.outcome() != Outcome::Better => {
-                ChangeAssessment::Neutral
-            }
-            true => ChangeAssessment::Better,
-            false => ChangeAssessment::Worse,
-        };
+        let judged = JudgedMetric { estimate, verdict };
+        let Estimate { metric, ratio, values: [first, value], .. } = &judged.estimate;
+        let assessment = judged.assess(work);
         let mut description = match metric.unit {
-            _ if is_same => "the same".into(),
+            _ if assessment == ChangeAssessment::Same => "the same".into(),
             ValueUnit::Share => format_percentage_points(value - first),
             _ if *first == 0.0 => "up from 0".into(),
+            _ if verdict.bound().is_some() => judged.describe_size("at least "),
             unit => describe_ratio(*ratio, unit.ratio_wording()),
         };
         if let Outcome::NotComparable(reason) = verdict.outcome() {
@@ -121,10 +95,10 @@ impl MetricChange {
             ratio: (*first != 0.0).then_some(*ratio),
             assessment,
             description,
-            interval: estimate.interval,
+            interval: judged.estimate.interval,
             control: None,
             control_interval: None,
-            judged: JudgedMetric { estimate, verdict },
+            judged,
         }
     }
 }
@@ -279,9 +253,11 @@ pub fn build_run_comparison(
         .collect();
     let measure = if have_different_clocks(runs) { Measure::Response } else { measure };
     let has_imported = runs.iter().any(|run| run.file.source.is_some());
-    let work_differences: Vec<_> =
-        runs.iter().map(|run| WorkDifference::between(runs[0], run)).collect();
-    let builder = MetricBuilder { runs, measure, work_differences: &work_differences };
+    let profiles = Vec::from_iter(runs.iter().map(|run| RunProfile::from_run(run, measure)));
+    let evidence = Vec::from_iter(
+        profiles.iter().map(|run| EvidenceBuilder::new(profiles.first(), [run], measure)),
+    );
+    let builder = MetricBuilder { runs, measure, evidence: &evidence };
     let is_wanted = |column: &StatColumn| *column != StatColumn::Mean || has_imported;
     let mut metrics = Vec::from_iter(
         RUN_COLUMNS.into_iter().filter(is_wanted).map(|column| builder.column(None, column)),
@@ -297,7 +273,9 @@ pub fn build_run_comparison(
         metrics.retain(|metric| metric.values.iter().any(Option::is_some));
     }
     RunComparison {
-        work_differences,
+        work_differences: (0..runs.len())
+            .map(|run| judged_work(&evidence[run], &metrics, run))
+            .collect(),
         measure,
         runs: headers,
         plan_differences: diff_run_plans(runs),
@@ -309,6 +287,21 @@ pub fn build_run_comparison(
         shift: Vec::new(),
         latency_groups: runs.iter().map(|r| r.latency_groups.clone()).collect(),
     }
+}
+
+/// The work of a run against the first, with what the judge adds to it.
+fn judged_work(
+    builder: &EvidenceBuilder,
+    metrics: &[MetricAcrossRuns],
+    run: usize,
+) -> WorkDifference {
+    let changes = metrics.iter().filter_map(|metric| metric.changes[run].as_ref());
+    let estimates = changes.map(|change| change.judged.estimate.clone()).collect();
+    judge(
+        Evidence { work: builder.work().clone(), estimates, ..Evidence::default() },
+        Policy::Report,
+    )
+    .work
 }
 
 /// The next run that has the same setting as the first.
@@ -326,7 +319,8 @@ fn find_control_run(runs: &[&RunView]) -> Option<ControlRun> {
 struct MetricBuilder<'a> {
     runs: &'a [&'a RunView],
     measure: Measure,
-    work_differences: &'a [WorkDifference],
+    /// One for each run.
+    evidence: &'a [EvidenceBuilder<'a>],
 }
 
 impl MetricBuilder<'_> {
@@ -391,7 +385,7 @@ impl MetricBuilder<'_> {
 
     /// Compares one column across all runs.
     fn column(&self, op: Option<&str>, column: StatColumn) -> MetricAcrossRuns {
-        let MetricBuilder { runs, measure, work_differences } = *self;
+        let MetricBuilder { runs, measure, evidence } = *self;
         let rows = Vec::from_iter(runs.iter().map(|run| run.row(op)));
         let flags = |predicate: fn(StatColumn, &StatsRow, Measure) -> bool| {
             Vec::from_iter(
@@ -417,18 +411,19 @@ impl MetricBuilder<'_> {
             if run == 0 || is_lower_bound[0] || is_lower_bound[run] {
                 return None;
             }
-            let mut estimate = Estimate::new(metric.clone(), [values[0]?, values[run]?]);
-            estimate.is_approximate = is_approximate;
-            estimate.flaw = find_flaw(&estimate, [&runs[..1], &runs[run..=run]], measure);
-            if !(reliable[0] && reliable[run]) {
-                estimate.basis = Basis::TooFewSamples;
+            let basis =
+                if reliable[0] && reliable[run] { Basis::SingleRuns } else { Basis::TooFewSamples };
+            let estimate = Estimate {
+                basis,
+                is_approximate,
+                ..Estimate::new(metric.clone(), [values[0]?, values[run]?])
+            };
+            if column == StatColumn::Redirected {
+                return Some(MetricChange::new(estimate, &WorkDifference::default()));
             }
-            let no_difference = WorkDifference::default();
-            let is_redirects = column == StatColumn::Redirected;
-            Some(MetricChange::new(
-                estimate,
-                if is_redirects { &no_difference } else { &work_differences[run] },
-            ))
+            let chosen = [ChosenMetric::from(metric.clone())];
+            let mut built = evidence[run].build(&chosen, |_| Some(estimate.clone()));
+            Some(MetricChange::new(built.estimates.pop()?, &built.work))
         };
         MetricAcrossRuns {
             op: op.map(String::from),

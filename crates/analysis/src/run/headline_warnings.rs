@@ -11,9 +11,6 @@ use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::timeline::TimelineEventKind;
 
-/// If more than this fraction of the requests failed, a warning is shown above the results.
-pub const MOSTLY_FAILED_SHARE: f64 = 0.5;
-
 /// If more than this fraction of the non-error responses is “not found” …
 const MOSTLY_NOT_FOUND_SHARE: f64 = 0.95;
 /// … and there are at least this many of them, the keys, the address or the path may be wrong.
@@ -205,7 +202,7 @@ fn operation_not_found_warning(totals: &BTreeMap<String, OutcomeCounts>) -> Opti
 fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<String> {
     let most_frequent = errors.iter().max_by_key(|error| error.count)?;
     let share = total.error_share();
-    (share > MOSTLY_FAILED_SHARE).then(|| {
+    crate::judgement::failures::are_most_requests(share).then(|| {
         let extent = match total.successes() {
             0 => "Every request failed: ".into(),
             _ => format!("Most requests failed: {:.0} %, ", 100.0 * share),

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::work::ResponseClass;
-use fwit_analysis::judgement::{Basis, Statistic};
+use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, RunProfile, Scope, Statistic};
 use fwit_analysis::run::compare::have_different_clocks;
 use fwit_analysis::run::view::{HealthVerdict, OperationKind, RunEndReason, RunView};
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::capitalize;
 use fwit_run_file::import_source::{
     ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES, UNREAD_DATA,
 };
@@ -21,6 +23,7 @@ use super::headline::HeadlineInput;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser_limit::describe_browser_limit;
+use crate::run::verdict::describe_added_delay;
 
 /// Fewer failed requests than this share are only in the tables.
 pub(super) const NOTABLE_ERROR_SHARE: f64 = 0.01;
@@ -31,7 +34,36 @@ pub fn list_caveats(input: HeadlineInput) -> Caveats {
     add_differences_of_setup(&mut caveats, input);
     add_differences_of_work(&mut caveats, input);
     add_limits_of_table(&mut caveats, input);
+    caveats.add(Cause::ClientDelay, describe_client_delay(input));
     caveats
+}
+
+/// The largest delay of a typical request, if it has masked or bounded a figure.
+fn describe_client_delay(
+    HeadlineInput { table, runs, measure, .. }: HeadlineInput,
+) -> Option<String> {
+    let has_mattered = |judged: &JudgedMetric| {
+        let is_masked = matches!(judged.verdict.masked_by(), Some(Reason::GeneratorDelay(_)));
+        judged.is_broad()
+            && !judged.estimate.metric.is_tail()
+            && (is_masked || judged.verdict.bound().is_some() && !judged.estimate.error.has_wait())
+    };
+    if !table.cells.iter().flatten().flat_map(|cell| &cell.judgement.metrics).any(has_mattered) {
+        return None;
+    }
+    let delay_of = |run: &&RunView| {
+        let generator = RunProfile::from_run(run, measure).generator;
+        (generator.kind(), generator.median_error_us(Scope::All))
+    };
+    let (generator, delay_us) = runs.iter().map(delay_of).max_by(|a, b| a.1.total_cmp(&b.1))?;
+    let advice = match generator {
+        LoadGenerator::Browser => " “fwit serve --native” measures more precisely.",
+        _ => "",
+    };
+    Some(format!(
+        "{} to a typical request.{advice}",
+        capitalize(&describe_added_delay(generator, delay_us))
+    ))
 }
 
 impl HeadlineInput<'_> {
@@ -92,10 +124,7 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         imprecise.extend(names.map(|names| format!("{kind} are not counted as errors in {names}")));
     }
     if !imprecise.is_empty() {
-        caveats.add(
-            Cause::IncompleteFiles,
-            fwit_quantities::units::capitalize(&imprecise.join("; ")) + ".",
-        );
+        caveats.add(Cause::IncompleteFiles, capitalize(&imprecise.join("; ")) + ".");
     }
     caveats.add(Cause::Browser, describe_browser_limit(input.whole_runs));
     for (name, RunView { file, .. }) in input.names.iter().zip(input.whole_runs) {
@@ -242,7 +271,7 @@ fn add_differences_of_work(caveats: &mut Caveats, input: HeadlineInput) {
         } else {
             caveats.add(
                 Cause::OtherResponses,
-                format!("Such responses are usually cheaper: {}.", miss.estimate.describe("")),
+                format!("Such responses are usually cheaper: {}.", miss.describe("")),
             );
         }
     }
@@ -314,7 +343,11 @@ fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: Headl
         );
     }
     let cells = || table.cells.iter().flatten();
-    let main = &table.metrics[0];
+    let main = table
+        .metrics
+        .iter()
+        .find(|metric| metric.statistic == table.displayed)
+        .unwrap_or(&table.metrics[0]);
     if cells()
         .filter_map(|cell| cell.judged(main))
         .any(|judged| judged.estimate.basis == Basis::TooFewSamples)

@@ -1,18 +1,25 @@
 //! Describes a judged change, identically in tiles and tables, on the page and in exports. Colour is
 //! never the only cue.
 
-use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome};
+use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Statistic};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use crate::document::TableCell;
 use crate::number_format::format_ms;
+use crate::run::capacity::format_sustained_rate;
 use crate::tone::ColorTone;
+
+/// For a change that the load generator's own error could explain.
+pub const CANT_TELL: &str = "can't tell";
+/// Precedes a size that is a bound.
+pub const AT_LEAST: &str = "≥\u{202f}";
 
 /// A value without its unit, which is [`unit_label`].
 pub fn format_number(metric: &Metric, value: f64) -> String {
     match metric.unit {
+        _ if metric.statistic == Statistic::Capacity => format_sustained_rate(value),
         ValueUnit::Micros => format_ms(value),
         ValueUnit::Share => format_three_significant_digits(100.0 * value),
         _ => format_three_significant_digits(value),
@@ -40,17 +47,22 @@ pub struct ChangeDescription {
     pub tooltip: String,
     /// The 95 % confidence interval.
     pub confidence_interval: Option<String>,
+    /// The measured change, if the text is “can't tell”. The page's tables show it in grey.
+    pub masked_change: Option<String>,
 }
 
 impl ChangeDescription {
-    pub fn new(JudgedMetric { estimate, verdict }: &JudgedMetric) -> ChangeDescription {
+    pub fn new(judged: &JudgedMetric) -> ChangeDescription {
+        let JudgedMetric { estimate, verdict } = judged;
         let tone = match verdict.outcome() {
             Outcome::Better => ColorTone::Good,
             Outcome::Worse => ColorTone::Bad,
             Outcome::Equivalent | Outcome::Undecided => ColorTone::Faint,
             Outcome::NotComparable(reason) => {
+                let is_masked = reason.is_generator_error();
                 return ChangeDescription {
-                    text: "not comparable".into(),
+                    text: if is_masked { CANT_TELL } else { "not comparable" }.into(),
+                    masked_change: is_masked.then(|| format_ratio_short(estimate.ratio)),
                     tone: ColorTone::Faint,
                     tooltip: capitalize(&reason.describe()) + ".",
                     confidence_interval: None,
@@ -64,7 +76,7 @@ impl ChangeDescription {
             }
             ValueUnit::Share => if tone == ColorTone::Bad { "worse" } else { "better" }.into(),
             _ if estimate.ratio.is_infinite() => "up from 0".into(),
-            _ if tone != ColorTone::Faint => estimate.describe_size(),
+            _ if tone != ColorTone::Faint => judged.describe_size(AT_LEAST),
             _ if estimate.is_approximate => format!("≈{}", format_ratio_short(estimate.ratio)),
             _ => format_ratio_short(estimate.ratio),
         };
@@ -74,7 +86,14 @@ impl ChangeDescription {
             Some(range) => format!("95 % confidence interval: {range}."),
             None => "There is no confidence interval.".into(),
         };
-        ChangeDescription { text: size, tone, tooltip, confidence_interval }
+        let tooltip = match verdict.bound() {
+            Some(_) => format!(
+                "Measured: {}. The bound allows for the load generator's error. {tooltip}",
+                format_ratio_short(estimate.ratio)
+            ),
+            None => tooltip,
+        };
+        ChangeDescription { text: size, tone, tooltip, confidence_interval, masked_change: None }
     }
 
     pub fn tone_and_text(self) -> (ColorTone, String) {
@@ -86,8 +105,9 @@ impl ChangeDescription {
         let Some(judged) = judged else {
             return [(); 2].map(|()| TableCell::with_tone("–", ColorTone::Faint));
         };
-        let ChangeDescription { text, tone, tooltip, confidence_interval } =
+        let ChangeDescription { text, tone, tooltip, confidence_interval, masked_change } =
             ChangeDescription::new(judged);
+        let text = masked_change.unwrap_or(text);
         let value = Some(judged.estimate.ratio);
         [
             TableCell { tooltip: Some(tooltip), value, ..TableCell::with_tone(text, tone) },
@@ -98,7 +118,7 @@ impl ChangeDescription {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::judgement::{Estimate, Evidence, Policy, Scope, Statistic, judge};
+    use fwit_analysis::judgement::{Estimate, Evidence, Policy, Scope, judge};
 
     use super::*;
 

@@ -5,7 +5,7 @@ use fwit_analysis::judgement::work::ResponseClass;
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::OperationKind;
 
-use super::change::{ChangeDescription, format_number};
+use super::change::{CANT_TELL, ChangeDescription, format_number};
 use super::compared_runs::RunStyle;
 use crate::document::TableCell;
 
@@ -79,6 +79,18 @@ impl Figures<'_> {
     /// The change and its confidence interval.
     pub fn change_cells(&self, row: usize, group: usize, metric: &Metric) -> [TableCell; 2] {
         ChangeDescription::cells(self.judged(row, group, metric))
+    }
+
+    /// Like [`Figures::change_cells`], for output that has neither grey nor tooltips.
+    pub fn text_change_cells(&self, row: usize, group: usize, metric: &Metric) -> [TableCell; 2] {
+        let [mut change, interval] = self.change_cells(row, group, metric);
+        if self
+            .judged(row, group, metric)
+            .is_some_and(|judged| judged.verdict.masked_by().is_some())
+        {
+            change.text = CANT_TELL.into();
+        }
+        [change, interval]
     }
 
     /// A group with materially more failures than the baseline only looks fast.

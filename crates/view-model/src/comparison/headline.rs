@@ -1,20 +1,23 @@
 //! The headlines of compared runs: of a pair, a ranking, a sweep, a single curve and a series.
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-use fwit_analysis::grouping::run_names::has_injected_fault;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{
-    Headline, describe_conclusion, describe_variant, describe_variants, sentence_end,
+    Headline, describe_conclusion, describe_open_figures, describe_variant, describe_variants,
+    sentence_end,
 };
-use fwit_analysis::judgement::series::{JudgedStep, RunFigures, judge_steps, main_step};
-use fwit_analysis::judgement::{Conclusion, JudgedMetric, Outcome, Ranking};
-use fwit_analysis::run::intervals::settings_hash;
+use fwit_analysis::judgement::series::{
+    JudgedStep, RunFigures, find_series, judge_steps, main_step,
+};
+use fwit_analysis::judgement::single_run::saturated_leader_rate;
+use fwit_analysis::judgement::{Conclusion, JudgedMetric, Outcome, Ranking, Reason};
 use fwit_analysis::run::view::{Measure, RunView};
-use fwit_quantities::units::capitalize;
+use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use super::change::format_value;
 use super::differences::longest_outage;
+use crate::library::trend::RunTrend;
 use crate::number_format::format_percent;
 use crate::run::checks::check_headline;
 use crate::run::stickiness::{
@@ -60,7 +63,7 @@ pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> Compari
 fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
     let table = input.table;
     let names = &table.grouping.names;
-    let groups = ranked_groups(input);
+    let groups = table.ranked_groups(input.whole_runs);
     let judgements = Vec::from_iter(groups.iter().map(|group| table.judgements_of(*group)));
     if groups.is_empty() {
         let headline = curve_headline(table);
@@ -90,6 +93,9 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
     if headline.reason.is_empty() {
         let reason = match conclusion {
             Conclusion::NotComparable(reason, _) => caveats.take_explanation(reason),
+            Conclusion::Masked(..) => {
+                describe_stickiness(input).or_else(|| caveats.line(Cause::ClientDelay).cloned())
+            }
             _ => describe_stickiness(input),
         };
         headline.reason = reason.unwrap_or_default();
@@ -100,6 +106,9 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
         .first()
         .and_then(|finding| row_of(table, group, finding))
         .unwrap_or(table.cells.len() - 1);
+    if groups.len() == 1 {
+        headline.add_reason(describe_open_figures(conclusion, &table.cells[row][group].judgement));
+    }
     ComparisonAnswer { headline, findings, is_of_step: false, row, group }
 }
 
@@ -114,20 +123,6 @@ fn peak_row(table: &GroupTable) -> usize {
     (0..table.cells.len()).max_by(|a, b| rate_in(a).total_cmp(&rate_in(b))).unwrap_or_default()
 }
 
-/// The groups besides the baseline. Among several, one with a fault or an outage can only be worse.
-fn ranked_groups(HeadlineInput { table, whole_runs, .. }: HeadlineInput) -> Vec<usize> {
-    let all = Vec::from_iter(1..table.grouping.names.len());
-    let is_ranked = |group: &usize| {
-        let mut runs = table.grouping.rows.iter().flat_map(|row| &row.runs[*group]);
-        Conclusion::new(&table.judgements_of(*group)).has_cost()
-            || runs.any(|run| {
-                whole_runs[*run].outages.is_empty() && !has_injected_fault(whole_runs[*run])
-            })
-    };
-    let ranked = Vec::from_iter(all.iter().copied().filter(is_ranked));
-    if ranked.is_empty() { all } else { ranked }
-}
-
 fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> Headline {
     let (all_names, rows) = (&table.grouping.names, &table.grouping.rows);
     let names = [all_names[0].as_str(), &all_names[group]];
@@ -139,7 +134,9 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
     let Conclusion::Changed { first, second } = conclusion else {
         let place = conclusion.findings().next().map(place_of).unwrap_or_default();
         return Headline::new(match conclusion {
-            Conclusion::Equivalent | Conclusion::Undecided if all_names.len() > 2 => {
+            Conclusion::Equivalent | Conclusion::PartlyEquivalent(_) | Conclusion::Undecided
+                if all_names.len() > 2 =>
+            {
                 format!("No clear difference among all {}.", all_names.len())
             }
             Conclusion::NoValues => {
@@ -155,7 +152,9 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
         let [first_row, _, ..] = found[..] else { return ("", place_of(finding)) };
         let facet = &rows[first_row].facet;
         let place = match found.len() {
-            _ if metric.counts_failures() => return ("", place_of(finding)),
+            _ if metric.counts_failures() || finding.verdict.bound().is_some() => {
+                return ("", place_of(finding));
+            }
             count if count == rows.len() => " throughout".into(),
             _ if table.begins_at_first_row(group, metric, &found) => {
                 format!(" from {} on", rows[first_row].label)
@@ -168,15 +167,14 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
         ("up to ", place)
     };
     let (qualifier, place) = qualifier_and_place(first);
-    let mut headline =
-        Headline::new(describe_variant(names[1], &first.estimate, qualifier) + &place);
+    let mut headline = Headline::new(describe_variant(names[1], first, qualifier) + &place);
     if let Some(second) = second.filter(|second| second.verdict.outcome() != Outcome::Undecided) {
         let (qualifier, place) = qualifier_and_place(second);
         let estimate = &second.estimate;
         let metric = &second.estimate.metric;
         headline.reason = format!(
             "Also: {}{place}{}",
-            estimate.describe(qualifier),
+            second.describe(qualifier),
             sentence_end([second].into_iter())
         );
         if second.verdict.outcome() != first.verdict.outcome() {
@@ -246,49 +244,53 @@ fn curve_headline(table: &GroupTable) -> Headline {
     headline.below(errors)
 }
 
-/// The main step, and the latest other one. `name_of` names a run of the series.
-pub fn steps_headline(steps: &[JudgedStep], name_of: impl Fn(usize) -> String) -> Option<Headline> {
+/// The main step with the change of the plan at it, and the latest other step. `name_of` names a
+/// run of the trend.
+pub fn steps_headline(
+    trend: &RunTrend,
+    steps: &[JudgedStep],
+    name_of: impl Fn(usize) -> String,
+) -> Option<Headline> {
     let main = main_step(steps)?;
     let other = steps.iter().rfind(|step| step.run_after != main.run_after);
     let describe = |step: &JudgedStep| {
         describe_step(step, &name_of(step.run_after), steps.last() == Some(step))
     };
-    Some(Headline { text: describe(main), reason: other.map(describe).unwrap_or_default() })
+    let mut headline = Headline::new(describe(main));
+    headline.add_reason(trend.describe_plan_change_at(main));
+    headline.add_reason(other.map(describe));
+    headline.add_reason(other.and_then(|other| trend.describe_plan_change_at(other)));
+    Some(headline)
 }
 
 /// `Since “night 10”: p50 40 % slower.` Only the last step's level lasts to the end.
 pub fn describe_step(step: &JudgedStep, run_name: &str, is_last: bool) -> String {
     let changes = match step.conclusion() {
+        Conclusion::Masked(_, judged) => {
+            let reason = judged.verdict.masked_by().map(Reason::describe).unwrap_or_default();
+            format!("{} changed, but {reason}", judged.estimate.metric.name)
+        }
         Conclusion::NotComparable(reason, judged) if !judged.estimate.metric.counts_failures() => {
             reason.describe()
         }
         conclusion => {
-            Vec::from_iter(conclusion.findings().map(|judged| judged.estimate.describe("")))
-                .join(", ")
+            Vec::from_iter(conclusion.findings().map(|judged| judged.describe(""))).join(", ")
         }
     };
     format!("{} “{run_name}”: {changes}.", if is_last { "Since" } else { "At" })
 }
 
-/// For single runs with equal settings, if they step to a new level in the order of their times.
+/// For the single runs of one series, if they step to a new level in the order of their times.
 fn step_answer(input: HeadlineInput) -> Option<ComparisonAnswer> {
     let HeadlineInput { table, runs, names, measure, .. } = input;
-    let [row] = &table.grouping.rows[..] else { return None };
-    let is_ungrouped = row.runs.len() == 1 || row.runs.iter().all(|group| group.len() == 1);
-    let mut order = row.runs.concat();
-    let setup = |run: &usize| {
-        let file = &runs[*run].file;
-        (settings_hash(&file.plan), file.source.as_ref().map(|source| &source.tool))
-    };
-    if !is_ungrouped || order.len() < 3 || !order.iter().map(setup).is_sorted_by(|a, b| a == b) {
-        return None;
-    }
-    order.sort_by_key(|run| &runs[*run].file.started_at);
+    let order = find_series(table.grouping, runs)?;
     let figures = Vec::from_iter(order.iter().map(|run| RunFigures::new(runs[*run], measure)));
-    let steps = judge_steps(&Vec::from_iter(&figures));
+    let steps = judge_steps(&Vec::from_iter(&figures), measure);
     let step = main_step(&steps)?;
+    let in_order = Vec::from_iter(order.iter().map(|run| runs[*run]));
+    let trend = RunTrend::from_compared_runs(&in_order, names);
     Some(ComparisonAnswer {
-        headline: steps_headline(&steps, |run| names[order[run]].clone())?,
+        headline: steps_headline(&trend, &steps, |run| names[order[run]].clone())?,
         findings: step.conclusion().findings().cloned().collect(),
         is_of_step: true,
         row: 0,
@@ -346,6 +348,14 @@ fn describe_stickiness(
     names.iter().zip(whole_runs).rev().find_map(|(name, run)| {
         let kind = dividing_kind(run)?;
         let groups = format!("In “{name}”, {} (means).", describe_client_groups(run, kind)?);
-        Some(describe_cause(run, kind).map_or(groups.clone(), |cause| format!("{groups} {cause}")))
+        let cause = describe_saturated_leader([a, b]).or_else(|| describe_cause(run, kind));
+        Some(cause.map_or(groups.clone(), |cause| format!("{groups} {cause}")))
     })
+}
+
+fn describe_saturated_leader(runs: [&RunView; 2]) -> Option<String> {
+    let rate = format_three_significant_digits(saturated_leader_rate(runs)?);
+    Some(format!(
+        "The leader is saturated at {rate} requests/s, so more clients there only wait longer."
+    ))
 }

@@ -54,6 +54,8 @@ pub struct Document {
     pub started_at: Option<String>,
     pub headline: Headline,
     pub caveats: Caveats,
+    /// Whether a figure is undecided because of the browser, so that the page offers a remedy.
+    pub is_limited_by_browser: bool,
     pub board: Vec<BoardColumn>,
     /// What Markdown and the terminal show in place of the board and the first tab, which they then
     /// move to the details. Empty if the first tab is short enough, or unless all tabs are built.
@@ -74,6 +76,8 @@ pub enum Legend {
     #[default]
     None,
     Noise,
+    /// The load generator's own error leaves some changes undecided.
+    NoiseOrDelay,
     /// Confidence intervals are shown from the start.
     Margins,
 }
@@ -83,6 +87,7 @@ impl Legend {
         match self {
             Legend::None => "",
             Legend::Noise => "Grey changes may be noise",
+            Legend::NoiseOrDelay => "Grey changes may be noise or client-side delay",
             Legend::Margins => "Changes within the grey margin do not matter",
         }
     }

@@ -1,6 +1,6 @@
 //! Builds the document of a trend. A series among compared runs has the same board and table.
 
-use fwit_analysis::judgement::series::{JudgedStep, main_step};
+use fwit_analysis::judgement::series::{JudgedStep, MIN_SERIES_LENGTH, main_step};
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::view::Percentile;
 use fwit_quantities::units::format_three_significant_digits;
@@ -25,9 +25,22 @@ const MAX_ROWS_IN_TEXT: usize = 20;
 pub fn trend_headline(trend: &RunTrend) -> Headline {
     let runs = format_count_with_noun(trend.runs.len() as u64, "run");
     let failed = trend.runs.iter().filter(|run| run.card.has_failed_check).count();
-    steps_headline(&trend.steps, |run| trend.short_label(run))
-        .unwrap_or_else(|| Headline::new(format!("No step to a new level was found in {runs}.")))
+    steps_headline(trend, &trend.steps, |run| trend.short_label(run))
+        .unwrap_or_else(|| Headline::new(describe_lack_of_steps(trend, &runs)))
         .below((failed > 0).then(|| format!("Failed: a check in {failed} of {runs}.")))
+}
+
+/// What was not examined is not called free of steps.
+fn describe_lack_of_steps(trend: &RunTrend, runs: &str) -> String {
+    match trend.examined_run_count() {
+        0 => format!("Finding a step takes {MIN_SERIES_LENGTH} runs of one series."),
+        examined if examined == trend.runs.len() => {
+            format!("No step to a new level was found in {runs}.")
+        }
+        examined => {
+            format!("No step was found in {examined} of {runs}; the others have other plans.")
+        }
+    }
 }
 
 /// With one tab, it is for the page, and links to the runs.

@@ -21,7 +21,7 @@ use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
-pub const CARD_VERSION: u32 = 10;
+pub const CARD_VERSION: u32 = 11;
 
 /// The kind of file that a card describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,11 +4,13 @@
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
 //! line connects runs of different plans or tools, or a real run with a simulated one.
 
-use fwit_analysis::judgement::series::{JudgedStep, judge_steps};
+use fwit_analysis::judgement::series::{
+    JudgedStep, MIN_SERIES_LENGTH, RunSetup, judge_steps, split_into_series,
+};
 use fwit_analysis::judgement::{Metric, Outcome};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_analysis::run::compare::diff_plan_json;
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
@@ -58,21 +60,34 @@ impl TrendRun {
 
     /// What changed, in short: `Clients: 50 → 100 and 2 more`. Empty if nothing changed.
     pub fn summarize_plan_changes(&self) -> String {
-        match self.plan_changes.as_slice() {
-            [] => String::new(),
-            [one] => one.clone(),
-            [first, more @ ..] => format!("{first} and {} more", more.len()),
-        }
+        summarize_changes(&self.plan_changes)
     }
 }
 
-/// The steps among the runs of each plan, in the order of the runs.
+fn summarize_changes(changes: &[String]) -> String {
+    match changes {
+        [] => String::new(),
+        [one] => one.clone(),
+        [first, more @ ..] => format!("{first} and {} more", more.len()),
+    }
+}
+
+/// The indexes of the runs of each series.
+fn list_series(runs: &[TrendRun]) -> Vec<Vec<usize>> {
+    let setups = runs.iter().map(|TrendRun { card, .. }| RunSetup {
+        tool: &card.tool,
+        is_simulated: card.simulated,
+        settings_hash: card.setting,
+    });
+    split_into_series(&Vec::from_iter(setups))
+}
+
+/// The steps of all series, in the order of the runs.
 fn find_steps(runs: &[TrendRun]) -> Vec<JudgedStep> {
     let mut steps = Vec::new();
-    for group in 0..runs.iter().map(|run| run.group + 1).max().unwrap_or_default() {
-        let members = Vec::from_iter((0..runs.len()).filter(|run| runs[*run].group == group));
+    for members in list_series(runs) {
         let figures = Vec::from_iter(members.iter().map(|run| &runs[*run].card.figures));
-        steps.extend(judge_steps(&figures).into_iter().map(|step| JudgedStep {
+        steps.extend(judge_steps(&figures, Measure::Cluster).into_iter().map(|step| JudgedStep {
             run_before: members[step.run_before],
             run_after: members[step.run_after],
             ..step
@@ -157,6 +172,22 @@ impl RunTrend {
         RunTrend::from_cards(&Vec::from_iter(&cards), false, in_utc)
     }
 
+    /// The runs in series that are long enough to have a step.
+    pub fn examined_run_count(&self) -> usize {
+        list_series(&self.runs)
+            .iter()
+            .map(Vec::len)
+            .filter(|length| *length >= MIN_SERIES_LENGTH)
+            .sum()
+    }
+
+    /// `None` if both levels of the step have the same plan.
+    pub fn describe_plan_change_at(&self, step: &JudgedStep) -> Option<String> {
+        let [before, after] = [step.run_before, step.run_after].map(|run| &self.runs[run].card);
+        let changes = summarize_changes(&describe_setup_changes(before, after));
+        (!changes.is_empty()).then(|| format!("The plan changed there ({changes})."))
+    }
+
     /// A run's name, with its start time if another has the same name.
     pub fn short_label(&self, run: usize) -> String {
         let name = &self.runs[run].card.name;
@@ -225,7 +256,7 @@ impl RunTrend {
                 Outcome::Better => ColorName::Good,
                 _ => ColorName::Muted,
             };
-            Some(mark(self.runs[step.run_after].x - 0.5, judged.estimate.describe(""), color))
+            Some(mark(self.runs[step.run_after].x - 0.5, judged.describe(""), color))
         });
         TimeAnnotations { highlights: changes.chain(steps).collect() }
     }

@@ -1,6 +1,5 @@
 //! Recognizes runs whose load the browser could not send, and finds a load that it can.
 
-use fwit_analysis::judgement::browser_limit::BrowserLimit;
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::{LoadModel, Plan, validate_plan};
 use fwit_quantities::units::Micros;
@@ -38,18 +37,9 @@ pub(super) fn find_browser_limit(run: &RunView) -> Option<&'static str> {
     }
 }
 
-/// Whether the browser could explain the difference between the first run and another one.
-pub fn find_limit_of_comparison(runs: &[&RunView]) -> Option<BrowserLimit> {
-    let (baseline, others) = runs.split_first()?;
-    others.iter().find_map(|run| BrowserLimit::between([&[baseline], &[run]]))
-}
-
-/// `None` unless the browser limited one of these runs, or their comparison.
+/// `None` unless the browser limited one of these runs.
 pub fn describe_browser_limit(runs: &[&RunView]) -> Option<String> {
     let causes = Vec::from_iter(runs.iter().filter_map(|run| find_browser_limit(run)));
-    if causes.is_empty() && find_limit_of_comparison(runs).is_some() {
-        return Some("This browser is the limit: its own delay could explain the difference. “fwit serve --native” measures more precisely.".into());
-    }
     let which = match (causes.len(), runs.len()) {
         (_, 1) => "this run".into(),
         (2, 2) => "both runs".into(),
@@ -63,11 +53,9 @@ pub fn describe_browser_limit(runs: &[&RunView]) -> Option<String> {
 }
 
 /// The runs' plans, all slowed down alike so that they stay comparable. Closed loads keep their
-/// clients, and get a longer think time. `None` if the browser limited no run.
+/// clients, and get a longer think time. `None` if a plan is unknown, or has stages of rates.
 pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
-    let is_overloaded = find_limit_of_comparison(runs) == Some(BrowserLimit::Overloaded);
-    let limited = runs.iter().filter(|run| is_overloaded || find_browser_limit(run).is_some());
-    let reached = limited.map(|run| run.total.rate_per_s).reduce(f64::min)?;
+    let reached = runs.iter().map(|run| run.total.rate_per_s).reduce(f64::min)?;
     let target = (LIGHTER_FRACTION * reached).max(1.0);
     let plan =
         |run: &&RunView| validate_plan(&run.file.plan).ok().filter(|_| run.file.source.is_none());
@@ -94,7 +82,6 @@ pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
 #[cfg(test)]
 mod tests {
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{LatencyBreakdown, Percentile};
     use fwit_plan::plan::preset_plan;
     use fwit_plan::plan::serialization::to_plan_file;
     use fwit_run_file::warning::WarningLevel;
@@ -139,41 +126,5 @@ mod tests {
         assert_eq!(plans[0].load, plans[1].load);
         assert!((50.0..=100.0).contains(&highest_rate(&plans[0])));
         assert!(highest_rate(&with_default_browser_load(plans[0].clone())) <= EASY_RATE_PER_S);
-    }
-
-    #[test]
-    fn a_comparison_has_no_verdict_if_the_browser_could_explain_it() {
-        let run = |median_us: u64, is_redirected: bool, delay_us: f64| {
-            let mut run = sample_run_view("a", 1.0);
-            run.total.parts = Some(LatencyBreakdown {
-                successes: 1,
-                page_us: delay_us,
-                ..LatencyBreakdown::default()
-            });
-            for row in &mut run.by_op {
-                row.cluster.at_us[Percentile::P50] = median_us;
-                row.redirected = row.issued * u64::from(is_redirected);
-            }
-            run
-        };
-        let limit = |sticky_us, other_us, delay_us| {
-            find_limit_of_comparison(&[&run(sticky_us, false, 0.0), &run(other_us, true, delay_us)])
-        };
-        assert_eq!(limit(40_000, 80_000, 2_000.0), None);
-        for (sticky_us, other_us, delay_us) in
-            [(40_000, 43_000, 2_000.0), (40_000, 80_000, 15_000.0), (1_000, 80_000, 2_000.0)]
-        {
-            assert_eq!(limit(sticky_us, other_us, delay_us), Some(BrowserLimit::TooSmall));
-        }
-        let mut runs = [run(40_000, false, 0.0), run(80_000, true, 15_000.0)];
-        assert!(describe_browser_limit(&runs.each_ref()).unwrap().contains("serve --native"));
-        runs[0].file.health.add_warning(WarningLevel::Warning, WarningKind::LateTimers, "Late.");
-        assert_eq!(find_limit_of_comparison(&runs.each_ref()), Some(BrowserLimit::Overloaded));
-        runs[1].file.environment.insert("client".into(), "native".into());
-        assert_eq!(find_limit_of_comparison(&runs.each_ref()), None);
-        assert_eq!(
-            find_limit_of_comparison(&[&run(1_000, false, 900.0), &run(1_100, false, 900.0)]),
-            None
-        );
     }
 }

@@ -17,6 +17,8 @@ use crate::charts::{OptionalChart, some_chart};
 use crate::number_format::{format_integer, join_some_with_and};
 
 const MAX_NAMED_NODES: usize = 5;
+/// A rate such as 12.3 has no exact binary form, and must not lose its last digit to that.
+const BINARY_ERROR: f64 = 1e-9;
 
 /// A rate with three digits, or as a whole number from 100 on.
 pub(crate) fn format_rate(per_s: f64) -> String {
@@ -27,10 +29,32 @@ pub(crate) fn format_rate(per_s: f64) -> String {
     }
 }
 
+/// The number of digits of [`format_rate`], as a factor.
+fn digit_scale(per_s: f64) -> f64 {
+    match per_s {
+        100.0.. => 1.0,
+        10.0.. => 10.0,
+        _ => 100.0,
+    }
+}
+
+/// Rounded down, while [`format_failed_rate`] rounds up. So a capacity never reads as a rate that
+/// has failed.
+pub(crate) fn format_sustained_rate(per_s: f64) -> String {
+    let scale = digit_scale(per_s);
+    format_rate((per_s * scale + BINARY_ERROR).floor() / scale)
+}
+
+pub(crate) fn format_failed_rate(per_s: f64) -> String {
+    let scale = digit_scale(per_s);
+    format_rate((per_s * scale - BINARY_ERROR).ceil() / scale)
+}
+
 /// The result in one sentence.
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
-    let (limit, estimate) = (&capacity.limit, format_rate(capacity.per_s));
-    let sustained = capacity.sustained_step().map(|step| format_rate(step.delivered_per_s()));
+    let (limit, estimate) = (&capacity.limit, format_failed_rate(capacity.per_s));
+    let sustained =
+        capacity.sustained_step().map(|step| format_sustained_rate(step.delivered_per_s()));
     match (capacity.found, sustained) {
         (CapacityFinding::Nothing, _) => "No rate was tested to completion.".into(),
         (CapacityFinding::Missed, _) => {
@@ -54,10 +78,10 @@ pub fn capacity_reason(capacity: &CapacityResult) -> String {
     let failed = capacity
         .lowest_failed_per_s()
         .filter(|_| capacity.found != CapacityFinding::Missed)
-        .map(|rate| format!("A step at {}/s failed.", format_rate(rate)));
+        .map(|rate| format!("A step at {}/s failed.", format_failed_rate(rate)));
     let estimate = capacity.interval_per_s.map(|interval| {
         let [low, high] = interval.map(format_rate);
-        format!("The estimate is {}/s ({low} to {high}).", format_rate(capacity.per_s))
+        format!("The estimate is {}/s ({low} to {high}).", format_sustained_rate(capacity.per_s))
     });
     let sentences = [failed, estimate, describe_bottleneck(capacity)];
     Vec::from_iter(sentences.into_iter().flatten()).join(" ")
@@ -134,7 +158,11 @@ pub fn capacity_search_progress_message(capacity: &CapacityResult, target_per_s:
             )
         }
         None if capacity.found == CapacityFinding::AtLeast => {
-            format!("{now}. {} is met up to {}.", capacity.limit, format_rate(capacity.per_s))
+            format!(
+                "{now}. {} is met up to {}.",
+                capacity.limit,
+                format_sustained_rate(capacity.per_s)
+            )
         }
         None => format!("{now}."),
     }

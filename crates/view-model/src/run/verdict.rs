@@ -1,5 +1,8 @@
 //! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
 
+use fwit_analysis::judgement::failures;
+use fwit_analysis::judgement::generator_error::LoadGenerator;
+use fwit_analysis::judgement::single_run::{self, LatencyCause};
 use fwit_analysis::run::view::{
     LatencySummary, NodeRecord, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
@@ -10,24 +13,8 @@ use super::event_descriptions::{describe_election_outcome, describe_worst_fault}
 use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
 use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
 use super::{capacity, rolling};
-use crate::number_format::{format_count_with_noun, format_integer, format_percent};
+use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
 use fwit_analysis::run::view::Percentile;
-
-/// Smallest ratio of their medians at which reads and writes are reported separately.
-const MIN_READ_WRITE_RATIO: f64 = 1.03;
-/// Latency and RTT are both rounded, so a request to the leader can appear slightly faster than the
-/// RTT.
-const RTT_ROUNDING_FACTOR: f64 = 0.9;
-/// The RTT to the leader is mentioned if it exceeds this fraction of the slower median.
-const MIN_LEADER_RTT_FRACTION: f64 = 0.4;
-/// Other latency components are mentioned if they exceed this fraction of the mean response time.
-const MIN_CAUSE_FRACTION: f64 = 0.3;
-/// Above this error share, the headline reports the failures instead of the latency.
-const MOSTLY_FAILED_ERROR_SHARE: f64 = 0.5;
-/// Above this error share, the failures come before the latency.
-const NOTABLE_ERROR_SHARE: f64 = 0.05;
-/// Smallest ratio at which the medians before and after an event are reported separately.
-const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
@@ -63,7 +50,7 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     }
     let failing_nodes = describe_failing_nodes(run);
     let failures = format!("{} of the requests failed.", format_percent(run.total.error_share()));
-    if run.total.error_share() > MOSTLY_FAILED_ERROR_SHARE && run.file.capacity.is_none() {
+    if failures::has_mostly_failed(run) {
         // The latency of the few successful requests is not representative.
         return RunVerdict::from_sentences([failures].into_iter().chain(failing_nodes));
     }
@@ -84,6 +71,11 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     let speed = shifted
         .or_else(|| describe_median_latencies(run))
         .unwrap_or_else(|| describe_successes(run));
+    let delay = describe_client_delay(run);
+    let speed = match &delay {
+        Some(delay) => format!("{}; {delay}.", speed.trim_end_matches('.')),
+        None => speed,
+    };
     if let Some(mut sentences) = describe_faults(run) {
         // A new leader explains why the medians before and after differ.
         let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
@@ -93,13 +85,13 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         );
     }
     let failing_nodes =
-        failing_nodes.or((run.total.error_share() > NOTABLE_ERROR_SHARE).then_some(failures));
+        failing_nodes.or(failures::are_notable(run.total.error_share()).then_some(failures));
     // The final leader does not explain the latency before an event.
     let leader = || describe_latency_cause(run).filter(|_| !has_shifted);
     let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
     let slow_node = followers.find_map(|node| describe_slow_node(run, node));
     let (cause, has_distant_leader) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
-    let states_only_medians = !has_shifted && failing_nodes.is_none();
+    let states_only_medians = !has_shifted && failing_nodes.is_none() && delay.is_none();
     let kind = dividing_kind(run).filter(|_| failing_nodes.is_none());
     if let Some((kind, groups)) =
         kind.and_then(|kind| Some((kind, describe_client_groups(run, kind)?)))
@@ -116,6 +108,18 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     }
 }
 
+/// `the browser added up to 90.0 ms`, if that is a large part of a median.
+fn describe_client_delay(run: &RunView) -> Option<String> {
+    let (generator, delay_us) = single_run::large_client_delay(run)?;
+    Some(describe_added_delay(generator, delay_us))
+}
+
+pub(crate) fn describe_added_delay(generator: LoadGenerator, delay_us: f64) -> String {
+    let subject =
+        if generator == LoadGenerator::Browser { "the browser" } else { "the load generator" };
+    format!("{subject} added up to {} ms", format_ms(delay_us))
+}
+
 /// For a run whose medians are unknown.
 fn describe_successes(run: &RunView) -> String {
     format!("{} succeeded.", format_count_with_noun(run.total.successes(), "request"))
@@ -125,9 +129,7 @@ fn describe_successes(run: &RunView) -> String {
 fn describe_latency_shift_after_event(run: &RunView) -> Option<String> {
     run.event_impacts.iter().find_map(|episode| {
         let ([before, _], [after, _]) = (episode.before?.cluster_us?, episode.after?.cluster_us?);
-        (f64::from(before.max(after))
-            >= MIN_LATENCY_SHIFT_RATIO * f64::from(before.min(after).max(1)))
-        .then(|| {
+        single_run::has_latency_shifted(before.into(), after.into()).then(|| {
             let (before, after) = (Micros(before.into()), Micros(after.into()));
             format!(
                 "Requests took {before} before “{}”, and {after} after it (medians).",
@@ -178,14 +180,14 @@ fn describe_failing_nodes(run: &RunView) -> Option<String> {
     (has_most_errors
         && has_healthier_node
         && errors > 2
-        && worst_node.error_share() > NOTABLE_ERROR_SHARE)
-        .then(|| {
-            format!(
-                "Most errors are at {name}: {} of its {} requests failed.",
-                format_integer(worst_node.errors()),
-                format_integer(worst_node.issued)
-            )
-        })
+        && failures::are_notable(worst_node.error_share()))
+    .then(|| {
+        format!(
+            "Most errors are at {name}: {} of its {} requests failed.",
+            format_integer(worst_node.errors()),
+            format_integer(worst_node.issued)
+        )
+    })
 }
 
 fn describe_median_latencies(run: &RunView) -> Option<String> {
@@ -201,8 +203,7 @@ fn describe_median_latencies(run: &RunView) -> Option<String> {
     let time = |us| Micros(us).to_string();
     Some(match (median_of(OperationKind::Write), median_of(OperationKind::Read)) {
         (Some(write), Some(read)) => {
-            let ratio = write.max(read) as f64 / write.min(read).max(1) as f64;
-            if ratio < MIN_READ_WRITE_RATIO {
+            if !single_run::reads_and_writes_differ(read, write) {
                 format!(
                     "Reads and writes take {} (median).",
                     time(reliable_median_us(&run.total.cluster)?)
@@ -223,32 +224,28 @@ fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
     let slowest = run.by_kind.iter().filter_map(|(_, s)| reliable_median_us(s)).max()?;
     let leader = run.file.nodes.iter().find(|node| node.leads == Some(true));
     if let Some((leader, leader_rtt_us)) = leader.and_then(|node| Some((node, node.rtt_us?)))
-        && leader_rtt_us as f64 > MIN_LEADER_RTT_FRACTION * slowest as f64
+        && single_run::rtt_explains_median(leader_rtt_us, slowest)
     {
         return Some(describe_distant_leader(run, leader, leader_rtt_us, slowest));
     }
     let parts = run.total.parts.as_ref()?;
-    let response = parts.response_us();
-    let (micros, all) =
-        (|us: f64| Micros(us as u64), Micros((parts.redirect_us + parts.service_us) as u64));
-    let node = parts.server_us.map_or(0.0, |us| us.min(parts.service_us));
-    let text = if parts.wait_us > MIN_CAUSE_FRACTION * response {
-        let wait = micros(parts.wait_us);
+    let micros = |us: f64| Micros(us as u64);
+    let all = micros(parts.redirect_us + parts.service_us);
+    let text = match single_run::find_latency_cause(parts)? {
         // At a fixed rate, the wait also includes the lateness of timers.
-        match run.file.plan.load.is_open() {
-            true => format!("Requests were sent {wait} after they were due (mean)."),
-            false => {
-                format!("Requests waited {wait} for a connection before they were sent (mean).")
-            }
+        LatencyCause::Wait(us) if run.file.plan.load.is_open() => {
+            format!("Requests were sent {} after they were due (mean).", micros(us))
         }
-    } else if parts.redirect_us > MIN_CAUSE_FRACTION * response {
-        let redirect = micros(parts.redirect_us);
-        let target = if run.file.plan.has_leader() { " to the leader" } else { "" };
-        format!("Redirects{target} take {redirect} of the mean latency of {all}.")
-    } else if node > MIN_CAUSE_FRACTION * response {
-        format!("The nodes themselves take {} of the mean latency of {all}.", micros(node))
-    } else {
-        return None;
+        LatencyCause::Wait(us) => {
+            format!("Requests waited {} for a connection before they were sent (mean).", micros(us))
+        }
+        LatencyCause::Redirects(us) => {
+            let target = if run.file.plan.has_leader() { " to the leader" } else { "" };
+            format!("Redirects{target} take {} of the mean latency of {all}.", micros(us))
+        }
+        LatencyCause::Nodes(us) => {
+            format!("The nodes themselves take {} of the mean latency of {all}.", micros(us))
+        }
     };
     Some((text, false))
 }
@@ -281,7 +278,7 @@ fn describe_distant_leader(
         let matching = run.by_kind.iter().find(|(known_kind, _)| *known_kind == kind);
         matching
             .and_then(|(_, summary)| reliable_median_us(summary))
-            .is_none_or(|us| us as f64 > RTT_ROUNDING_FACTOR * leader_rtt_us as f64)
+            .is_none_or(|us| single_run::median_can_include_rtt(us, leader_rtt_us))
     };
     let text = if leader_rtt_us < slowest_median_us {
         let scope = match (longer(OperationKind::Read), longer(OperationKind::Write)) {
@@ -335,6 +332,20 @@ mod tests {
         assert!(run_verdict(&run).cause.unwrap().contains("1.50 ms for a connection"));
         run.file.plan.load.model = "open".into();
         assert!(run_verdict(&run).cause.unwrap().contains("1.50 ms after they were due"));
+    }
+
+    #[test]
+    fn a_large_client_side_delay_is_stated_beside_the_latency() {
+        let mut run = run_with_distant_leader();
+        let mut headline = |browser_us, page_us| {
+            run.total.parts = Some(LatencyBreakdown { browser_us, page_us, ..Default::default() });
+            run_verdict(&run).headline
+        };
+        assert_eq!(headline(2_000.0, 2_000.0), "Reads take 12.0 ms, writes 600 ms (medians).");
+        assert_eq!(
+            headline(60_000.0, 30_000.0),
+            "Reads take 12.0 ms, writes 600 ms (medians); the browser added up to 90.0 ms."
+        );
     }
 
     #[test]

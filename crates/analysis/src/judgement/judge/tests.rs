@@ -54,7 +54,11 @@ fn errors_are_worse_only_beyond_a_point_and_the_noise_between_runs() {
         (&[70, 60, 75, 72], Equivalent, Passed),
     ] {
         let faster = latency(0.5, 0.7, Some([0.68, 0.72]));
-        let evidence = Evidence { work: work_with_errors(errors), estimates: vec![faster] };
+        let evidence = Evidence {
+            work: work_with_errors(errors),
+            estimates: vec![faster],
+            ..Evidence::default()
+        };
         let judgement = judge(evidence, Policy::Gate);
         let verdict = judgement.responses[0].verdict;
         assert_eq!((verdict.outcome, verdict.check_status()), (outcome, status), "{errors:?}");
@@ -69,19 +73,18 @@ fn a_rule_fails_beyond_its_limit_and_passes_only_within_it() {
         interval,
         ..Estimate::new(Metric::new(Statistic::Throughput, Scope::All), [1.0, 1.0])
     };
-    let outcome = |estimate: Estimate, limit, delay_share, errors| {
-        let rule = RuleEvidence { limit, section_ratios: [0.1, 10.0], delay_share };
+    let outcome = |estimate: Estimate, limit, errors| {
+        let rule = RuleEvidence { limit, section_ratios: [0.1, 10.0] };
         judge_rule(&estimate, &work_with_errors(&[errors]), rule).outcome
     };
     let p50 = |interval| latency(0.5, 1.1, Some(interval));
-    assert_eq!(outcome(p50([1.051, 1.2]), 1.05, 0.0, 5_000), Worse);
-    assert_eq!(outcome(p50([1.051, 1.2]), 1.05, 0.1, 0), NotComparable(Reason::GeneratorDelay));
-    assert_eq!(outcome(p50([1.04, 1.2]), 1.05, 0.0, 0), Undecided);
-    assert_eq!(outcome(p50([0.9, 1.05]), 1.05, 0.0, 0), Equivalent);
-    assert_eq!(outcome(p50([0.9, 1.05]), 1.05, 0.0, 20), MORE_ERRORS);
-    assert_eq!(outcome(rate(Some([0.8, 0.89])), 0.9, 0.0, 0), Worse);
-    assert_eq!(outcome(rate(Some([0.85, 0.95])), 0.9, 0.0, 0), Undecided);
-    assert_eq!(outcome(rate(Some([0.9, 1.1])), 0.9, 0.0, 20), Equivalent);
+    assert_eq!(outcome(p50([1.051, 1.2]), 1.05, 5_000), Worse);
+    assert_eq!(outcome(p50([1.04, 1.2]), 1.05, 0), Undecided);
+    assert_eq!(outcome(p50([0.9, 1.05]), 1.05, 0), Equivalent);
+    assert_eq!(outcome(p50([0.9, 1.05]), 1.05, 20), MORE_ERRORS);
+    assert_eq!(outcome(rate(Some([0.8, 0.89])), 0.9, 0), Worse);
+    assert_eq!(outcome(rate(Some([0.85, 0.95])), 0.9, 0), Undecided);
+    assert_eq!(outcome(rate(Some([0.9, 1.1])), 0.9, 20), Equivalent);
 }
 
 #[test]

@@ -16,9 +16,9 @@ use fwit_stats::sections::{
 
 use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
 use crate::checks::{Check, CheckKind, CheckStatus};
-use crate::judgement::work::{WorkDifference, find_flaw};
 use crate::judgement::{
-    Estimate, Metric, Outcome, Reason, RuleEvidence, Scope, Statistic, judge_rule,
+    Estimate, EvidenceBuilder, Metric, Outcome, RuleEvidence, RunProfile, Scope, Statistic,
+    judge_rule,
 };
 use crate::run::columns::StatColumn;
 use crate::run::view::Percentile;
@@ -43,6 +43,12 @@ pub struct BaselineRule {
     metric: RuleMetric,
     /// The largest allowed ratio, or, if below 1, the smallest.
     limit: f64,
+}
+
+impl BaselineRule {
+    fn is_exceeded_by(&self, ratio: f64) -> bool {
+        if self.metric == RuleMetric::Rate { ratio < self.limit } else { ratio > self.limit }
+    }
 }
 
 /// Parses a rule for these operations: `[OPERATION.]MEASURE.PERCENTILE +N %`, or `rate -N %`.
@@ -137,10 +143,9 @@ pub fn evaluate_baseline_rules(
 ) -> Vec<Check> {
     // Each rule gets an equal share of the 5 %.
     let level = 1.0 - 0.05 / rules.len().max(1) as f64;
-    let work = WorkDifference::between(baseline.view, run.view);
     let evaluate = |rule: &BaselineRule| {
         let (status, detail) = match change_from_baseline(rule, baseline, run, level) {
-            Ok(change) => change.evaluate(rule, &work, [baseline.view, run.view]),
+            Ok(change) => change.evaluate(rule, [baseline.view, run.view]),
             Err(reason) => (CheckStatus::NotChecked, reason),
         };
         Check::new(CheckKind::BaselineRule, &rule.text).with_result(status, detail)
@@ -148,24 +153,10 @@ pub fn evaluate_baseline_rules(
     rules.iter().map(evaluate).collect()
 }
 
-/// The share of the run's latency that is client-side delay in excess of the baseline's.
-fn added_delay_share(rule: &BaselineRule, [baseline, run]: [&RunView; 2]) -> Option<f64> {
-    let before = baseline.file.health.own_delay_us.unwrap_or_default();
-    let after = run.file.health.own_delay_us?;
-    let delays = [0, 1].map(|i| after[i].saturating_sub(before[i]));
-    let row = run.row(rule.op.as_deref())?;
-    let (delay, value) = match rule.metric {
-        RuleMetric::Rate => (delays[0], row.response.at_us[Percentile::P50]),
-        RuleMetric::Percentile(measure, p) => {
-            let column = StatColumn::Percentile(Percentile::from_quantile(p)?);
-            (delays[usize::from(p > 0.5)], column.table_value(row, measure)? as u64)
-        }
-    };
-    Some(delay.min(value) as f64 / value.max(1) as f64)
-}
-
 /// A change from the baseline.
 struct BaselineChange {
+    /// Of the baseline.
+    value: f64,
     ratio: f64,
     /// The interval of the ratio, or why there is none.
     interval: Result<[f64; 2], String>,
@@ -174,34 +165,37 @@ struct BaselineChange {
 }
 
 impl BaselineChange {
-    fn evaluate(
-        &self,
-        rule: &BaselineRule,
-        work: &WorkDifference,
-        runs: [&RunView; 2],
-    ) -> (CheckStatus, String) {
+    fn evaluate(&self, rule: &BaselineRule, runs: [&RunView; 2]) -> (CheckStatus, String) {
         let op = rule.op.as_deref();
         let (statistic, measure) = match rule.metric {
             RuleMetric::Rate => (Statistic::Throughput, Measure::Cluster),
             RuleMetric::Percentile(measure, p) => (Statistic::Percentile(p), measure),
         };
         let metric = Metric::new(statistic, Scope::of_operation(op));
-        let mut estimate = Estimate::new(metric, [1.0, self.ratio]);
-        estimate.interval = self.interval.clone().ok();
-        estimate.flaw = find_flaw(&estimate, [&runs[..1], &runs[1..]], measure)
-            .filter(|flaw| *flaw == Reason::Mix && estimate.looks_better());
-        let evidence = RuleEvidence {
-            limit: rule.limit,
-            section_ratios: self.section_ratio_range,
-            delay_share: added_delay_share(rule, runs).unwrap_or_default(),
+        let measured = Estimate {
+            interval: self.interval.clone().ok(),
+            ..Estimate::new(metric.clone(), [self.value, self.value * self.ratio])
         };
-        let verdict = judge_rule(&estimate, work, evidence);
+        let [baseline, run] = runs.map(|run| RunProfile::from_run(run, measure));
+        let evidence = EvidenceBuilder::new([&baseline], [&run], measure)
+            .build(&[metric.into()], |_| Some(measured.clone()));
+        let estimate = evidence.estimates.first().unwrap_or(&measured);
+        let sections = RuleEvidence { limit: rule.limit, section_ratios: self.section_ratio_range };
+        let verdict = judge_rule(estimate, &evidence.work, sections);
         let [low, high] = estimate.interval.unwrap_or(self.section_ratio_range);
         let change =
             format!("{} ({})", format_ratio_short(self.ratio), format_ratio_range(low, high));
         let detail = match (verdict.outcome(), &self.interval) {
             (Outcome::NotComparable(reason), _) => {
-                return (CheckStatus::NotChecked, format!("{change}, but {}", reason.describe()));
+                // The figures are within the limit, but the load generator's error might hide a change.
+                let is_only_unproven =
+                    reason.is_generator_error() && !rule.is_exceeded_by(self.ratio);
+                let status = if is_only_unproven {
+                    CheckStatus::Inconclusive
+                } else {
+                    CheckStatus::NotChecked
+                };
+                return (status, format!("{change}, but {}", reason.describe()));
             }
             (Outcome::Undecided, Err(reason)) => format!("{change}, inconclusive: {reason}"),
             (Outcome::Undecided, Ok(_)) => format!(
@@ -278,6 +272,7 @@ fn change_from_baseline(
     };
     let wider = |[low, high]: [f64; 2]| [low / (1.0 + resolution), high * (1.0 + resolution)];
     let ratio_range_of_sections = wider([second.min() / first.max(), second.max() / first.min()]);
+    let value = first.values.iter().sum::<f64>() / first.values.len().max(1) as f64;
     let displayed = displayed_ratio(rule, baseline, run);
     let (ratio, interval) = match (first.estimate, second.estimate) {
         (Ok(first), Ok(second)) => {
@@ -292,7 +287,7 @@ fn change_from_baseline(
             (displayed.ok_or_else(|| reason.clone())?, Err(reason))
         }
     };
-    Ok(BaselineChange { ratio, interval, section_ratio_range: ratio_range_of_sections })
+    Ok(BaselineChange { value, ratio, interval, section_ratio_range: ratio_range_of_sections })
 }
 
 /// A metric in the sections of a run.

@@ -2,6 +2,7 @@
 //! for a ranking and for files without seconds.
 
 use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::series::find_series;
 use fwit_analysis::judgement::{Conclusion, Metric, Scope, Statistic};
 use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
@@ -20,6 +21,7 @@ use crate::document::{
     Block, BoardColumn, ChartSync, ChartWithNote, MetricTile, TAB_CHART_HEIGHT, charts_block,
 };
 use crate::page::view_state::ResultViewState;
+use crate::run::import_source::has_start_time;
 use crate::tone::ColorTone;
 
 pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
@@ -198,13 +200,28 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
     }
 }
 
+/// `None` unless each group is one run of a series, with a start time of its own.
+fn groups_of_dated_series(compared: &Compared) -> Option<Vec<usize>> {
+    let (grouping, runs) = (compared.grouping(), compared.input.whole_runs);
+    let order = find_series(grouping, runs)?;
+    let start_of = |run: usize| &runs[run].file.started_at;
+    let is_dated = order
+        .windows(2)
+        .all(|pair| has_start_time(start_of(pair[0])) && start_of(pair[0]) != start_of(pair[1]));
+    let group_of = |run: &usize| grouping.rows[0].runs.iter().position(|group| group[..] == [*run]);
+    order.iter().map(group_of).collect::<Option<_>>().filter(|_| is_dated)
+}
+
 /// The groups of a row, the best first, by the metric that the headline names. Those with
-/// materially more failures come last.
+/// materially more failures come last. A series keeps the order of time.
 pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
     let figures = &compared.figures;
     let mut groups = Vec::from_iter(0..figures.styles.len());
     if compared.shape != Shape::Ranking {
         return groups;
+    }
+    if let Some(in_time_order) = groups_of_dated_series(compared) {
+        return in_time_order;
     }
     let named = compared.answer.findings.iter().map(|finding| &finding.estimate.metric);
     let is_of_focus = |metric: &&Metric| {

@@ -62,7 +62,7 @@ fn pair_table(compared: &Compared) -> DocumentTable {
         let change = match groups.len() {
             _ if is_zero => Default::default(),
             1 => [range.unwrap_or_default().into(), TableCell::default()],
-            _ => figures.change_cells(0, 1, metric),
+            _ => figures.text_change_cells(0, 1, metric),
         };
         let has_value = values.iter().any(|cell| cell.text != "–");
         has_value.then(|| {
@@ -112,7 +112,7 @@ fn sweep_table(compared: &Compared) -> DocumentTable {
                 format!("{} → {} %", figures.text(row, 0, metric), figures.text(row, 1, metric))
                     .into()
             }
-            false => figures.change_cells(row, 1, metric)[0].clone(),
+            false => figures.text_change_cells(row, 1, metric)[0].clone(),
         };
         match group_count {
             1 => cells.extend(others.iter().map(|metric| figures.value_cell(row, 0, metric))),

@@ -6,7 +6,7 @@ use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_quantities::units::capitalize;
 
 use super::board::ranked_groups;
-use super::{Compared, Shape, chosen_statistic};
+use super::{Compared, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::Figures;
 use crate::document::board::kind_heading;
@@ -37,11 +37,7 @@ pub(super) fn operations_of(runs: &[&RunView]) -> Vec<(String, OperationKind)> {
 /// samples for a verdict.
 pub(super) fn tails_of<'a>(table: &'a GroupTable) -> impl DoubleEndedIterator<Item = &'a Metric> {
     let is_tail = |metric: &&Metric| metric.is_tail() && metric.scope == Scope::All;
-    table
-        .metrics
-        .iter()
-        .filter(is_tail)
-        .filter(|metric| metric.statistic != chosen_statistic(table))
+    table.metrics.iter().filter(is_tail).filter(|metric| metric.statistic != table.displayed)
 }
 
 pub(super) fn main_table(compared: &Compared) -> DocumentTable {
@@ -102,12 +98,15 @@ fn operations_table(compared: &Compared) -> DocumentTable {
     let figures = &compared.figures;
     let table = compared.figures.table;
     let named = || compared.answer.findings.iter().map(|finding| &finding.estimate.metric);
-    let tail = tails_of(table)
-        .find(|tail| named().any(|metric| metric.statistic == tail.statistic))
-        .or(tails_of(table).next_back());
-    let statistics = Vec::from_iter(
-        [chosen_statistic(table)].into_iter().chain(tail.map(|tail| tail.statistic)),
-    );
+    let mut statistics = vec![table.displayed];
+    for metric in named().filter(|metric| metric.is_latency()) {
+        if !statistics.contains(&metric.statistic) {
+            statistics.push(metric.statistic);
+        }
+    }
+    if statistics.len() == 1 {
+        statistics.extend(tails_of(table).next_back().map(|tail| tail.statistic));
+    }
     let row = |name: &str, kind, scope: Scope| {
         let metrics = statistics.iter().map(|statistic| Metric::new(*statistic, scope.clone()));
         let cells = metrics.flat_map(|metric| side_by_side_cells(figures, 0, &metric));
@@ -199,8 +198,7 @@ fn group_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
     let grouping = compared.grouping();
     let mut headers = vec![text_column(if grouping.is_by_single_run { "Run" } else { "Group" })];
     for metric in metrics {
-        let is_spare =
-            u8::from(metric.is_tail() && metric.statistic != chosen_statistic(figures.table));
+        let is_spare = u8::from(metric.is_tail() && metric.statistic != figures.table.displayed);
         let value = match unit_label(metric) {
             "/s" if !figures.table.is_of_capacities() => number_column("per second"),
             unit => number_column(&metric.name).with_unit(unit),

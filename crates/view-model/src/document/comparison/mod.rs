@@ -175,6 +175,7 @@ fn build_document(input: ComparisonInput) -> Document {
             .is_empty();
     let compared =
         Compared { input, figures, answer, shape, board_metrics: board_metrics(input, &table) };
+    let judgements = || table.cells.iter().flatten().map(|cell| &cell.judgement);
     let document = Document {
         keys: compared.figures.styles.clone(),
         headline,
@@ -188,7 +189,12 @@ fn build_document(input: ComparisonInput) -> Document {
                 .then(|| brief::brief_table(&compared))
                 .flatten(),
         ),
-        legend: if grouping.names.len() > 1 && !has_series { Legend::Noise } else { Legend::None },
+        legend: match judgements().any(|judgement| judgement.masked().next().is_some()) {
+            _ if grouping.names.len() <= 1 || has_series => Legend::None,
+            true => Legend::NoiseOrDelay,
+            false => Legend::Noise,
+        },
+        is_limited_by_browser: judgements().any(|judgement| judgement.work.browser_limit.is_some()),
         notes: Vec::from_iter(has_unpaired.then(|| hint_block(UNPAIRED_OPERATIONS_HINT))),
         ..Document::new(&title_of(grouping), facts_of(input, groups), "")
     };
@@ -308,11 +314,6 @@ fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Gr
     caveats.add(Cause::OtherLeaders, describe_other_leaders(input.whole_runs));
 }
 
-/// The chosen percentile, or the mean if a file has no median.
-fn chosen_statistic(table: &GroupTable) -> Statistic {
-    table.metrics[0].statistic
-}
-
 /// Reads and writes, or all operations. If a filter leaves neither kind, all take the first column.
 fn latency_scopes(runs: &[&RunView], whole_runs: &[&RunView], measure: Measure) -> Vec<Scope> {
     let has_successes = |run: &&&RunView| run.total.successes() > 0;
@@ -333,7 +334,7 @@ fn board_metrics(input: ComparisonInput, table: &GroupTable) -> Vec<Metric> {
     }
     let scopes = latency_scopes(input.runs, input.whole_runs, input.comparison.measure);
     let mut metrics =
-        Vec::from_iter(scopes.into_iter().map(|scope| Metric::new(chosen_statistic(table), scope)));
+        Vec::from_iter(scopes.into_iter().map(|scope| Metric::new(table.displayed, scope)));
     metrics.push(Metric::new(Statistic::Throughput, Scope::All));
     metrics.extend(input.whole_runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
     metrics
@@ -343,11 +344,14 @@ fn board_metrics(input: ComparisonInput, table: &GroupTable) -> Vec<Metric> {
 fn detail_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> Vec<Metric> {
     let mut scopes =
         vec![Scope::All, Scope::Kind(OperationKind::Read), Scope::Kind(OperationKind::Write)];
-    let mut statistics = vec![chosen_statistic(table)];
+    let mut statistics = vec![table.displayed];
     if shape == Shape::Pair {
         scopes.extend(
             main_table::operations_of(input.runs).into_iter().map(|(op, _)| Scope::Operation(op)),
         );
+        // The headline may name the typical latency, whichever percentile is selected.
+        statistics
+            .extend(Some(table.metrics[0].statistic).filter(|typical| *typical != table.displayed));
         statistics.extend(main_table::tails_of(table).map(|tail| tail.statistic));
     }
     let metrics = statistics

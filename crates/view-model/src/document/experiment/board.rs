@@ -11,7 +11,7 @@ use fwit_quantities::units::capitalize;
 
 use crate::charts::OptionalChart;
 use crate::charts::time_series::{extent_of, latency_axis};
-use crate::comparison::change::format_number;
+use crate::comparison::change::{CANT_TELL, format_number};
 use crate::comparison::figures::error_metric;
 use crate::document::{Block, BoardColumn, ChartSync, MetricTile, TAB_CHART_HEIGHT, charts_block};
 use crate::experiment::{
@@ -153,7 +153,10 @@ fn metric_tile(metric: &MetricComparison) -> MetricTile {
     let (value, unit) = after.split_at(after.find([' ', '/']).unwrap_or(after.len()));
     MetricTile {
         before: Some(before.strip_suffix(unit).unwrap_or(&before).into()),
-        change: Some((verdict_tone(metric), format_metric_change(metric))),
+        change: Some((
+            verdict_tone(metric),
+            if metric.masked_by_delay { CANT_TELL.into() } else { format_metric_change(metric) },
+        )),
         ..MetricTile::new(&name, qualifier, value.into(), unit.trim())
     }
 }

@@ -12,7 +12,9 @@ use crate::document::{
     text_column,
 };
 use crate::number_format::{format_ms, format_percent};
-use crate::run::capacity::{format_rate, latency_by_rate_chart, step_near_capacity};
+use crate::run::capacity::{
+    format_failed_rate, format_sustained_rate, latency_by_rate_chart, step_near_capacity,
+};
 
 /// `None` without a finished step.
 pub(super) fn capacity_board(
@@ -21,7 +23,7 @@ pub(super) fn capacity_board(
     charts: &TimeCharts,
 ) -> Option<Vec<BoardColumn>> {
     let step = step_near_capacity(search)?;
-    let rate = format_rate(step.delivered_per_s());
+    let rate = format_step_rate(search, step, step.delivered_per_s());
     let latency =
         MetricTile::new("Latency", &format!("p99 at {rate}/s"), format_latency(step.p99_us), "ms");
     let qualifier =
@@ -39,6 +41,10 @@ pub(super) fn capacity_board(
     ])
 }
 
+fn format_step_rate(search: &CapacityResult, step: &CapacityStep, per_s: f64) -> String {
+    if search.has_passed(step) { format_sustained_rate(per_s) } else { format_failed_rate(per_s) }
+}
+
 /// A step without a response has 0.
 fn format_latency(us: u64) -> String {
     if us == 0 { "–".into() } else { format_ms(us as f64) }
@@ -53,8 +59,8 @@ pub(super) fn steps_table(search: &CapacityResult) -> DocumentTable {
         .unwrap_or_default();
     let row = |step: &CapacityStep, kind| {
         table_row![
-            TableCell::heading(format_rate(step.rate_per_s), kind),
-            format_rate(step.successes_per_s),
+            TableCell::heading(format_step_rate(search, step, step.rate_per_s), kind),
+            format_step_rate(search, step, step.successes_per_s),
             format_latency(step.p50_us),
             format_latency(step.p99_us),
             format_percent(step.late),

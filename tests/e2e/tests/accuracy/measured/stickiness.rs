@@ -1,10 +1,12 @@
-//! The page's ratio of not sticky to sticky agrees with that of a native run, or it gives no verdict.
+//! The page's ratio of not sticky to sticky agrees with that of a native run, or it gives a bound or no verdict.
 
 use std::process::Command;
 
-use fwit_analysis::judgement::work::WorkDifference;
+use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::read_run_with_view;
-use fwit_analysis::run::view::RunView;
+use fwit_analysis::run::view::{Measure, RunView};
 use fwit_e2e::gateway::TestGateway;
 use fwit_e2e::{Browser, PageServer};
 use serde_json::{Value, json};
@@ -83,13 +85,22 @@ fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
         // The browser logs each of the gateway's “not leader” responses.
         browser.take_console_errors().unwrap();
         assert!(runs[1].total.is_often_redirected());
-        let (ratio, limit) =
-            (mean_ratio(&runs), WorkDifference::between(&runs[0], &runs[1]).browser_limit);
+        let grouping = Grouping::of_single_runs(vec!["sticky".into(), "not sticky".into()]);
+        let mean = vec![Metric::new(Statistic::Mean, Scope::All)];
+        let table =
+            GroupTable::with_metrics(&grouping, &runs.each_ref(), Measure::Cluster, mean, None);
+        let (ratio, verdict) = (mean_ratio(&runs), table.cells[0][1].judgement.metrics[0].verdict);
         let result = format!(
-            "{route:?}, {clients} clients, followers {follower_ms} ms: page {ratio:.2}, native {native:.2}, {limit:?}"
+            "{route:?}, {clients} clients, followers {follower_ms} ms: page {ratio:.2}, native {native:.2}, {verdict:?}"
         );
         println!("{result}");
-        assert!(limit.is_some() || (ratio / native - 1.0).abs() <= MAX_RATIO_ERROR, "{result}");
+        let is_right = match verdict.bound() {
+            _ if verdict.masked_by().is_some() => true,
+            Some(bound) if bound > 1.0 => bound <= native * (1.0 + MAX_RATIO_ERROR),
+            Some(bound) => bound >= native / (1.0 + MAX_RATIO_ERROR),
+            None => (ratio / native - 1.0).abs() <= MAX_RATIO_ERROR,
+        };
+        assert!(is_right, "{result}");
     }
 }
 

@@ -1,0 +1,237 @@
+//! The estimator of an experiment: it tests the chosen metrics of two variants pair by pair.
+
+use fwit_quantities::sample::Measure;
+use fwit_stats::error::StatsError;
+
+use super::format::{ExperimentFile, MetricComparison};
+use super::metrics::{PeriodMetricSelector, PeriodMetrics, primary_metrics};
+use super::model::min_pairs_for_significance;
+use super::paired::{PairTests, PairedValues, TestedMetric};
+use super::pooled_tails::{VariantPeriods, test_pooled_tails};
+use crate::judgement::metric_choice::for_operations_of_pairs;
+use crate::judgement::{
+    Certainty, ChosenMetric, Estimate, Evidence, EvidenceBuilder, Metric, Policy, Role, RunProfile,
+    Statistic, judge,
+};
+
+pub(super) struct PairEstimator<'a> {
+    file: &'a ExperimentFile,
+    variants: [VariantPeriods<'a>; 2],
+    measure: Measure,
+    profiles: [Vec<RunProfile>; 2],
+}
+
+/// The evidence, and the tests that its estimates come from, in the same order.
+pub(super) struct TestedEvidence {
+    pub evidence: Evidence,
+    pub tested: Vec<TestedMetric>,
+}
+
+/// `None` if a period lacks the metric.
+pub(super) fn paired_values(
+    file: &ExperimentFile,
+    selector: &PeriodMetricSelector,
+    periods: [&[&PeriodMetrics]; 2],
+) -> Option<PairedValues> {
+    let [a, b] = periods.map(|periods| {
+        periods.iter().map(|period| selector.value_in_period(period)).collect::<Option<Vec<f64>>>()
+    });
+    Some(PairedValues {
+        id: selector.id(),
+        metric: selector.to_metric(&file.margins),
+        unit: selector.unit(),
+        values: [a.filter(|values| !values.is_empty())?, b?],
+    })
+}
+
+impl<'a> PairEstimator<'a> {
+    pub(super) fn new(
+        file: &'a ExperimentFile,
+        variants: [VariantPeriods<'a>; 2],
+        measure: Measure,
+    ) -> PairEstimator<'a> {
+        let is_native = file.is_native();
+        let profiles = variants.map(|variant| {
+            let periods = variant.records.iter().zip(variant.metrics);
+            periods
+                .map(|(record, metrics)| {
+                    RunProfile::from_period(&record.run, metrics.throughput, is_native)
+                })
+                .collect()
+        });
+        PairEstimator { file, variants, measure, profiles }
+    }
+
+    fn builder(&self) -> EvidenceBuilder<'_> {
+        EvidenceBuilder::new(&self.profiles[0], &self.profiles[1], self.measure)
+    }
+
+    fn periods(&self) -> [&[&PeriodMetrics]; 2] {
+        self.variants.map(|variant| variant.metrics)
+    }
+
+    fn test_family(
+        &self,
+        tests: &PairTests,
+        selectors: &[PeriodMetricSelector],
+    ) -> Result<Vec<TestedMetric>, StatsError> {
+        let family = selectors
+            .iter()
+            .filter_map(|selector| paired_values(self.file, selector, self.periods()));
+        tests.test_family(family.collect())
+    }
+
+    /// Those that any period has requests for.
+    fn primary_selectors(&self) -> Vec<PeriodMetricSelector> {
+        let periods = self.periods().concat();
+        let applies = |selector: &PeriodMetricSelector| {
+            periods.iter().any(|period| selector.applies_to(period))
+        };
+        primary_metrics().into_iter().filter(applies).collect()
+    }
+
+    fn choose(&self, selectors: &[PeriodMetricSelector]) -> Vec<ChosenMetric> {
+        selectors.iter().map(|selector| selector.to_metric(&self.file.margins).into()).collect()
+    }
+
+    fn build(&self, chosen: &[ChosenMetric], mut tested: Vec<TestedMetric>) -> TestedEvidence {
+        let evidence = build_evidence(&self.builder(), chosen, &mut tested);
+        TestedEvidence { evidence, tested }
+    }
+
+    /// For an experiment in progress.
+    pub(super) fn primary_evidence(&self, tests: &PairTests) -> Result<TestedEvidence, StatsError> {
+        let selectors = self.primary_selectors();
+        Ok(self.build(&self.choose(&selectors), self.test_family(tests, &selectors)?))
+    }
+
+    /// The primary metrics, each operation, and the tails that only all periods together support.
+    pub(super) fn complete_evidence(
+        &self,
+        tests: &PairTests,
+    ) -> Result<TestedEvidence, StatsError> {
+        let selectors = self.primary_selectors();
+        let mut chosen = self.choose(&selectors);
+        let primaries = self.test_family(tests, &selectors)?;
+
+        let (of_operations, operation_selectors) = self.choose_operations();
+        let mut operations = self.test_family(tests, &operation_selectors)?;
+        for choice in of_operations {
+            let is_redundant = |tested: &mut TestedMetric| {
+                choice.role == Role::Supplementary
+                    && tested.estimate.metric == choice.metric
+                    && primaries
+                        .iter()
+                        .any(|primary| shows_the_same(&primary.estimate, &tested.estimate))
+            };
+            if operations.extract_if(.., is_redundant).count() == 0 {
+                chosen.push(choice);
+            }
+        }
+
+        let has_enough_pairs = self.variants[0].records.len()
+            >= min_pairs_for_significance(self.file.variants.len()) as usize;
+        let is_tested = |selector: &PeriodMetricSelector| {
+            primaries.iter().any(|tested| tested.paired.id == selector.id())
+        };
+        let thin = selectors.iter().filter_map(|selector| match selector {
+            PeriodMetricSelector::Group(group, p)
+                if *p > 0.5 && has_enough_pairs && !is_tested(selector) =>
+            {
+                Some(*group)
+            }
+            _ => None,
+        });
+        let tails = test_pooled_tails(
+            tests,
+            &Vec::from_iter(thin),
+            self.variants,
+            self.measure,
+            &self.file.margins,
+        )?;
+        for tail in &tails {
+            let metric = tail.paired.metric.clone();
+            chosen.retain(|choice| choice.metric != metric);
+            chosen.push(ChosenMetric { metric, role: Role::Supplementary });
+        }
+        Ok(self.build(&chosen, primaries.into_iter().chain(operations).chain(tails).collect()))
+    }
+
+    /// With the experiment's names and margins.
+    fn choose_operations(&self) -> (Vec<ChosenMetric>, Vec<PeriodMetricSelector>) {
+        let periods = self.periods().concat();
+        let names = periods.iter().flat_map(|period| period.by_op.keys()).map(String::as_str);
+        let names = Vec::from_iter(std::collections::BTreeSet::from_iter(names));
+        let with_selector = |ChosenMetric { metric, role }| {
+            let Statistic::Percentile(p) = metric.statistic else { return None };
+            let selector = PeriodMetricSelector::Op(metric.operation()?.into(), p);
+            Some((ChosenMetric { metric: selector.to_metric(&self.file.margins), role }, selector))
+        };
+        for_operations_of_pairs(&names, self.builder().work().mix_differs)
+            .into_iter()
+            .filter_map(with_selector)
+            .unzip()
+    }
+
+    /// For metrics that no gate or headline rests on. Each is tested alone, without a correction.
+    pub(super) fn report_each(
+        &self,
+        tests: &PairTests,
+        selectors: &[PeriodMetricSelector],
+    ) -> Result<Vec<MetricComparison>, StatsError> {
+        let mut tested = Vec::new();
+        for selector in selectors.chunks(1) {
+            tested.extend(self.test_family(tests, selector)?);
+        }
+        Ok(report_without_gate(tests, &self.builder(), tested))
+    }
+}
+
+/// Gives each test its estimate with the objections, and the order of the evidence.
+pub(super) fn build_evidence(
+    builder: &EvidenceBuilder,
+    chosen: &[ChosenMetric],
+    tested: &mut Vec<TestedMetric>,
+) -> Evidence {
+    let mut unused = std::mem::take(tested);
+    let evidence = builder.build(chosen, |metric: &Metric| {
+        let found =
+            unused.remove(unused.iter().position(|tested| tested.estimate.metric == *metric)?);
+        let estimate = found.estimate.clone();
+        tested.push(found);
+        Some(estimate)
+    });
+    for (tested, estimate) in tested.iter_mut().zip(&evidence.estimates) {
+        tested.estimate = estimate.clone();
+    }
+    evidence
+}
+
+pub(super) fn choose_all(tested: &[TestedMetric]) -> Vec<ChosenMetric> {
+    tested.iter().map(|tested| tested.estimate.metric.clone().into()).collect()
+}
+
+pub(super) fn report_without_gate(
+    tests: &PairTests,
+    builder: &EvidenceBuilder,
+    mut tested: Vec<TestedMetric>,
+) -> Vec<MetricComparison> {
+    let judgement =
+        judge(build_evidence(builder, &choose_all(&tested), &mut tested), Policy::Report);
+    tested
+        .iter()
+        .zip(judgement.metrics)
+        .map(|(tested, judged)| tests.report(tested, judged.verdict))
+        .collect()
+}
+
+/// Whether the change of reads or writes already shows that of an operation.
+fn shows_the_same(primary: &Estimate, operation: &Estimate) -> bool {
+    let is_as_certain =
+        [Certainty::BeyondNoise, operation.certainty()].contains(&primary.certainty());
+    primary.metric.statistic == operation.metric.statistic
+        && primary.looks_better() == operation.looks_better()
+        && primary.size() > primary.metric.log_margin()
+        && 2.0 * primary.size() > operation.size()
+        && is_as_certain
+}

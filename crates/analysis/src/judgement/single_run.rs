@@ -1,0 +1,103 @@
+//! Decides what a headline reports of single runs: which medians, and what explains them.
+
+use super::generator_error::LoadGenerator;
+use super::metric::Scope;
+use super::profile::RunProfile;
+use crate::run::view::{
+    LatencyBreakdown, LatencySummary, Measure, OperationKind, Percentile, RunView,
+};
+
+/// From this ratio of their medians on, reads and writes are reported separately.
+const MIN_READ_WRITE_RATIO: f64 = 1.03;
+/// From this ratio on, the medians before and after an event are reported separately.
+const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
+/// Latency and RTT are both rounded, so a request to the leader can appear slightly faster than the
+/// RTT.
+const RTT_ROUNDING_FACTOR: f64 = 0.9;
+/// The RTT to the leader explains a median if it exceeds this share of it.
+const MIN_LEADER_RTT_SHARE: f64 = 0.4;
+/// Another part of the mean response time explains it if it exceeds this share.
+const MIN_CAUSE_SHARE: f64 = 0.3;
+/// A client-side delay is large if it exceeds both this many µs and this share of a median.
+const MIN_LARGE_DELAY_US: f64 = 5_000.0;
+const MIN_LARGE_DELAY_SHARE: f64 = 0.1;
+
+fn larger_over_smaller(a_us: u64, b_us: u64) -> f64 {
+    a_us.max(b_us) as f64 / a_us.min(b_us).max(1) as f64
+}
+
+pub fn reads_and_writes_differ(read_us: u64, write_us: u64) -> bool {
+    larger_over_smaller(read_us, write_us) >= MIN_READ_WRITE_RATIO
+}
+
+pub fn has_latency_shifted(before_us: u64, after_us: u64) -> bool {
+    larger_over_smaller(before_us, after_us) >= MIN_LATENCY_SHIFT_RATIO
+}
+
+pub fn rtt_explains_median(rtt_us: u64, median_us: u64) -> bool {
+    rtt_us as f64 > MIN_LEADER_RTT_SHARE * median_us as f64
+}
+
+pub fn median_can_include_rtt(median_us: u64, rtt_us: u64) -> bool {
+    median_us as f64 > RTT_ROUNDING_FACTOR * rtt_us as f64
+}
+
+/// A part of the mean response time, with its mean in µs.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum LatencyCause {
+    Wait(f64),
+    Redirects(f64),
+    Nodes(f64),
+}
+
+/// The first part that is large enough to explain the response time.
+pub fn find_latency_cause(parts: &LatencyBreakdown) -> Option<LatencyCause> {
+    let explains = |us: f64| us > MIN_CAUSE_SHARE * parts.response_us();
+    let server_us = parts.server_us.map_or(0.0, |us| us.min(parts.service_us));
+    match () {
+        () if explains(parts.wait_us) => Some(LatencyCause::Wait(parts.wait_us)),
+        () if explains(parts.redirect_us) => Some(LatencyCause::Redirects(parts.redirect_us)),
+        () if explains(server_us) => Some(LatencyCause::Nodes(server_us)),
+        () => None,
+    }
+}
+
+/// The load generator, and the most that it has added to a median in µs, if that is a large part of
+/// the median of reads or of writes.
+pub fn large_client_delay(run: &RunView) -> Option<(LoadGenerator, f64)> {
+    let generator = RunProfile::from_run(run, Measure::Cluster).generator;
+    let large_delay_us = |(kind, latency): &(OperationKind, LatencySummary)| {
+        let median_us = latency.percentile_us_if_enough_samples(Percentile::P50)? as f64;
+        let delay_us = generator.median_error_us(Scope::Kind(*kind)).min(median_us);
+        (delay_us > MIN_LARGE_DELAY_US && delay_us > MIN_LARGE_DELAY_SHARE * median_us)
+            .then_some(delay_us)
+    };
+    let largest_us = run.by_kind.iter().filter_map(large_delay_us).reduce(f64::max)?;
+    Some((generator.kind(), largest_us))
+}
+
+/// The rate that the leader served in two runs, if it is saturated: one run had more requests in
+/// flight there, but the leader served hardly more.
+pub fn saturated_leader_rate(runs: [&RunView; 2]) -> Option<f64> {
+    /// The leader must have had this many requests in flight, and this much more in one run.
+    const MIN_IN_FLIGHT: f64 = 2.0;
+    const MIN_IN_FLIGHT_RATIO: f64 = 1.05;
+    /// Of the rise that a leader without a queue would have.
+    const MAX_SHARE_OF_RISE: f64 = 0.3;
+    let load_of = |run: &RunView| {
+        let leader = run.file.nodes.iter().find(|node| node.leads == Some(true))?;
+        let parts = run.total.parts?;
+        // Otherwise the queue may be in the network or in the load generator.
+        let is_inside_nodes = matches!(find_latency_cause(&parts), Some(LatencyCause::Nodes(_)));
+        let rate = leader.hops as f64 / run.file.window.measured_s;
+        (is_inside_nodes && leader.in_flight >= MIN_IN_FLIGHT).then_some((leader.in_flight, rate))
+    };
+    let (first_in_flight, first_rate) = load_of(runs[0])?;
+    let (second_in_flight, second_rate) = load_of(runs[1])?;
+    let load_rise = libm::log(first_in_flight / second_in_flight).abs();
+    let rate_rise = libm::log(first_rate / second_rate).abs();
+    let is_closed = runs.iter().all(|run| !run.file.plan.load.is_open());
+    let is_saturated =
+        load_rise > libm::log(MIN_IN_FLIGHT_RATIO) && rate_rise < MAX_SHARE_OF_RISE * load_rise;
+    (is_closed && is_saturated).then_some(first_rate.max(second_rate))
+}
