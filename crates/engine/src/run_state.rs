@@ -1,6 +1,7 @@
 //! The state that the clients of a run share.
 
 use crate::cluster::rolling_state::proves_membership;
+use crate::cluster::write_outage::LongestOutage;
 use crate::cluster::write_outage::WriteOutageTracker;
 use crate::environment::{ConcurrencyLimits, TransportRequestCounts};
 use crate::workload::login::Authenticator;
@@ -194,8 +195,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// The longest write outage of the measured window so far. `None` if no write was attempted.
-    pub fn longest_outage(&self) -> Option<Micros> {
-        self.write_outages.borrow().longest_until(self.clock.now())
+    pub fn longest_outage(&self) -> Option<LongestOutage> {
+        self.write_outages.borrow().longest_until(self.clock.now(), &self.disturbances.borrow())
     }
 
     /// Updates the outages and the observations of a rolling fault when a write is issued. It
@@ -214,12 +215,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn observe_request_end(&self, is_write: bool, sample: &RequestSample) {
         let record = |outages: &mut WriteOutageTracker| {
             if is_write {
-                self.disturbances
-                    .borrow()
-                    .latest_stall(sample.done)
-                    .into_iter()
-                    .for_each(|stall| outages.skip_stall(stall));
-                outages.record_end(sample.due, sample.outcome, sample.done);
+                outages.record_end(
+                    sample.due,
+                    sample.outcome,
+                    sample.done,
+                    &self.disturbances.borrow(),
+                );
             }
         };
         record(&mut self.write_outages.borrow_mut());

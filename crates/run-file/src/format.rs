@@ -116,6 +116,9 @@ pub struct RunFile {
     /// The longest write outage of the measured window, if the plan has a threshold for it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest_outage_us: Option<u64>,
+    /// The same if the times count in which fwit itself did not run. Absent unless it is longer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub longest_outage_with_pauses_us: Option<u64>,
     /// The logins, if the protocol has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub login: Option<LoginResult>,
@@ -198,6 +201,7 @@ impl RunFile {
             thresholds: Vec::new(),
             verification: None,
             longest_outage_us: None,
+            longest_outage_with_pauses_us: None,
             login: None,
             cleanup: None,
             leadership: None,
@@ -236,6 +240,7 @@ impl RunFile {
             thresholds: self.thresholds.clone(),
             verification: self.verification.clone(),
             longest_outage_us: self.longest_outage_us,
+            longest_outage_with_pauses_us: self.longest_outage_with_pauses_us,
             login: self.login.clone(),
             cleanup: self.cleanup.clone(),
             leadership: self.leadership.clone(),

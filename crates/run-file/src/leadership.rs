@@ -40,6 +40,17 @@ pub struct WriteGap {
     pub from_s: f64,
     /// Since the start, s.
     pub until_s: f64,
+    /// The part of it in which fwit itself did not run, s. Absent in older files, and in those of
+    /// several browsers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paused_s: Option<f64>,
+}
+
+impl WriteGap {
+    /// For a gap whose pauses are unknown.
+    pub fn new(from_s: f64, until_s: f64) -> WriteGap {
+        WriteGap { from_s, until_s, paused_s: None }
+    }
 }
 
 /// A change of the leader.
@@ -117,7 +128,7 @@ mod tests {
                 leader_span(20.0, 30.0, Some("n2"), 3),
                 leader_span(30.0, 33.0, None, 3),
             ],
-            gaps: vec![WriteGap { from_s: 9.1, until_s: 12.7 }],
+            gaps: vec![WriteGap::new(9.1, 12.7)],
             ..LeadershipHistory::default()
         };
         let elections: Vec<_> = leadership

@@ -40,7 +40,13 @@ pub(crate) fn collect_leadership<T: Transport, C: Clock>(
         if load_varies { Vec::new() } else { roles.significant_write_gaps(end.since(start)) };
     let gaps: Vec<WriteGap> = gaps
         .into_iter()
-        .map(|(from, to)| WriteGap { from_s: seconds(from), until_s: seconds(to) })
+        .map(|(from, to)| {
+            let paused = shared.disturbances.borrow().paused_between(from, to.min(end));
+            WriteGap {
+                paused_s: Some(round_to_three_decimals(paused.as_secs())),
+                ..WriteGap::new(seconds(from), seconds(to))
+            }
+        })
         .collect();
     let finds_leader = shared.protocol.supports_leader_discovery();
     (finds_leader || !gaps.is_empty()).then(|| LeadershipHistory {

@@ -189,6 +189,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let by_op: Vec<_> = by_op.collect();
         let health = self.current_health(&recorder, to, &total);
         let stopped_in_warmup = shared.clock.now().min(from).since(start);
+        let has_outage_threshold =
+            shared.plan.thresholds.iter().any(|t| t.metric == ThresholdMetric::Outage);
+        let outage = shared.longest_outage().filter(|_| has_outage_threshold);
         let run = RunFile {
             id: shared.run_id.clone(),
             window: WindowDurations {
@@ -208,12 +211,10 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             leadership: cluster_events::collect_leadership(self.run, to),
             timeline: cluster_events::collect_timeline(self.run, to),
             capacity: self.run.capacity_result(),
-            longest_outage_us: shared
-                .longest_outage()
-                .filter(|_| {
-                    shared.plan.thresholds.iter().any(|t| t.metric == ThresholdMetric::Outage)
-                })
-                .map(|outage| outage.0),
+            longest_outage_us: outage.map(|outage| outage.duration.0),
+            longest_outage_with_pauses_us: outage
+                .filter(|outage| outage.with_pauses > outage.duration)
+                .map(|outage| outage.with_pauses.0),
             ..RunFile::new(serialization::to_plan_file(&shared.plan))
         };
         let nodes = run.nodes.iter();

@@ -176,7 +176,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             is_final: self.is_drained_and_recorded(),
             has_unsent_load: file.describe_unsent_load().is_some(),
             measured_s,
-            longest_outage,
+            longest_outage: longest_outage.map(|outage| outage.duration),
+            longest_outage_with_pauses: longest_outage.map(|outage| outage.with_pauses),
         };
         let stopped = self.run.stopped_by.borrow();
         let list = self.run.shared.plan.thresholds.iter().map(|t| {

@@ -77,9 +77,37 @@ pub(super) fn was_frozen_in_second(file: &RunFile, t_s: u32) -> bool {
         .any(|span| span.kind != DisturbanceKind::Late)
 }
 
-/// The gaps between acknowledged writes. If a freeze of fwit explains much of one, only the longer
-/// part beside it remains.
+/// The gaps between acknowledged writes, without fwit's own pauses.
 pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
+    /// The recorder ignores shorter gaps too.
+    const MIN_GAP_S: f64 = 0.5;
+    let without_pauses = |gap: &WriteGap| {
+        let length_s = gap.until_s - gap.from_s;
+        let paused_s = gap.paused_s.unwrap_or_else(|| assumed_pause_s(file, gap));
+        let rest = part_beside_freezes(file, *gap)?;
+        if paused_s <= 0.0 {
+            return Some(rest);
+        }
+        let remaining_s = length_s - paused_s;
+        let until_s = rest.until_s.min(rest.from_s + remaining_s);
+        (remaining_s >= MIN_GAP_S).then_some(WriteGap { until_s, paused_s: Some(0.0), ..rest })
+    };
+    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    gaps.filter_map(without_pauses).collect()
+}
+
+/// Older files have only the spans in which fwit was late repeatedly. One such delay lasts up to a
+/// second, so it may explain a shorter gap.
+fn assumed_pause_s(file: &RunFile, gap: &WriteGap) -> f64 {
+    if gap.until_s - gap.from_s > 1.0 {
+        return 0.0;
+    }
+    let late = file.health.annotations.iter().filter(|span| span.kind == DisturbanceKind::Late);
+    late.map(|span| (span.until_s.min(gap.until_s) - span.at_s.max(gap.from_s)).max(0.0)).sum()
+}
+
+/// If a freeze of fwit explains much of a gap, only the longer part beside it remains.
+fn part_beside_freezes(file: &RunFile, gap: WriteGap) -> Option<WriteGap> {
     const MIN_FROZEN_SHARE: f64 = 0.25;
     const MIN_REMAINING_S: f64 = 1.0;
     let shorten = |gap: WriteGap, freeze: &DisturbanceSpan| {
@@ -95,9 +123,7 @@ pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
         };
         (before_s.max(after_s) >= MIN_REMAINING_S).then_some(rest)
     };
-    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
-    gaps.filter_map(|gap| freezes_between(file, gap.from_s, gap.until_s).try_fold(*gap, shorten))
-        .collect()
+    freezes_between(file, gap.from_s, gap.until_s).try_fold(gap, shorten)
 }
 
 /// The outages that reach into the measured window, in order. Gaps between acknowledged writes are
@@ -195,10 +221,33 @@ mod tests {
     }
 
     #[test]
+    fn pauses_of_fwit_are_subtracted_from_a_gap() {
+        let mut file = sample_run_file("a", 20, |_, _| vec![5; 20]);
+        let (at_s, until_s, kind) = (14.157, 17.0, DisturbanceKind::Late);
+        file.health.annotations.push(DisturbanceSpan {
+            at_s,
+            until_s,
+            kind,
+            description: String::new(),
+        });
+        let mut durations = |until_s, paused_s| {
+            let gaps = vec![WriteGap { from_s: 14.157, until_s, paused_s }];
+            file.leadership = Some(LeadershipHistory { gaps, ..Default::default() });
+            Vec::from_iter(find_outages(&file).iter().map(Outage::describe_duration))
+        };
+        assert_eq!(durations(14.666, Some(0.0)), ["509 ms"]);
+        assert_eq!(durations(16.157, Some(0.4)), ["1.60 s"]);
+        assert!(durations(14.666, Some(0.43)).is_empty());
+        // An older file.
+        assert!(durations(14.666, None).is_empty());
+        assert_eq!(durations(16.157, None), ["2.00 s"]);
+    }
+
+    #[test]
     fn a_write_gap_gives_the_exact_duration() {
         let mut file = run_with_idle_seconds(20);
         let gaps =
-            [(6.4, 10.9), (15.0, 16.5)].map(|(from_s, until_s)| WriteGap { from_s, until_s });
+            [(6.4, 10.9), (15.0, 16.5)].map(|(from_s, until_s)| WriteGap::new(from_s, until_s));
         file.leadership = Some(LeadershipHistory { gaps: gaps.into(), ..Default::default() });
         let describe = |outage: &Outage| format!("{} {}", outage.label(), outage.duration());
         let found: Vec<String> = find_outages(&file).iter().map(describe).collect();

@@ -27,6 +27,8 @@ pub struct ThresholdInput<'a> {
     pub measured_s: f64,
     /// `None` if no write was attempted, or the run did not record it.
     pub longest_outage: Option<Micros>,
+    /// The same if the times count in which fwit itself did not run.
+    pub longest_outage_with_pauses: Option<Micros>,
     /// Whether the latencies are those of a lighter load than the planned one.
     pub has_unsent_load: bool,
     /// Whether no further requests will come, so that even a few decide a threshold.
@@ -42,6 +44,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
             health: run.file.health.verdict,
             measured_s: run.file.window.measured_s,
             longest_outage: run.file.longest_outage_us.map(Micros),
+            longest_outage_with_pauses: run.file.longest_outage_with_pauses_us.map(Micros),
             has_unsent_load: run.file.describe_unsent_load().is_some(),
             is_final: true,
         }
@@ -112,6 +115,14 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
         }
         ThresholdMetric::Latency(..) if could_fail && input.has_unsent_load => {
             Some(", but a part of the load was never sent")
+        }
+        ThresholdMetric::Outage
+            if could_fail
+                && input
+                    .longest_outage_with_pauses
+                    .is_some_and(|outage| !passes(outage.0 as f64)) =>
+        {
+            Some(", but only after subtracting the time in which fwit itself did not run")
         }
         _ => None,
     };
@@ -224,6 +235,7 @@ mod tests {
                     has_unsent_load: false,
                     is_final: false,
                     longest_outage: None,
+                    longest_outage_with_pauses: None,
                     total: &total,
                     by_op: std::slice::from_ref(&get),
                     events: &events,
@@ -261,6 +273,7 @@ mod tests {
                     has_unsent_load: false,
                     is_final: false,
                     longest_outage: None,
+                    longest_outage_with_pauses: None,
                     total: &row,
                     by_op: &[],
                     events: &SubscriberResults::default(),
@@ -274,6 +287,19 @@ mod tests {
         let expected = "47.0 ms without redirects; “cluster” includes them: 90.0 ms, which fails";
         assert_eq!(description("service.p95 < 50ms"), expected);
         assert_eq!(description("service.p95 < 100ms"), "47.0 ms");
+    }
+
+    #[test]
+    fn an_outage_that_passes_only_without_the_pauses_of_fwit_is_not_checked() {
+        let mut run = RunView::default();
+        run.file.longest_outage_us = Some(80_000);
+        run.file.longest_outage_with_pauses_us = Some(510_000);
+        let passes =
+            |text| evaluate_threshold(&parse_threshold(text, &[]).unwrap(), (&run).into()).pass;
+        assert_eq!(
+            ["outage < 50ms", "outage < 300ms", "outage < 1s"].map(passes),
+            [Some(false), None, Some(true)]
+        );
     }
 
     #[test]

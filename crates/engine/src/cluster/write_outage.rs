@@ -3,6 +3,16 @@
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
+use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LongestOutage {
+    /// Without the times in which fwit itself did not run.
+    pub duration: Micros,
+    /// If those times count too.
+    pub with_pauses: Micros,
+}
+
 /// Considers only the time between `from` and `until`.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct WriteOutageTracker {
@@ -12,7 +22,7 @@ pub struct WriteOutageTracker {
     /// The first attempt since `from`.
     attempted_at: Option<Micros>,
     has_failure: bool,
-    longest: Option<Micros>,
+    longest: Option<LongestOutage>,
 }
 
 impl WriteOutageTracker {
@@ -25,7 +35,13 @@ impl WriteOutageTracker {
         self.attempted_at = Some(self.attempted_at.map_or(at, |first| first.min(at)));
     }
 
-    pub fn record_end(&mut self, due: Micros, outcome: RequestOutcome, now: Micros) {
+    pub fn record_end(
+        &mut self,
+        due: Micros,
+        outcome: RequestOutcome,
+        now: Micros,
+        monitor: &DisturbanceMonitor,
+    ) {
         // It may have been in flight since before the last acknowledgement.
         self.record_attempt(due);
         self.has_failure |= outcome.is_error();
@@ -35,16 +51,8 @@ impl WriteOutageTracker {
             return;
         }
         // A conflict ends the wait for its own response, but does not show that writes work again.
-        self.longest = self.longest_until(now);
+        self.longest = self.longest_until(now, monitor);
         (self.attempted_at, self.has_failure) = (None, false);
-    }
-
-    /// Leaves out a time in which fwit did not run, unless writes were already failing.
-    pub fn skip_stall(&mut self, (from, until): (Micros, Micros)) {
-        if self.from < until && !self.has_failure {
-            (self.longest, self.from) = (self.longest_until(from), until);
-            self.attempted_at = self.attempted_at.map(|at| at.max(until));
-        }
     }
 
     pub fn end_at(&mut self, now: Micros) {
@@ -52,9 +60,22 @@ impl WriteOutageTracker {
     }
 
     /// Includes an outage that is still going on. `None` if no write was attempted.
-    pub fn longest_until(&self, now: Micros) -> Option<Micros> {
+    pub fn longest_until(
+        &self,
+        now: Micros,
+        monitor: &DisturbanceMonitor,
+    ) -> Option<LongestOutage> {
         let end = now.min(self.until);
-        self.longest.max(self.attempted_at.filter(|at| *at <= end).map(|at| end.since(at)))
+        let Some(start) = self.attempted_at.filter(|at| *at <= end) else { return self.longest };
+        let with_pauses = end.since(start);
+        let duration = with_pauses.since(monitor.paused_between(start, end));
+        Some(match self.longest {
+            Some(earlier) => LongestOutage {
+                duration: duration.max(earlier.duration),
+                with_pauses: with_pauses.max(earlier.with_pauses),
+            },
+            None => LongestOutage { duration, with_pauses },
+        })
     }
 }
 
@@ -68,9 +89,16 @@ mod tests {
     fn longest(writes: &[(u64, RequestOutcome, u64)]) -> Option<u64> {
         let mut tracker = WriteOutageTracker::new(Micros(100), Micros(1_000));
         for (due, outcome, ended) in writes {
-            tracker.record_end(Micros(*due), *outcome, Micros(*ended));
+            tracker.record_end(
+                Micros(*due),
+                *outcome,
+                Micros(*ended),
+                &DisturbanceMonitor::default(),
+            );
         }
-        tracker.longest_until(Micros(2_000)).map(|outage| outage.0)
+        tracker
+            .longest_until(Micros(2_000), &DisturbanceMonitor::default())
+            .map(|outage| outage.duration.0)
     }
 
     #[test]
@@ -87,11 +115,17 @@ mod tests {
     }
 
     #[test]
-    fn a_stall_of_fwit_is_not_an_outage() {
-        let mut tracker = WriteOutageTracker::new(Micros(0), Micros(1000));
-        tracker.record_attempt(Micros(10));
-        tracker.skip_stall((Micros(15), Micros(500)));
-        tracker.record_end(Micros(10), RequestOutcome::Ok, Micros(502));
-        assert_eq!(tracker.longest_until(Micros(600)), Some(Micros(5)));
+    fn pauses_of_fwit_are_subtracted_from_an_outage() {
+        let ms = |ms: u64| Micros(1_000 * ms);
+        let mut monitor = DisturbanceMonitor::default();
+        let mut tracker = WriteOutageTracker::new(ms(0), ms(10_000));
+        tracker.record_attempt(ms(100));
+        // One pause began before the write, and the last one has had no heartbeat yet.
+        for (due, ran) in [(50, 300), (325, 326), (351, 500)] {
+            monitor.record_heartbeat(ms(due), ms(ran));
+        }
+        tracker.record_end(ms(100), Ok, ms(700), &monitor);
+        let outage = tracker.longest_until(ms(700), &monitor);
+        assert_eq!(outage, Some(LongestOutage { duration: ms(76), with_pauses: ms(600) }));
     }
 }

@@ -6,6 +6,8 @@
 //! many (coordinated omission). States that the page and the browser report (hidden, frozen, CPU
 //! pressure) are stored as time ranges.
 
+use std::collections::VecDeque;
+
 use hdrhistogram::Histogram;
 
 use fwit_quantities::units::Micros;
@@ -24,6 +26,8 @@ const CLOCK_STEP_THRESHOLD_US: i64 = 1_000_000;
 const SPAN_MERGE_GAP: Micros = Micros(1_000_000);
 /// Maximum number of stored spans.
 const MAX_SPANS: usize = 500;
+/// Older pauses are forgotten. They cover more than three minutes even if all heartbeats are late.
+const MAX_PAUSES: usize = 4_096;
 
 /// A disturbance, with times of the engine's clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,8 +41,8 @@ pub struct RecordedDisturbance {
 #[derive(Debug)]
 pub struct DisturbanceMonitor {
     last_heartbeat: Option<Micros>,
-    /// The start and the end of the last stall.
-    last_stall: Option<(Micros, Micros)>,
+    /// The start and the end of each time in which a whole heartbeat was missed, in order.
+    pauses: VecDeque<(Micros, Micros)>,
     lag: Histogram<u64>,
     /// The lag of the heartbeats that ran, without the missed ones.
     observed_lag: Histogram<u64>,
@@ -56,7 +60,7 @@ impl Default for DisturbanceMonitor {
     fn default() -> DisturbanceMonitor {
         DisturbanceMonitor {
             last_heartbeat: None,
-            last_stall: None,
+            pauses: VecDeque::new(),
             lag: new_latency_histogram(),
             observed_lag: new_latency_histogram(),
             window: (Micros::ZERO, Micros::ZERO),
@@ -76,6 +80,8 @@ impl DisturbanceMonitor {
         self.observed_lag.reset();
         self.window = measured_window;
         self.spans.clear();
+        self.pauses.clear();
+        self.last_heartbeat = None;
         self.ongoing.iter_mut().for_each(|(_, since)| *since = now);
     }
 
@@ -85,8 +91,14 @@ impl DisturbanceMonitor {
     /// Source: the correction for coordinated omission of HdrHistogram, by Gil Tene
     /// (`recordValueWithExpectedInterval`), here down to the last beat missed.
     pub fn record_heartbeat(&mut self, due: Micros, now: Micros) {
-        (self.last_stall, self.last_heartbeat) = (self.latest_stall(now), Some(now));
+        self.last_heartbeat = Some(now);
         let lag = now.since(due);
+        if lag > HEARTBEAT_INTERVAL {
+            if self.pauses.len() == MAX_PAUSES {
+                self.pauses.pop_front();
+            }
+            self.pauses.push_back((due, now));
+        }
         if self.window.0 <= due && due < self.window.1 {
             // An auto-resizing histogram accepts every value.
             self.observed_lag.record(lag.0).ok();
@@ -103,13 +115,16 @@ impl DisturbanceMonitor {
         }
     }
 
-    /// When the thread last stood still. After a stall, responses may be handled before the next
-    /// heartbeat.
-    pub fn latest_stall(&self, now: Micros) -> Option<(Micros, Micros)> {
-        self.last_heartbeat
-            .filter(|last| now.since(*last) > STALL_THRESHOLD)
-            .map(|last| (last, now))
-            .or(self.last_stall)
+    /// For how long the thread did not run between these times, of which `until` is at most now.
+    pub fn paused_between(&self, from: Micros, until: Micros) -> Micros {
+        // After a pause, responses may be handled before the next heartbeat.
+        let next_due = self.last_heartbeat.map(|last| last + HEARTBEAT_INTERVAL);
+        let ongoing =
+            next_due.filter(|due| until.since(*due) > HEARTBEAT_INTERVAL).map(|due| (due, until));
+        let finished = self.pauses.iter().rev().copied().take_while(|(_, end)| *end > from);
+        let overlaps =
+            finished.chain(ongoing).map(|(start, end)| end.min(until).since(start.max(from)));
+        overlaps.fold(Micros::ZERO, |sum, overlap| sum + overlap)
     }
 
     /// Records the start or the end of a disturbance.

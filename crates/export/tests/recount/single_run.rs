@@ -259,10 +259,8 @@ fn a_freeze_of_fwit_is_not_an_outage() {
     log.requests.retain(|request| !(3_000..7_000).contains(&request.start_ms));
     let mut file = formats::record(&log);
     file.series.seconds.iter_mut().for_each(|second| second.in_flight = 1.0);
-    file.leadership = Some(LeadershipHistory {
-        gaps: vec![WriteGap { from_s: 2.98, until_s: 7.01 }],
-        ..Default::default()
-    });
+    file.leadership =
+        Some(LeadershipHistory { gaps: vec![WriteGap::new(2.98, 7.01)], ..Default::default() });
     assert_eq!(build_run_view(&file).outages.len(), 1);
     file.health.annotations.push(DisturbanceSpan {
         at_s: 3.02,

@@ -218,10 +218,7 @@ mod tests {
                 leader_span(10.0, 12.5, None, Some(1)),
                 leader_span(12.5, 60.0, Some("n2"), Some(2)),
             ],
-            gaps: vec![
-                WriteGap { from_s: 9.5, until_s: 12.5 },
-                WriteGap { from_s: 40.0, until_s: 42.0 },
-            ],
+            gaps: vec![WriteGap::new(9.5, 12.5), WriteGap::new(40.0, 42.0)],
             ..LeadershipHistory::default()
         };
         assert_eq!(

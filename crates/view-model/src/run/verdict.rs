@@ -459,10 +459,7 @@ mod tests {
         assert_eq!(harmless.headline, "After “pause n3” at 0:05, throughput stayed above 90 %.");
         assert_eq!(harmless.cause, Some(plain));
         add("kill n1", 12.0, TimelineEventKind::Fault, ThroughputRecovery::After(3.0));
-        let gaps = vec![
-            WriteGap { from_s: 11.9, until_s: 13.1 },
-            WriteGap { from_s: 19.0, until_s: 21.0 },
-        ];
+        let gaps = vec![WriteGap::new(11.9, 13.1), WriteGap::new(19.0, 21.0)];
         run.file.leadership = Some(LeadershipHistory { gaps, ..LeadershipHistory::default() });
         let RunVerdict { headline, cause, .. } = run_verdict(&run);
         assert_eq!(headline, "After “kill n1” at 0:12, no write was acknowledged for 1.20 s.");

@@ -103,9 +103,8 @@ impl MergedEvents {
         let gaps = gaps.map(|(from, until)| (from.max(run_start_us), until.min(end_us)));
         let gaps = gaps.filter(|(from, until)| until.saturating_sub(*from) >= MIN_WRITE_GAP_US);
         let gaps: Vec<WriteGap> = gaps
-            .map(|(from, until)| WriteGap {
-                from_s: seconds_since(run_start_us, from),
-                until_s: seconds_since(run_start_us, until),
+            .map(|(from, until)| {
+                WriteGap::new(seconds_since(run_start_us, from), seconds_since(run_start_us, until))
             })
             .collect();
         let RankedReport { reported, start_us, .. } = self.leadership.take()?;

@@ -60,6 +60,7 @@ pub(crate) struct RunSums {
     client_delays_us: Vec<[u64; 2]>,
     faults: Vec<FaultResult>,
     longest_outage_us: Option<u64>,
+    longest_outage_with_pauses_us: Option<u64>,
     login: Option<LoginResult>,
     pub(super) cleanup: Option<CleanupResult>,
 }
@@ -80,6 +81,7 @@ impl RunSums {
             client_delays_us: Vec::new(),
             faults: Vec::new(),
             longest_outage_us: None,
+            longest_outage_with_pauses_us: None,
             login: None,
             cleanup: None,
         }
@@ -100,6 +102,7 @@ impl RunSums {
             concurrency,
             faults,
             longest_outage_us,
+            longest_outage_with_pauses_us,
             login,
             cleanup,
             clients,
@@ -162,6 +165,8 @@ impl RunSums {
         self.client_delays_us.extend(health.own_delay_us);
         merge_fault_results(&mut self.faults, &faults);
         self.longest_outage_us = self.longest_outage_us.max(longest_outage_us);
+        self.longest_outage_with_pauses_us =
+            self.longest_outage_with_pauses_us.max(longest_outage_with_pauses_us);
         if let Some(login) = login {
             self.login.get_or_insert_default().merge(login);
         }
@@ -196,6 +201,7 @@ impl RunSums {
         merged.health.own_delay_us = mean_delays_us(&self.client_delays_us);
         merged.faults = self.faults;
         merged.longest_outage_us = self.longest_outage_us;
+        merged.longest_outage_with_pauses_us = self.longest_outage_with_pauses_us;
         merged.login = self.login;
         merged.cleanup = self.cleanup;
     }

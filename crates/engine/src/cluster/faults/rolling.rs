@@ -137,7 +137,10 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             downtimes.filter(|(_, time)| time.0 > 0).partition(|(index, _)| *index == node);
         RollingStep {
             downtime_us: own.first().map_or(0, |(_, time)| time.0),
-            outage_us: seen.outages.longest_until(now).map(|outage| outage.0),
+            outage_us: seen
+                .outages
+                .longest_until(now, &self.run.disturbances.borrow())
+                .map(|outage| outage.duration.0),
             errors: seen.errors,
             also_down: others.into_iter().map(|(index, _)| self.run.node_name(index)).collect(),
             ..step

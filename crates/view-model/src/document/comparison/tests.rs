@@ -227,7 +227,7 @@ fn fault_outage_and_new_leader_are_in_all_charts() {
     let mut faulty = run(true, 6, 6, 20);
     faulty.leadership = Some(LeadershipHistory {
         spans: vec![span(0.0, 12.0, "n1"), span(12.0, 22.0, "n2")],
-        gaps: vec![WriteGap { from_s: 7.0, until_s: 12.6 }],
+        gaps: vec![WriteGap::new(7.0, 12.6)],
         ..LeadershipHistory::default()
     });
     let description = "pause n1".into();
