@@ -83,9 +83,10 @@ pub fn failed_check_headline(checks: &[Check]) -> Option<String> {
         (CheckKind::WritesKept, "the cluster loses acknowledged writes"),
         (CheckKind::Linearizable, "the cluster rolls values back"),
         (CheckKind::Counters, "the cluster loses or repeats increments"),
-        (CheckKind::NodesAgree, "the cluster returns wrong data"),
         (CheckKind::RefusedWrites, "the cluster returns wrong data"),
         (CheckKind::ValuesMatch, "the cluster returns wrong data"),
+        // A node may only have been behind.
+        (CheckKind::NodesAgree, "the nodes still had different data at the end"),
         (CheckKind::ReadsAreFresh, "the cluster returns stale values"),
         (CheckKind::EventsDelivered, "the cluster loses events"),
     ];
