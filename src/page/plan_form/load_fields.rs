@@ -91,6 +91,7 @@ fn StickinessSwitch(form: PlanFormState, kind: Memo<LoadKind>) -> impl IntoView 
         form.load.write().compares_stickiness = index == BOTH;
         form.edit_draft(|draft| {
             draft.set_field_text(DISABLE_STICKINESS_FIELD, (index == NO).to_string());
+            draft.send_sticky_clients_to_leader();
         });
     };
     let count =

@@ -67,6 +67,7 @@ fn default_draft() -> PlanDraft {
     let Some(plan) = preset_plan("quick") else { return PlanDraft::default() };
     let plan = if is_linked || has_native_engine { plan } else { with_default_browser_load(plan) };
     let mut draft = PlanDraft::from_plan(&Plan { cleanup: true, ..plan });
+    draft.send_sticky_clients_to_leader();
     // Visitors of a hosted page have no local cluster.
     let is_hosted = !is_loopback_host(&document::page_host_and_port())
         || document::meta_content("fwit-runs").is_some();
@@ -90,7 +91,9 @@ impl PlanFormState {
         };
         let last = || {
             let plan = serialization::parse_plan(&prefs::get_preference(PLAN_KEY)?).ok()?;
-            Some(PlanDraft::from_plan(&plan))
+            let mut draft = PlanDraft::from_plan(&plan);
+            draft.send_sticky_clients_to_leader();
+            Some(draft)
         };
         let mut first = before.or_else(last).unwrap_or_else(default_draft);
         let target = TargetBox::new(

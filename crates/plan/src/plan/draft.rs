@@ -12,6 +12,10 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+const SEND_TO_LEADER_FIELD: &str = "send_to_leader";
+/// The text of that field, which the form does not show, if it follows from the stickiness.
+const FOLLOWS_STICKINESS: &str = "auto";
+
 /// The faults that the native engine injects by command, and whether each can be undone.
 pub type NativeFaults = BTreeMap<String, bool>;
 
@@ -69,7 +73,7 @@ impl PlanDraft {
         let nodes_are_implied =
             plan.cluster.sim.as_ref().is_some_and(|sim| sim.to_plan_nodes() == plan.cluster.nodes);
         let nodes = if nodes_are_implied { Vec::new() } else { file.cluster.nodes };
-        PlanDraft {
+        let mut draft = PlanDraft {
             name: file.name,
             protocol: file.cluster.protocol,
             nodes: nodes
@@ -102,7 +106,21 @@ impl PlanDraft {
                     (field.path.to_string(), text)
                 })
                 .collect(),
+        };
+        if plan.send_to_leader && plan.needs_sending_to_leader() {
+            draft.send_sticky_clients_to_leader();
         }
+        draft
+    }
+
+    /// From now on, sticky clients use the leader even if no node redirects them. Without this, the
+    /// draft keeps the meaning of the plan that it came from.
+    pub fn send_sticky_clients_to_leader(&mut self) {
+        self.set_field_text(SEND_TO_LEADER_FIELD, FOLLOWS_STICKINESS);
+    }
+
+    pub fn sends_sticky_clients_to_leader(&self) -> bool {
+        self.texts.get(SEND_TO_LEADER_FIELD).is_some_and(|text| text == FOLLOWS_STICKINESS)
     }
 
     /// Parses and validates the form's contents.
@@ -112,7 +130,10 @@ impl PlanDraft {
         let unparsed_fields: Vec<String> =
             problems.iter().map(|p: &ValidationProblem| p.field.clone()).collect();
         match validate_plan(&file) {
-            Ok(plan) => {
+            Ok(mut plan) => {
+                if self.sends_sticky_clients_to_leader() {
+                    plan.send_to_leader = plan.needs_sending_to_leader();
+                }
                 let commands = self.native.as_ref().filter(|_| !self.is_simulated());
                 problems
                     .extend(plan.unsupported_fault_problems(|name| commands?.get(name).copied()));
@@ -296,6 +317,9 @@ impl PlanDraft {
             scalar_fields_except_name().filter(|field| field.applies_to_model(self.load_model()))
         {
             let text = self.texts.get(&*field.path).map_or(field.default, String::as_str);
+            if field.path == SEND_TO_LEADER_FIELD && text == FOLLOWS_STICKINESS {
+                continue;
+            }
             if let Some(value) = parser.parse_field(&field.path, text) {
                 let (section, name) = field.path.rsplit_once('.').unwrap_or(("", &field.path));
                 let section =
@@ -455,6 +479,19 @@ impl DraftFieldParser<'_> {
 mod tests {
     use super::super::{PLAN_PRESETS, preset_plan};
     use super::*;
+
+    #[test]
+    fn sticky_clients_use_the_leader_unless_the_draft_is_from_a_plan_without_that() {
+        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
+        let sends_to_leader = |draft: &PlanDraft| draft.to_plan().unwrap().send_to_leader;
+        assert!(!sends_to_leader(&draft));
+        draft.send_sticky_clients_to_leader();
+        assert!(sends_to_leader(&draft));
+        let mut reopened = PlanDraft::from_plan(&draft.to_plan().unwrap());
+        assert!(sends_to_leader(&reopened));
+        reopened.set_field_text("disable_leader_stickiness", "true");
+        assert!(!sends_to_leader(&reopened));
+    }
 
     #[test]
     fn durations_have_units() {

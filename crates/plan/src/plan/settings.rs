@@ -175,12 +175,10 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     };
     let mut changed = parse_plan(&json::to_compact_string(&file))
         .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))?;
-    // Nodes that forward never make a client move, so it must start at the leader.
     if settings.iter().any(|setting| setting.name == "sticky")
         && settings.iter().all(|setting| setting.name != "send_to_leader")
     {
-        changed.send_to_leader = !changed.disable_leader_stickiness
-            && changed.cluster.protocol.supports_leader_discovery();
+        changed.send_to_leader = changed.needs_sending_to_leader();
     }
     let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name_with_stickiness();
     if changed
@@ -191,6 +189,14 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
         changed.name = generated_name(&changed);
     }
     Ok(changed)
+}
+
+impl Plan {
+    /// Whether `send_to_leader` must be on for its stickiness to work on any cluster. Nodes that
+    /// forward requests never make a client move, so it must start at the leader.
+    pub fn needs_sending_to_leader(&self) -> bool {
+        !self.disable_leader_stickiness && self.cluster.protocol.supports_leader_discovery()
+    }
 }
 
 /// The last segment of a path may be new, because plan files may omit fields. Its parents must

@@ -23,6 +23,7 @@ use super::headline::HeadlineInput;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser_limit::describe_browser_limit;
+use crate::run::stickiness::stickiness_note;
 use crate::run::verdict::describe_added_delay;
 
 /// Fewer failed requests than this share are only in the tables.
@@ -127,12 +128,15 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         caveats.add(Cause::IncompleteFiles, capitalize(&imprecise.join("; ")) + ".");
     }
     caveats.add(Cause::Browser, describe_browser_limit(input.whole_runs));
-    for (name, RunView { file, .. }) in input.names.iter().zip(input.whole_runs) {
+    for (name, run) in input.names.iter().zip(input.whole_runs) {
+        let file = &run.file;
         let unsent = file.describe_unsent_load();
         caveats.add(
             Cause::UnsentLoad,
             unsent.map(|unsent| format!("In “{name}”, {unsent}: {}.", file.traffic.unsent_cause)),
         );
+        let without_effect = stickiness_note(run).map(|note| format!("In “{name}”: {note}"));
+        caveats.add(Cause::Stickiness, without_effect);
         let unread = file.environment.get(UNREAD_DATA);
         caveats.add(Cause::UnreadData, unread.map(|loss| format!("In “{name}”: {loss}")));
         caveats.add(Cause::Redirects, describe_redirects(name, &[file]));

@@ -179,6 +179,9 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
         new.custom.clone_from(&draft.custom);
         new.adapt_to_new_protocol();
         new.data.clone_from(&draft.data);
+        if draft.sends_sticky_clients_to_leader() {
+            new.send_sticky_clients_to_leader();
+        }
         new.set_field_text("cleanup", draft.is_switch_on("cleanup").to_string());
         if preset.keys.preload {
             apply_preset_mix(&mut new, preset_name)?;

@@ -2,7 +2,7 @@
 //! what to compare it with.
 
 use fwit_analysis::run::latency_groups::view::LatencyGroup;
-use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_analysis::run::view::{OperationKind, RunView, VirtualClientView};
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 
@@ -141,18 +141,27 @@ fn has_known_leader(run: &RunView) -> bool {
 
 /// Whether no node made a client move, so that followers kept their clients.
 pub(crate) fn nothing_redirects(run: &RunView) -> bool {
+    /// Sticky clients send a smaller share of their writes to followers, even around an election.
+    const MIN_SHARE_AT_FOLLOWERS: f64 = 0.25;
     let file = &run.file;
-    file.plan.has_leader()
+    let has_no_redirects = file.plan.has_leader()
         && file.source.is_none()
         && run.total.redirected == 0
-        && !(file.plan.send_to_leader && run.is_sticky())
         && !run.clients.is_empty()
-        && run.total.errors() == 0
-        && run
-            .clients
-            .iter()
-            .all(|client| client.sticky_node.as_ref().is_none_or(|node| *node == client.home))
-        && run.by_node.iter().filter(|row| row.successes() > 0).count() > 1
+        && run.by_node.iter().filter(|row| row.successes() > 0).count() > 1;
+    let has_sent_to_leader = file.plan.send_to_leader && run.is_sticky() && has_known_leader(run);
+    if !has_no_redirects || has_sent_to_leader {
+        return false;
+    }
+    let is_at_home = |client: &VirtualClientView| {
+        client.sticky_node.as_ref().is_none_or(|node| *node == client.home)
+    };
+    // After a failure, clients move to other nodes for that reason.
+    let has_written_to_followers = file.leadership.as_ref().is_some_and(|history| {
+        history.writes.saturating_sub(history.to_leader) as f64
+            > MIN_SHARE_AT_FOLLOWERS * history.writes as f64
+    });
+    has_written_to_followers || run.total.errors() == 0 && run.clients.iter().all(is_at_home)
 }
 
 pub fn stickiness_note(run: &RunView) -> Option<String> {
