@@ -17,7 +17,8 @@ use crate::terminal;
 /// is on the other side of the world, as in `cargo xtask demo`.
 const FAR_NODE_RTT_MS: u32 = 400;
 const NEAR_NODE_RTT_MS: &str = "5";
-const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=8", "--write-ms=8"];
+/// One node then serves 25 requests/s, so that even a weak browser saturates it.
+const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=40", "--write-ms=40"];
 /// The flags that set a cluster's latency.
 const LATENCY_FLAGS: [&str; 5] =
     ["--client-ms", "--hop-ms", "--read-ms", "--write-ms", "--redirect-ms"];
@@ -55,6 +56,7 @@ pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
                 extra_ports,
                 protocol: Some("insi".into()),
                 demo_rtt_ms: Some(if should_add_distant_node(flags) { FAR_NODE_RTT_MS } else { 0 }),
+                has_light_load: true,
                 ..PlanPrefill::default()
             };
             let link =

@@ -23,13 +23,13 @@ const CLUSTER_BUILD: CargoBuild = CargoBuild { name: "cluster", expected_crates:
 const DISABLE_INCREMENTAL_ARGS: [&str; 2] = ["--config", "profile.dev.incremental = false"];
 
 /// Round-trip time to the first node (the leader), unless the user sets the cluster's latency. It
-/// simulates a leader on the other side of the world, so that the browser can sustain fifty clients
+/// simulates a leader on the other side of the world, so that the browser can sustain its clients
 /// while sharing the machine with the cluster, and so that stickiness makes a difference.
 const LEADER_RTT_MS: &str = "400";
 /// Round-trip time to the other nodes.
 const FOLLOWER_RTT_MS: &str = "5";
-/// Service times with which one node alone limits the default load.
-const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=8", "--write-ms=8"];
+/// One node then serves 25 requests/s, so that even a weak browser saturates it.
+const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=40", "--write-ms=40"];
 /// How long a cluster may take to elect its first leader.
 const CLUSTER_READY_TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -67,7 +67,7 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
 
     let has_slow_leader = has_distant_leader(options);
     let mut page = page_url(server.origin(), cluster.nodes()) + &cluster.extra_ports_link_param();
-    page += &format!("&demo_rtt={}", if has_slow_leader { LEADER_RTT_MS } else { "0" });
+    page += &format!("&load=light&demo_rtt={}", if has_slow_leader { LEADER_RTT_MS } else { "0" });
     for node in cluster.nodes() {
         println!("node: {} {} {}", node.name, node.url, node.role);
     }
@@ -195,7 +195,7 @@ mod tests {
         let busy = DemoOptions { busy_leader: true, cluster_flags: Vec::new(), ..options };
         assert_eq!(
             cluster_args(&busy)[6..],
-            ["--read-ms=8", "--write-ms=8", "--faults", "--restart-s", "3"]
+            ["--read-ms=40", "--write-ms=40", "--faults", "--restart-s", "3"]
         );
         let cluster_flags = vec!["--rate=50".into()];
         let far = cluster_args(&DemoOptions { nodes: 3, cluster_flags, ..options });

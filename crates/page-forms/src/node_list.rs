@@ -13,7 +13,7 @@ use crate::sentence::host_and_port;
 use crate::target::is_local_cluster;
 use fwit_view_model::number_format::join_with_and;
 
-const LOCAL_CLUSTER_ADVICE: &str = "No response. Start the local cluster with “cargo run -p fwit-cluster -- up”, or enter your own URLs.";
+const LOCAL_CLUSTER_ADVICE: &str = "No response. Start the local cluster with “cargo run -p fwit-cluster -- up --client-ms 400,5,5”, or enter your own URLs.";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeProbeState {
