@@ -165,7 +165,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     }
 
     /// The view of the run up to `to`, without seconds. During the warm-up, its tables are those of
-    /// the warm-up. The latencies of a node are only those at the cluster.
+    /// the warm-up. To keep snapshots cheap, a node has only its latencies at the cluster, and an
+    /// operation also those that a threshold needs.
     fn view_without_time_series(&self, to: Micros, subscribers: SubscriberResults) -> RunView {
         let shared = &self.run.shared;
         let recorder = shared.recorder.borrow();
@@ -182,8 +183,14 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         };
         let total = row(&Measure::ALL, None, None);
         let has_weight = |op: usize| shared.plan.mix.get(op).is_some_and(|(_, weight)| *weight > 0);
+        let has_threshold = |measure: Measure| {
+            let mut metrics = shared.plan.thresholds.iter().map(|threshold| threshold.metric);
+            metrics.any(|metric| matches!(metric, ThresholdMetric::Latency(of, _) if of == measure))
+        };
+        let is_needed = |measure: &Measure| *measure == Measure::Cluster || has_threshold(*measure);
+        let op_measures = Vec::from_iter(Measure::ALL.into_iter().filter(is_needed));
         let by_op = operations.iter().enumerate().filter_map(|(i, op)| {
-            let row = row(&Measure::ALL, Some(&op.name), None);
+            let row = row(&op_measures, Some(&op.name), None);
             (row.issued > 0 || has_weight(i)).then_some(row)
         });
         let by_op: Vec<_> = by_op.collect();
