@@ -410,8 +410,10 @@ mod tests {
         view.variants[1].changes = vec![(sticky, "false".into())];
         for (reads, writes, expected) in [
             (20.0, 0.9, Some("Stick to the leader for writes, but not for reads.")),
-            (1.0, 0.9, Some("Let clients stick to the leader.")),
-            (1.0, 2.0, Some("Don't let clients stick to the leader.")),
+            (0.5, 0.9, Some("Let clients stick to the leader.")),
+            (2.0, 2.0, Some("Don't let clients stick to the leader.")),
+            (1.0, 0.9, Some("Stick to the leader for writes.")),
+            (1.0, 2.0, Some("Don't stick to the leader for writes.")),
             (1.0, 1.0, None),
         ] {
             assert_eq!(decide(&view, reads, writes), expected, "{reads} {writes}");

@@ -1,5 +1,5 @@
 //! Bounds the error that the load generator itself adds to a figure. docs/reference/latency.md
-//! describes the rules for users, and the study `known_delays` checks them.
+//! describes the rules for users, and `cargo xtask prove delays` checks them.
 
 use fwit_run_file::format::RunFile;
 use fwit_run_file::warning::WarningKind;
@@ -283,3 +283,6 @@ impl GeneratorError {
         self.may_be_any_lower || self.may_be_any_higher
     }
 }
+
+#[cfg(test)]
+mod tests;

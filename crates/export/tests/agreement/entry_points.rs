@@ -34,6 +34,8 @@ pub struct Statement {
     pub worse: Vec<(String, f64)>,
     /// `None` if it is no gate.
     pub stops_gate: Option<bool>,
+    /// Whether it is a gate whose checks have all passed.
+    pub passes_strict_gate: bool,
 }
 
 impl Statement {
@@ -64,6 +66,11 @@ impl Statement {
             better: claims(true),
             worse: claims(false),
             stops_gate: Some(stops_gate(&view.checks, CheckKind::Comparison)),
+            passes_strict_gate: view
+                .checks
+                .iter()
+                .filter(|check| check.kind == CheckKind::Comparison)
+                .all(|check| check.status == CheckStatus::Passed),
         }
     }
 }

@@ -3,12 +3,14 @@
 
 mod entry_points;
 mod scenario;
+mod thin_data;
 
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::summary::build_run_view;
 
 use crate::recount::formats::record;
+use crate::recount::reference::Log;
 use entry_points::{Run, Statement};
 use scenario::Effect::{Errors, FastMix, Faster, NotFound, SlowMix, SlowOperation, Slower, Tail};
 use scenario::Scenario;
@@ -18,13 +20,16 @@ const MAX_HEADLINE_WORDS: usize = 16;
 /// A claim of a smaller change may be a false alarm, whose rate is checked instead.
 const MAX_CHANCE_RATIO: f64 = 1.12;
 
+fn record_run(log: &Log, side: usize, index: usize) -> Run {
+    let mut file = record(log);
+    file.id = format!("{side}-{index}");
+    let view = build_run_view(&file);
+    (file, view)
+}
+
 fn statements(scenario: &Scenario, seed: u64) -> Vec<(&'static str, Statement)> {
-    let run = |side, index, length_s| -> Run {
-        let mut file = record(&scenario.log(side, index, length_s, seed));
-        file.id = format!("{side}-{index}");
-        let view = build_run_view(&file);
-        (file, view)
-    };
+    let run =
+        |side, index, length_s| record_run(&scenario.log(side, index, length_s, seed), side, index);
     let pair = [0, 1].map(|side| run(side, 0, 60));
     let sides = [0, 1].map(|side| Vec::from_iter((0..RUNS).map(|index| run(side, index, 10))));
     let [table, headline] = entry_points::pair(&pair);

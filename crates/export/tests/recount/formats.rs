@@ -18,15 +18,19 @@ const START_S: u64 = 1_767_225_600;
 
 pub fn record(log: &Log) -> RunFile {
     let (us, (from, to)) = (|ms| Micros(1000 * ms), log.bounds_ms());
-    let (ops, nodes) = (OPERATIONS.map(String::from), NODES.map(String::from));
-    let mut recorder = Recorder::new(ops.to_vec(), nodes.to_vec(), 1, us(0), (us(from), us(to)));
-    let mut events = Vec::from_iter(
-        log.requests
-            .iter()
-            .flat_map(|request| [(request.start_ms, request), (request.end_ms(), request)]),
+    let nodes = NODES.map(String::from);
+    // Further operations are reads.
+    let further =
+        OPERATIONS.len()..=log.requests.iter().map(|request| request.op).max().unwrap_or(0);
+    let ops = Vec::from_iter(
+        OPERATIONS.map(String::from).into_iter().chain(further.map(|op| format!("GET /{op}"))),
     );
-    events.sort_by_key(|(at_ms, _)| *at_ms);
-    for (at_ms, request) in events {
+    let mut recorder = Recorder::new(ops.clone(), nodes.to_vec(), 1, us(0), (us(from), us(to)));
+    let mut events = Vec::from_iter(log.requests.iter().flat_map(|request| {
+        [(request.start_ms, true, request), (request.end_ms(), false, request)]
+    }));
+    events.sort_by_key(|(at_ms, ..)| *at_ms);
+    for (at_ms, is_start, request) in events {
         let (op, first_node, last_node, issued) = (
             request.op as u8,
             request.first_node as u16,
@@ -34,7 +38,7 @@ pub fn record(log: &Log) -> RunFile {
             us(request.start_ms),
         );
         let redirected = first_node != last_node;
-        if at_ms == request.start_ms {
+        if is_start {
             recorder.record_request_issued(op, first_node, issued);
             continue;
         }
@@ -73,7 +77,7 @@ pub fn record(log: &Log) -> RunFile {
     file.operations = ops
         .iter()
         .cloned()
-        .zip([Read, Read, Write])
+        .zip([Read, Read, Write].into_iter().chain(std::iter::repeat(Read)))
         .map(|(name, kind)| OperationRecord { name, kind })
         .collect();
     file.nodes =

@@ -378,7 +378,10 @@ fn each_difference_of_the_setup_is_one_caveat() {
     );
     assert_eq!(
         causes(|file| drop(file.environment.insert("client".into(), "native".into()))),
-        [Cause::OtherTools]
+        [Cause::ClientDelay, Cause::OtherTools]
     );
-    assert_eq!(causes(|file| file.plan.cluster.protocol = "sim".into()), [Cause::SimulatedAndReal]);
+    assert_eq!(
+        causes(|file| file.plan.cluster.protocol = "sim".into()),
+        [Cause::ClientDelay, Cause::SimulatedAndReal]
+    );
 }

@@ -398,6 +398,6 @@ mod tests {
         let trend = build_trend(&[card_for_day(0, 50), failed], false);
         let headline = crate::document::trend::trend_headline(&trend);
         assert_eq!(headline.text, "Failed: a check in 1 of 2 runs.");
-        assert!(headline.reason.starts_with("No step"), "{headline:?}");
+        assert!(headline.reason.starts_with("Finding a step takes 6 runs"), "{headline:?}");
     }
 }

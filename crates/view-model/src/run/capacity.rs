@@ -303,7 +303,7 @@ mod tests {
             steps,
             ..CapacityResult::default()
         };
-        assert!(capacity_headline(&capacity).starts_with("The cluster sustains 234 requests/s"));
+        assert!(capacity_headline(&capacity).starts_with("The cluster sustains 233 requests/s"));
         assert!(capacity_reason(&capacity).starts_with("A step at 418/s failed."));
         let chart = latency_by_rate_chart(&capacity).unwrap().unwrap();
         let is_failed = Vec::from_iter(chart.data_table().rows(0, 9).map(|row| row[2] != "–"));

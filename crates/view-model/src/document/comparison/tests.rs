@@ -388,6 +388,10 @@ fn latency_groups_are_named_also_if_the_clocks_differ() {
     // As in WebKit, which does not time concurrent requests to one URL.
     files[0].time_sources.page_clock = files[0].time_sources.wire;
     let document = compare(&files, &RunSelection::default());
-    assert_eq!(reason(&document), reason(&with_one_clock));
+    assert!(
+        reason(&document).starts_with(&reason(&with_one_clock).to_string()),
+        "{}",
+        reason(&document)
+    );
     assert!(document.caveats.line(Cause::Clocks).is_some());
 }

@@ -1,0 +1,146 @@
+//! The verdicts of pairs whose load generators had a known delay.
+
+use fwit_run_file::warning::WarningLevel;
+
+use super::*;
+use crate::judgement::sentence::{describe_conclusion, describe_open_figures};
+use crate::judgement::{
+    Conclusion, Estimate, EvidenceBuilder, Judgement, Outcome, Policy, Reason, RuleEvidence,
+    RunProfile, judge, judge_rule,
+};
+use crate::run::sample::sample_run_view;
+use crate::run::view::{OperationKind, RunView};
+
+fn browser_run(delay_ms: f64) -> RunView {
+    let mut run = sample_run_view("a", 1.0);
+    run.total.parts = Some(LatencyBreakdown { page_us: 1e3 * delay_ms, ..Default::default() });
+    run
+}
+
+fn native_run(lateness_ms: u64) -> RunView {
+    let mut run = sample_run_view("a", 1.0);
+    run.file.environment.insert("client".into(), "native".into());
+    run.file.health.own_delay_us = Some([1_000 * lateness_ms; 2]);
+    run
+}
+
+fn having_waited(mut run: RunView, in_flight: f64) -> RunView {
+    run.file.health.add_warning(WarningLevel::Limit, WarningKind::ConnectionLimit, "Waited.");
+    run.file.concurrency.effective = in_flight;
+    run
+}
+
+fn median(scope: Scope, values_ms: [f64; 2]) -> Estimate {
+    Estimate::new(Metric::new(Statistic::Percentile(0.5), scope), values_ms.map(|ms| 1e3 * ms))
+}
+
+fn judge_pair(runs: [&RunView; 2], measure: Measure, estimates: &[Estimate]) -> Judgement {
+    let [baseline, candidate] = runs.map(|run| RunProfile::from_run(run, measure));
+    let chosen = Vec::from_iter(estimates.iter().map(|estimate| estimate.metric.clone().into()));
+    let estimator =
+        |metric: &Metric| estimates.iter().find(|known| known.metric == *metric).cloned();
+    judge(
+        EvidenceBuilder::new([&baseline], [&candidate], measure).build(&chosen, estimator),
+        Policy::Report,
+    )
+}
+
+fn headline(judgement: &Judgement) -> String {
+    let conclusion = Conclusion::new(&[judgement]);
+    let open = describe_open_figures(conclusion, judgement).unwrap_or_default();
+    format!("{} {open}", describe_conclusion(conclusion, ["A", "B"], "")).trim_end().into()
+}
+
+#[test]
+fn each_figure_has_its_own_error() {
+    let estimates = [
+        median(Scope::Kind(OperationKind::Read), [447.0, 52.6]),
+        median(Scope::Kind(OperationKind::Write), [502.0, 550.0]),
+    ];
+    let judge_with =
+        |delay_ms| judge_pair([&browser_run(delay_ms); 2], Measure::Cluster, &estimates);
+    assert_eq!(headline(&judge_with(4.0)), "B: reads 8.5× faster (unconfirmed).");
+    assert_eq!(judge_with(4.0).work.browser_limit, None);
+    assert_eq!(
+        headline(&judge_with(90.0)),
+        "B: reads at least 6× faster (unconfirmed). Can't tell for writes: the difference is within this browser's delay."
+    );
+    assert_eq!(judge_with(90.0).work.browser_limit, Some(BrowserLimit::TooSmall));
+    assert_eq!(
+        headline(&judge_with(400.0)),
+        "Can't tell for reads and writes: the difference is within this browser's delay."
+    );
+}
+
+#[test]
+fn the_delay_of_a_redirect_counts_only_against_the_redirected_side() {
+    let direct = browser_run(4.0);
+    let mut redirected = direct.clone();
+    redirected.by_op.iter_mut().for_each(|row| row.redirected = row.issued);
+    let outcome = |candidate, values_ms| {
+        let judgement =
+            judge_pair([&direct, candidate], Measure::Cluster, &[median(Scope::All, values_ms)]);
+        judgement.metrics[0].verdict.outcome()
+    };
+    assert_eq!(outcome(&direct, [3.0, 6.0]), Outcome::Worse);
+    assert_eq!(
+        outcome(&redirected, [3.0, 6.0]),
+        Outcome::NotComparable(Reason::GeneratorDelay(LoadGenerator::Browser))
+    );
+    assert_eq!(outcome(&redirected, [6.0, 3.0]), Outcome::Better);
+}
+
+#[test]
+fn a_wait_for_connections_explains_only_one_direction() {
+    let free = native_run(0);
+    let waited = having_waited(native_run(0), 6.0);
+    let throughput = |values| Estimate::new(Metric::new(Statistic::Throughput, Scope::All), values);
+    let latency = |values| median(Scope::All, values);
+    let masked = Outcome::NotComparable(Reason::ConnectionWait);
+    for (measure, estimate, expected) in [
+        (Measure::Cluster, latency([20.0, 10.0]), masked),
+        (Measure::Cluster, latency([10.0, 20.0]), Outcome::Worse),
+        (Measure::Response, latency([10.0, 20.0]), masked),
+        (Measure::Response, latency([20.0, 10.0]), Outcome::Better),
+        (Measure::Cluster, throughput([200.0, 100.0]), masked),
+        (Measure::Cluster, throughput([100.0, 200.0]), Outcome::Better),
+    ] {
+        let outcome = |runs, estimate: &Estimate| {
+            judge_pair(runs, measure, std::slice::from_ref(estimate)).metrics[0].verdict.outcome()
+        };
+        assert_eq!(outcome([&free, &waited], &estimate), expected, "{measure:?} {estimate:?}");
+        let [before, after] = estimate.values;
+        let swapped = Estimate::new(estimate.metric.clone(), [after, before]);
+        assert_eq!(outcome([&waited, &free], &swapped) == masked, expected == masked);
+        assert_ne!(outcome([&waited, &waited], &estimate), masked, "both had the same limit");
+    }
+}
+
+#[test]
+fn a_large_delay_prevents_equivalence() {
+    let estimate = Estimate { interval: Some([0.98, 1.02]), ..median(Scope::All, [20.0, 20.0]) };
+    let verdict = |run: RunView| {
+        judge_pair([&run; 2], Measure::Cluster, std::slice::from_ref(&estimate)).metrics[0].verdict
+    };
+    assert_eq!(verdict(browser_run(4.0)).outcome(), Outcome::Equivalent);
+    assert_eq!(verdict(native_run(3)).outcome(), Outcome::Equivalent);
+    assert!(verdict(browser_run(15.0)).masked_by().is_some());
+    assert!(verdict(native_run(18)).masked_by().is_some());
+}
+
+#[test]
+fn a_rule_fails_only_on_what_the_added_delay_does_not_explain() {
+    let outcome = |lateness_ms: [u64; 2]| {
+        let estimate = Estimate { interval: Some([1.4, 1.6]), ..median(Scope::All, [10.0, 15.0]) };
+        let judgement =
+            judge_pair(lateness_ms.map(native_run).each_ref(), Measure::Cluster, &[estimate]);
+        let rule = RuleEvidence { limit: 1.1, section_ratios: [0.1, 10.0] };
+        judge_rule(&judgement.metrics[0].estimate, &judgement.work, rule).outcome()
+    };
+    assert_eq!(outcome([1, 1]), Outcome::Worse);
+    assert_eq!(outcome([6, 6]), Outcome::Worse);
+    assert_eq!(
+        outcome([1, 6]),
+        Outcome::NotComparable(Reason::GeneratorDelay(LoadGenerator::Native))
+    );
+}

@@ -1,0 +1,123 @@
+//! Varies the number of operations, the number of samples and zeros. No way of comparing may call a
+//! regression equal because it could not judge it.
+
+use fwit_stats::random::RandomStream;
+
+use super::entry_points::{self, Statement};
+use super::{MAX_HEADLINE_WORDS, RUNS, count_words, record_run};
+use crate::recount::reference::{Log, Request};
+
+const MEDIAN_MS: f64 = 50.0;
+/// One request in this many is of the last operation.
+const RARE_OPERATION_INTERVAL: u64 = 80;
+const DENSE_PER_S: u64 = 200;
+/// A run of ten seconds then has no p99.
+const SPARSE_PER_S: u64 = 20;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Regression {
+    None,
+    /// The rarest operation takes ten times as long.
+    RareOperation,
+    /// 4 % of the requests take twenty times as long.
+    Tail,
+    /// One request in 70 fails.
+    Errors,
+    /// The baseline's latencies are rounded to 0.
+    FromZero,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Case {
+    regression: Regression,
+    operations: u64,
+    requests_per_s: u64,
+}
+
+impl Case {
+    fn log(self, side: usize, run: usize, length_s: u64) -> Log {
+        let random = &mut RandomStream::new(self.operations, "thin data", (2 * run + side) as _);
+        let has = |regression| side == 1 && self.regression == regression;
+        let request = |index: u64| {
+            let is_rare = index.is_multiple_of(RARE_OPERATION_INTERVAL);
+            let op = if is_rare { self.operations - 1 } else { index % (self.operations - 1) };
+            let factor = match () {
+                () if has(Regression::RareOperation) && is_rare => 10.0,
+                () if has(Regression::Tail) && random.uniform_below(100) < 4 => 20.0,
+                () if self.regression == Regression::FromZero && side == 0 => 0.0,
+                () => 1.0,
+            };
+            Request {
+                op: op as usize,
+                first_node: 0,
+                last_node: 0,
+                start_ms: 1_000 * index / self.requests_per_s,
+                latency_ms: (factor * random.lognormal(MEDIAN_MS, 0.02)).round() as u64,
+                status: if has(Regression::Errors) && index % 70 == 69 { 503 } else { 200 },
+            }
+        };
+        let requests = (0..self.requests_per_s * (length_s + 2)).map(request).collect();
+        Log { window_ms: Some((2_000, 1_000 * (length_s + 2))), requests }
+    }
+
+    fn statements(self) -> Vec<(&'static str, Statement)> {
+        let run = |side, index, length_s| record_run(&self.log(side, index, length_s), side, index);
+        let [_, pair] = entry_points::pair(&[0, 1].map(|side| run(side, 0, 60)));
+        let sides = [0, 1].map(|side| Vec::from_iter((0..RUNS).map(|index| run(side, index, 10))));
+        let [experiment, ab] = entry_points::experiment_and_ab(&sides);
+        vec![
+            ("pair", pair),
+            ("groups", entry_points::groups(&sides)),
+            ("experiment", experiment),
+            ("ab", ab),
+            ("trend", entry_points::trend(&sides)),
+        ]
+    }
+
+    fn find_fault(self, name: &str, statement: &Statement) -> Option<&'static str> {
+        let headline = statement.headline.as_deref().unwrap_or_default();
+        let has_regression = self.regression != Regression::None;
+        let is_dense = self.requests_per_s == DENSE_PER_S;
+        let is_gate = statement.stops_gate.is_some();
+        // A gate has all periods together, but each has only two requests of the rare operation.
+        let is_visible = is_dense
+            || self.regression == Regression::FromZero
+            || is_gate && self.regression != Regression::RareOperation;
+        let claims_equality = headline.starts_with("No relevant difference");
+        let has_scope = headline.contains(" in ") || headline.ends_with(" overall.");
+        let is_named = headline.contains("slower") || headline.contains(" rose ");
+        let faults = [
+            (!statement.better.is_empty(), "it claims an improvement"),
+            (!has_regression && !statement.worse.is_empty(), "it claims a regression"),
+            (!has_regression && is_gate && !statement.passes_strict_gate, "its gate does not pass"),
+            (has_regression && claims_equality && !has_scope, "it calls the sides equal"),
+            (!is_dense && name != "pair" && claims_equality && !has_scope, "it names no scope"),
+            (has_regression && is_visible && !is_named, "its headline misses the regression"),
+            (has_regression && is_visible && statement.passes_strict_gate, "its gate passes"),
+            (count_words(headline) > MAX_HEADLINE_WORDS, "its headline is too long"),
+        ];
+        faults.into_iter().find(|(applies, _)| *applies).map(|(_, fault)| fault)
+    }
+}
+
+#[test]
+fn what_was_not_judged_is_not_called_equal() {
+    use Regression::{Errors, FromZero, RareOperation, Tail};
+    let mut faults = Vec::new();
+    for regression in [Regression::None, RareOperation, Tail, Errors, FromZero] {
+        for (operations, requests_per_s) in
+            [(4, DENSE_PER_S), (4, SPARSE_PER_S), (23, DENSE_PER_S), (23, SPARSE_PER_S)]
+        {
+            let case = Case { regression, operations, requests_per_s };
+            for (name, statement) in case.statements() {
+                let fault = case.find_fault(name, &statement);
+                faults.extend(
+                    fault.map(|fault| {
+                        format!("{name}: {fault}: {case:?}, {:?}", statement.headline)
+                    }),
+                );
+            }
+        }
+    }
+    assert!(faults.is_empty(), "{} faults:\n{}", faults.len(), faults.join("\n"));
+}
