@@ -105,10 +105,7 @@ pub fn format_e_value(e: Option<f64>) -> String {
 /// difference of 7.6 % (30 if the spread is as large as it may be)`.
 pub fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
     let (more, effect) = (m.more_pairs?, m.planned_effect?);
-    // The effect is relative to the smaller value. A decrease cannot exceed 100 %, so a large
-    // decrease is expressed relative to the larger value instead.
-    let is_large_decrease = m.ratio < 1.0 && effect > 0.25;
-    let effect = if is_large_decrease { 1.0 - 1.0 / (1.0 + effect) } else { effect };
+    let effect = fwit_analysis::experiment::displayed_effect(effect, m.ratio);
     let upper_bound = m.more_pairs_at_most.filter(|upper_bound| *upper_bound > more);
     let upper_bound = upper_bound
         .map_or_else(String::new, |n| format!(" ({n} if the spread is as large as it may be)"));

@@ -47,11 +47,19 @@ pub(super) fn describe_verdict(
     }
 }
 
+/// A planned effect is relative to the smaller value. A decrease cannot exceed 100 %, so a large one
+/// is shown relative to the larger value.
+pub fn displayed_effect(effect: f64, measured_ratio: f64) -> f64 {
+    let is_large_decrease = measured_ratio < 1.0 && effect > 0.25;
+    if is_large_decrease { 1.0 - 1.0 / (1.0 + effect) } else { effect }
+}
+
 /// `about 12 more pairs would show a difference of 7.6 %`.
 fn describe_outlook(estimate: &Estimate, advice: Option<SampleSizeAdvice>) -> String {
     if let Some(SampleSizeAdvice { effect, additional }) = advice {
         let pairs = more_pairs_label(additional.pairs);
-        return format!("about {pairs} would show a difference of {}", format_percent(effect));
+        let effect = format_percent(displayed_effect(effect, estimate.ratio));
+        return format!("about {pairs} would show a difference of {effect}");
     }
     match estimate.interval {
         Some([low, high]) => {

@@ -44,7 +44,7 @@ pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, per
 pub use compare::{VariantComparisons, compare_variants_with_first};
 pub use extend::{combine_experiments, extend_experiment};
 pub use from_runs::experiment_from_plans;
-pub use metric_text::more_pairs_label;
+pub use metric_text::{displayed_effect, more_pairs_label};
 pub use metrics::PRIMARY_METRIC_NAMES;
 pub use model::{
     Experiment, ExperimentVariant, MAX_VARIANTS, PERIOD_RANGE_S, STICKINESS_PATHS,
