@@ -6,7 +6,7 @@ use std::sync::Arc;
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_export::ExportFormat;
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
 use fwit_view_model::document::Document;
 use fwit_view_model::page::route::Route;
@@ -106,6 +106,9 @@ impl PageActions {
 
     /// Runs two plans in turn, and then compares them.
     pub fn run_both_and_compare(self, baseline: Plan, other: Plan) -> Result<(), String> {
+        let drafts = [&baseline, &other].map(PlanDraft::from_plan);
+        let api_key = self.plan_form.credentials.read_untracked().key_for(&drafts);
+        let other_key = api_key.clone();
         let run_other = move |outcome| match outcome {
             Ok(LibraryItem::Run(run))
                 if run.view.file.ended == fwit_analysis::run::view::RunEndReason::Completed =>
@@ -113,12 +116,17 @@ impl PageActions {
                 let file = &run.view.file;
                 self.pending_baseline
                     .set(Some(PendingBaseline { id: file.id.clone(), name: file.name.clone() }));
-                self.notices.ok_or_show_error(self.start_run(other.clone(), None, None, false));
+                self.notices.ok_or_show_error(self.start_run(
+                    other.clone(),
+                    other_key.clone(),
+                    None,
+                    false,
+                ));
             }
             // The live view shows a failure, and the result of a stopped run.
             _ => {}
         };
-        self.start_run(baseline, None, Some(std::rc::Rc::new(run_other)), false)
+        self.start_run(baseline, api_key, Some(std::rc::Rc::new(run_other)), false)
     }
 
     /// The view for a run or experiment that has just ended.

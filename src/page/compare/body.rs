@@ -6,12 +6,12 @@ use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::{build_run_comparison, have_different_clocks};
 use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::view::{Measure, RunView};
-use fwit_plan::plan::validate_plan;
 use fwit_view_model::comparison::compared_runs::{RunSource, RunStyle};
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{Cause, PageControl};
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
+use fwit_view_model::run::browser_limit::plans_of;
 use fwit_view_model::run::table_cells::StatColumn;
 use leptos::prelude::*;
 
@@ -20,6 +20,7 @@ use super::grouping::{group_runs, grouping_menu, open_row};
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::blocks::DocumentInteraction;
+use crate::page::browser_remedy::browser_remedy_button;
 use crate::page::components::{DropdownMenu, MenuItem};
 use crate::page::experiment::RepeatToConfirmButton;
 use crate::page::filter_bar::FilterBar;
@@ -81,6 +82,8 @@ pub(super) fn ComparisonBody(
         measure,
         Memo::new(move |_| grouping.read().is_by_single_run),
     );
+    // Set whenever the document is built.
+    let is_limited_by_browser = RwSignal::new(false);
     let source = Callback::new(move |tabs| {
         let (mut comparison, selection) = (base_comparison.get(), filtered.selection.get());
         let control = intervals.resolve_control_run(comparison.control.clone());
@@ -104,13 +107,22 @@ pub(super) fn ComparisonBody(
         document.name_scope(&choice.read().row);
         let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
         document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
+        if is_limited_by_browser.get_untracked() != document.is_limited_by_browser {
+            is_limited_by_browser.set(document.is_limited_by_browser);
+        }
         document
     });
+    let remedy = move |class| {
+        let runs = whole.get_value();
+        (runs.len() <= MAX_VARIANTS)
+            .then(|| browser_remedy_button(&run_views(&runs), class))
+            .into_any()
+    };
     let control = move |control| {
         let runs = whole.get_value();
         match control {
-            PageControl::Remedy(Cause::Browser) => {
-                crate::page::lighter_load::lighter_load_button(&run_views(&runs))
+            PageControl::Remedy(Cause::Browser) if !is_limited_by_browser.get_untracked() => {
+                remedy("button-link lighter-load")
             }
             PageControl::PairOperations => super::operation_pairing::operation_pairing_menus(&runs),
             _ => ().into_any(),
@@ -144,6 +156,7 @@ pub(super) fn ComparisonBody(
     let actions = view! {
         <ComparisonActions link source csv>
             {move || (!choice.read().row.is_empty() && crate::browser::document::can_go_back()).then(all_rows_button)}
+            {move || is_limited_by_browser.get().then(|| remedy("button"))}
             {move || repeat_as_experiment_button(&whole.read_value(), names).filter(|_| grouping.read().is_by_single_run)}
         </ComparisonActions>
     };
@@ -232,13 +245,7 @@ fn repeat_as_experiment_button(
     runs: &OpenedComparisonRuns,
     names: Memo<Vec<String>>,
 ) -> Option<impl IntoView + use<>> {
-    let plan =
-        |view: &RunView| validate_plan(&view.file.plan).ok().filter(|_| view.file.source.is_none());
-    let plans: Vec<_> = runs
-        .iter()
-        .map(|run| plan(&run.view))
-        .collect::<Option<_>>()
-        .filter(|_| runs.len() <= MAX_VARIANTS)?;
+    let plans = plans_of(&run_views(runs)).filter(|_| runs.len() <= MAX_VARIANTS)?;
     let experiment = Callback::new(move |()| {
         experiment_from_plans(&Vec::from_iter(names.get_untracked().into_iter().zip(plans.clone())))
     });

@@ -8,6 +8,7 @@ use super::add_pairs::AddPairsPanel;
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::blocks::DocumentInteraction;
+use crate::page::browser_remedy::browser_remedy_button;
 use crate::page::components::{DropdownMenu, MenuItem};
 use crate::page::filter_bar::percentile_switch;
 use crate::page::frame::{DocumentSource, FrameParts, render_frame};
@@ -90,6 +91,10 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> i
     let open_form = move |json: &str| {
         notices.ok_or_show_error(actions.open_experiment_setup(json));
     };
+    let runs =
+        Vec::from_iter(opened.view.variants.iter().filter_map(|variant| variant.run.as_ref()));
+    let remedy =
+        opened.view.is_limited_by_browser().then(|| browser_remedy_button(&runs, "button"));
     view! {
         <DropdownMenu label="More">
             {(!is_benchmark).then(|| view! { <MenuItem label="Use this set-up" on_click=move |_| open_form(&for_setup.json) /> })}
@@ -97,6 +102,7 @@ fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> i
             <SaveDocumentItems source name="experiment" files />
             <MenuItem label="Delete" on_click=delete />
         </DropdownMenu>
+        {remedy}
         {(!is_benchmark).then(|| view! { <AddPairsPanel opened /> })}
         <ShareButton source name="experiment" files is_primary=true />
     }

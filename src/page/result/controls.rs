@@ -45,7 +45,7 @@ pub fn render_control(
     let view = &run.view;
     match control {
         PageControl::Remedy(Cause::Browser) => {
-            crate::page::lighter_load::lighter_load_button(&[view])
+            crate::page::browser_remedy::browser_remedy_button(&[view], "button-link lighter-load")
         }
         PageControl::Remedy(Cause::Timing) => render_warning_remedies(view),
         PageControl::Remedy(Cause::IncompleteFiles) => {

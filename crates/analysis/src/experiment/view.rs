@@ -7,7 +7,7 @@
 use fwit_plan::plan::serialization::PlanFile;
 use serde::{Deserialize, Serialize};
 
-use crate::judgement::caveat::Caveats;
+use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::sentence::Headline;
 use crate::run::view::{RunEndReason, RunView};
 use fwit_run_file::checks::Check;
@@ -180,6 +180,11 @@ pub struct ExperimentView {
 }
 
 impl ExperimentView {
+    /// Whether a figure is undecided because of the browser.
+    pub fn is_limited_by_browser(&self) -> bool {
+        self.caveats.line(Cause::ClientDelay).is_some()
+    }
+
     /// Whether it ran on simulated clusters, without sending requests.
     pub fn is_simulated(&self) -> bool {
         let simulated_entry = ("cluster".to_string(), "simulated".to_string());

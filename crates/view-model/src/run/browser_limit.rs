@@ -52,14 +52,19 @@ pub fn describe_browser_limit(runs: &[&RunView]) -> Option<String> {
     ))
 }
 
+/// `None` if one is unknown.
+pub fn plans_of(runs: &[&RunView]) -> Option<Vec<Plan>> {
+    let plan =
+        |run: &&RunView| validate_plan(&run.file.plan).ok().filter(|_| run.file.source.is_none());
+    runs.iter().map(plan).collect()
+}
+
 /// The runs' plans, all slowed down alike so that they stay comparable. Closed loads keep their
 /// clients, and get a longer think time. `None` if a plan is unknown, or has stages of rates.
 pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
     let reached = runs.iter().map(|run| run.total.rate_per_s).reduce(f64::min)?;
     let target = (LIGHTER_FRACTION * reached).max(1.0);
-    let plan =
-        |run: &&RunView| validate_plan(&run.file.plan).ok().filter(|_| run.file.source.is_none());
-    let mut plans: Vec<Plan> = runs.iter().map(plan).collect::<Option<_>>()?;
+    let mut plans = plans_of(runs)?;
     let clients = plans.iter().map(|plan| plan.load.clients).max()?;
     let offered =
         runs.iter().filter_map(|run| run.file.plan.load.rate_per_s).fold(target, f64::max);

@@ -40,7 +40,7 @@ pub fn experiment_document(
         headline: experiment_headline(view),
         caveats: view.caveats.clone(),
         board: board::experiment_board(view, percentile),
-        is_limited_by_browser: view.caveats.line(super::Cause::ClientDelay).is_some(),
+        is_limited_by_browser: view.is_limited_by_browser(),
         legend: Legend::Margins,
         ..Document::new(&view.name, facts_of(view), &view.started_at)
     };
