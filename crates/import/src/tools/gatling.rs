@@ -149,9 +149,14 @@ impl RequestStats {
         (ok + ko == total).then_some([total, ok, ko])
     }
 
-    fn to_summary(&self, op: Option<&str>, count: u64) -> ReportedSummary {
+    /// The latencies of the successful requests, or of all if the file has no others.
+    fn to_summary(&self, op: Option<&str>, [total, ok, ko]: [u64; 3]) -> ReportedSummary {
+        let is_split =
+            ok > 0 && ko > 0 && parse_non_negative_number(&self.percentiles1.ok).is_some();
+        let count = if is_split { ok } else { total };
         let us = |values: &TotalOkKo| {
-            parse_non_negative_number(&values.total).and_then(millis_to_micros)
+            let value = if is_split { &values.ok } else { &values.total };
+            parse_non_negative_number(value).and_then(millis_to_micros)
         };
         let all = [&self.percentiles1, &self.percentiles2, &self.percentiles3, &self.percentiles4];
         let mut percentiles: Vec<(f64, u64)> = Vec::new();
@@ -201,10 +206,10 @@ fn parse_stats_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
         add_request_stats(&mut draft, "all requests", &stats);
         stats
     };
-    let Some([total, ..]) = stats.total_ok_ko_counts() else {
+    let Some(counts @ [total, ..]) = stats.total_ok_ko_counts() else {
         return Err(ImportError::malformed(format, "numberOfRequests", "its counts do not add up"));
     };
-    draft.reported_summaries.insert(0, stats.to_summary(None, total));
+    draft.reported_summaries.insert(0, stats.to_summary(None, counts));
     let rate = parse_non_negative_number(&stats.mean_number_of_requests_per_second.total)
         .filter(|r| *r > 0.0);
     draft.duration_s = rate.map(|rate| total as f64 / rate);
@@ -239,7 +244,7 @@ fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
         draft.add_error_details(op_node, outcome, "KO; the file does not say why", ko, None);
     }
     if total > 0 && draft.reported_summaries.iter().all(|g| g.op.as_deref() != Some(name)) {
-        draft.reported_summaries.push(stats.to_summary(Some(name), total));
+        draft.reported_summaries.push(stats.to_summary(Some(name), [total, ok, ko]));
     }
 }
 
@@ -422,6 +427,16 @@ mod tests {
             (run.totals["request"].issued, run.reported[1].op.as_deref()),
             (3, Some("request"))
         );
+    }
+
+    #[test]
+    fn statistics_leave_out_the_latencies_of_failed_requests() {
+        let text = r#"{"numberOfRequests": {"total": 100, "ok": 90, "ko": 10},
+            "percentiles1": {"total": 114, "ok": 86, "ko": 9000}}"#;
+        let mut drafts =
+            parse_stats_json(&mut ImportInput::new("x", text.as_bytes()).unwrap()).unwrap();
+        let summary = &drafts.remove(0).into_run_file("x").unwrap().reported[0];
+        assert_eq!((summary.count, summary.percentiles[0].1), (90, 86_000));
     }
 
     #[test]
