@@ -202,8 +202,12 @@ impl PageActions {
     ) {
         self.engine.show_pending_start();
         leptos::task::spawn_local(async move {
-            let other_tab_run =
-                if skip_tab_check { None } else { self.library.run_name_in_other_tab().await };
+            let is_own = |id: &str| self.engine.was_run_in_this_tab(id);
+            let other_tab_run = if skip_tab_check {
+                None
+            } else {
+                self.library.run_name_in_other_tab(is_own).await
+            };
             let stop_requested = self.engine.take_pending_start_cancelled();
             let report_failure = |message: String| match &on_end {
                 Some(on_end) => on_end(Err(message.into())),

@@ -17,7 +17,9 @@ use std::sync::Arc;
 use leptos::prelude::*;
 
 use self::checkpoint::acquire_run_locks;
-pub use self::checkpoint::{ProgressCheckpoint, run_lock_name, run_name_from_lock};
+pub use self::checkpoint::{
+    ProgressCheckpoint, run_id_from_lock, run_lock_name, run_name_from_lock,
+};
 pub use self::inputs::read_data_file;
 use self::native::NativeConnection;
 pub use self::native::NativeStart;

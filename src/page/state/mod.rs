@@ -25,7 +25,8 @@ mod theme;
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};
 pub use self::engine::{
     ConnectionCheckState, EngineClient, EngineStatus, NativeStart, ProgressCheckpoint, RunOutcome,
-    RunStartOptions, TrialState, read_data_file, run_lock_name, run_name_from_lock,
+    RunStartOptions, TrialState, read_data_file, run_id_from_lock, run_lock_name,
+    run_name_from_lock,
 };
 pub use self::form_validation::FormValidation;
 pub use self::imports::{AmbiguousImportFile, FileImportProgress, ImportItemResult, ImportQueue};

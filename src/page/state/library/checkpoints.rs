@@ -4,7 +4,7 @@ use super::RunLibrary;
 use crate::browser::environment::{now_rfc3339, rfc3339_days_from_now, seconds_since};
 use crate::browser::locks;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredCheckpoint};
-use crate::page::state::{LibraryItem, run_name_from_lock};
+use crate::page::state::{LibraryItem, run_id_from_lock, run_name_from_lock};
 use fwit_worker_protocol::SerializedRunCheckpoint;
 
 use leptos::prelude::*;
@@ -143,9 +143,13 @@ impl RunLibrary {
         stale
     }
 
-    /// Returns the name of the run that another tab has in progress.
-    pub async fn run_name_in_other_tab(self) -> Option<String> {
+    /// Returns the name of the run that another tab has in progress. `is_own` recognises the ids of
+    /// this tab's runs, whose locks the browser releases only some time after their end.
+    pub async fn run_name_in_other_tab(self, is_own: impl Fn(&str) -> bool) -> Option<String> {
         let held = locks::held_lock_names().await?;
+        if held.iter().filter_map(|lock| run_id_from_lock(lock)).all(is_own) {
+            return None;
+        }
         held.iter().find_map(|lock| run_name_from_lock(lock).map(ToString::to_string))
     }
 
