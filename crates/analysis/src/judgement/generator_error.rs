@@ -62,6 +62,8 @@ pub struct GeneratorProfile {
     /// Only the scopes that have redirected requests.
     redirected_shares: Vec<(Scope, f64)>,
     has_waited_for_connections: bool,
+    /// The mean of that wait, µs.
+    connection_wait_us: f64,
     in_flight: f64,
     was_busy: bool,
 }
@@ -94,6 +96,9 @@ impl GeneratorProfile {
                 (delay_us, (p99_lateness_us - p99_us - delay_us).max(0.0))
             }
         };
+        let has_waited_for_connections =
+            file.health.warning(WarningKind::ConnectionLimit).is_some();
+        let wait = parts.filter(|_| has_waited_for_connections);
         let is_closed = !file.plan.load.is_open() && rate_per_s > 0.0;
         GeneratorProfile {
             kind,
@@ -102,7 +107,8 @@ impl GeneratorProfile {
             uses_page_clock,
             cycle_us: is_closed.then(|| 1e6 * f64::from(file.plan.load.clients) / rate_per_s),
             redirected_shares,
-            has_waited_for_connections: file.health.warning(WarningKind::ConnectionLimit).is_some(),
+            has_waited_for_connections,
+            connection_wait_us: wait.map_or(0.0, |parts| parts.wait_us),
             in_flight: file.concurrency.effective,
             was_busy: file.health.was_busy(),
         }
@@ -123,19 +129,19 @@ impl GeneratorProfile {
     fn error_us(&self, metric: &Metric, measure: Measure, shared: SharedDelay) -> f64 {
         let stall_us = if metric.is_tail() { self.stall_us - shared.stall_us } else { 0.0 };
         let delay_us = (self.delay_us - shared.delay_us).max(0.0);
+        let includes_client = measure == Measure::Response || !metric.is_latency();
+        let wait_us = if includes_client { self.connection_wait_us } else { 0.0 };
         if self.kind != LoadGenerator::Browser {
-            return delay_us + stall_us;
+            return wait_us + delay_us + stall_us;
         }
         // The network's own times leave out the browser's queue and the page. They still include the
         // delays of its network process, which are at most as long.
-        let includes_page =
-            self.uses_page_clock || measure == Measure::Response || !metric.is_latency();
-        let factor = if includes_page { 2.0 } else { 1.0 };
+        let factor = if self.uses_page_clock || includes_client { 2.0 } else { 1.0 };
         // A browser reports only when a redirect began and ended.
         let has_redirects =
             matches!(measure, Measure::Cluster | Measure::Response) && self.is_redirected(metric);
         let redirect_us = if has_redirects { self.delay_us } else { 0.0 };
-        factor * (delay_us + redirect_us) + stall_us.max(0.0)
+        wait_us + factor * (delay_us + redirect_us) + stall_us.max(0.0)
     }
 
     fn is_redirected(&self, metric: &Metric) -> bool {

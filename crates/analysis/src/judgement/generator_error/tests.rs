@@ -117,6 +117,24 @@ fn a_wait_for_connections_explains_only_one_direction() {
 }
 
 #[test]
+fn a_wait_on_both_sides_bounds_the_throughput() {
+    // 25 clients share six connections, and think for 50 ms.
+    let run = |latency_ms: f64, cycle_ms: f64| {
+        let mut run = having_waited(browser_run(0.0), 6.0);
+        let wait_us = 1e3 * (cycle_ms - latency_ms - 50.0);
+        run.total.parts = Some(LatencyBreakdown { wait_us, ..Default::default() });
+        (run.file.plan.load.clients, run.total.rate_per_s) = (25, 25e3 / cycle_ms);
+        run
+    };
+    let runs = [run(285.0, 1_190.0), run(17.0, 72.0)];
+    let rates = runs.each_ref().map(|run| run.total.rate_per_s);
+    let throughput = Estimate::new(Metric::new(Statistic::Throughput, Scope::All), rates);
+    let verdict = judge_pair(runs.each_ref(), Measure::Cluster, &[throughput]).metrics[0].verdict;
+    let without_limit = (285.0 + 50.0) / (17.0 + 50.0);
+    assert!((4.0..=without_limit).contains(&verdict.bound().unwrap()), "{verdict:?}");
+}
+
+#[test]
 fn a_large_delay_prevents_equivalence() {
     let estimate = Estimate { interval: Some([0.98, 1.02]), ..median(Scope::All, [20.0, 20.0]) };
     let verdict = |run: RunView| {
