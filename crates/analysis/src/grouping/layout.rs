@@ -1,5 +1,7 @@
 //! Decides which dimension is compared, and arranges the runs in rows and groups.
 
+use crate::judgement::series::order_as_series;
+use crate::run::intervals::settings_hash;
 use crate::run::view::RunView;
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::count_format::format_count_with_noun;
@@ -92,7 +94,11 @@ impl Grouping {
             let is_stray =
                 if choice.by == BY_RUN { vec![false; runs.len()] } else { find_strays(&paths) };
             let selected = (0..runs.len()).filter(|run| !is_stray[*run]).collect();
-            let grouping = Grouping::of_selected(runs, &paths, selected, None, choice);
+            let mut grouping = Grouping::of_selected(runs, &paths, selected, None, choice);
+            if *choice == GroupingChoice::default() && grouping.splits_daily_series(runs) {
+                let by_run = GroupingChoice { by: BY_RUN.into(), ..GroupingChoice::default() };
+                grouping = Grouping::of_selected(runs, &paths, grouping.selected, None, &by_run);
+            }
             Grouping { problem: problem.or(grouping.problem.clone()), ..grouping }
         };
         let pattern = match PathPattern::parse(&choice.pattern) {
@@ -199,6 +205,19 @@ impl Grouping {
             is_by_single_run,
             dimensions,
         }
+    }
+
+    /// Whether a change of plan has made groups of runs that are really one series, with one run a day.
+    fn splits_daily_series(&self, all_runs: &[&RunView]) -> bool {
+        let [row] = &self.rows[..] else { return false };
+        let runs = self.select(all_runs);
+        let Some(order) = order_as_series(row.runs.concat(), &runs) else { return false };
+        let day_of = |run: usize| runs[run].file.started_at.get(..10);
+        let plan_of = |run: usize| settings_hash(&runs[run].file.plan);
+        row.runs.len() > 1
+            && row.runs.iter().any(|group| group.len() > 1)
+            && order.windows(2).all(|pair| day_of(pair[0]) != day_of(pair[1]))
+            && order.windows(2).any(|pair| plan_of(pair[0]) != plan_of(pair[1]))
     }
 
     /// The compared ones of a list with one entry per given run.

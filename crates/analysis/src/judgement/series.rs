@@ -114,8 +114,12 @@ fn group_by_key<K: Ord>(
 pub fn find_series(grouping: &Grouping, runs: &[&RunView]) -> Option<Vec<usize>> {
     let [row] = &grouping.rows[..] else { return None };
     let is_ungrouped = row.runs.len() == 1 || row.runs.iter().all(|group| group.len() == 1);
-    let mut order = row.runs.concat();
-    if !is_ungrouped || order.len() < MIN_SERIES_LENGTH {
+    order_as_series(row.runs.concat(), runs).filter(|_| is_ungrouped)
+}
+
+/// Sorts these indexes of `runs` by time. `None` unless they form one series.
+pub(crate) fn order_as_series(mut order: Vec<usize>, runs: &[&RunView]) -> Option<Vec<usize>> {
+    if order.len() < MIN_SERIES_LENGTH {
         return None;
     }
     order.sort_by_key(|run| &runs[*run].file.started_at);

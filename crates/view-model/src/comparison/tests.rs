@@ -320,6 +320,22 @@ fn a_series_of_runs_gets_its_step() {
 }
 
 #[test]
+fn a_series_keeps_its_order_and_names_a_change_of_plan_at_its_step() {
+    let night = |night: u32| {
+        let (clients, factor) = if night < 10 { (8, 1.0) } else { (16, 1.4) };
+        let factor = RandomStream::new(night.into(), "nights", 0).lognormal(factor, 0.001);
+        let mut view = run(clients, [12.0 * factor, 40.0 * factor, 1e3]);
+        view.file.name = format!("night {night}");
+        view.file.started_at = format!("2026-01-{night:02}T02:00:00Z");
+        view
+    };
+    let runs = Vec::from_iter((1..=14).rev().map(night));
+    let (Headline { text, reason }, _) = answer(&group(&runs), &Vec::from_iter(&runs));
+    assert_eq!(text, "Since “night 10”: p50 40 % slower.");
+    assert_eq!(reason, "The plan changed there (Clients: 8 → 16).");
+}
+
+#[test]
 fn unequal_groups_give_few_false_claims() {
     let mut random = RandomStream::new(1, "unequal", 0);
     let claims = (0..200).filter(|_| {

@@ -300,7 +300,12 @@ fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<Strin
     if tool(before) != tool(card) {
         list.push(format!("Measured by: {} → {}", tool(before), tool(card)));
     }
-    if before.setting != card.setting && before.tool.is_empty() && card.tool.is_empty() {
+    let has_plans = before.tool.is_empty() && card.tool.is_empty();
+    // An imported run has no plan, but may have a number of clients.
+    if !has_plans && before.clients != card.clients && before.clients.min(card.clients) > 0 {
+        list.push(format!("Clients: {} → {}", before.clients, card.clients));
+    }
+    if has_plans && before.setting != card.setting {
         let of_plan = diff_plan_json(&[&before.plan, &card.plan]);
         list.extend(
             of_plan
@@ -382,6 +387,17 @@ mod tests {
         cards[0].started_at = "1970-01-01T00:00:00Z".into();
         assert_eq!(build_trend(&cards, true).without_time, 1);
         assert_eq!(build_trend(&[], true).metric_chart(&throughput()).unwrap().map(|_| ()), None);
+    }
+
+    #[test]
+    fn names_a_change_of_load_between_imported_runs() {
+        let cards = [(0, 10), (1, 20)].map(|(day, clients)| LibraryCard {
+            tool: "k6".into(),
+            setting: 0,
+            clients,
+            ..card_for_day(day, 1)
+        });
+        assert_eq!(build_trend(&cards, false).runs[1].plan_changes, ["Clients: 10 → 20"]);
     }
 
     #[test]
