@@ -13,7 +13,7 @@ use super::merge::merge_periods;
 use super::metrics::{OperationGroup, PeriodMetricSelector, PeriodMetrics, extract_period_metrics};
 use super::paired::{PairTests, PairedValues, TestedMetric};
 use crate::judgement::metric_choice::pooled_tail;
-use crate::judgement::{Basis, Estimate};
+use crate::judgement::{Basis, Estimate, ValueLimit};
 
 /// The periods of a variant, in the order of their pairs.
 #[derive(Clone, Copy)]
@@ -55,12 +55,16 @@ pub(super) fn test_pooled_tails(
             unit: selector.unit(),
             values: variants.map(|variant| variant.metrics.iter().map(slow_share).collect()),
         };
-        Some((shares, [selector.value_in_period(&before)?, selector.value_in_period(&after)?]))
+        let values = [selector.value_in_period(&before)?, selector.value_in_period(&after)?];
+        let limits = [&before, &after].map(|pooled| {
+            if selector.is_lower_bound(pooled) { ValueLimit::AtLeast } else { ValueLimit::Exact }
+        });
+        let pooled = Estimate { limits, ..Estimate::new(shares.metric.clone(), values) };
+        Some((shares, pooled))
     };
-    let (family, percentiles_us): (Vec<_>, Vec<_>) = groups.iter().filter_map(prepare).unzip();
+    let (family, percentiles): (Vec<_>, Vec<_>) = groups.iter().filter_map(prepare).unzip();
     let mut tested = tests.test_family(family)?;
-    for (tail, values) in tested.iter_mut().zip(percentiles_us) {
-        let pooled = Estimate::new(tail.paired.metric.clone(), values);
+    for (tail, pooled) in tested.iter_mut().zip(percentiles) {
         let is_different = matches!(tail.estimate.basis, Basis::Pairs { is_different: true, .. })
             && tests.p_among_experiments <= SIGNIFICANCE_LEVEL
             && tail.estimate.looks_better() == pooled.looks_better();

@@ -1,6 +1,6 @@
 //! Decides what a headline reports of single runs: which medians, and what explains them.
 
-use super::generator_error::LoadGenerator;
+use super::generator_error::{GeneratorProfile, LoadGenerator};
 use super::metric::Scope;
 use super::profile::RunProfile;
 use crate::run::view::{
@@ -62,13 +62,29 @@ pub fn find_latency_cause(parts: &LatencyBreakdown) -> Option<LatencyCause> {
     }
 }
 
+/// The load generator, and the most that it has added to the median of all requests, µs.
+pub fn median_client_delay(run: &RunView, measure: Measure) -> (LoadGenerator, f64) {
+    let generator = RunProfile::from_run(run, measure).generator;
+    let delay_us = delay_within_median(&generator, Scope::All, run.total.latency(measure));
+    (generator.kind(), delay_us.map_or(0.0, |[delay_us, _]| delay_us))
+}
+
+/// The delay and the median, µs. One long pause can raise the mean delay above the median.
+fn delay_within_median(
+    generator: &GeneratorProfile,
+    scope: Scope,
+    latency: &LatencySummary,
+) -> Option<[f64; 2]> {
+    let median_us = latency.percentile_us_if_enough_samples(Percentile::P50)? as f64;
+    Some([generator.median_error_us(scope).min(median_us), median_us])
+}
+
 /// The load generator, and the most that it has added to a median in µs, if that is a large part of
 /// the median of reads or of writes.
 pub fn large_client_delay(run: &RunView) -> Option<(LoadGenerator, f64)> {
     let generator = RunProfile::from_run(run, Measure::Cluster).generator;
     let large_delay_us = |(kind, latency): &(OperationKind, LatencySummary)| {
-        let median_us = latency.percentile_us_if_enough_samples(Percentile::P50)? as f64;
-        let delay_us = generator.median_error_us(Scope::Kind(*kind)).min(median_us);
+        let [delay_us, median_us] = delay_within_median(&generator, Scope::Kind(*kind), latency)?;
         (delay_us > MIN_LARGE_DELAY_US && delay_us > MIN_LARGE_DELAY_SHARE * median_us)
             .then_some(delay_us)
     };

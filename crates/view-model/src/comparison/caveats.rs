@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use fwit_analysis::grouping::{Dimension, Grouping};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::generator_error::LoadGenerator;
+use fwit_analysis::judgement::single_run::median_client_delay;
 use fwit_analysis::judgement::work::ResponseClass;
-use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, RunProfile, Scope, Statistic};
+use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, Statistic};
 use fwit_analysis::run::compare::have_different_clocks;
 use fwit_analysis::run::view::{HealthVerdict, OperationKind, RunEndReason, RunView};
 use fwit_quantities::sample::RequestOutcome;
@@ -52,11 +53,8 @@ fn describe_client_delay(
     if !table.cells.iter().flatten().flat_map(|cell| &cell.judgement.metrics).any(has_mattered) {
         return None;
     }
-    let delay_of = |run: &&RunView| {
-        let generator = RunProfile::from_run(run, measure).generator;
-        (generator.kind(), generator.median_error_us(Scope::All))
-    };
-    let (generator, delay_us) = runs.iter().map(delay_of).max_by(|a, b| a.1.total_cmp(&b.1))?;
+    let delays = runs.iter().map(|run| median_client_delay(run, measure));
+    let (generator, delay_us) = delays.max_by(|a, b| a.1.total_cmp(&b.1))?;
     let advice = match generator {
         LoadGenerator::Browser => " “fwit serve --native” measures more precisely.",
         _ => "",

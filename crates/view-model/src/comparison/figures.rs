@@ -41,10 +41,25 @@ impl Figures<'_> {
             let typical = self.table.cells[row][group].error_share;
             return GroupValue { typical, has_enough_samples: true, ..GroupValue::default() };
         }
-        let found = self.find(metric);
-        found
-            .map(|(table, index)| table.cells[row][group].metrics[index].clone())
-            .unwrap_or_default()
+        match self.find(metric) {
+            Some((table, index)) => table.cells[row][group].metrics[index].clone(),
+            None => {
+                let typical = self.judged_share(row, group, metric);
+                GroupValue { typical, has_enough_samples: true, ..GroupValue::default() }
+            }
+        }
+    }
+
+    /// A share of responses that only a judgement has, such as the errors of one operation.
+    fn judged_share(&self, row: usize, group: usize, metric: &Metric) -> Option<f64> {
+        let shares_of = |group: usize| {
+            let mut judged = self.table.cells[row][group].judgement.responses.iter();
+            Some(judged.find(|judged| judged.estimate.metric == *metric)?.estimate.values)
+        };
+        match group {
+            0 => (1..self.styles.len()).find_map(shares_of).map(|[before, _]| before),
+            _ => shares_of(group).map(|[_, after]| after),
+        }
     }
 
     pub fn judged(&self, row: usize, group: usize, metric: &Metric) -> Option<&JudgedMetric> {

@@ -239,6 +239,16 @@ fn points(label: &str, color: ColorName, values: impl Iterator<Item = Option<f64
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_sustained_rate_never_reads_as_a_higher_one_that_failed() {
+        for (sustained, failed) in [(299.6, 300.0), (300.0, 300.2), (12.3, 12.31), (9.999, 10.0)] {
+            let shown = [format_sustained_rate(sustained), format_failed_rate(failed)];
+            let [low, high] = shown.each_ref().map(|text| text.parse::<f64>().unwrap());
+            assert!(low <= sustained && high >= failed, "{shown:?}");
+        }
+        assert_eq!(format_sustained_rate(12.3), "12.3");
+    }
     use fwit_quantities::sample::RequestOutcome;
 
     #[test]

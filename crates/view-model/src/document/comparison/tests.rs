@@ -93,6 +93,20 @@ fn main_table(document: &Document) -> &DocumentTable {
 }
 
 #[test]
+fn the_selected_percentile_changes_neither_the_headline_nor_its_figures() {
+    let files = [run(true, 100, 100, 200), run(false, 22, 163, 200)];
+    let at = |percentile| compare_at(&files, &RunSelection::default(), percentile, BuiltTabs::All);
+    let median = at(Percentile::P50);
+    assert!(headline(&median).contains("reads 4.5× faster"), "{}", headline(&median));
+    for percentile in Percentile::ALL {
+        let document = at(percentile);
+        assert_eq!(headline(&document), headline(&median));
+        let table = format!("{:?}", main_table(&document));
+        assert!(table.contains("4.5× faster") && table.contains("p50"), "{percentile:?}: {table}");
+    }
+}
+
+#[test]
 fn a_filter_changes_the_values_of_the_tiles_but_not_their_places() {
     let files = [run(true, 100, 100, 20), run(false, 22, 163, 12)];
     assert_eq!(
