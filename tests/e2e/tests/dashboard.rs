@@ -180,7 +180,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     finish();
     let headline = text_of(&browser, ".compare .answer");
     // On a busy machine, the browser's delay is as large as the followers' latency.
-    let expected = ["Not sticky: ", "Not comparable: this browser was the limit."];
+    let expected = ["Not sticky: ", "Can't tell for "];
     assert!(expected.iter().any(|start| headline.starts_with(start)), "{headline}");
     fill_field(&browser, "filter-op", "reads ");
     fill_field(&browser, "filter-to", "4");

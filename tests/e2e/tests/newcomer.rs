@@ -19,6 +19,14 @@ fn element_text(browser: &Browser, selector: &str) -> String {
     browser.eval(script, &[selector.into()]).unwrap().as_str().unwrap_or_default().into()
 }
 
+/// Returns the text of the section that has the run's health.
+fn wait_for_health(browser: &Browser) -> String {
+    let labels = "/Healthy|Timing may be|Too short|Limited by/";
+    let has_health = format!("{labels}.test(document.getElementById('checks').innerText)");
+    browser.wait_for(&has_health, WAIT_TIMEOUT).unwrap();
+    element_text(browser, "#checks")
+}
+
 /// Starts the experiment "Sticky or not?" for the form's plan. Returns the saved experiment.
 pub fn run_stickiness_experiment(browser: &Browser, pairs: &str, period_s: &str) -> Value {
     browser.wait_for("location.hash === '#/'", WAIT_TIMEOUT).unwrap();
@@ -49,7 +57,7 @@ fn first_run_and_stickiness_experiment_show_verdicts() {
     click_button(&browser, "Stop");
     browser.wait_for("document.querySelector('.result')", WAIT_TIMEOUT).unwrap();
     open_detail(&browser, "checks");
-    browser.wait_for("document.querySelector('[data-verdict]')", WAIT_TIMEOUT).unwrap();
+    wait_for_health(&browser);
     assert_eq!(element_text(&browser, ".key"), "20 clients, sticky, 3 nodes");
 
     // On a simulated cluster, the result does not depend on this machine.
@@ -74,9 +82,8 @@ fn first_run_is_healthy_and_stickiness_experiment_is_conclusive() {
     click_button(&browser, "Start");
     browser.wait_for("document.querySelector('.result')", WAIT_TIMEOUT).unwrap();
     open_detail(&browser, "checks");
-    browser.wait_for("document.querySelector('[data-verdict]')", WAIT_TIMEOUT).unwrap();
-    let verdict = element_text(&browser, "[data-verdict]");
-    assert!(verdict.starts_with("Healthy."), "{verdict}");
+    let checks = wait_for_health(&browser);
+    assert!(checks.contains("Healthy."), "{checks}");
 
     browser.eval("location.hash = '#/';", &[]).unwrap();
     let period_s = std::env::var("FWIT_NEWCOMER_PERIOD_S").unwrap_or_else(|_| "10".into());
