@@ -56,7 +56,7 @@ type StudyInvocation = (&'static str, &'static [&'static str]);
 const CI_STUDIES: [StudyInvocation; 3] =
     [("verdicts", &["1"]), ("single_run_coverage", &["12"]), ("latency_group_rates", &["4", "4"])];
 
-pub const ALL_PROOFS: [ValidationProof; 26] = [
+pub const ALL_PROOFS: [ValidationProof; 28] = [
     ValidationProof {
         name: "slow",
         description: "the tests whose name starts with `slow_`: long simulations, most accessibility \
@@ -105,6 +105,19 @@ pub const ALL_PROOFS: [ValidationProof; 26] = [
             ("single_run_coverage", &["2000"]),
             ("experiment_power", &["1000", "300"]),
         ]),
+    },
+    ValidationProof {
+        name: "steps",
+        description: "how many steps the trend finds, next to Apache Otava (docs/dev/evidence.md)",
+        duration: "2 min",
+        method: ProofMethod::Studies(&[("trend_steps", &[])]),
+    },
+    ValidationProof {
+        name: "delays",
+        description: "whether the page's directions and bounds are right on 40 clusters with known \
+                delays (docs/dev/evidence.md)",
+        duration: "10 min",
+        method: ProofMethod::EndToEnd("known_delays::", ("FWIT_DELAY_CASES", "0..40")),
     },
     ValidationProof {
         name: "busy",
@@ -426,7 +439,7 @@ mod tests {
             find_proof("x")
                 .unwrap_err()
                 .to_string()
-                .contains("verdicts, busy, gate, groups, native")
+                .contains("verdicts, steps, delays, busy, gate")
         );
     }
 

@@ -10,6 +10,7 @@ mod measured {
     mod attention;
     mod connections;
     mod firefox;
+    mod known_delays;
     mod latency;
     mod open_load;
     mod preflights;

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use fwit_e2e::{Browser, PageServer, TestCluster};
+use fwit_e2e::{Browser, EtcdCluster, PageServer, TestCluster};
 use fwit_stats::random::RandomStream;
 use fwit_test_support::rest_api::RestApi;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::clicks::{BOX, click_button, fill_field};
+use crate::clicks::{BOX, choose, click_button, fill_field};
 use crate::dashboard::{is_on_first_screen, text_of, wait};
 use crate::import::drag_and_drop_files;
 
@@ -92,6 +92,62 @@ fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated(
     browser.eval("document.querySelector('.group button').click();", &[]).unwrap();
     wait(&browser, "document.querySelectorAll('.is-child').length === 2");
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+/// The runs that the page shows, by the ids in its address.
+fn shown_runs(browser: &Browser) -> Vec<Value> {
+    let script = "const ids = location.hash.split('?')[0].split('/').slice(2).join().split(',');
+        return Promise.all(ids.map((id) => fwit.run(id)));";
+    browser.eval(script, &[]).unwrap().as_array().unwrap().clone()
+}
+
+#[test]
+fn sticky_clients_use_the_leader_of_a_cluster_that_never_redirects() {
+    let Some(etcd) = EtcdCluster::start().unwrap() else { return };
+    let page = PageServer::serve().unwrap();
+    let nodes = etcd.plan_nodes_json();
+    let urls = Vec::from_iter(nodes.as_array().unwrap().iter().filter_map(|n| n["url"].as_str()));
+    let leader = urls[usize::from(etcd.leader_index().unwrap())];
+    for (choice, expected) in [("Yes", vec![leader]), ("No", urls.clone())] {
+        let browser =
+            open_form(&page, &format!("#/?nodes={}&dialect=etcd&load=light", urls.join(",")));
+        shorten_load(&browser);
+        choose(&browser, choice);
+        click_button(&browser, "Start");
+        wait(&browser, "location.hash.startsWith('#/run/')");
+        let run = &shown_runs(&browser)[0];
+        let used = run["nodes"].as_array().unwrap().iter().filter(|node| node["hops"] != 0);
+        assert_eq!(Vec::from_iter(used.filter_map(|node| node["url"].as_str())), expected);
+    }
+}
+
+#[test]
+fn one_button_repeats_a_comparison_that_the_browser_has_limited() {
+    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let browser =
+        open_form(&page, &format!("#/?nodes={}&demo_rtt=400", cluster.nodes_link_param()));
+    shorten_load(&browser);
+    // The nodes have no delay, so the browser needs more time for a request than they do.
+    fill_field(&browser, "f-load-think_ms", "0");
+    fill_field(&browser, "f-load-think_jitter_ms", "0");
+    click_button(&browser, "Start");
+    let is_shown =
+        "document.querySelector('.compare .answer') && !document.querySelector('.busy-line')";
+    wait(&browser, is_shown);
+    assert!(text_of(&browser, ".compare").contains("Can't tell for"));
+    let (address, heavy) = (wait(&browser, "location.hash"), shown_runs(&browser));
+
+    click_button(&browser, "Run with a lighter load");
+    wait(&browser, &format!("location.hash !== {address} && {is_shown}"));
+    let light = shown_runs(&browser);
+    assert_eq!(light.len(), 2);
+    for (heavy, light) in heavy.iter().zip(&light) {
+        let setting = |run: &Value| run["plan"]["disable_leader_stickiness"].clone();
+        assert_eq!(setting(light), setting(heavy));
+        assert!(light["plan"]["load"]["think_ms"].as_f64().unwrap() > 0.0);
+    }
+    browser.eval("location.hash = '#/';", &[]).unwrap();
+    wait(&browser, "document.getElementById('f-load-think_ms')?.value === '0'");
 }
 
 /// Pastes, edits or switches something. `token_url` is the server that the token was pasted for.
