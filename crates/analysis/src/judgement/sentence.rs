@@ -3,6 +3,7 @@
 use fwit_quantities::ratio::{describe_ratio, describe_ratio_rounded_down};
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::count_format::format_percent;
+use fwit_run_file::count_format::join_with_and;
 use serde::{Deserialize, Serialize};
 
 use super::conclusion::{Conclusion, Ranking};
@@ -190,14 +191,6 @@ pub fn describe_conclusion(conclusion: Conclusion, names: [&str; 2], place: &str
     }
 }
 
-/// `a`, `a and b`, `a, b and c`.
-fn join_names(names: &[String]) -> String {
-    match names {
-        [others @ .., last] if !others.is_empty() => format!("{} and {last}", others.join(", ")),
-        _ => names.concat(),
-    }
-}
-
 /// `in p50 and throughput`, or `overall` if only single operations have no verdict.
 fn describe_scope(judgement: &Judgement) -> String {
     if !judgement.lacks_broad_figure() {
@@ -210,7 +203,7 @@ fn describe_scope(judgement: &Judgement) -> String {
             .map(|statistic| Metric::new(statistic, Scope::All)),
     );
     metrics.sort_by_key(|metric| !metric.is_latency());
-    format!("in {}", join_names(&Vec::from_iter(metrics.into_iter().map(|metric| metric.name))))
+    format!("in {}", join_with_and(&Vec::from_iter(metrics.into_iter().map(|metric| metric.name))))
 }
 
 /// Tails are named only if nothing else is masked.
@@ -227,7 +220,7 @@ fn describe_masked(judgement: &Judgement, place: &str) -> Option<String> {
         false => "the load generator was the limit".into(),
     };
     let subjects = Vec::from_iter(masked.iter().map(|judged| judged.estimate.metric.subject()));
-    Some(format!("Can't tell for {}{place}: {reason}.", join_names(&subjects)))
+    Some(format!("Can't tell for {}{place}: {reason}.", join_with_and(&subjects)))
 }
 
 /// A sentence on the figures that a conclusion leaves open. `judgement` is the one that it is about.
@@ -256,7 +249,7 @@ pub fn describe_open_figures(conclusion: Conclusion, judgement: &Judgement) -> O
         names.push(format!("{more} more"));
     }
     (!names.is_empty())
-        .then(|| format!("There is too little data for a verdict on {}.", join_names(&names)))
+        .then(|| format!("There is too little data for a verdict on {}.", join_with_and(&names)))
 }
 
 fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {

@@ -239,6 +239,7 @@ fn points(label: &str, color: ColorName, values: impl Iterator<Item = Option<f64
 #[cfg(test)]
 mod tests {
     use super::*;
+    use fwit_quantities::sample::RequestOutcome;
 
     #[test]
     fn a_sustained_rate_never_reads_as_a_higher_one_that_failed() {
@@ -249,7 +250,6 @@ mod tests {
         }
         assert_eq!(format_sustained_rate(12.3), "12.3");
     }
-    use fwit_quantities::sample::RequestOutcome;
 
     #[test]
     fn describes_each_search_outcome() {
