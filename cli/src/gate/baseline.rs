@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result, anyhow};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::intervals::regression::{self, BaselineRule, RunWithView};
 use fwit_analysis::run::intervals::{MIN_SECONDS_FOR_INTERVAL, settings_hash};
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::units::Micros;
 use fwit_view_model::run::messages;
 
@@ -79,10 +80,11 @@ impl BaselineRules {
 
     /// Adds a warning for each baseline whose plan differs from the run's.
     pub fn warn_about_plan_mismatch(&self, run: &LoadedRun, sheet: &mut TerminalTextBuilder) {
-        // The plans of other tools are not known.
-        let differs = |baseline: &&LoadedRun| {
-            settings_hash(&baseline.view.file.plan) != settings_hash(&run.view.file.plan)
+        // Thresholds do not change the load. The plans of other tools are not known.
+        let load_hash = |run: &LoadedRun| {
+            settings_hash(&PlanFile { thresholds: Vec::new(), ..run.view.file.plan.clone() })
         };
+        let differs = |baseline: &&LoadedRun| load_hash(baseline) != load_hash(run);
         for baseline in self.runs.iter().filter(differs) {
             let name = &baseline.source_name;
             let text = format!("{name} used a different plan, which may explain the difference.");

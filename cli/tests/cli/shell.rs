@@ -126,6 +126,13 @@ fn baseline_rule_fails_only_a_worse_run() {
     let (code, _, stderr) = check("slower.fwit.json", "before.fwit.json", "fly.cluster.p50 +5 %");
     assert!(code == Some(1) && stderr.contains("“fly” is not an operation"), "{stderr}");
 
+    // A threshold does not change the load.
+    for (plan, has_warning) in [("before.json", false), ("slower.json", true)] {
+        let args = ["run", plan, "--baseline", "before.fwit.json", "--fail-on", p50];
+        let (_, out, _) = run_fwit(dir, &[&args[..], &["--threshold", "p50 < 9s"]].concat());
+        assert_eq!(out.contains("used a different plan"), has_warning, "{out}");
+    }
+
     let summary = dir.join("summary.md");
     let args = ["check", "slower.fwit.json", "--baseline", "before.fwit.json", "--fail-on", p50];
     let output = fwit_command(dir, &args).env("GITHUB_STEP_SUMMARY", &summary).output().unwrap();
