@@ -92,7 +92,10 @@ impl PlanFormState {
         let last = || {
             let plan = serialization::parse_plan(&prefs::get_preference(PLAN_KEY)?).ok()?;
             let mut draft = PlanDraft::from_plan(&plan);
-            draft.send_sticky_clients_to_leader();
+            // The plan may be from a file, whose meaning must stay.
+            if !plan.needs_sending_to_leader() {
+                draft.send_sticky_clients_to_leader();
+            }
             Some(draft)
         };
         let mut first = before.or_else(last).unwrap_or_else(default_draft);
