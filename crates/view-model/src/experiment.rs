@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::charts::OptionalChart;
-use crate::comparison::change::{AT_LEAST, CANT_TELL};
+use crate::comparison::change::{AT_LEAST, CANT_TELL, NOT_COMPARABLE};
 use crate::comparison::compared_runs::RunStyle;
 use crate::run::checks::check_headline;
 use crate::tone::ColorTone;
@@ -41,9 +41,10 @@ pub fn quantity_for_unit(unit: MetricUnit) -> AxisQuantity {
 
 /// In words if it is proven and matters.
 pub fn format_metric_change(m: &MetricComparison) -> String {
+    let timeout_bound = (m.lower_bound && m.is_relevant_difference()).then_some(m.ratio);
     match m.difference {
         Some(difference) => m.unit.format_signed(difference.mean),
-        None if let Some(bound) = m.ratio_bound => {
+        None if let Some(bound) = m.ratio_bound.or(timeout_bound) => {
             format!("{AT_LEAST}{}", describe_ratio_rounded_down(bound, m.unit.ratio_wording()))
         }
         None if m.is_relevant_difference() => describe_ratio(m.ratio, m.unit.ratio_wording()),
@@ -138,6 +139,7 @@ pub fn verdict_tone(m: &MetricComparison) -> ColorTone {
 pub fn verdict_label(m: &MetricComparison) -> String {
     match (m.verdict, m.improves) {
         _ if m.masked_by_delay => CANT_TELL.into(),
+        _ if m.not_comparable => NOT_COMPARABLE.into(),
         (ReportedVerdict::Different, true) => "better".into(),
         (ReportedVerdict::Different, false) => "worse".into(),
         (ReportedVerdict::DifferentMarginOpen, true) => "better, by an uncertain amount".into(),

@@ -312,6 +312,15 @@ pub struct MetricComparison {
     /// and that error matters.
     #[serde(default)]
     pub ratio_bound: Option<f64>,
+    /// Whether the verdict is inconclusive because the variants did different work.
+    #[serde(default)]
+    pub not_comparable: bool,
+    /// Whether the change is at least as large as `ratio`, because requests timed out.
+    #[serde(default)]
+    pub lower_bound: bool,
+    /// Whether it is a tail of all periods together.
+    #[serde(default)]
+    pub pooled: bool,
     /// Its 95 % confidence interval; null below 6 pairs. If pairs were added after seeing results,
     /// an interval that is valid at any time.
     pub ci95: Option<[f64; 2]>,

@@ -139,7 +139,7 @@ fn empty_experiment(pairs: usize) -> ExperimentFile {
     file
 }
 
-fn experiment_file(sides: [&[Run]; 2]) -> ExperimentFile {
+pub fn experiment_file(sides: [&[Run]; 2]) -> ExperimentFile {
     let pairs = sides[0].len();
     let periods = period_order(pairs).enumerate().map(|(index, (pair, variant))| PeriodRecord {
         pair: pair as u32,

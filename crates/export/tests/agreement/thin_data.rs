@@ -1,11 +1,16 @@
 //! Varies the number of operations, the number of samples and zeros. No way of comparing may call a
 //! regression equal because it could not judge it.
 
+use fwit_analysis::experiment::analyze_experiment;
+use fwit_analysis::run::view::Percentile;
+use fwit_export::render_markdown_summary;
 use fwit_stats::random::RandomStream;
+use fwit_view_model::document::BuiltTabs;
+use fwit_view_model::document::experiment::experiment_document;
 
 use super::entry_points::{self, Statement};
 use super::{MAX_HEADLINE_WORDS, RUNS, count_words, record_run};
-use crate::recount::reference::{Log, Request};
+use crate::recount::reference::{Log, Request, TIMED_OUT, TIMEOUT_MS};
 
 const MEDIAN_MS: f64 = 50.0;
 /// One request in this many is of the last operation.
@@ -120,4 +125,40 @@ fn what_was_not_judged_is_not_called_equal() {
         }
     }
     assert!(faults.is_empty(), "{} faults:\n{}", faults.len(), faults.join("\n"));
+}
+
+/// The summary of an experiment with thin tails, in which `change` is applied to B's requests.
+fn experiment_summary(change: impl Fn(usize, &mut Request)) -> String {
+    let case = Case { regression: Regression::None, operations: 4, requests_per_s: SPARSE_PER_S };
+    let run = |side, index| {
+        let mut log = case.log(side, index, 10);
+        if side == 1 {
+            log.requests.iter_mut().enumerate().for_each(|(at, request)| change(at, request));
+        }
+        record_run(&log, side, index)
+    };
+    let [a, b] = [0, 1].map(|side| Vec::from_iter((0..RUNS).map(|index| run(side, index))));
+    let view = analyze_experiment(&entry_points::experiment_file([&a, &b])).unwrap();
+    render_markdown_summary(&experiment_document(&view, Percentile::P50, BuiltTabs::All))
+}
+
+fn table_row<'a>(summary: &'a str, metric: &str) -> &'a str {
+    let row = summary.lines().find(|line| line.starts_with(&format!("| {metric}")));
+    row.unwrap_or_else(|| panic!("no row for {metric}:\n{summary}"))
+}
+
+#[test]
+fn the_table_of_an_experiment_shows_a_pooled_tail_without_a_verdict() {
+    let summary = experiment_summary(|_, _| {});
+    assert!(table_row(&summary, "read p9").contains("inconclusive"), "{summary}");
+}
+
+#[test]
+fn the_table_of_an_experiment_shows_what_timeouts_do_to_its_figures() {
+    let summary = experiment_summary(|at, request| match at % 7 {
+        0 => (request.status, request.latency_ms) = (TIMED_OUT, TIMEOUT_MS),
+        _ => request.latency_ms /= 2,
+    });
+    assert!(table_row(&summary, "read p50").contains("not comparable"), "{summary}");
+    assert!(table_row(&summary, "read p9").contains('≥'), "{summary}");
 }

@@ -13,6 +13,8 @@ use crate::tone::ColorTone;
 
 /// For a change that the load generator's own error could explain.
 pub const CANT_TELL: &str = "can't tell";
+/// For a change that different work could explain.
+pub const NOT_COMPARABLE: &str = "not comparable";
 /// Precedes a size that is a bound.
 pub const AT_LEAST: &str = "≥\u{202f}";
 
@@ -61,7 +63,7 @@ impl ChangeDescription {
             Outcome::NotComparable(reason) => {
                 let is_masked = reason.is_generator_error();
                 return ChangeDescription {
-                    text: if is_masked { CANT_TELL } else { "not comparable" }.into(),
+                    text: if is_masked { CANT_TELL } else { NOT_COMPARABLE }.into(),
                     masked_change: is_masked.then(|| format_ratio_short(estimate.ratio)),
                     tone: ColorTone::Faint,
                     tooltip: capitalize(&reason.describe()) + ".",

@@ -113,10 +113,12 @@ fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable 
         let interval = m.ci95.filter(|_| m.difference.is_none())?.map(f64::ln);
         Some(IntervalPlot { estimate: m.ratio.ln(), interval, margin: m.margin.ln_1p() })
     };
-    let extents = c
-        .primaries
+    // A pooled tail without a verdict has no check, but it is the only figure of the tail.
+    let metrics =
+        Vec::from_iter(c.primaries.iter().chain(c.exploratory.iter().filter(|m| m.pooled)));
+    let extents = metrics
         .iter()
-        .filter_map(plot_of)
+        .filter_map(|m| plot_of(m))
         .flat_map(|plot| [plot.interval[0], plot.interval[1], plot.margin]);
     let extent =
         extents.map(f64::abs).filter(|extent| extent.is_finite()).fold(f64::MIN_POSITIVE, f64::max);
@@ -155,7 +157,7 @@ fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable 
         interval_column("margin").with_hide_priority(2),
         text_column("verdict"),
     ];
-    DocumentTable::new(comparison_label(c), headers, c.primaries.iter().map(row).collect())
+    DocumentTable::new(comparison_label(c), headers, metrics.into_iter().map(row).collect())
         .without_empty_columns()
 }
 
