@@ -187,22 +187,20 @@ pub fn describe_native_environment() -> Vec<(String, String)> {
     environment
 }
 
-/// The network error of the first node, as a sentence to append.
-pub async fn probe_first_node_error_text(
+/// Why the first node does not respond, with its name. `None` if that is not known.
+pub async fn probe_first_node<'a>(
     transport: &NativeTransport,
-    cluster: &ClusterConfig,
+    cluster: &'a ClusterConfig,
     clock: NativeClock,
-) -> String {
-    let Some(node) = cluster.nodes.first() else { return String::new() };
-    let error = match cluster.protocol.sends_status_requests() {
-        true => fetch_node_status(transport, cluster, node, clock).await.and_then(Result::err),
-        false => {
-            with_timeout(&clock, STATUS_TIMEOUT, transport.check_connection(&node.url.to_string()))
-                .await
-                .and_then(Result::err)
-        }
+) -> Option<(&'a str, TransportError)> {
+    let node = cluster.nodes.first()?;
+    let error = if cluster.protocol.sends_status_requests() {
+        fetch_node_status(transport, cluster, node, clock).await?.err()?
+    } else {
+        let url = node.url.to_string();
+        with_timeout(&clock, STATUS_TIMEOUT, transport.check_connection(&url)).await?.err()?
     };
-    error.map(|error| format!(" {}: {}", node.name, error.0)).unwrap_or_default()
+    Some((&node.name, error))
 }
 
 /// A node's response to the status request, or `None` on timeout.

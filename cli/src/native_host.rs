@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fwit_analysis::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
 use fwit_analysis::run::view::{LiveRunPhase, RunEndReason, RunFile};
+use fwit_engine::environment::TransportError;
 use fwit_engine::live_run::RunStartError;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_native_transport::clock::NativeClock;
@@ -18,7 +19,7 @@ use fwit_tasks::TaskHost;
 use fwit_worker_protocol::{FromWorker, RunFailure};
 
 use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
-use crate::native::{CpuMonitor, probe_first_node_error_text};
+use crate::native::{CpuMonitor, probe_first_node};
 use crate::run_metadata;
 
 /// Starts a task, and shows its progress.
@@ -113,14 +114,13 @@ impl TaskHost for NativeHost<'_> {
         if error != RunStartError::NoNodeResponds {
             return error.into();
         }
-        let detail = probe_first_node_error_text(transport, cluster, self.clock()).await;
-        let cause = self.key_mask.borrow().apply(detail.trim());
-        match cause.as_str() {
-            "" => error.to_string(),
-            _ if cause.contains("TLS") || cause.contains("certificate") => format!("{cause}."),
-            _ => format!("{cause}. {error}"),
-        }
-        .into()
+        let text = match probe_first_node(transport, cluster, self.clock()).await {
+            None => return error.to_string().into(),
+            Some((node, TransportError::Network(cause))) => format!("{node}: {cause}. {error}"),
+            Some((node, TransportError::Tls(cause))) => format!("{node}: {cause}."),
+            Some((_, cause)) => format!("{cause}."),
+        };
+        self.key_mask.borrow().apply(&text).into()
     }
 
     fn report_disturbances(&self, monitor: &mut DisturbanceMonitor, now: Micros) {

@@ -100,9 +100,8 @@ fn with_flag_hint(error: BrowserRunError, flags: &BrowserFlags) -> anyhow::Error
              need a --page-url that they can reach: a hosted page, or `fwit serve --address \
              0.0.0.0` here"
         ),
-        BrowserRunError::Stopped => error.into(),
-        error if error.to_string().contains("CORS") => anyhow!(
-            "{error}\nWith --native, fwit sends the load itself, and the nodes need no CORS."
+        BrowserRunError::Rejected(_) => anyhow!(
+            "{error}\nWith --native, fwit sends the load itself, so CORS and a browser's other limits don't apply."
         ),
         error => error.into(),
     }

@@ -277,7 +277,7 @@ pub struct VirtualEventStream {
 impl EventStream for VirtualEventStream {
     async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
         let subscription = self.subscription.as_mut().filter(|open| open.remaining_events > 0);
-        let subscription = subscription.ok_or_else(|| TransportError("closed".into()))?;
+        let subscription = subscription.ok_or_else(|| TransportError::Network("closed".into()))?;
         if !std::mem::replace(&mut self.is_open, true) {
             return Ok(EventStreamItem::Open);
         }

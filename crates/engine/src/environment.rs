@@ -171,9 +171,32 @@ pub enum TimingAvailability {
     Absent,
 }
 
-/// Why there is no response: the transport's error message.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TransportError(pub String);
+/// Why there is no response. Each kind has a message for the user.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum TransportError {
+    /// The connection was refused or broke off, or its response was not valid.
+    #[error("{0}")]
+    Network(String),
+    /// The node was reached, but a certificate or the TLS handshake was refused.
+    #[error("{0}")]
+    Tls(String),
+    /// The proxy was not reached, or did not pass the request on.
+    #[error("{0}")]
+    Proxy(String),
+    /// This machine lacks open files, ports or memory.
+    #[error("{0}")]
+    LocalResource(String),
+    /// The node has responded to a subscription with this status.
+    #[error("the event stream ended: HTTP {0}")]
+    StreamRefused(u16),
+}
+
+impl TransportError {
+    /// Whether it says nothing about the node.
+    pub fn is_client_side(&self) -> bool {
+        matches!(self, TransportError::Proxy(_) | TransportError::LocalResource(_))
+    }
+}
 
 /// One message of an event stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -212,12 +235,6 @@ pub trait Transport {
         _base: &str,
     ) -> Pin<Box<dyn Future<Output = Result<HttpVersion, TransportError>> + '_>> {
         Box::pin(async { Ok(HttpVersion::Unknown) })
-    }
-
-    /// Whether a request failed because this machine lacks open files, ports or memory. That says
-    /// nothing about the node.
-    fn is_local_resource_error(&self, _error: &TransportError) -> bool {
-        false
     }
 
     /// How many requests the server accepts on one HTTP/2 connection, if that is known.

@@ -205,7 +205,10 @@ impl BodyTextReader {
             self.decoder = ContentDecoder::new(&self.encoding, data, &self.memory);
         }
         let Some(decoder) = &mut self.decoder else {
-            return Err(TransportError(format!("the body is encoded as “{}”", self.encoding)));
+            return Err(TransportError::Network(format!(
+                "the body is encoded as “{}”",
+                self.encoding
+            )));
         };
         let pushed = decoder.decode_chunk(data);
         self.handle_decode_result(pushed)
@@ -221,7 +224,7 @@ impl BodyTextReader {
         let Err(error) = result else { return Ok(()) };
         self.exceeded_limit = self.decoder.as_mut().and_then(ContentDecoder::exceeded_limit);
         if self.exceeded_limit.is_none() {
-            return Err(TransportError(format!(
+            return Err(TransportError::Network(format!(
                 "the body is not valid {}: {error}",
                 self.encoding
             )));
@@ -311,13 +314,13 @@ mod tests {
             let mut text = reader_for_encoding(encoding, &memory);
             let all = compressed_sample(encoding);
             let cut = text.push_chunk(&all[..all.len() - 6]).and_then(|()| text.finish());
-            assert!(cut.unwrap_err().0.contains(encoding), "{encoding}");
+            assert!(cut.unwrap_err().to_string().contains(encoding), "{encoding}");
         }
         assert!(
             reader_for_encoding("pack200", &memory)
                 .push_chunk(b"x")
                 .unwrap_err()
-                .0
+                .to_string()
                 .contains("pack200")
         );
         // A response without a body may have the header, too.

@@ -93,7 +93,7 @@ pub(crate) async fn connect_socket(
 ) -> Result<(Box<dyn SocketStream>, bool), TransportError> {
     let failed = |error: std::io::Error| {
         ExhaustedResource::from_error(&error, origin.was_reached.get()).map_or_else(
-            || TransportError(format!("can't connect to {}: {error}", origin.root)),
+            || TransportError::Network(format!("can't connect to {}: {error}", origin.root)),
             ExhaustedResource::to_transport_error,
         )
     };
@@ -105,12 +105,14 @@ pub(crate) async fn connect_socket(
     if !origin.base.is_secure() {
         return Ok((Box::new(tcp), false));
     }
-    let tls = tls.ok_or_else(|| TransportError("no certificates were loaded for https".into()))?;
-    let name = ServerName::try_from(origin.host.clone())
-        .map_err(|_| TransportError(format!("{} is not a valid TLS server name", origin.host)))?;
+    let tls =
+        tls.ok_or_else(|| TransportError::Network("no certificates were loaded for https".into()))?;
+    let name = ServerName::try_from(origin.host.clone()).map_err(|_| {
+        TransportError::Network(format!("{} is not a valid TLS server name", origin.host))
+    })?;
     let secure = TlsConnector::from(tls.clone()).connect(name, tcp).await;
     let secure = secure.map_err(|error| {
-        TransportError(format!(
+        TransportError::Tls(format!(
             "no TLS connection to {}: {}",
             origin.root,
             describe_handshake_error(&error)
@@ -218,7 +220,8 @@ impl HttpConnection {
                 _ => Uri::try_from(format!("{}{path}", origin.root)),
             },
         };
-        *request.uri_mut() = uri.map_err(|error| TransportError(format!("{path}: {error}")))?;
+        *request.uri_mut() =
+            uri.map_err(|error| TransportError::Network(format!("{path}: {error}")))?;
         Ok(())
     }
 
@@ -249,7 +252,7 @@ impl HttpConnection {
 }
 
 fn to_transport_error(error: &hyper::Error) -> TransportError {
-    TransportError(format_error_chain(error))
+    TransportError::Network(format_error_chain(error))
 }
 
 /// An open connection without a request.
@@ -291,11 +294,11 @@ pub(crate) struct OriginEndpoint {
 
 impl OriginEndpoint {
     pub(crate) fn new(base: &str) -> Result<OriginEndpoint, TransportError> {
-        let base = BaseUrl::parse(base).map_err(TransportError)?;
+        let base = BaseUrl::parse(base).map_err(TransportError::Network)?;
         let root = base.origin();
         let authority = root.split_once("://").map_or(root.as_str(), |(_, rest)| rest);
         let authority = HeaderValue::from_str(authority)
-            .map_err(|_| TransportError(format!("{root} can't be sent as a header")))?;
+            .map_err(|_| TransportError::Network(format!("{root} can't be sent as a header")))?;
         let path = base.path().trim_end_matches('/').to_owned();
         let host = base.host().trim_matches(['[', ']']).to_owned();
         Ok(OriginEndpoint {
@@ -350,7 +353,7 @@ impl OriginEndpoint {
         let found = tokio::net::lookup_host((host, port)).await;
         let found = found.map_err(|error| match ExhaustedResource::from_error(&error, false) {
             Some(resource) => resource.to_transport_error(),
-            None => TransportError(format!("the name {host} is unknown: {error}")),
+            None => TransportError::Network(format!("the name {host} is unknown: {error}")),
         })?;
         Ok(found.collect())
     }

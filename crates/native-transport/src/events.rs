@@ -61,7 +61,8 @@ impl Drop for NativeEventStream {
 
 impl EventStream for NativeEventStream {
     async fn next(&mut self) -> StreamItemResult {
-        let closed = || Err(TransportError("the event stream ended: the node closed it".into()));
+        let closed =
+            || Err(TransportError::Network("the event stream ended: the node closed it".into()));
         self.items.recv().await.unwrap_or_else(closed)
     }
 }
@@ -83,7 +84,7 @@ impl EventStreamReader {
     }
 
     async fn forward_item(&self, item: EventStreamItem) -> Result<(), TransportError> {
-        self.out.send(Ok(item)).await.map_err(|_| TransportError("nobody listens".into()))
+        self.out.send(Ok(item)).await.map_err(|_| TransportError::Network("nobody listens".into()))
     }
 
     /// Reads a response body that does not end, or, for long polling, ends when there are new
@@ -113,10 +114,7 @@ impl EventStreamReader {
         // 304: there are no new events.
         let is_accepted = status.is_success() || poll && status == StatusCode::NOT_MODIFIED;
         if !is_accepted {
-            return Err(TransportError(format!(
-                "the event stream ended: HTTP {}",
-                status.as_u16()
-            )));
+            return Err(TransportError::StreamRefused(status.as_u16()));
         }
         self.forward_item(EventStreamItem::Open).await?;
         let position = headers::header_as_string(response.headers(), &stream.position_header);
@@ -124,11 +122,12 @@ impl EventStreamReader {
         let (mut body, mut splitter) = (response.into_body(), StreamSplitter::new(stream.kind));
         let mut rest = Vec::new();
         while let Some(data) = body.next_chunk().await {
-            let data = data
-                .map_err(|error| TransportError(format!("the event stream ended: {}", error.0)))?;
+            let data = data.map_err(|error| {
+                TransportError::Network(format!("the event stream ended: {error}"))
+            })?;
             text.push_chunk(&data)?;
             if text.exceeded_limit().is_some() {
-                return Err(TransportError(
+                return Err(TransportError::Network(
                     "the event stream ended: too much data arrived at once".into(),
                 ));
             }
@@ -143,9 +142,11 @@ impl EventStreamReader {
             }
         }
         if !poll {
-            return Err(TransportError("the event stream ended: the node closed it".into()));
+            return Err(TransportError::Network(
+                "the event stream ended: the node closed it".into(),
+            ));
         }
-        if let Some(message) = splitter.finish_response().map_err(TransportError)? {
+        if let Some(message) = splitter.finish_response().map_err(TransportError::Network)? {
             self.forward_item(EventStreamItem::Message(message, inner.settings.clock.now()))
                 .await?;
         }
@@ -159,7 +160,10 @@ impl EventStreamReader {
         let (inner, stream) = (&*self.inner, &self.stream);
         let origin = inner.get_allowed_origin(&self.base)?;
         let failed = |error: tokio_tungstenite::tungstenite::Error| {
-            TransportError(format!("the event stream ended: {}", format_error_chain(&error)))
+            TransportError::Network(format!(
+                "the event stream ended: {}",
+                format_error_chain(&error)
+            ))
         };
         let (stream_socket, _) =
             connection::connect_socket(&origin, inner.settings.websocket_tls.as_ref()).await?;
@@ -196,11 +200,13 @@ impl EventStreamReader {
                 }
                 Some(Ok(Message::Close(error))) => {
                     let error = error.map_or_else(String::new, |error| format!(" ({error})"));
-                    return Err(TransportError(format!("the event stream closed{error}")));
+                    return Err(TransportError::Network(format!("the event stream closed{error}")));
                 }
                 Some(Ok(_)) => {}
                 Some(Err(error)) => return Err(failed(error)),
-                None => return Err(TransportError("the node closed the event stream".into())),
+                None => {
+                    return Err(TransportError::Network("the node closed the event stream".into()));
+                }
             }
         }
     }

@@ -33,7 +33,7 @@ pub(crate) fn build_request_headers(
     for (name, value) in header_set.list.iter().chain(credentials) {
         // The value may be the API key, so it is not shown.
         let invalid_header =
-            || TransportError(format!("the header {name} contains an invalid character"));
+            || TransportError::Network(format!("the header {name} contains an invalid character"));
         let name = HeaderName::try_from(name).map_err(|_| invalid_header())?;
         headers.insert(name, HeaderValue::try_from(value).map_err(|_| invalid_header())?);
     }

@@ -120,5 +120,5 @@ fn is_unprocessed(error: &h2::Error) -> bool {
 }
 
 fn to_transport_error(error: &h2::Error) -> TransportError {
-    TransportError(format!("http2 error: {error}"))
+    TransportError::Network(format!("http2 error: {error}"))
 }

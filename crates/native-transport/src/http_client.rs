@@ -7,7 +7,6 @@ use crate::connection::OriginEndpoint;
 use crate::connection::{HttpConnection, HttpRequest, ResponseBody};
 use crate::headers::ResponseHeaders;
 use crate::multiplexing::ConnectionSlot;
-use crate::resource_exhaustion::ExhaustedResource;
 use crate::{headers, trace};
 use bytes::Bytes;
 use fwit_engine::environment::RedirectMode;
@@ -172,7 +171,7 @@ impl ThreadHttpClient {
         }
         let origin = Rc::new(OriginEndpoint::new(base)?);
         if !self.settings.allowed_origins.contains(&origin.base.without_path()) {
-            return Err(TransportError(format!(
+            return Err(TransportError::Network(format!(
                 "nothing is sent to {}: the plan does not name it. Add the node, or trust its origin",
                 origin.root
             )));
@@ -288,10 +287,7 @@ impl ThreadHttpClient {
     ) -> Result<HttpConnection, TransportError> {
         let tls = self.settings.tls.as_ref();
         match HttpConnection::open(origin, tls).await {
-            Err(error)
-                if ExhaustedResource::is_exhaustion_error(&error)
-                    && self.close_idle_connections() =>
-            {
+            Err(TransportError::LocalResource(_)) if self.close_idle_connections() => {
                 tokio::task::yield_now().await;
                 HttpConnection::open(origin, tls).await
             }
@@ -337,7 +333,7 @@ impl ThreadHttpClient {
         let may_be_rejected = origin.base.is_secure()
             && origin.was_reached.get()
             && !origin.has_responded.get()
-            && !ExhaustedResource::is_exhaustion_error(&error);
+            && !error.is_client_side();
 
         match self
             .settings
@@ -346,7 +342,7 @@ impl ThreadHttpClient {
             .filter(|_| may_be_rejected)
             .and_then(|source| source.advice())
         {
-            Some(advice) => TransportError(format!("{advice} ({})", error.0)),
+            Some(advice) => TransportError::Tls(format!("{advice} ({error})")),
             None => error,
         }
     }
@@ -412,7 +408,9 @@ impl ThreadHttpClient {
             if resends == max_resends || !is_unprocessed && !has_crossed_close {
                 let mut error = explain(failure.error);
                 if !origin.base.is_secure() && !origin.has_responded.get() {
-                    error.0 += ". If the node has TLS, use https://";
+                    error = TransportError::Network(format!(
+                        "{error}. If the node has TLS, use https://"
+                    ));
                 }
                 return Err(error);
             }
@@ -560,7 +558,7 @@ impl ThreadHttpClient {
         }
         match completed.redirect_url.take() {
             Some(_) if call.follows_any_redirect() => {
-                Err(TransportError(format!("redirected more than {MAX_REDIRECTS} times")))
+                Err(TransportError::Network(format!("redirected more than {MAX_REDIRECTS} times")))
             }
             Some(to) => {
                 let node = BaseUrl::from_response_url(&to, &call.request.path).ok().flatten();

@@ -14,9 +14,6 @@ pub(crate) enum ExhaustedResource {
 }
 
 impl ExhaustedResource {
-    const ALL: [ExhaustedResource; 3] =
-        [ExhaustedResource::Files, ExhaustedResource::Ports, ExhaustedResource::Memory];
-
     /// The reason, and what to do.
     fn error_message(self) -> &'static str {
         match self {
@@ -61,12 +58,7 @@ impl ExhaustedResource {
     }
 
     pub(crate) fn to_transport_error(self) -> TransportError {
-        TransportError(self.error_message().into())
-    }
-
-    /// Whether a request failed because a resource was exhausted.
-    pub(crate) fn is_exhaustion_error(error: &TransportError) -> bool {
-        ExhaustedResource::ALL.iter().any(|resource| resource.error_message() == error.0)
+        TransportError::LocalResource(self.error_message().into())
     }
 }
 
@@ -84,11 +76,5 @@ mod tests {
         assert_eq!(resource(Errno::ADDRNOTAVAIL, true), Some(ExhaustedResource::Ports));
         assert_eq!(resource(Errno::ADDRNOTAVAIL, false), None, "IPv6 may be off");
         assert_eq!(resource(Errno::CONNREFUSED, true), None);
-        assert!(ExhaustedResource::ALL.iter().all(|resource| {
-            ExhaustedResource::is_exhaustion_error(&resource.to_transport_error())
-        }));
-        assert!(!ExhaustedResource::is_exhaustion_error(&TransportError(
-            "connection refused".into()
-        )));
     }
 }

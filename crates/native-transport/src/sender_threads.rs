@@ -93,7 +93,7 @@ impl SenderThreadPool {
         &self,
         call: &TransportRequest<'_>,
     ) -> Result<Box<CompletedResponse>, TransportError> {
-        let ended = || TransportError("the thread that sends requests has ended".into());
+        let ended = || TransportError::Network("the thread that sends requests has ended".into());
         let (request, base) = (call.request, call.base);
         let (response_sender, response) = oneshot::channel();
         let job = RequestJob {

@@ -130,10 +130,6 @@ impl Transport for NativeTransport {
         Box::pin(async move { self.inner.check_connection(&base).await })
     }
 
-    fn is_local_resource_error(&self, error: &TransportError) -> bool {
-        ExhaustedResource::is_exhaustion_error(error)
-    }
-
     fn stream_limit(&self, url: &BaseUrl) -> Option<u32> {
         self.inner.settings.stream_limits.lock().ok()?.get(&url.origin()).copied()
     }

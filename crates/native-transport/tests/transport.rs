@@ -65,7 +65,7 @@ fn event_subscription(kind: EventStreamKind, path: &str, send: &str) -> EventSub
 }
 
 fn expect_error_message(reply: Result<TransportResponse, TransportError>) -> String {
-    reply.unwrap_err().0
+    reply.unwrap_err().to_string()
 }
 
 /// Starts a server that redirects all requests to a second one. Returns both URLs, and the second
@@ -106,7 +106,7 @@ async fn nothing_is_sent_to_an_address_that_the_plan_does_not_name() {
                 }
                 let stream = event_subscription(EventStreamKind::Sse, "/", "");
                 let mut events = transport.subscribe(&BaseUrl::parse(&untrusted).unwrap(), &stream);
-                assert!(events.next().await.unwrap_err().0.contains("does not name it"));
+                assert!(events.next().await.unwrap_err().to_string().contains("does not name it"));
             })
             .await;
     }
@@ -270,7 +270,7 @@ async fn receives_events_over_websocket_and_sse() {
                     match events.next().await {
                         Ok(EventStreamItem::Message(text, _)) => texts.push(text),
                         Ok(_) => {}
-                        Err(end) => break end.0,
+                        Err(end) => break end.to_string(),
                     }
                 };
                 assert_eq!(texts, ["one", "two"], "{path}");

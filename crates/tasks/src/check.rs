@@ -150,7 +150,7 @@ async fn probe_address(
         let reply = match with_timeout(clock, timeout, transport.send(&call)).await {
             Some(Ok(reply)) => reply,
             Some(Err(error)) => {
-                facts.failure = Some(error.0);
+                facts.failure = Some(error.to_string());
                 break;
             }
             None => {

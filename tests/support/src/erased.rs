@@ -86,7 +86,6 @@ trait DynTransport {
         &'a self,
         call: &'a TransportRequest<'a>,
     ) -> BoxFuture<'a, Result<TransportResponse, TransportError>>;
-    fn is_local_resource_error(&self, error: &TransportError) -> bool;
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)>;
     fn subscribe(&self, base: &BaseUrl, stream: &EventSubscription) -> AnyEventStream;
     fn concurrency_limits(&self) -> ConcurrencyLimits;
@@ -105,10 +104,6 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
         call: &'a TransportRequest<'a>,
     ) -> BoxFuture<'a, Result<TransportResponse, TransportError>> {
         Box::pin(self.0.send(call))
-    }
-
-    fn is_local_resource_error(&self, error: &TransportError) -> bool {
-        self.0.is_local_resource_error(error)
     }
 
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
@@ -166,10 +161,6 @@ impl Transport for AnyTransport {
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         self.0.send(call).await
-    }
-
-    fn is_local_resource_error(&self, error: &TransportError) -> bool {
-        self.0.is_local_resource_error(error)
     }
 
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {

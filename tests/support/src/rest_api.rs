@@ -241,7 +241,7 @@ pub struct ScriptedEvents(VecDeque<EventStreamItem>);
 
 impl EventStream for ScriptedEvents {
     async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
-        self.0.pop_front().ok_or_else(|| TransportError("closed".into()))
+        self.0.pop_front().ok_or_else(|| TransportError::Network("closed".into()))
     }
 }
 

@@ -169,7 +169,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 );
             }
             Ok(None) => {}
-            Err(error) => step.failure = Some(self.excerpt(&error.0)),
+            Err(error) => step.failure = Some(self.excerpt(&error.to_string())),
         }
         let is_logged_in = !step.is_error;
         self.results.push(step);
@@ -407,7 +407,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             took_us: shared.clock.now().since(result.sent).0,
             class: result.outcome.label().into(),
             is_error: result.outcome.is_error(),
-            failure: result.response.as_ref().err().map(|error| mask(&error.0)),
+            failure: result.response.as_ref().err().map(|error| mask(&error.to_string())),
             preflight_reasons: reasons
                 .chain(
                     shared.plan.cluster.traceparent.then(|| "the header traceparent".to_string()),

@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use crate::environment::{Clock, EventStream, EventStreamItem, Transport};
+use crate::environment::{Clock, EventStream, EventStreamItem, Transport, TransportError};
 use crate::request::error_message::extract_stream_error;
 use crate::run_state::SharedRunState;
 use fwit_plan::protocol::{EventStreamKind, StreamPosition};
@@ -195,8 +195,8 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                     return StreamEnd::PollCompleted;
                 }
                 Err(reason) => {
-                    self.is_position_expired = reason.0.contains("HTTP 410");
-                    return StreamEnd::Interrupted(shared.session.mask(&reason.0));
+                    self.is_position_expired = reason == TransportError::StreamRefused(410);
+                    return StreamEnd::Interrupted(shared.session.mask(&reason.to_string()));
                 }
             }
         }

@@ -43,7 +43,7 @@ pub fn failure_message(
     mask: MaskFn,
 ) -> String {
     match reply {
-        Err(TransportError(message)) => mask(message),
+        Err(error) => mask(&error.to_string()),
         Ok(Some(reply)) if reply.redirect => "a redirect".into(),
         Ok(Some(reply)) if reply.too_long => {
             format!(

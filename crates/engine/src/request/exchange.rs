@@ -305,7 +305,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         exchange.outcome = match &exchange.response {
             Ok(Some(reply)) => reply.outcome(&self.protocol, operation),
             Ok(None) => RequestOutcome::Timeout,
-            Err(error) if self.transport.is_local_resource_error(error) => RequestOutcome::Aborted,
+            Err(error) if error.is_client_side() => RequestOutcome::Aborted,
             Err(_) => RequestOutcome::Network,
         };
         let Ok(Some(reply)) = &exchange.response else { return };

@@ -132,7 +132,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             async { self.exchange(request, hops.begin_next_hop(node).await?, &mut hops).await };
         Box::pin(attempt).await.unwrap_or_else(|| Exchange {
             outcome: RequestOutcome::Network,
-            response: Err(TransportError("the node has no address".into())),
+            response: Err(TransportError::Network("the node has no address".into())),
             ..Exchange::new(node, self.clock.now())
         })
     }

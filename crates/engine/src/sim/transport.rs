@@ -127,7 +127,7 @@ impl SimTransport {
         }
         let return_delay = self.sample_client_network_delay(node);
         self.sleep_until(self.clock.now() + return_delay).await;
-        TransportError("Failed to fetch".into())
+        TransportError::Network("Failed to fetch".into())
     }
 
     fn deliver_request(
@@ -246,7 +246,7 @@ impl Transport for SimTransport {
         let first =
             sim_node_index(call.base).filter(|i| *i < self.inner.borrow().connections.len());
         let Some(first) = first else {
-            return Err(TransportError("there is no such simulated node".into()));
+            return Err(TransportError::Network("there is no such simulated node".into()));
         };
         let (sim_request, operation) = request_parser::parse_request_and_op_index(call.request);
         let text = &*call.request.body;
@@ -298,7 +298,7 @@ impl Transport for SimTransport {
                 }
             }
         }
-        Err(TransportError("too many redirects".into()))
+        Err(TransportError::Network("too many redirects".into()))
     }
 
     fn drain_resource_timings(&self) -> Vec<(u64, Option<NetworkTiming>)> {
@@ -350,7 +350,7 @@ impl EventStream for SimEventStream {
                 .fold(Micros::ZERO, |a, b| a + b);
             clock.sleep_until(clock.now() + setup_time).await;
             if !self.transport.is_node_up(self.node) {
-                return Err(TransportError("the event stream was refused".into()));
+                return Err(TransportError::Network("the event stream was refused".into()));
             }
             self.since = Some(clock.now());
             self.transport.inner.borrow_mut().cluster.event_streams.add_stream(&self.inbox);
@@ -362,7 +362,7 @@ impl EventStream for SimEventStream {
             let next = match self.inbox.pop_arrived_event(clock.now()) {
                 Ok((at, text)) => return Ok(EventStreamItem::Message(text.to_string(), at)),
                 Err(_) if clock.now() >= crashes_at => {
-                    return Err(TransportError("the event stream broke off".into()));
+                    return Err(TransportError::Network("the event stream broke off".into()));
                 }
                 Err(next) => next,
             };

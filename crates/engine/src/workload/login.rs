@@ -96,7 +96,7 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         let headers = match (signing_key, token_header) {
             (Some(key), _) => SigningKey::parse(key)
                 .and_then(|key| key.sign(call.base, call.request, self.clock.unix_time_ms()))
-                .map_err(TransportError)?,
+                .map_err(TransportError::Network)?,
             (None, Some((name, value))) => call.request.headers.with_header(name, value),
             (None, None) => return self.transport.send(call).await,
         };

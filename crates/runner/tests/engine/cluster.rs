@@ -164,14 +164,14 @@ impl Transport for FakeCluster {
         *state.bases.borrow_mut().entry(call.base.into()).or_default() += 1;
         if call.base == UNREACHABLE_URL {
             self.clock.sleep_until(self.clock.now() + Micros(300)).await;
-            return Err(TransportError("Failed to fetch".into()));
+            return Err(TransportError::Network("Failed to fetch".into()));
         }
         let external_leader = self.external_leader_url_and_name();
         let leads_elsewhere = external_leader.as_ref().is_some_and(|(base, _)| base == call.base);
         let (node, base_path) = node_index_and_base_path(call.base);
         if !self.is_alive(node) {
             self.clock.sleep_until(self.clock.now() + Micros(300)).await;
-            return Err(TransportError("Failed to fetch".into()));
+            return Err(TransportError::Network("Failed to fetch".into()));
         }
         if !leads_elsewhere && base_path != state.base_path.get() {
             return Ok(TransportResponse {
@@ -291,12 +291,12 @@ impl Transport for FakeCluster {
         }
         self.wait_service_time().await;
         match state.fixed_response.get() {
-            Some((0, _)) => return Err(TransportError("Failed to fetch".into())),
+            Some((0, _)) => return Err(TransportError::Network("Failed to fetch".into())),
             Some((status, bytes)) => return Ok(TransportResponse { status, bytes, ..reply }),
             None => {}
         }
         if !self.is_alive(node) {
-            return Err(TransportError("Failed to fetch".into()));
+            return Err(TransportError::Network("Failed to fetch".into()));
         }
         if !write {
             state.reads.set(state.reads.get() + 1);

@@ -86,7 +86,7 @@ impl Transport for LeaderlessCluster {
             && (from..until).contains(&now)
         {
             state.refused_connections.set(state.refused_connections.get() + 1);
-            return Err(TransportError("Connection refused".into()));
+            return Err(TransportError::Network("Connection refused".into()));
         }
         self.clock.sleep_until(now + Micros(2_000)).await;
         let respond = |status, text: String| {

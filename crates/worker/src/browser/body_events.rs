@@ -20,6 +20,7 @@ use fwit_quantities::units::Micros;
 const EVENT_OPENED: u8 = 0;
 const EVENT_CHUNK: u8 = 1;
 const EVENT_COMPLETE: u8 = 3;
+const EVENT_REFUSED: u8 = 4;
 
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {
@@ -95,7 +96,7 @@ impl HttpBodyEventStream {
                     if before <= MAX_QUEUED_ITEMS && inbox.items.len() > MAX_QUEUED_ITEMS {
                         let reason =
                             format!("more than {MAX_QUEUED_ITEMS} events wait to be counted");
-                        inbox.items.push_back(Err(TransportError(reason)));
+                        inbox.items.push_back(Err(TransportError::Network(reason)));
                     }
                 }
                 EVENT_COMPLETE if poll => match splitter.finish_response() {
@@ -105,13 +106,17 @@ impl HttpBodyEventStream {
                         inbox.items.extend(position.map(|at| Ok(EventStreamItem::Position(at))));
                         inbox.items.push_back(Ok(EventStreamItem::PollCompleted));
                     }
-                    Err(reason) => inbox.items.push_back(Err(TransportError(reason))),
+                    Err(reason) => inbox.items.push_back(Err(TransportError::Network(reason))),
                 },
+                EVENT_REFUSED => {
+                    let status = text.parse().unwrap_or_default();
+                    inbox.items.push_back(Err(TransportError::StreamRefused(status)));
+                }
                 _ => {
                     let closed = kind == EVENT_COMPLETE || text.is_empty();
                     let reason = if closed { "the node closed it".into() } else { text };
                     let reason = format!("the event stream ended: {reason}");
-                    inbox.items.push_back(Err(TransportError(reason)));
+                    inbox.items.push_back(Err(TransportError::Network(reason)));
                 }
             }
             if let Some(waker) = inbox.waker.take() {

@@ -68,7 +68,7 @@ impl WebSocketEventStream {
 
 impl EventStream for WebSocketEventStream {
     async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
-        let socket = self.socket.as_mut().map_err(|e| TransportError(e.clone()))?;
+        let socket = self.socket.as_mut().map_err(|e| TransportError::Network(e.clone()))?;
         if !self.opened {
             // A WebSocket can be written to as soon as it is open.
             poll_fn(|cx| Pin::new(&mut *socket).poll_ready(cx))
@@ -107,14 +107,16 @@ impl EventStream for WebSocketEventStream {
                 }
                 Some(Ok(Message::Bytes(_))) => {}
                 Some(Err(error)) => return Err(websocket_close_error(&error)),
-                None => return Err(TransportError("the node closed the event stream".into())),
+                None => {
+                    return Err(TransportError::Network("the node closed the event stream".into()));
+                }
             }
         }
     }
 }
 
 fn websocket_close_error(error: &WebSocketError) -> TransportError {
-    TransportError(match error {
+    TransportError::Network(match error {
         WebSocketError::ConnectionClose(close) if !close.reason.is_empty() => {
             format!("the event stream closed: {} (code {})", close.reason, close.code)
         }

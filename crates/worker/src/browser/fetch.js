@@ -159,7 +159,7 @@ export class JsFetchClient {
 // Reads a streaming or long-polling response body chunk by chunk.
 export class BodyStream {
   // `onEvent(kind, text)` kinds: 0 opened; 1 a chunk; 2 failed, with the reason; 3 complete, with
-  // the value of the response header `positionHeader`.
+  // the value of the response header `positionHeader`; 4 refused, with the status.
   constructor(url, post, headers, body, lastEventId, positionHeader, onEvent) {
     this.onEvent = onEvent;
     this.controller = new AbortController();
@@ -183,7 +183,7 @@ export class BodyStream {
       });
       // 304: there is nothing new.
       if (!response.ok && !(positionHeader !== undefined && response.status === 304)) {
-        this.onEvent(2, `HTTP ${response.status}`);
+        this.onEvent(4, String(response.status));
         this.controller.abort();
         return;
       }

@@ -149,7 +149,7 @@ impl FetchTransportState {
         if let Some((name, value)) = auth {
             // The browser's message may quote the API key, so it is not shown.
             let invalid_key = |_| {
-                TransportError(
+                TransportError::Network(
                     "the API key can't be sent as a header: it contains a character that is not \
                      allowed in headers"
                         .into(),
@@ -211,7 +211,7 @@ impl Transport for FetchTransport {
         }
         if response.status == 0 {
             let message = response.text.unwrap_or_else(|| "the browser gave no reason".into());
-            return Err(TransportError(message));
+            return Err(TransportError::Network(message));
         }
         let seconds = response
             .retry_after
@@ -281,5 +281,5 @@ fn seconds_until_http_date(date: &str) -> Option<f64> {
 /// know them.
 fn transport_error_from_js(error: &JsValue) -> TransportError {
     let message = error.dyn_ref::<js_sys::Error>().map(|e| String::from(e.message()));
-    TransportError(message.unwrap_or_else(|| "the browser gave no reason".into()))
+    TransportError::Network(message.unwrap_or_else(|| "the browser gave no reason".into()))
 }

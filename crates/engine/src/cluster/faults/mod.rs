@@ -497,7 +497,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             .await
         {
             None => Err(FaultError::NoResponse("in time".into())),
-            Some(Err(error)) => Err(FaultError::NoResponse(self.run.session.mask(&error.0))),
+            Some(Err(error)) => {
+                Err(FaultError::NoResponse(self.run.session.mask(&error.to_string())))
+            }
             Some(Ok(reply)) if (200..300).contains(&reply.status) => Ok(()),
             Some(Ok(reply)) => {
                 let text = reply.text.unwrap_or_default();
