@@ -13,6 +13,7 @@
 
 pub mod access;
 pub mod client_certificate;
+mod complete_body;
 pub mod flags;
 pub mod key;
 pub mod leader;

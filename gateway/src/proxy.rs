@@ -9,9 +9,11 @@ use axum::http::request::Parts;
 use axum::http::uri::PathAndQuery;
 use axum::http::{Method, Request, Response, StatusCode, Uri};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
+use hyper::Version;
 use hyper::body::Incoming;
 
 use crate::access::{AccessDenial, AccessPolicy, http_origin, strip_port};
+use crate::complete_body::CompleteHttp2Body;
 use crate::flags::NodeConfig;
 use crate::key::GatewayApiKey;
 use crate::leader::{self, RedirectTarget};
@@ -192,7 +194,10 @@ impl GatewayState {
             _ => {}
         }
         let (head, body) = response.into_parts();
-        let mut out = Response::new(Body::new(body));
+        let mut out = Response::new(match head.version {
+            Version::HTTP_2 => Body::new(CompleteHttp2Body(body)),
+            _ => Body::new(body),
+        });
         *out.status_mut() = status;
         *out.headers_mut() = head.headers;
         upgrade::strip_hop_by_hop_headers(out.headers_mut(), switched);
