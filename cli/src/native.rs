@@ -3,8 +3,10 @@
 use crate::checkpoint::CheckpointFile;
 use crate::inputs;
 use fwit_gateway::client_certificate::ClientCertificate;
+use fwit_native_transport::options::{ConnectionOptions, HttpVersionChoice, Proxy};
 use fwit_native_transport::transport::CertificateAdvice;
-use fwit_plan::data::{RunInputs, SuppliedInputs};
+use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedInputs};
+use fwit_run_file::connection_settings::{CONNECTIONS, HTTP_VERSION, KEEP_ALIVE, PROXY, RESOLVE};
 use std::cell::{Cell, RefCell};
 use std::num::NonZero;
 use std::path::PathBuf;
@@ -70,10 +72,11 @@ impl NativeClientConfig {
         browser_flags: &BrowserFlags,
     ) -> Result<NativeClientConfig> {
         let threads = flags.threads.map_or_else(default_extra_thread_count, |threads| threads - 1);
-        let client_certificate = flags.tls.certificate.load()?;
+        let client_certificate = flags.network.certificate.load()?;
         let network = NativeTransportConfig {
             clock: NativeClock::start(),
             tls: None,
+            options: flags.network.connection.to_options()?,
             certificate_advice: Some(Arc::new(RejectionAdvice(client_certificate.clone()))),
             max_connections_per_address: flags.connections,
             max_total_connections: raise_and_get_connection_limit(threads),
@@ -81,15 +84,20 @@ impl NativeClientConfig {
             secret_headers: browser_flags.data.from_target.secret_headers.clone(),
             fault_injector: None,
         };
+        let mut inputs = inputs::read_supplied_inputs(browser_flags)?;
+        // The engine masks the values of these headers, and does not send them.
+        if let Some(authorization) = network.options.proxy.as_ref().and_then(Proxy::authorization) {
+            inputs.secret_headers.0.push((PROXY_AUTHORIZATION.into(), authorization.into()));
+        }
         Ok(NativeClientConfig {
             network,
-            certificates: (flags.tls.ca.clone(), flags.tls.insecure),
+            certificates: (flags.network.ca.clone(), flags.network.insecure),
             client_certificate,
             tls: OnceLock::new(),
             checkpoint: CheckpointFile::default(),
             api_key: inputs::read_api_key_from_env(browser_flags)?,
             trusted_origins: browser_flags.trust.clone(),
-            inputs: inputs::read_supplied_inputs(browser_flags)?,
+            inputs,
         })
     }
 
@@ -110,8 +118,68 @@ impl NativeClientConfig {
     pub fn prepare(&self, plan: &mut Plan, progress: &ProgressReporter) -> Result<RunInputs> {
         add_trusted_origins(&mut plan.cluster, &self.trusted_origins)?;
         let inputs = inputs::load_plan_inputs(plan, self.inputs.clone())?;
-        inputs::announce_plans(&[plan], &self.inputs, progress);
+        self.announce(&[plan], progress);
         Ok(inputs)
+    }
+
+    /// `plans` has one plan, or the variants of an experiment.
+    pub fn announce(&self, plans: &[&Plan], progress: &ProgressReporter) {
+        inputs::announce_plans(plans, &self.inputs, progress);
+        for warning in self.unused_resolve_warnings(plans) {
+            progress.line_printer()(&warning);
+        }
+    }
+
+    /// With a mistyped rule, the load would go to the name's real address.
+    fn unused_resolve_warnings(&self, plans: &[&Plan]) -> Vec<String> {
+        let options = &self.network.options;
+        let origins = plans.iter().flat_map(|plan| plan.cluster.allowed_api_key_origins());
+        let (used, reason): (Vec<_>, _) = match &options.proxy {
+            Some(proxy) => {
+                let (host, port) = proxy.host_and_port();
+                (
+                    Vec::from_iter(options.resolve_rule(host, port)),
+                    "the proxy resolves the nodes' names",
+                )
+            }
+            None => (
+                origins.filter_map(|url| options.resolve_rule(url.host(), url.port())).collect(),
+                "no node has that name and port",
+            ),
+        };
+        let unused = options.resolve.iter().filter(|rule| !used.contains(rule));
+        unused
+            .map(|rule| format!("Warning: --resolve {rule} has no effect, because {reason}."))
+            .collect()
+    }
+
+    /// The machine, and the settings that change the latency.
+    pub fn describe_environment(&self) -> Vec<(String, String)> {
+        let ConnectionOptions { http_version, disable_keepalive, resolve, proxy } =
+            &self.network.options;
+        let http_version = match http_version {
+            HttpVersionChoice::Negotiated => None,
+            HttpVersionChoice::Http1Only => Some("1.1".into()),
+            HttpVersionChoice::Http2PriorKnowledge => Some("2".into()),
+        };
+        let settings = [
+            (KEEP_ALIVE, disable_keepalive.then(|| "off".into())),
+            (HTTP_VERSION, http_version),
+            (CONNECTIONS, self.network.max_connections_per_address.map(|limit| limit.to_string())),
+            (
+                RESOLVE,
+                resolve.iter().map(ToString::to_string).reduce(|list, next| list + " " + &next),
+            ),
+            (PROXY, proxy.as_ref().map(ToString::to_string)),
+        ];
+        let mut environment = run_metadata::environment_facts();
+        environment.push(("client".into(), "native".into()));
+        environment.extend(
+            settings
+                .into_iter()
+                .filter_map(|(setting, value)| Some((setting.label.into(), value?))),
+        );
+        environment
     }
 
     /// # Errors
@@ -137,8 +205,7 @@ impl NativeClientConfig {
             return Ok(loaded.clone());
         }
         let (ca, insecure) = &self.certificates;
-        let mut tls = tls::build_client_config(ca, *insecure, self.client_certificate.clone())?;
-        tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
+        let tls = tls::build_client_config(ca, *insecure, self.client_certificate.clone())?;
         Ok(self.tls.get_or_init(|| Arc::new(tls)).clone())
     }
 }
@@ -179,12 +246,6 @@ impl CpuMonitor {
             );
         }
     }
-}
-
-pub fn describe_native_environment() -> Vec<(String, String)> {
-    let mut environment = run_metadata::environment_facts();
-    environment.push(("client".into(), "native".into()));
-    environment
 }
 
 /// Why the first node does not respond, with its name. `None` if that is not known.

@@ -14,11 +14,8 @@ use fwit_tasks::RunHandle;
 use fwit_tasks::load::RunTask;
 use fwit_worker_protocol::{FromWorker, StartRequest};
 
-use crate::inputs;
 use crate::interrupt::InterruptFlag;
-use crate::native::{
-    NativeClientConfig, add_trusted_origins, block_on_local, describe_native_environment,
-};
+use crate::native::{NativeClientConfig, add_trusted_origins, block_on_local};
 use crate::native_host::{Frontend, NativeHost};
 use crate::periods::{PeriodObserver, new_experiment_task};
 use crate::progress::ProgressReporter;
@@ -89,7 +86,7 @@ pub fn run_plan_natively(
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
 ) -> Result<RunFile> {
-    let start = new_start_request(describe_native_environment())?;
+    let start = new_start_request(config.describe_environment())?;
     let inputs = config.prepare(&mut plan, progress)?;
     let task = RunTask { plan, search: search.map(Rc::new), start, inputs };
     let handle = &RunHandle::default();
@@ -109,13 +106,13 @@ pub fn run_experiment_natively(
 ) -> Result<(ExperimentFile, ExperimentView)> {
     let start = StartRequest {
         inputs: config.inputs.clone(),
-        ..new_start_request(describe_native_environment())?
+        ..new_start_request(config.describe_environment())?
     };
     let mut task = new_experiment_task(file, start)?;
     for variant in &mut task.experiment.variants {
         add_trusted_origins(&mut variant.plan.cluster, &config.trusted_origins)?;
     }
-    inputs::announce_plans(&task.experiment.plans(), &config.inputs, progress);
+    config.announce(&task.experiment.plans(), progress);
     let observer =
         PeriodObserver::new(config.checkpoint.clone(), before_period, interrupt, progress);
     let handle = &observer.handle;

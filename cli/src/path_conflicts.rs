@@ -7,7 +7,8 @@ use anyhow::{Result, ensure};
 use fwit_export::ExportFormat;
 
 use crate::flags::{
-    CliCommand, DataFlags, ExperimentGateFlags, ExportCommand, RunGateFlags, TargetFlags, TlsFlags,
+    CliCommand, DataFlags, ExperimentGateFlags, ExportCommand, NetworkFlags, RunGateFlags,
+    TargetFlags,
 };
 use crate::{convert, files};
 
@@ -37,12 +38,12 @@ impl NamedFiles {
         self.outputs.extend(path.map(|path| (flag, path.clone(), kind)));
     }
 
-    fn add_load(&mut self, target: Option<&TargetFlags>, data: &DataFlags, tls: &TlsFlags) {
+    fn add_load(&mut self, target: Option<&TargetFlags>, data: &DataFlags, network: &NetworkFlags) {
         let body = target.and_then(|target| target.body.as_deref()?.strip_prefix('@'));
         let data = data.data.iter().filter_map(|flag| Some(flag.split_once('=')?.1));
         self.read(data.chain(body), Some(FileKind::Other));
-        let identity = [&tls.certificate.client_cert, &tls.certificate.client_key];
-        self.read(tls.ca.iter().chain(identity.into_iter().flatten()), Some(FileKind::Other));
+        let identity = [&network.certificate.client_cert, &network.certificate.client_key];
+        self.read(network.ca.iter().chain(identity.into_iter().flatten()), Some(FileKind::Other));
     }
 
     fn add_run_gate(&mut self, gate: &RunGateFlags) {
@@ -61,24 +62,32 @@ impl NamedFiles {
         let (output, kind) = match command {
             CliCommand::Run(flags) => {
                 files.read(&flags.plan, None);
-                files.add_load(Some(&flags.target), &flags.browsers.data, &flags.native.sender.tls);
+                files.add_load(
+                    Some(&flags.target),
+                    &flags.browsers.data,
+                    &flags.native.sender.network,
+                );
                 files.add_run_gate(&flags.gate);
                 (&flags.sim_and_save.save.output, FileKind::Run)
             }
             CliCommand::Capacity(flags) => {
                 files.read(&flags.plan, None);
-                files.add_load(Some(&flags.target), &flags.sent.data, &flags.sent.tls);
+                files.add_load(Some(&flags.target), &flags.sent.data, &flags.sent.network);
                 (&flags.sim_and_save.save.output, FileKind::Run)
             }
             CliCommand::Experiment(flags) => {
                 files.read(&flags.file, None);
-                files.add_load(Some(&flags.target), &flags.browsers.data, &flags.native.sender.tls);
+                files.add_load(
+                    Some(&flags.target),
+                    &flags.browsers.data,
+                    &flags.native.sender.network,
+                );
                 files.add_experiment_gate(&flags.verdict);
                 (&flags.sim_and_save.save.output, FileKind::Experiment)
             }
             CliCommand::Ab(flags) => {
                 files.read(&flags.plan, None);
-                files.add_load(None, &flags.browsers.data, &flags.tls);
+                files.add_load(None, &flags.browsers.data, &flags.network);
                 files.add_experiment_gate(&flags.verdict);
                 (&flags.save.output, FileKind::Experiment)
             }

@@ -16,10 +16,6 @@ use rustls::{
 
 use crate::client_certificate::{ClientCertificate, read_certificates};
 
-/// The rustls error for a certificate that is its own CA, as most self-signed ones are (`openssl
-/// req -x509`).
-const CA_AS_END_ENTITY_ERROR: &str = "CaUsedAsEndEntity";
-
 /// The TLS configuration for connections to nodes.
 ///
 /// # Errors
@@ -73,7 +69,8 @@ impl TrustedCertificates {
 #[derive(Debug)]
 struct NodeVerifier {
     provider: Arc<CryptoProvider>,
-    /// `None` accepts every certificate (`--insecure`).
+    /// `None` accepts every certificate (`--insecure`). The handshake's signature then proves nothing.
+    /// It is not verified, because that fails for a certificate of X.509 version 1.
     trusted: Option<TrustedCertificates>,
 }
 
@@ -92,8 +89,9 @@ impl ServerCertVerifier for NodeVerifier {
         let Err(Error::InvalidCertificate(CertificateError::Other(error))) = &verified else {
             return verified;
         };
-        // rustls has checked the dates before this error, but not the name.
-        if error.to_string() == CA_AS_END_ENTITY_ERROR
+        // Most self-signed certificates are their own authority (`openssl req -x509`). rustls has
+        // checked the dates before this error, but not the name.
+        if error.0.downcast_ref() == Some(&webpki::Error::CaUsedAsEndEntity)
             && trusted.certificates.iter().any(|known| known == certificate)
         {
             verify_server_name(&ParsedCertificate::try_from(certificate)?, name)?;
@@ -108,6 +106,9 @@ impl ServerCertVerifier for NodeVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
+        if self.trusted.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         let known = &self.provider.signature_verification_algorithms;
         rustls::crypto::verify_tls12_signature(message, certificate, signed, known)
     }
@@ -118,6 +119,9 @@ impl ServerCertVerifier for NodeVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
+        if self.trusted.is_none() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         let known = &self.provider.signature_verification_algorithms;
         rustls::crypto::verify_tls13_signature(message, certificate, signed, known)
     }

@@ -137,7 +137,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         !(in_browsers && plan.as_ref().is_some_and(ab_run::has_process_faults)),
         "a page can't pause or kill a build: leave --browsers out"
     );
-    if let (Some(flag), true) = (flags.tls.first_set_flag(), in_browsers || plan.is_none()) {
+    if let (Some(flag), true) = (flags.network.first_set_flag(), in_browsers || plan.is_none()) {
         bail!("{flag} applies only to a load that fwit sends itself, not to --load or --browsers");
     }
     let needs_key = plan
@@ -152,7 +152,7 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     let checkpoint = sweep
         .as_ref()
         .map_or_else(|| CheckpointFile::new(&flags.save), |sweep| sweep.folder.checkpoint());
-    let client_config = NativeClientConfig::new(&flags.tls.to_native_flags(), &flags.browsers)?
+    let client_config = NativeClientConfig::new(&flags.network.to_native_flags(), &flags.browsers)?
         .with_checkpoint(&checkpoint)
         .with_faults(SignalFaultInjector);
     save::check_stdout_conflict(flags.json, &flags.save)?;

@@ -6,7 +6,7 @@ use clap::Args;
 use fwit_plan::plan::settings::Setting;
 
 use super::{
-    BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, SaveFlags, TextFlags, TlsFlags,
+    BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, NetworkFlags, SaveFlags, TextFlags,
     whole_seconds,
 };
 
@@ -44,7 +44,7 @@ pub struct AbFlags {
     #[command(flatten)]
     pub save: SaveFlags,
     #[command(flatten)]
-    pub tls: TlsFlags,
+    pub network: NetworkFlags,
     #[command(flatten)]
     pub builds: ComparedBuildsFlags,
     #[command(flatten)]
@@ -121,7 +121,7 @@ pub struct BisectFlags {
     #[arg(long)]
     pub strict: bool,
     #[command(flatten)]
-    pub tls: TlsFlags,
+    pub network: NetworkFlags,
     #[command(flatten)]
     pub load: BenchmarkFlags,
 }

@@ -1,6 +1,7 @@
 //! Definitions of the subcommands and their flags.
 
 mod ab;
+mod connection;
 mod engine;
 mod help;
 mod parse;
@@ -8,6 +9,7 @@ mod target;
 
 pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 
+pub use connection::ConnectionFlags;
 pub use engine::NativeEngineFlags;
 pub use parse::{command_definition, parse_command_line};
 pub use target::TargetFlags;
@@ -301,7 +303,7 @@ pub struct NativeSenderFlags {
     #[arg(long, value_name = "N", value_parser = thread_count_parser())]
     pub threads: Option<usize>,
     #[command(flatten)]
-    pub tls: TlsFlags,
+    pub network: NetworkFlags,
     /// Inject a fault from the plan's `chaos` with a command for `sh -c`: 'kill=docker kill
     /// ${node}', in single quotes. May be repeated
     #[arg(long, value_name = "NAME=COMMAND")]
@@ -418,14 +420,14 @@ pub struct CapacityFlags {
     #[command(flatten)]
     pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
-    pub sent: ApiKeyAndTlsFlags,
+    pub sent: ApiKeyAndNetworkFlags,
     #[command(flatten)]
     pub target: TargetFlags,
 }
 
 /// How this program sends its load, and with which key.
 #[derive(Clone, Debug, Default, Args)]
-pub struct ApiKeyAndTlsFlags {
+pub struct ApiKeyAndNetworkFlags {
     /// The environment variable that contains the nodes' API key, or the credentials for the
     /// protocol's login
     #[arg(long, value_name = "VARIABLE", help_heading = None)]
@@ -437,12 +439,12 @@ pub struct ApiKeyAndTlsFlags {
     #[command(flatten)]
     pub data: DataFlags,
     #[command(flatten)]
-    pub tls: TlsFlags,
+    pub network: NetworkFlags,
 }
 
-/// The certificates of a load that this program sends.
+/// The certificates and connections of a load that this program sends.
 #[derive(Clone, Debug, Default, Args)]
-pub struct TlsFlags {
+pub struct NetworkFlags {
     /// A PEM file with a certificate to trust besides those of the system: an authority's, or a
     /// node's own. May be repeated
     #[arg(long, value_name = "FILE")]
@@ -452,6 +454,25 @@ pub struct TlsFlags {
     pub insecure: bool,
     #[command(flatten)]
     pub certificate: ClientCertificateFlags,
+    #[command(flatten)]
+    pub connection: ConnectionFlags,
+}
+
+impl BrowserFlags {
+    /// Whether a flag asks for the load to be sent by browsers.
+    pub fn names_browser(&self) -> bool {
+        let BrowserFlags { browsers, webdriver, driver, browser, firefox, page, page_url, .. } =
+            self;
+        let has_path = [driver, browser, page].iter().any(|path| path.is_some());
+        browsers.is_some() || webdriver.is_some() || page_url.is_some() || *firefox || has_path
+    }
+}
+
+impl NativeLoadFlags {
+    /// A flag that implies `--native`.
+    pub fn first_implying_flag(&self) -> Option<&'static str> {
+        self.sender.network.connection.first_set_flag()
+    }
 }
 
 impl NativeSenderFlags {
@@ -462,30 +483,34 @@ impl NativeSenderFlags {
             ("--fault", !self.fault.is_empty()),
         ];
         let set = flags.into_iter().find(|(_, is_set)| *is_set);
-        set.map(|(name, _)| name).or(self.tls.first_set_flag())
+        set.map(|(name, _)| name).or(self.network.first_set_flag())
     }
 }
 
-impl TlsFlags {
+impl NetworkFlags {
     pub fn first_set_flag(&self) -> Option<&'static str> {
         let flags = [
             ("--ca", !self.ca.is_empty()),
             ("--insecure", self.insecure),
             ("--client-cert", self.certificate.client_cert.is_some()),
         ];
-        flags.into_iter().find(|(_, is_set)| *is_set).map(|(name, _)| name)
+        let set = flags.into_iter().find(|(_, is_set)| *is_set);
+        set.map(|(name, _)| name).or(self.connection.first_set_flag())
     }
 
     pub fn to_native_flags(&self) -> NativeSenderFlags {
-        NativeSenderFlags { tls: self.clone(), ..NativeSenderFlags::default() }
+        NativeSenderFlags { network: self.clone(), ..NativeSenderFlags::default() }
     }
 }
 
-impl ApiKeyAndTlsFlags {
+impl ApiKeyAndNetworkFlags {
     /// The same settings as flags of `run --native`.
     pub fn into_native_flags(self) -> (NativeSenderFlags, BrowserFlags) {
-        let ApiKeyAndTlsFlags { key_env, trust, data, tls } = self;
-        (tls.to_native_flags(), BrowserFlags { key_env, trust, data, ..BrowserFlags::default() })
+        let ApiKeyAndNetworkFlags { key_env, trust, data, network } = self;
+        (
+            network.to_native_flags(),
+            BrowserFlags { key_env, trust, data, ..BrowserFlags::default() },
+        )
     }
 }
 

@@ -39,17 +39,23 @@ const HINTS: &[(&[&str], &str)] = &[
         &["-a", "--user", "--basic-auth"],
         "put the credentials into the URL: http://USER:PASSWORD@HOST/",
     ),
-    (&["--host"], "write -H 'Host: NAME'"),
-    (&["--connect-to", "--resolve"], "use the address in the URL, and write -H 'Host: NAME'"),
+    (
+        &["--host", "--connect-to"],
+        "use the name in the URL, and write --resolve NAME:PORT:ADDRESS. -H 'Host: NAME' sets only the header",
+    ),
     (&["-k"], "write --insecure to accept any certificate. Connections are kept alive by default"),
     (&["--insecure-skip-tls-verify"], "write --insecure"),
     (&["--cacert"], "write --ca FILE"),
     (&["--cert", "--key"], "write --client-cert FILE --client-key FILE"),
-    (&["--disable-keepalive", "--no-connection-reuse"], "write -H 'Connection: close'"),
+    (
+        &["--no-connection-reuse", "--no-keepalive", "-disable-keepalive"],
+        "write --disable-keepalive",
+    ),
+    (&["--h2c"], "write --http2-prior-knowledge"),
     (&["--disable-compression"], "write -H 'Accept-Encoding: identity'"),
     (
         &["--http2", "--h2", "--http-version"],
-        "leave it out: fwit uses HTTP/2 if an https server offers it, and otherwise HTTP/1.1",
+        "leave it out: fwit uses HTTP/2 if an https server offers it, and otherwise HTTP/1.1. --http1.1 and --http2-prior-knowledge change that",
     ),
     (
         &["--no-tui", "--quiet", "--no-color"],
@@ -127,10 +133,7 @@ const HINTS: &[(&[&str], &str)] = &[
         &["-e", "--env"],
         "write --set PATH=VALUE to change a plan, or --key-env VARIABLE for its credentials",
     ),
-    (
-        &["-x", "--proxy", "--unix-socket"],
-        "leave it out: fwit connects to the nodes directly, over TCP",
-    ),
+    (&["--unix-socket"], "leave it out: fwit connects over TCP"),
 ];
 
 /// The definition of the command line, with its examples.
@@ -221,33 +224,36 @@ pub fn parse_command_line(
         | CliCommand::Demo(DemoFlags { engine, .. }) => {
             engine.sender.first_set_flag().filter(|_| !engine.native)
         }
+        CliCommand::Ab(flags) => {
+            flags.network.connection.first_set_flag().filter(|_| flags.browsers.names_browser())
+        }
         _ => None,
     };
     match problem {
         Some(flag) => Err(clap::Error::raw(
             ErrorKind::MissingRequiredArgument,
-            format!("{flag} needs --native\n"),
+            format!("{flag} needs --native, and no browser\n"),
         )),
         None => Ok(cli),
     }
 }
 
 /// Turns `--native` on if it `is_implied` and no other engine is named. Returns a flag that needs
-/// it, if no engine is chosen. Another engine ignores such flags, so a script can add `--sim`.
+/// it and can't be ignored. A simulation ignores all such flags, so a script can add `--sim`.
 fn resolve_native(
     flags: &mut NativeLoadFlags,
     is_implied: bool,
     is_simulated: bool,
     browsers: &BrowserFlags,
 ) -> Option<&'static str> {
-    let BrowserFlags { browsers, webdriver, driver, browser, firefox, page, page_url, .. } =
-        browsers;
-    let paths = [driver, browser, page].iter().any(|path| path.is_some());
-    let names_browser =
-        browsers.is_some() || webdriver.is_some() || page_url.is_some() || *firefox || paths;
-    let names_other_engine = names_browser || is_simulated;
-    flags.native |= is_implied && !names_other_engine;
-    let flag = flags.sender.first_set_flag().filter(|_| !flags.native)?;
+    let names_other_engine = browsers.names_browser() || is_simulated;
+    let implying_flag = flags.first_implying_flag();
+    flags.native |= (is_implied || implying_flag.is_some()) && !names_other_engine;
+    // A browser would send the load to another address, or in another way.
+    if implying_flag.is_some() && browsers.names_browser() {
+        return implying_flag;
+    }
+    let flag = implying_flag.or(flags.sender.first_set_flag()).filter(|_| !flags.native)?;
     if !names_other_engine {
         return Some(flag);
     }
@@ -332,7 +338,7 @@ mod tests {
         assert!(error("fwit report a.json --html r.html").contains("-o FILE"));
         assert!(error("fwit -c -5 http://a:1/").contains("'-5' for '--clients"));
         assert!(error("fwit -h2 http://a:1/").contains("HTTP/2"));
-        assert!(error("fwit -disable-keepalive http://a:1/").contains("Connection: close"));
+        assert!(error("fwit -disable-keepalive http://a:1/").contains("write --disable-keepalive"));
         assert!(error("fwit -n 20 --urls-from-file urls.txt").contains("$(cat FILE)"));
     }
 

@@ -37,7 +37,7 @@ impl EngineCredentials {
     pub fn from_flags(flags: &NativeEngineFlags) -> Result<EngineCredentials> {
         let mut sender = flags.sender.clone();
         let has_credentials = flags.key_env.is_some()
-            || sender.tls.certificate.client_cert.is_some()
+            || sender.network.certificate.client_cert.is_some()
             || !sender.fault.is_empty();
         ensure!(
             !has_credentials || !flags.trust.is_empty(),
@@ -57,13 +57,13 @@ impl EngineCredentials {
         faults.validate_commands()?;
         let key = BrowserFlags { key_env: flags.key_env.clone(), ..BrowserFlags::default() };
         let privileged = NativeClientConfig::new(&sender, &key)?.with_faults(faults.clone());
-        if !sender.tls.ca.is_empty() {
+        if !sender.network.ca.is_empty() {
             privileged.tls_config()?;
         }
-        sender.tls.certificate = Default::default();
+        sender.network.certificate = Default::default();
         let mut anonymous = NativeClientConfig::new(&sender, &BrowserFlags::default())?;
         anonymous.network.clock = privileged.network.clock;
-        if flags.sender.tls.certificate.client_cert.is_some() {
+        if flags.sender.network.certificate.client_cert.is_some() {
             let advice = &mut anonymous.network.certificate_advice;
             *advice = advice.take().map(|inner| Arc::new(UntrustedOriginAdvice(inner)) as _);
         }
@@ -77,6 +77,15 @@ impl EngineCredentials {
 
     pub fn clock(&self) -> NativeClock {
         self.privileged.network.clock
+    }
+
+    pub fn describe_environment(&self) -> Vec<(String, String)> {
+        self.anonymous.describe_environment()
+    }
+
+    /// The proxy's credentials, which no result may contain.
+    pub fn masked_headers(&self) -> Vec<(String, String)> {
+        self.anonymous.inputs.secret_headers.0.clone()
     }
 
     pub fn named_origins(&self) -> Vec<String> {

@@ -19,7 +19,7 @@ use super::socket::PageConnection;
 use crate::checkpoint::CheckpointFile;
 use crate::flags::SaveFlags;
 use crate::native_host::NativeHost;
-use crate::{native, run_metadata, save, terminal};
+use crate::{run_metadata, save, terminal};
 
 const MAX_ID_BYTES: usize = 64;
 
@@ -154,7 +154,8 @@ impl PageLoad {
         credentials: Rc<EngineCredentials>,
         folder: PathBuf,
     ) {
-        (start.environment, start.calibration) = (native::describe_native_environment(), None);
+        (start.environment, start.calibration) = (credentials.describe_environment(), None);
+        start.inputs.secret_headers.0.extend(credentials.masked_headers());
         for (index, QueuedRun { id, plan_json, .. }) in self.runs.iter().enumerate() {
             let mut start = if index + 1 < self.runs.len() {
                 start.clone()

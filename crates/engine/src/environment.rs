@@ -71,6 +71,11 @@ impl<'a> TransportRequest<'a> {
         TransportRequest { redirects, ..self }
     }
 
+    /// Whether it is a hop of an operation, which the engine times.
+    pub fn is_timed(&self) -> bool {
+        self.redirects == RedirectMode::Manual
+    }
+
     pub fn follows_any_redirect(&self) -> bool {
         self.redirects == RedirectMode::Any
     }
@@ -98,8 +103,12 @@ pub struct TransportResponse {
     pub redirect: bool,
     /// The absolute URL of that redirect, if it is visible.
     pub location: Option<String>,
-    /// Bytes of the body.
+    /// Bytes of the body, uncompressed unless `is_compressed`.
     pub bytes: u64,
+    /// The body was not decompressed, because its text was not needed.
+    pub is_compressed: bool,
+    /// Bytes of the body as it arrived, if that is known.
+    pub transferred_bytes: Option<u64>,
     /// The body's text, if it was requested.
     pub text: Option<String>,
     /// The body was not read to its end, because it is longer than [`MAX_BODY_BYTES`].
@@ -240,6 +249,11 @@ pub trait Transport {
     /// How many requests the server accepts on one HTTP/2 connection, if that is known.
     fn stream_limit(&self, _url: &BaseUrl) -> Option<u32> {
         None
+    }
+
+    /// Whether each request opens a connection, and its latency includes that.
+    fn includes_connect_time(&self) -> bool {
+        false
     }
 
     /// The requests that it has sent by itself so far. A browser does not tell.

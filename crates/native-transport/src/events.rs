@@ -17,9 +17,10 @@ use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
 
 use crate::body::BodyTextReader;
-use crate::connection::{self, HttpConnection};
+use crate::connection::HttpConnection;
 use crate::headers;
 use crate::http_client::ThreadHttpClient;
+use crate::socket::{SocketUse, connect_socket};
 
 /// Maximum number of items that wait to be counted. At this limit, reading from the node pauses.
 const MAX_QUEUED_ITEMS: usize = 10_000;
@@ -107,7 +108,7 @@ impl EventStreamReader {
         // zstd can't be decoded before its end.
         let encodings = HeaderValue::from_static("gzip, deflate, br");
         request.headers_mut().insert(header::ACCEPT_ENCODING, encodings);
-        let mut channel = HttpConnection::open(&origin, inner.settings.tls.as_ref()).await?;
+        let mut channel = HttpConnection::open(&origin).await?;
         channel.set_request_target(&mut request, &origin, &path)?;
         let response = channel.send(request).await.map_err(|failure| failure.error)?;
         let (status, poll) = (response.status(), stream.kind == EventStreamKind::Poll);
@@ -165,8 +166,7 @@ impl EventStreamReader {
                 format_error_chain(&error)
             ))
         };
-        let (stream_socket, _) =
-            connection::connect_socket(&origin, inner.settings.websocket_tls.as_ref()).await?;
+        let (stream_socket, _) = connect_socket(&origin, SocketUse::WebSocket).await?;
         let url = format!("{}{}", origin.base.to_websocket_url(), stream.path);
         let mut request = url.into_client_request().map_err(failed)?;
         let headers = inner.cached_request_headers(&origin, &stream.headers, true)?;

@@ -62,6 +62,7 @@ pub(crate) struct ResponseHeaders<'a> {
     pub(crate) keep_alive_timeout: Option<Micros>,
     /// The longest duration in `Server-Timing`, which is that of the whole handler.
     pub(crate) server_time: Option<Micros>,
+    pub(crate) is_compressed: bool,
     pub(crate) served_by: Option<&'a str>,
     pub(crate) request_id: Option<&'a str>,
 }
@@ -80,6 +81,10 @@ impl<'a> ResponseHeaders<'a> {
                 "server-timing" => {
                     found.server_time =
                         found.server_time.max(text().and_then(longest_server_timing));
+                }
+                "content-encoding" => {
+                    found.is_compressed |=
+                        !value.is_empty() && !value.as_bytes().eq_ignore_ascii_case(b"identity");
                 }
                 "x-served-by" => found.served_by = found.served_by.or_else(text),
                 _ => {}

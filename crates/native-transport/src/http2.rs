@@ -13,11 +13,14 @@ use hyper::Response;
 use hyper::header::CONTENT_LENGTH;
 use tokio::task::spawn_local;
 
-use crate::connection::{HttpRequest, SendFailure, SocketStream};
+use crate::connection::{HttpRequest, Processing, SendFailure};
+use crate::socket::SocketStream;
 
 /// Flow control windows, bytes. They are hyper's.
 const STREAM_WINDOW: u32 = 2 << 20;
 const CONNECTION_WINDOW: u32 = 5 << 20;
+/// Bounds the memory for small DATA frames that wait to be read: about half a million frames.
+const DATA_FRAME_BUDGET_BYTES: usize = 128 << 20;
 /// HTTP/2 forbids them (RFC 9113, 8.2.2).
 const CONNECTION_HEADERS: [&str; 5] =
     ["connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade"];
@@ -27,6 +30,8 @@ const CONNECTION_HEADERS: [&str; 5] =
 pub(crate) struct Http2Connection {
     sender: SendRequest<Bytes>,
     pings: Rc<Cell<Option<PingPong>>>,
+    /// Whether the server has ended it without accepting even the first request.
+    has_refused_all: Rc<Cell<bool>>,
 }
 
 impl std::fmt::Debug for Http2Connection {
@@ -36,20 +41,26 @@ impl std::fmt::Debug for Http2Connection {
 }
 
 impl Http2Connection {
+    /// `stream_limit` applies until the server's settings arrive.
     pub async fn handshake(
         socket: Box<dyn SocketStream>,
+        stream_limit: Option<u32>,
     ) -> Result<Http2Connection, TransportError> {
         let mut settings = Builder::new();
         settings
             .initial_window_size(STREAM_WINDOW)
             .initial_connection_window_size(CONNECTION_WINDOW)
+            .data_frame_budget(DATA_FRAME_BUDGET_BYTES)
             .enable_push(false);
+        if let Some(limit) = stream_limit {
+            settings.initial_max_send_streams(limit.max(1) as usize);
+        }
         let (sender, mut task) =
             settings.handshake(socket).await.map_err(|error| to_transport_error(&error))?;
         let pings = Rc::new(Cell::new(task.ping_pong()));
         // The error of a connection is reported by its requests.
         spawn_local(async { drop(task.await) });
-        Ok(Http2Connection { sender, pings })
+        Ok(Http2Connection { sender, pings, has_refused_all: Rc::default() })
     }
 
     /// Whether it has ended, or the server has announced that.
@@ -60,11 +71,13 @@ impl Http2Connection {
         )
     }
 
-    /// Waits for a round trip, after which the server's settings are known.
-    pub async fn wait_for_settings(&self) {
-        if let Some(mut pings) = self.pings.take() {
-            let _pong = pings.ping(Ping::opaque()).await;
-        }
+    /// Waits for a round trip, after which the server's settings are known. Returns whether the
+    /// server has responded.
+    pub async fn ping(&self) -> bool {
+        let Some(mut pings) = self.pings.take() else { return false };
+        let pong = pings.ping(Ping::opaque()).await;
+        self.pings.set(Some(pings));
+        pong.is_ok()
     }
 
     /// How many requests the server accepts at a time.
@@ -86,37 +99,46 @@ impl Http2Connection {
         let (response, mut stream) = started.map_err(|error| SendFailure {
             error: to_transport_error(&error),
             was_sent: false,
-            is_unprocessed: true,
+            processing: Processing::Postponed,
         })?;
         if !body.is_empty() {
             // The response reports a stream that has failed.
             let _queued = stream.send_data(body, true);
         }
+        let is_first = response.stream_id().as_u32() == 1;
         response.await.map_err(|error| SendFailure {
             error: to_transport_error(&error),
             was_sent: true,
-            is_unprocessed: is_unprocessed(&error),
+            processing: self.classify_failure(&error, is_first),
         })
+    }
+
+    /// RFC 9113, 8.7. `h2` reports a GOAWAY only for the streams beyond its last stream ID, in the
+    /// order of the streams.
+    fn classify_failure(&self, error: &h2::Error, is_first_stream: bool) -> Processing {
+        if !error.is_remote() {
+            return Processing::Possible;
+        }
+        if !error.is_go_away() {
+            let is_refused = error.reason() == Some(Reason::REFUSED_STREAM);
+            return if is_refused { Processing::Refused } else { Processing::Possible };
+        }
+        self.has_refused_all.update(|has_refused| has_refused || is_first_stream);
+        if self.has_refused_all.get() { Processing::Refused } else { Processing::Postponed }
     }
 }
 
-/// The next part of a response's body.
+/// The next part of a response's body. A reset before END_STREAM is an error, whatever its code.
 pub(crate) async fn next_chunk(body: &mut RecvStream) -> Option<Result<Bytes, TransportError>> {
     match body.data().await? {
         Ok(chunk) => {
             let _closed = body.flow_control().release_capacity(chunk.len());
             Some(Ok(chunk))
         }
-        // The server has responded, and does not need the rest of the request (RFC 9113, 8.1).
-        Err(error) if error.is_reset() && error.reason() == Some(Reason::NO_ERROR) => None,
-        Err(error) => Some(Err(to_transport_error(&error))),
+        Err(error) => {
+            Some(Err(TransportError::Network(format!("the response was cut off: {error}"))))
+        }
     }
-}
-
-/// Whether the server has guaranteed that it did not process a request (RFC 9113, 8.7). `h2` reports
-/// a GOAWAY only for the streams beyond its last stream ID.
-fn is_unprocessed(error: &h2::Error) -> bool {
-    error.is_remote() && (error.is_go_away() || error.reason() == Some(Reason::REFUSED_STREAM))
 }
 
 fn to_transport_error(error: &h2::Error) -> TransportError {

@@ -1,6 +1,6 @@
 //! Load without a browser: the engine's clock and transport over this machine's own network.
 //!
-//! This crate manages the connections to nodes (one request at a time on each), the threads that
+//! This crate manages the connections to nodes, the threads that
 //! use them, and event streams. It also measures the machine's CPU usage, and instantiates the
 //! engine for this transport. What a request means, and which client sends it when, is up to the
 //! engine.
@@ -18,10 +18,17 @@ pub mod events;
 mod headers;
 pub mod http2;
 mod http_client;
+mod lease;
 mod multiplexing;
 pub mod open_file_limit;
+pub mod options;
+mod origin;
+mod proxy;
+mod redirects;
 mod resource_exhaustion;
 pub mod runs;
 mod sender_threads;
+mod settings;
+mod socket;
 mod trace;
 pub mod transport;

@@ -1,95 +1,302 @@
 //! The HTTP/2 connections that the requests to one address share, if their number is limited.
+//!
+//! Requests wait in one queue for a free stream on any connection. Connections are opened and
+//! probed in the background, so that a slow one holds up no request that another can carry.
 
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
+use std::cell::{Cell, OnceCell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
+use std::time::{Duration, Instant};
 
 use fwit_engine::environment::TransportError;
-use tokio::sync::{Mutex, Notify};
+use tokio::sync::Notify;
+use tokio::task::{AbortHandle, spawn_local};
+use tokio::time::timeout;
 
 use crate::connection::HttpConnection;
 use crate::http2::Http2Connection;
+use crate::origin::OriginEndpoint;
 
-/// The place of one connection. It is locked while its connection is opened, and each request in
-/// flight holds a reference.
-pub(crate) type ConnectionSlot = Rc<Mutex<Option<Http2Connection>>>;
+/// After a failed connection, the others carry the load for this long.
+const REOPEN_DELAY: Duration = Duration::from_secs(1);
+/// A silent connection is replaced unless it responds to a PING within the time that the request
+/// has waited, and within these bounds.
+const MIN_PING_TIMEOUT: Duration = Duration::from_millis(500);
+const MAX_PING_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Default)]
 pub(crate) struct SharedConnections {
-    slots: RefCell<Vec<ConnectionSlot>>,
-    /// Whether the server has chosen HTTP/1.1, whose connections can't be shared.
-    pub is_http1: Cell<bool>,
+    slots: RefCell<Vec<Rc<Slot>>>,
+    /// By ticket. Older requests are sent first. Otherwise a server that closes its connections
+    /// after a few requests could refuse the same ones every time.
+    waiting: RefCell<BTreeMap<u64, Rc<Notify>>>,
     next_ticket: Cell<u64>,
-    /// The tickets of the requests that wait for a connection.
-    waiting: RefCell<BTreeSet<u64>>,
-    has_advanced: Notify,
+    last_failure: RefCell<Option<(Instant, TransportError)>>,
+    /// Whether the server has chosen HTTP/1.1, whose connections can't be shared.
+    is_http1: Cell<bool>,
+    /// Such connections, for the requests that were waiting.
+    unshared: RefCell<Vec<HttpConnection>>,
 }
 
-/// A request's place in the queue. Older requests are sent first. Otherwise a server that closes
-/// its connections after a few requests could refuse the same ones every time.
-pub(crate) struct QueuePlace<'a> {
+/// One connection, from its handshake on.
+#[derive(Debug)]
+struct Slot {
+    created: Instant,
+    handshake: OnceCell<AbortHandle>,
+    connection: OnceCell<Http2Connection>,
+    liveness: Cell<Liveness>,
+    in_flight: Cell<u32>,
+    /// The requests that the server has ended, in any way.
+    ended: Cell<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Liveness {
+    Alive,
+    /// A request was cancelled after this long, and no other has ended in that time.
+    Silent(Duration),
+    Pinged,
+}
+
+/// What a request may use.
+pub(crate) enum Grant {
+    Stream(Http2Connection, StreamLease),
+    /// A new connection of HTTP/1.1.
+    Unshared(HttpConnection),
+    /// The server has only HTTP/1.1, so the request must open a connection.
+    Nothing,
+}
+
+/// Waits for a free stream. A request keeps its `ticket` when it is sent again.
+pub(crate) async fn acquire_stream(
+    origin: &Rc<OriginEndpoint>,
+    limit: usize,
+    ticket: &mut Option<u64>,
+) -> Result<Grant, TransportError> {
+    let shared = &origin.shared;
+    let mut place = QueuePlace::new(shared, ticket);
+    loop {
+        if let Some(outcome) = place.try_leave(origin) {
+            place.is_served = true;
+            if outcome
+                .as_ref()
+                .is_ok_and(|grant| matches!(grant, Grant::Stream(_, lease) if lease.is_sharing()))
+            {
+                open_connections(origin, limit);
+            }
+            return outcome;
+        }
+        open_connections(origin, limit);
+        place.wake.notified().await;
+    }
+}
+
+impl SharedConnections {
+    pub fn is_http1(&self) -> bool {
+        self.is_http1.get()
+    }
+
+    fn wake_first(&self) {
+        if let Some((_, wake)) = self.waiting.borrow().first_key_value() {
+            wake.notify_one();
+        }
+    }
+
+    /// Its requests in flight continue.
+    fn remove(&self, slot: &Rc<Slot>) {
+        self.slots.borrow_mut().retain(|other| !Rc::ptr_eq(other, slot));
+    }
+
+    /// The open connection with the fewest requests, if it has a free stream.
+    fn least_busy(&self) -> Option<(Rc<Slot>, Http2Connection)> {
+        loop {
+            let slots = self.slots.borrow();
+            let usable = slots.iter().filter(|slot| slot.is_usable());
+            let slot = usable.min_by_key(|slot| slot.in_flight.get())?.clone();
+            drop(slots);
+            let connection = slot.connection.get()?.clone();
+            if !connection.is_closed() {
+                return (slot.in_flight.get() < connection.stream_limit().max(1))
+                    .then_some((slot, connection));
+            }
+            self.remove(&slot);
+        }
+    }
+
+    /// The error of a connection that has failed since then, unless another one remains.
+    fn failure_since(&self, since: Instant) -> Option<TransportError> {
+        let failure = self.last_failure.borrow();
+        let (failed_at, error) = failure.as_ref()?;
+        (*failed_at >= since && self.slots.borrow().is_empty()).then(|| error.clone())
+    }
+
+    fn needs_another_connection(&self, limit: usize) -> bool {
+        let slots = self.slots.borrow();
+        if self.is_http1.get() || slots.len() >= limit {
+            return false;
+        }
+        let failure = self.last_failure.borrow();
+        let has_just_failed = failure.as_ref().is_some_and(|(at, _)| at.elapsed() < REOPEN_DELAY);
+        let is_unused =
+            |slot: &&Rc<Slot>| slot.in_flight.get() == 0 && slot.liveness.get() == Liveness::Alive;
+        slots.is_empty()
+            || !has_just_failed
+                && slots.iter().filter(is_unused).count() < self.waiting.borrow().len()
+    }
+}
+
+impl Slot {
+    fn is_usable(&self) -> bool {
+        self.connection.get().is_some() && self.liveness.get() == Liveness::Alive
+    }
+}
+
+/// Opens a connection for each waiting request that has no unused one, up to the limit.
+fn open_connections(origin: &Rc<OriginEndpoint>, limit: usize) {
+    while origin.shared.needs_another_connection(limit) {
+        let slot = Rc::new(Slot {
+            created: Instant::now(),
+            handshake: OnceCell::new(),
+            connection: OnceCell::new(),
+            liveness: Cell::new(Liveness::Alive),
+            in_flight: Cell::new(0),
+            ended: Cell::new(0),
+        });
+        origin.shared.slots.borrow_mut().push(slot.clone());
+        let task = spawn_local(open_slot(origin.clone(), slot.clone()));
+        slot.handshake.get_or_init(|| task.abort_handle());
+    }
+}
+
+async fn open_slot(origin: Rc<OriginEndpoint>, slot: Rc<Slot>) {
+    let shared = &origin.shared;
+    match HttpConnection::open(&origin).await {
+        Ok(HttpConnection::Http2(connection)) => drop(slot.connection.set(connection)),
+        Ok(connection) => {
+            shared.remove(&slot);
+            shared.is_http1.set(true);
+            shared.unshared.borrow_mut().push(connection);
+        }
+        Err(error) => {
+            shared.remove(&slot);
+            shared.last_failure.replace(Some((Instant::now(), error)));
+        }
+    }
+    shared.wake_first();
+}
+
+fn ping_silent_connections(origin: &Rc<OriginEndpoint>) {
+    for slot in origin.shared.slots.borrow().iter() {
+        if let Liveness::Silent(waited) = slot.liveness.get() {
+            slot.liveness.set(Liveness::Pinged);
+            let limit = waited.clamp(MIN_PING_TIMEOUT, MAX_PING_TIMEOUT);
+            spawn_local(ping_slot(origin.clone(), slot.clone(), limit));
+        }
+    }
+}
+
+async fn ping_slot(origin: Rc<OriginEndpoint>, slot: Rc<Slot>, limit: Duration) {
+    let Some(connection) = slot.connection.get() else { return };
+    match timeout(limit, connection.ping()).await {
+        Ok(true) => slot.liveness.set(Liveness::Alive),
+        _ => origin.shared.remove(&slot),
+    }
+    origin.shared.wake_first();
+}
+
+/// A request's place in the queue.
+struct QueuePlace<'a> {
     queue: &'a SharedConnections,
     ticket: u64,
+    since: Instant,
+    wake: Rc<Notify>,
+    is_served: bool,
 }
 
-impl QueuePlace<'_> {
-    pub async fn wait_for_turn(self) {
-        while self.queue.waiting.borrow().first() != Some(&self.ticket) {
-            self.queue.has_advanced.notified().await;
+impl<'a> QueuePlace<'a> {
+    fn new(queue: &'a SharedConnections, ticket: &mut Option<u64>) -> QueuePlace<'a> {
+        let ticket =
+            *ticket.get_or_insert_with(|| queue.next_ticket.replace(queue.next_ticket.get() + 1));
+        let wake = Rc::new(Notify::new());
+        queue.waiting.borrow_mut().insert(ticket, wake.clone());
+        QueuePlace { queue, ticket, since: Instant::now(), wake, is_served: false }
+    }
+
+    /// `None` if the request must wait.
+    fn try_leave(&self, origin: &Rc<OriginEndpoint>) -> Option<Result<Grant, TransportError>> {
+        let queue = self.queue;
+        if *queue.waiting.borrow().first_key_value()?.0 != self.ticket {
+            return None;
         }
+        if let Some(connection) = queue.unshared.borrow_mut().pop() {
+            return Some(Ok(Grant::Unshared(connection)));
+        }
+        ping_silent_connections(origin);
+        if let Some((slot, connection)) = queue.least_busy() {
+            return Some(Ok(Grant::Stream(connection, StreamLease::new(origin.clone(), slot))));
+        }
+        if queue.is_http1.get() && queue.slots.borrow().is_empty() {
+            return Some(Ok(Grant::Nothing));
+        }
+        queue.failure_since(self.since).map(Err)
+    }
+
+    /// A handshake that has used up most of a request's timeout is given up.
+    fn abort_stalled_handshakes(&self) {
+        let waited = self.since.elapsed();
+        let is_stalled = |slot: &mut Rc<Slot>| {
+            slot.connection.get().is_none() && slot.created.elapsed() >= waited / 2
+        };
+        let stalled = Vec::from_iter(self.queue.slots.borrow_mut().extract_if(.., is_stalled));
+        stalled.iter().filter_map(|slot| slot.handshake.get()).for_each(AbortHandle::abort);
     }
 }
 
 impl Drop for QueuePlace<'_> {
     fn drop(&mut self) {
+        if !self.is_served {
+            self.abort_stalled_handshakes();
+        }
         self.queue.waiting.borrow_mut().remove(&self.ticket);
-        self.queue.has_advanced.notify_waiters();
+        self.queue.wake_first();
     }
 }
 
-impl SharedConnections {
-    /// A request keeps its `ticket` when it is sent again.
-    pub fn enqueue(&self, ticket: &mut Option<u64>) -> QueuePlace<'_> {
-        let ticket =
-            *ticket.get_or_insert_with(|| self.next_ticket.replace(self.next_ticket.get() + 1));
-        self.waiting.borrow_mut().insert(ticket);
-        QueuePlace { queue: self, ticket }
+/// One stream of a shared connection. It is free again when this is dropped.
+pub(crate) struct StreamLease {
+    origin: Rc<OriginEndpoint>,
+    slot: Rc<Slot>,
+    since: Instant,
+    ended_before: u64,
+    /// Whether it is the connection's first.
+    pub is_first: bool,
+}
+
+impl StreamLease {
+    fn new(origin: Rc<OriginEndpoint>, slot: Rc<Slot>) -> StreamLease {
+        let others = slot.in_flight.replace(slot.in_flight.get() + 1);
+        let ended_before = slot.ended.get();
+        let is_first = others == 0 && ended_before == 0;
+        StreamLease { origin, slot, since: Instant::now(), ended_before, is_first }
     }
 
-    /// The slot with the fewest requests. A new one is added only if all are busy.
-    pub fn least_busy_slot(&self, limit: usize) -> ConnectionSlot {
-        let mut slots = self.slots.borrow_mut();
-        let least_busy = slots.iter().min_by_key(|slot| Rc::strong_count(slot));
-        if let Some(slot) =
-            least_busy.filter(|slot| Rc::strong_count(slot) == 1 || slots.len() >= limit)
-        {
-            return slot.clone();
-        }
-        let slot = ConnectionSlot::default();
-        slots.push(slot.clone());
-        slot
+    fn is_sharing(&self) -> bool {
+        self.slot.in_flight.get() > 1
     }
 
-    /// The slot's connection, or the one that `open` returns. The second value is whether it is new.
-    pub async fn connection_in(
-        &self,
-        slot: &ConnectionSlot,
-        open: impl Future<Output = Result<HttpConnection, TransportError>>,
-    ) -> Result<(HttpConnection, bool), TransportError> {
-        let mut shared = slot.lock().await;
-        if let Some(sender) = shared.as_ref().filter(|sender| !sender.is_closed()) {
-            return Ok((HttpConnection::Http2(sender.clone()), false));
+    /// Call it unless the request is cancelled.
+    pub fn record_end(&self) {
+        self.slot.ended.update(|count| count + 1);
+    }
+}
+
+impl Drop for StreamLease {
+    fn drop(&mut self) {
+        let slot = &self.slot;
+        slot.in_flight.update(|count| count - 1);
+        if slot.ended.get() == self.ended_before && slot.liveness.get() == Liveness::Alive {
+            slot.liveness.set(Liveness::Silent(self.since.elapsed()));
         }
-        // The requests that have waited for the first connection to HTTP/1.1 need their own.
-        if self.is_http1.get() {
-            drop(shared);
-            return Ok((open.await?, true));
-        }
-        let connection = open.await?;
-        match &connection {
-            HttpConnection::Http2(sender) => *shared = Some(sender.clone()),
-            HttpConnection::Http1(_) => self.is_http1.set(true),
-        }
-        Ok((connection, true))
+        self.origin.shared.wake_first();
     }
 }

@@ -18,18 +18,47 @@ use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::sync::oneshot;
 use tokio::task::{LocalSet, spawn_local};
 
-use crate::http_client::{CompletedResponse, HttpClientSettings, ThreadHttpClient};
+use crate::http_client::{CompletedResponse, ThreadHttpClient};
+use crate::settings::HttpClientSettings;
 
 /// The threads. Each has its own connections.
 #[derive(Debug)]
 pub(crate) struct SenderThreadPool {
-    jobs: Vec<UnboundedSender<RequestJob>>,
-    /// For each base URL, the threads that have an idle connection there. They are used first, so
-    /// that there are no more connections than with one thread.
-    idle: RefCell<HashMap<String, Vec<usize>>>,
-    next: Cell<usize>,
+    threads: Vec<SenderThread>,
+    /// For each base URL, the number of requests in flight on each thread.
+    in_flight: RefCell<HashMap<String, Rc<InFlightCounts>>>,
     /// A protocol's sets of headers, copied once for all threads.
     headers: RefCell<HashMap<u16, Arc<RequestHeaders>>>,
+}
+
+#[derive(Debug)]
+struct SenderThread {
+    jobs: UnboundedSender<RequestJob>,
+    /// Its share of the connections to an address; 1 without a limit.
+    share: u64,
+}
+
+#[derive(Debug)]
+struct InFlightCounts {
+    by_thread: Vec<Cell<u64>>,
+    /// It differs between addresses, so that a few clients for each still use all threads.
+    preferred_thread: usize,
+}
+
+/// Counts a request until it ends or is cancelled.
+struct InFlightGuard<'a>(&'a Cell<u64>);
+
+impl<'a> InFlightGuard<'a> {
+    fn new(count: &'a Cell<u64>) -> Self {
+        count.update(|count| count + 1);
+        InFlightGuard(count)
+    }
+}
+
+impl Drop for InFlightGuard<'_> {
+    fn drop(&mut self) {
+        self.0.update(|count| count - 1);
+    }
 }
 
 /// A request on its way to a thread.
@@ -62,25 +91,41 @@ impl SenderThreadPool {
             let connection_limit = settings.connection_limit.map(share);
             let settings = HttpClientSettings { connection_limit, ..settings.clone() };
             thread::Builder::new().spawn(move || run_sender_thread(received, settings)).ok()?;
-            Some(jobs)
+            Some(SenderThread { jobs, share: connection_limit.map_or(1, u64::from) })
         };
-        let jobs: Vec<_> = (0..count).map_while(start).collect();
-        (!jobs.is_empty()).then(|| SenderThreadPool {
-            jobs,
-            idle: RefCell::default(),
-            next: Cell::default(),
+        let threads: Vec<_> = (0..count).map_while(start).collect();
+        (!threads.is_empty()).then(|| SenderThreadPool {
+            threads,
+            in_flight: RefCell::default(),
             headers: RefCell::default(),
         })
     }
 
-    /// Chooses the thread for the next request to an address.
-    fn pick_thread(&self, base_url: &str) -> usize {
-        if let Some(thread) = self.idle.borrow_mut().get_mut(base_url).and_then(Vec::pop) {
-            return thread;
+    fn in_flight_counts(&self, base_url: &str) -> Rc<InFlightCounts> {
+        let mut known = self.in_flight.borrow_mut();
+        if let Some(counts) = known.get(base_url) {
+            return counts.clone();
         }
-        let next = self.next.get();
-        self.next.set((next + 1) % self.jobs.len().max(1));
-        next
+        let by_thread = vec![Cell::new(0); self.threads.len()];
+        let counts = Rc::new(InFlightCounts {
+            by_thread,
+            preferred_thread: known.len() % self.threads.len(),
+        });
+        known.insert(base_url.to_owned(), counts.clone());
+        counts
+    }
+
+    /// The thread with the fewest requests per connection. A tie always has the same winner, so
+    /// there are no more connections than with one thread.
+    fn pick_thread(&self, counts: &InFlightCounts) -> usize {
+        let first = counts.preferred_thread;
+        let load_times_share_of = |thread: usize, other: usize| {
+            counts.by_thread[thread].get() * self.threads[other].share
+        };
+        let candidates = (first..self.threads.len()).chain(0..first);
+        candidates
+            .min_by(|a, b| load_times_share_of(*a, *b).cmp(&load_times_share_of(*b, *a)))
+            .unwrap_or(first)
     }
 
     fn shared_header_set(&self, set: &RequestHeaders) -> Arc<RequestHeaders> {
@@ -108,15 +153,11 @@ impl SenderThreadPool {
             redirects: call.redirects,
             response_sender,
         };
-        let thread = self.pick_thread(base);
-        self.jobs.get(thread).ok_or_else(ended)?.send(job).map_err(|_| ended())?;
-        let reply = response.await.map_err(|_| ended())?;
-        let mut idle = self.idle.borrow_mut();
-        match idle.get_mut(base) {
-            Some(threads) => threads.push(thread),
-            None => drop(idle.insert(base.to_owned(), vec![thread])),
-        }
-        let mut response = reply?;
+        let counts = self.in_flight_counts(base);
+        let thread = self.pick_thread(&counts);
+        let _in_flight = InFlightGuard::new(&counts.by_thread[thread]);
+        self.threads[thread].jobs.send(job).map_err(|_| ended())?;
+        let mut response = response.await.map_err(|_| ended())??;
         if !(call.wants_text)(response.reply.status) {
             (response.reply.text, response.reply.too_long) = (None, false);
         }

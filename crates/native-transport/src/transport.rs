@@ -14,14 +14,17 @@ use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
 use rustls::ClientConfig;
+use rustls::client::Resumption;
 
 use crate::body::BodyMemoryBudget;
 use crate::clock::NativeClock;
 use crate::events::NativeEventStream;
-pub use crate::http_client::CertificateAdvice;
-use crate::http_client::{HttpClientSettings, ThreadHttpClient};
+use crate::http_client::ThreadHttpClient;
+use crate::options::{ConnectionOptions, HttpVersionChoice};
 use crate::resource_exhaustion::ExhaustedResource;
 use crate::sender_threads::SenderThreadPool;
+pub use crate::settings::CertificateAdvice;
+use crate::settings::HttpClientSettings;
 
 /// This machine's network. Clones share its connections.
 #[derive(Clone, Debug)]
@@ -40,6 +43,7 @@ pub struct NativeTransportConfig {
     pub clock: NativeClock,
     /// TLS settings, with the trusted certificates. `None` if no address uses https.
     pub tls: Option<Arc<ClientConfig>>,
+    pub options: ConnectionOptions,
     pub certificate_advice: Option<Arc<dyn CertificateAdvice>>,
     /// Maximum number of connections to an address. If `None`, there are as many as requests in
     /// flight.
@@ -53,6 +57,20 @@ pub struct NativeTransportConfig {
     pub fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
 }
 
+impl NativeTransportConfig {
+    fn tls_for(&self, version: HttpVersionChoice) -> Option<Arc<ClientConfig>> {
+        let mut tls = self.tls.as_deref()?.clone();
+        tls.alpn_protocols = match version {
+            HttpVersionChoice::Http1Only => vec![b"http/1.1".to_vec()],
+            _ => vec![b"h2".to_vec(), b"http/1.1".to_vec()],
+        };
+        if self.options.disable_keepalive {
+            tls.resumption = Resumption::disabled();
+        }
+        Some(Arc::new(tls))
+    }
+}
+
 impl NativeTransport {
     /// A transport for requests to this cluster, with this API key.
     pub fn new(
@@ -62,15 +80,13 @@ impl NativeTransport {
     ) -> NativeTransport {
         let protocol = &cluster.protocol;
         let auth = api_key.and_then(|key| protocol.auth_header(key));
-        let websocket_tls = config.tls.as_deref().cloned().map(|mut tls| {
-            tls.alpn_protocols = vec![b"http/1.1".to_vec()];
-            Arc::new(tls)
-        });
         let settings = HttpClientSettings {
             clock: config.clock,
-            tls: config.tls.clone(),
+            options: config.options.clone(),
+            has_closing_requests: protocol.has_closing_requests(),
+            tls: config.tls_for(config.options.http_version),
             certificate_advice: config.certificate_advice.clone(),
-            websocket_tls,
+            websocket_tls: config.tls_for(HttpVersionChoice::Http1Only),
             memory: BodyMemoryBudget::default(),
             own_requests: Arc::default(),
             stream_limits: Arc::default(),
@@ -131,7 +147,15 @@ impl Transport for NativeTransport {
     }
 
     fn stream_limit(&self, url: &BaseUrl) -> Option<u32> {
-        self.inner.settings.stream_limits.lock().ok()?.get(&url.origin()).copied()
+        let settings = &self.inner.settings;
+        if settings.options.disable_keepalive || settings.has_closing_requests {
+            return Some(1);
+        }
+        settings.known_stream_limit(&url.origin())
+    }
+
+    fn includes_connect_time(&self) -> bool {
+        self.inner.settings.options.disable_keepalive
     }
 
     fn own_requests(&self) -> TransportRequestCounts {

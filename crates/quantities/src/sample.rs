@@ -123,6 +123,8 @@ pub struct NetworkTiming {
     pub response_end: Micros,
     /// Connection set-up (DNS, TCP, TLS); zero on a reused connection.
     pub connect: Micros,
+    /// Time before `request_start` in which the request waited for a free HTTP/2 stream.
+    pub queue: Micros,
     /// Whether a new connection was opened.
     pub new_connection: bool,
     /// Whether the response came from the browser's cache, not from the node.
@@ -267,10 +269,11 @@ impl RequestSample {
         };
         // All hops are timed by the same clock.
         let overhead = timing.map_or(Micros::ZERO, |_| self.redirect_overhead.min(self.redirect));
+        let queue = timing.map_or(Micros::ZERO, |timing| timing.queue.min(start.since(sent)));
         LatencyBreakdown {
-            wait: self.connection_wait_time(),
+            wait: self.connection_wait_time() + queue,
             redirect: self.redirect - overhead,
-            browser_queue: start.since(sent) + overhead,
+            browser_queue: start.since(sent) - queue + overhead,
             service: end.since(start),
             page_processing: done.since(end),
             first_byte: first.map(|first| first.since(start)),
@@ -459,6 +462,7 @@ mod tests {
             response_start: Some(Micros(response_end)),
             response_end: Micros(response_end),
             connect: Micros::ZERO,
+            queue: Micros::ZERO,
             new_connection: false,
             from_cache: false,
             server: None,

@@ -10,6 +10,7 @@
 pub mod browsers;
 pub mod capacity;
 pub mod checks;
+pub mod connection_settings;
 pub mod count_format;
 pub mod faults;
 #[cfg(any(test, feature = "sample"))]

@@ -24,7 +24,7 @@ pub struct TrafficCounts {
     pub retries: u64,
     /// Status requests, logins, setup, verification and cleanup.
     pub unmeasured: u64,
-    /// Requests that a fixed rate made due.
+    /// Requests that a fixed rate made due. In a closed load, all requests if any is `unsent`.
     pub scheduled: u64,
     /// Those of them that were never sent.
     pub unsent: u64,

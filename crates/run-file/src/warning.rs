@@ -18,7 +18,7 @@ pub enum WarningLevel {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum WarningKind {
-    /// The machine lacked open files, ports or memory.
+    /// The machine lacked open files, ports or memory, or the proxy failed.
     ResourceLimit,
     ConnectionLimit,
     UntrustedLeader,
@@ -32,6 +32,8 @@ pub enum WarningKind {
     /// Requests waited in the load generator before they were sent.
     SendDelay,
     NewConnections,
+    /// Requests have `Connection: close`, and latencies leave out the time to connect.
+    ConnectTime,
     CachedResponses,
     BrowserOverhead,
     LittlesLaw,

@@ -91,6 +91,8 @@ pub(crate) struct HealthInput<'a> {
     pub concurrency_limits: ConcurrencyLimits,
     /// Whether a browser sends the requests. It may send a write twice.
     pub in_browser: bool,
+    /// Whether each request opens a connection, and its latency includes that.
+    pub includes_connect_time: bool,
     pub connections_needed: u32,
     /// Resources that this machine ran out of, with the number of affected requests.
     pub resource_shortages: &'a BTreeMap<String, u64>,
@@ -152,6 +154,9 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         .any(|(time, _)| time.0 * NOTABLE_PAUSE_DIVISOR >= input.measured_duration().0)
     {
         health.add_hint(WarningKind::ClientsPaused, client_backoff_hint(input));
+    }
+    if let Some(text) = connect_time_hint(input) {
+        health.add_hint(WarningKind::ConnectTime, text);
     }
     if let Some(text) = resent_writes_hint(input) {
         health.add_hint(WarningKind::RepeatedWrites, text);
@@ -428,10 +433,7 @@ fn cached_responses_warning(input: &HealthInput) -> Option<String> {
 /// Warns about new connections beyond those that the load needed and those that replaced a
 /// connection lost to a failed request, unless the plan asks for them.
 fn new_connections_warning(input: &HealthInput) -> Option<String> {
-    let mut headers = input.plan.cluster.protocol.source_file().headers.iter();
-    if headers
-        .any(|(name, value)| format!("{name}:{value}").eq_ignore_ascii_case("connection:close"))
-    {
+    if input.includes_connect_time || input.plan.cluster.protocol.has_closing_requests() {
         return None;
     }
     let new: u64 = input.recorder.node_tallies().iter().map(|n| n.new_connections).sum();
@@ -448,6 +450,20 @@ fn new_connections_warning(input: &HealthInput) -> Option<String> {
              costs a round trip or more."
         )
     })
+}
+
+/// The time that `Connection: close` costs, and that latencies leave out.
+fn connect_time_hint(input: &HealthInput) -> Option<String> {
+    if input.includes_connect_time || !input.plan.cluster.protocol.has_closing_requests() {
+        return None;
+    }
+    let nodes = input.recorder.node_tallies();
+    let count: u64 = nodes.iter().map(|node| node.new_connections).sum();
+    let total_us: u64 = nodes.iter().map(|node| node.connect_time.0).sum();
+    Some(format!(
+        "A new connection took {} (mean), which the latencies leave out. --disable-keepalive includes it.",
+        Micros(total_us.checked_div(count)?)
+    ))
 }
 
 /// How long a client paused on average, and why.

@@ -103,6 +103,7 @@ mod tests {
                 response_start: Some(Micros(responded)),
                 response_end: Micros(responded),
                 connect: Micros(0),
+                queue: Micros::ZERO,
                 new_connection: false,
                 from_cache: false,
                 server: None,

@@ -52,6 +52,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             is_finished: self.is_drained_and_recorded(),
             concurrency_limits: self.run.shared.transport.concurrency_limits(),
             in_browser: self.run.shared.transport.may_resend_writes(),
+            includes_connect_time: self.run.shared.transport.includes_connect_time(),
             connections_needed: self.run.shared.permits.sum_of_peak_connections(),
             resource_shortages: &self.run.shared.resource_errors.borrow(),
             paused: self.mean_client_pauses(recorder, now),
@@ -63,7 +64,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let shared = &self.run.shared;
         let mut traffic = shared.traffic_counts();
         let recorder = shared.recorder.borrow();
-        traffic.scheduled = self.run.due.get();
+        // A closed load has no schedule, but may also fail to send its requests.
+        let is_closed = matches!(shared.plan.load.model, LoadModel::Closed { .. });
+        traffic.scheduled = if is_closed && traffic.unsent > 0 {
+            recorder.issued_count()
+        } else {
+            self.run.due.get()
+        };
         let never_issued = traffic.scheduled.saturating_sub(recorder.issued_count());
         let without_resources = traffic.unsent.min(traffic.scheduled);
         traffic.unsent = never_issued + without_resources;

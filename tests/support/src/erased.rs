@@ -95,6 +95,7 @@ trait DynTransport {
     fn own_requests(&self) -> TransportRequestCounts;
     fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<HttpVersion, TransportError>>;
     fn sends_websocket_headers(&self) -> bool;
+    fn includes_connect_time(&self) -> bool;
     fn fault_injector(&self) -> Option<&dyn FaultInjector>;
 }
 
@@ -140,6 +141,10 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
 
     fn sends_websocket_headers(&self) -> bool {
         self.0.sends_websocket_headers()
+    }
+
+    fn includes_connect_time(&self) -> bool {
+        self.0.includes_connect_time()
     }
 
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {
@@ -197,6 +202,10 @@ impl Transport for AnyTransport {
 
     fn sends_websocket_headers(&self) -> bool {
         self.0.sends_websocket_headers()
+    }
+
+    fn includes_connect_time(&self) -> bool {
+        self.0.includes_connect_time()
     }
 
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {

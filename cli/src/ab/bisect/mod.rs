@@ -93,7 +93,7 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
     let folder = create_cache_folder(plan.as_ref(), flags, &good)?;
     let skipped_checks = plan.as_mut().map(remove_verify_and_thresholds).unwrap_or_default();
     let client_config = NativeClientConfig::new(
-        &flags.tls.to_native_flags(),
+        &flags.network.to_native_flags(),
         &BrowserFlags {
             data: flags.data.clone(),
             key_env: flags.key_env.clone(),

@@ -14,7 +14,7 @@ use super::names::{
 use super::paths::{RunPath, folder_columns};
 use super::pattern::{PathMatch, REPEAT_NAME};
 use super::settings::load_generator_name;
-use super::settings::{DifferingSetting, IMPORTED_SETTINGS, is_generated_field};
+use super::settings::{DifferingSetting, is_generated_field, tool_setting, tool_setting_names};
 use fwit_run_file::count_format::format_count_with_noun;
 
 const MISSING: &str = "–";
@@ -538,14 +538,12 @@ fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
     if runs.iter().all(|run| path(run).is_some()) {
         dimensions.push(stated_by(runs, DimensionKind::Setting, "path", &path));
     }
-    for name in IMPORTED_SETTINGS {
+    for name in tool_setting_names() {
         dimensions.push(
-            stated_by(runs, DimensionKind::Setting, name, &|run| {
-                run.file.source.as_ref().and(run.file.environment.get(name).cloned())
-            })
-            .with_phrases(|value| {
-                if name == "test" { value.into() } else { format!("{name} {value}") }
-            }),
+            stated_by(runs, DimensionKind::Setting, name, &|run| tool_setting(run, name))
+                .with_phrases(|value| {
+                    if name == "test" { value.into() } else { format!("{name} {value}") }
+                }),
         );
     }
     dimensions

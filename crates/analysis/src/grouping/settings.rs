@@ -6,6 +6,7 @@ use fwit_quantities::units::{Micros, capitalize};
 
 use fwit_plan::plan::field_labels::{field_label, format_field_value};
 use fwit_quantities::units::format_planned_duration;
+use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::count_format::format_count_with_noun;
 
 pub(super) const STICKY: &str = "sticky";
@@ -17,8 +18,24 @@ const CLIENTS_PATH: &str = "load.entities";
 const MAX_SHORT_VALUE_CHARS: usize = 20;
 
 /// The entries of an imported run's environment that are settings of its tool.
-pub(super) const IMPORTED_SETTINGS: [&str; 8] =
-    ["test", "threads", "pipelining", "workers", "scale", "query mode", "payload", "keep-alive"];
+const IMPORTED_SETTINGS: [&str; 7] =
+    ["test", "threads", "pipelining", "workers", "scale", "query mode", "payload"];
+
+/// The settings of a load generator that no plan has.
+pub(super) fn tool_setting_names() -> impl Iterator<Item = &'static str> {
+    IMPORTED_SETTINGS.into_iter().chain(CONNECTION_SETTINGS.map(|setting| setting.label))
+}
+
+/// `None` if the run's load generator has no such setting, or does not state it.
+pub(super) fn tool_setting(run: &RunView, name: &str) -> Option<String> {
+    let stated = run.file.environment.get(name).cloned();
+    if run.file.source.is_some() {
+        return stated;
+    }
+    let setting =
+        CONNECTION_SETTINGS.iter().find(|setting| setting.label == name && run.is_native())?;
+    Some(stated.unwrap_or_else(|| setting.default.into()))
+}
 
 /// The lists have one entry per run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -108,10 +125,11 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     };
     let mut settings = Vec::from_iter(measured("Clients", true, clients.unzip()));
     settings.extend(plans.iter().map(DifferingSetting::from_plans));
-    settings.extend(IMPORTED_SETTINGS.into_iter().filter_map(|name| {
+    settings.extend(tool_setting_names().filter_map(|name| {
         let stated = runs.iter().map(|run| {
-            let value = run.file.source.as_ref().and(run.file.environment.get(name))?;
-            Some((value.clone(), String::new()))
+            let value = tool_setting(run, name)?;
+            let phrase = if run.is_native() { format!("{name} {value}") } else { String::new() };
+            Some((value, phrase))
         });
         measured(&capitalize(name), false, stated.collect::<Option<_>>()?)
     }));

@@ -144,6 +144,7 @@ impl Recorder {
             status_requests: 0,
             min_rtt: None,
             new_connections: 0,
+            connect_time: Micros::ZERO,
             in_flight: WindowedGauge::new(self.measured_from, self.measured_to),
         });
     }
@@ -429,7 +430,10 @@ impl Recorder {
             if let Some(wire) = wire {
                 node.timing_header = true;
                 node.http_version = wire.http_version;
-                node.new_connections += u64::from(wire.new_connection && measured);
+                if wire.new_connection && measured {
+                    node.new_connections += 1;
+                    node.connect_time += wire.connect;
+                }
                 node.cached += u64::from(wire.from_cache && measured);
             }
         }

@@ -60,6 +60,8 @@ pub struct NodeConnectionTally {
     pub min_rtt: Option<Micros>,
     /// New connections in the measured window.
     pub new_connections: u64,
+    /// The time that they took to open, together.
+    pub connect_time: Micros,
     /// Requests in flight over the measured window.
     pub in_flight: WindowedGauge,
 }

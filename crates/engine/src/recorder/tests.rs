@@ -33,6 +33,7 @@ fn network_timing_for(sample: &RequestSample, service: u64) -> NetworkTiming {
         response_start: Some(request_start + Micros(service / 4)),
         response_end: request_start + Micros(service),
         connect: Micros(1),
+        queue: Micros::ZERO,
         new_connection: false,
         from_cache: false,
         server: Some(Micros(service / 2)),

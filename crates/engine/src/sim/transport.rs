@@ -275,6 +275,7 @@ impl Transport for SimTransport {
                         response_start: None,
                         response_end: now,
                         connect: link.connect_time,
+                        queue: Micros::ZERO,
                         new_connection: link.is_new,
                         from_cache: false,
                         server: Some(at.since(arrived)),

@@ -49,6 +49,7 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
             response_start: Some(issued + service - Micros(150)),
             response_end: issued + service - Micros(100),
             connect: Micros::ZERO,
+            queue: Micros::ZERO,
             new_connection: false,
             from_cache: false,
             server: Some(service - Micros(500)),

@@ -28,6 +28,7 @@ pub fn single_node_transport_with_tls(
     let clock = NativeClock::start();
     let network = NativeTransportConfig {
         secret_headers: Default::default(),
+        options: Default::default(),
         certificate_advice: None,
         clock,
         tls,

@@ -50,6 +50,9 @@ pub struct SuppliedInputs {
     pub secret_templates: SecretHeaders,
 }
 
+/// A secret header of this name is for the proxy, and not for the nodes.
+pub const PROXY_AUTHORIZATION: &str = "Proxy-Authorization";
+
 /// Names and values of headers with credentials.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SecretHeaders(pub Vec<(String, String)>);

@@ -149,6 +149,13 @@ impl Protocol {
         !self.file.no_status_requests
     }
 
+    /// Whether any operation has `Connection: close`.
+    pub fn has_closing_requests(&self) -> bool {
+        let of_operations = self.file.operations.iter().flat_map(|spec| &spec.request.headers);
+        let mut headers = self.file.headers.iter().chain(of_operations);
+        headers.any(|(name, value)| types::is_connection_close(name, value))
+    }
+
     /// The credentials that are written into its requests.
     pub fn literal_secrets(&self) -> Vec<LiteralSecret> {
         if self.name != CUSTOM_PROTOCOL {

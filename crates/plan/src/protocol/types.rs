@@ -124,6 +124,11 @@ pub struct RequestHeaders {
     pub captured: Vec<String>,
 }
 
+pub(super) fn is_connection_close(name: &str, value: &str) -> bool {
+    name.eq_ignore_ascii_case("connection")
+        && value.split(',').any(|option| option.trim().eq_ignore_ascii_case("close"))
+}
+
 static NO_HEADERS: LazyLock<RequestHeaders> =
     LazyLock::new(|| RequestHeaders::new(Some(0), Vec::new()));
 
@@ -142,6 +147,11 @@ impl RequestHeaders {
         };
         let simple = list.iter().all(safe);
         RequestHeaders { index, list, simple, captured: Vec::new() }
+    }
+
+    /// Whether it has `Connection: close`.
+    pub fn closes_connection(&self) -> bool {
+        self.list.iter().any(|(name, value)| is_connection_close(name, value))
     }
 
     /// The set with one more header, which replaces one of the same name.

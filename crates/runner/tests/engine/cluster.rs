@@ -340,6 +340,7 @@ impl Transport for FakeCluster {
             response_start: None,
             response_end: now,
             connect: Micros::ZERO,
+            queue: Micros::ZERO,
             new_connection: false,
             from_cache: false,
             server: None,

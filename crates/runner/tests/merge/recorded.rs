@@ -71,6 +71,7 @@ fn random_recorder_calls(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Record
                 response_start: Some(Micros(issued + took - 4)),
                 response_end: Micros(issued + took - 3),
                 connect: Micros(0),
+                queue: Micros::ZERO,
                 new_connection: false,
                 from_cache: false,
                 server: None,

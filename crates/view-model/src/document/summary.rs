@@ -57,6 +57,7 @@ pub fn run_summary(run: &RunView) -> RunSummary {
         .find(|check| check.kind == CheckKind::Cleanup && check.status == CheckStatus::Passed);
     let notes = [
         health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
+        health.warning(WarningKind::ConnectTime).map(|hint| hint.text.clone()),
         stickiness::stickiness_note(run),
         subscribers::event_delivery_summary(run).map(|(_, line)| line),
         cleanup.map(|check| format!("Cleanup: {}.", check.detail)),

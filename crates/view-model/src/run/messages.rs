@@ -9,6 +9,7 @@ use fwit_analysis::sweep::{SweepRun, total_duration};
 use fwit_plan::plan::Plan;
 pub use fwit_quantities::units::format_planned_duration;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::connection_settings::{CONNECTION_SETTINGS, ConnectionSetting};
 use fwit_run_file::warning::WarningKind;
 
 /// Asks whether to send the API key to these origins, where the nodes report a leader. Returns the
@@ -256,6 +257,11 @@ pub fn run_setup_facts(run: &RunView) -> Vec<String> {
     }
     if run.is_native() {
         facts.push("native client".to_string());
+        facts.extend(CONNECTION_SETTINGS.iter().filter_map(
+            |ConnectionSetting { label, .. }| {
+                Some(format!("{label}: {}", run.file.environment.get(*label)?))
+            },
+        ));
     }
     if run.file.ended != RunEndReason::Completed {
         facts.push(end_reason_label(run.file.ended).to_string());

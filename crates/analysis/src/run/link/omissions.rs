@@ -4,6 +4,7 @@ use super::super::select::RunSelection;
 use super::super::view::Measure;
 use super::coarse_seconds::coarsen_seconds;
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::format::{LatencyBreakdownRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,7 @@ pub(super) const SUMMARY_OMISSION: OmittableData =
         // These decide the run's group.
         run.environment.retain(|name, _| {
             ["client", "threads", "pipelining", "workers"].contains(&name.as_str())
+                || CONNECTION_SETTINGS.iter().any(|setting| setting.label == name)
         });
         true
     });

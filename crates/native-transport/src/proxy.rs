@@ -1,0 +1,181 @@
+//! An HTTP proxy. It forwards plain HTTP/1.1 requests, and opens a tunnel for everything else.
+
+use std::fmt;
+use std::str::FromStr;
+
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD as BASE64;
+use bytes::Bytes;
+use fwit_engine::environment::TransportError;
+use fwit_plan::protocol::percent_decode;
+use fwit_process::format_error_chain;
+use http_body_util::Empty;
+use hyper::client::conn::http1;
+use hyper::header::{HOST, HeaderMap, HeaderValue, PROXY_AUTHORIZATION};
+use hyper::upgrade::Upgraded;
+use hyper::{Request, StatusCode};
+use hyper_util::rt::TokioIo;
+use tokio::net::TcpStream;
+use tokio::task::spawn_local;
+use url::Url;
+
+/// As in curl.
+const DEFAULT_PORT: u16 = 1080;
+
+#[derive(Clone)]
+pub struct Proxy {
+    /// With the brackets of IPv6.
+    host: String,
+    port: u16,
+    authorization: Option<HeaderValue>,
+}
+
+/// Its URL without the credentials.
+impl fmt::Display for Proxy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "http://{}:{}", self.host, self.port)
+    }
+}
+
+impl fmt::Debug for Proxy {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
+}
+
+/// An error never quotes the text, which may contain a password.
+impl FromStr for Proxy {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Proxy, &'static str> {
+        const FORM: &str = "write http://HOST:PORT or http://USER:PASSWORD@HOST:PORT. In a password, percent-encode #, / and ?";
+        let rest = match text.split_once("://") {
+            Some((scheme, rest)) if scheme.eq_ignore_ascii_case("http") => rest,
+            Some(_) => {
+                return Err("fwit supports only http:// proxies. They also carry https requests");
+            }
+            None => text,
+        };
+        // The parser would drop port 80 from an http URL.
+        let url =
+            Url::parse(&format!("proxy://{}", rest.trim_end_matches('/'))).map_err(|_| FORM)?;
+        if !url.path().is_empty() || url.query().is_some() || url.fragment().is_some() {
+            return Err(FORM);
+        }
+        let host = url.host_str().filter(|host| !host.is_empty()).ok_or(FORM)?;
+        let has_credentials = !url.username().is_empty() || url.password().is_some();
+        let user = percent_decode(url.username());
+        let password = percent_decode(url.password().unwrap_or_default());
+        let authorization = format!("Basic {}", BASE64.encode(format!("{user}:{password}")));
+        let authorization = HeaderValue::try_from(authorization).map_err(|_| FORM)?;
+        Ok(Proxy {
+            host: host.into(),
+            port: url.port().unwrap_or(DEFAULT_PORT),
+            authorization: has_credentials.then_some(authorization),
+        })
+    }
+}
+
+impl Proxy {
+    /// The host has no brackets.
+    pub fn host_and_port(&self) -> (&str, u16) {
+        (self.host.trim_matches(['[', ']']), self.port)
+    }
+
+    /// The value of `Proxy-Authorization`, which results must mask.
+    pub fn authorization(&self) -> Option<&str> {
+        self.authorization.as_ref()?.to_str().ok()
+    }
+
+    pub(crate) fn add_authorization(&self, headers: &mut HeaderMap) {
+        if let Some(authorization) = &self.authorization {
+            headers.insert(PROXY_AUTHORIZATION, authorization.clone());
+        }
+    }
+
+    /// `problem` continues the sentence “the proxy …”.
+    pub(crate) fn error(&self, problem: &str) -> TransportError {
+        TransportError::Proxy(format!("the proxy {self} {problem}"))
+    }
+
+    /// Asks the proxy at the other end of `socket` for a tunnel to `HOST:PORT`.
+    pub(crate) async fn open_tunnel(
+        &self,
+        socket: TcpStream,
+        target: &str,
+    ) -> Result<TokioIo<Upgraded>, TransportError> {
+        let failed = |error: &(dyn std::error::Error + 'static)| {
+            self.error(&format!("opened no tunnel to {target}: {}", format_error_chain(error)))
+        };
+        let request = Request::connect(target).header(HOST, target).body(Empty::<Bytes>::new());
+        let mut request = request.map_err(|error| failed(&error))?;
+        self.add_authorization(request.headers_mut());
+        let (mut sender, task) =
+            http1::handshake(TokioIo::new(socket)).await.map_err(|error| failed(&error))?;
+        // The request reports an error of the connection.
+        spawn_local(async { drop(task.with_upgrades().await) });
+        let response = sender.send_request(request).await.map_err(|error| failed(&error))?;
+        if !response.status().is_success() {
+            return Err(self.refusal(response.status(), target));
+        }
+        let tunnel = hyper::upgrade::on(response).await.map_err(|error| failed(&error))?;
+        Ok(TokioIo::new(tunnel))
+    }
+
+    /// The error for a response that is recognizably the proxy's own, and not the node's.
+    pub(crate) fn own_error(
+        &self,
+        status: StatusCode,
+        headers: &HeaderMap,
+        target: &str,
+    ) -> Option<TransportError> {
+        // RFC 9209.
+        let mut statuses =
+            headers.get_all("proxy-status").iter().filter_map(|value| value.to_str().ok());
+        let is_marked = statuses.any(|status| status.contains("error="))
+            || headers.contains_key("x-squid-error");
+        let is_own = status == StatusCode::PROXY_AUTHENTICATION_REQUIRED
+            || is_marked && status.as_u16() >= 400;
+        is_own.then(|| self.refusal(status, target))
+    }
+
+    fn refusal(&self, status: StatusCode, target: &str) -> TransportError {
+        let advice = match (status, &self.authorization) {
+            (StatusCode::PROXY_AUTHENTICATION_REQUIRED, None) => {
+                ". Write --proxy http://USER:PASSWORD@HOST:PORT"
+            }
+            (StatusCode::PROXY_AUTHENTICATION_REQUIRED, Some(_)) => ". Check its user and password",
+            _ => "",
+        };
+        self.error(&format!("did not connect to {target}: HTTP {}{advice}", status.as_u16()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    #[test]
+    fn reads_urls_as_curl_does() {
+        for (text, shown, authorization) in [
+            ("p.test", "http://p.test:1080", None),
+            ("HTTP://p.test:80/", "http://p.test:80", None),
+            ("http://me:a%40b@[::1]:3128", "http://[::1]:3128", Some("Basic bWU6YUBi")),
+        ] {
+            let proxy: Proxy = text.parse().unwrap();
+            assert_eq!((proxy.to_string().as_str(), proxy.authorization()), (shown, authorization));
+        }
+        assert!("socks5://p.test:1".parse::<Proxy>().unwrap_err().contains("only http://"));
+    }
+
+    proptest! {
+        #[test]
+        fn no_text_shows_the_password(password in "[0-9#/?@:%a]{0,4}secret[#/?@:a]{0,2}") {
+            let parsed = format!("http://me:{password}@p.test:3128").parse::<Proxy>();
+            let shown = format!("{parsed:?}");
+            prop_assert!(!shown.contains("secret"), "{}", shown);
+        }
+    }
+}
