@@ -63,7 +63,9 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
         native_load::run_plan_natively(
             plan,
             Some(search),
-            &NativeClientConfig::new(&native, &browsers)?.with_checkpoint(&checkpoint),
+            &NativeClientConfig::new(&native, &browsers)?
+                .with_checkpoint(&checkpoint)
+                .with_request_log(&flags.log)?,
             &interrupt,
             &progress,
         )?

@@ -72,6 +72,7 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     } else if flags.native.native {
         let client_config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
             .with_checkpoint(&checkpoint)
+            .with_request_log(&flags.native.log)?
             .with_faults(faults);
         let (file, view) = native_load::run_experiment_natively(
             &file,

@@ -44,6 +44,7 @@ mod plan_runner;
 mod progress;
 mod protocol;
 mod report;
+mod request_log;
 mod run;
 mod run_metadata;
 mod save;
@@ -70,7 +71,7 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     let cli = flags::parse_command_line(std::env::args_os()).unwrap_or_else(|error| error.exit());
-    match run_subcommand(cli.task) {
+    match run_with_request_log(cli.task) {
         Ok(exit) => exit.into(),
         Err(error) => {
             let stopped = browsers::is_stopped_before_start(&error);
@@ -85,8 +86,18 @@ fn main() -> ExitCode {
     }
 }
 
-fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
+fn run_with_request_log(task: CliCommand) -> Result<ExitOutcome> {
     path_conflicts::check_path_conflicts(&task)?;
+    let Some(log) = task.request_log().cloned() else { return run_subcommand(task) };
+    let outcome = run_subcommand(task);
+    let finished = log.finish();
+    if let Ok(Some(warning)) = &finished {
+        terminal::print_stderr_line(warning);
+    }
+    outcome.and_then(|outcome| finished.map(|_| outcome))
+}
+
+fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
     match task {
         CliCommand::Run(flags) => return run::run_plan(flags),
         CliCommand::Capacity(flags) => return capacity::run_capacity_search(flags),

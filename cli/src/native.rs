@@ -31,7 +31,7 @@ use rustls::ClientConfig;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
-use crate::flags::{BrowserFlags, NativeSenderFlags};
+use crate::flags::{BrowserFlags, NativeSenderFlags, RequestLogFlags};
 use crate::progress::ProgressReporter;
 use crate::run_metadata;
 
@@ -83,6 +83,7 @@ impl NativeClientConfig {
             threads,
             secret_headers: browser_flags.data.from_target.secret_headers.clone(),
             fault_injector: None,
+            request_log: None,
         };
         let mut inputs = inputs::read_supplied_inputs(browser_flags)?;
         // The engine masks the values of these headers, and does not send them.
@@ -103,6 +104,12 @@ impl NativeClientConfig {
 
     pub fn with_checkpoint(self, checkpoint: &CheckpointFile) -> NativeClientConfig {
         NativeClientConfig { checkpoint: checkpoint.clone(), ..self }
+    }
+
+    pub fn with_request_log(mut self, flags: &RequestLogFlags) -> Result<NativeClientConfig> {
+        let clock = self.network.clock;
+        self.network.request_log = flags.log.as_ref().map(|log| log.open(clock)).transpose()?;
+        Ok(self)
     }
 
     /// Adds an injector for faults that the protocol does not define.

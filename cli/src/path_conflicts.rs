@@ -59,6 +59,7 @@ impl NamedFiles {
 
     fn from_command(command: &CliCommand) -> NamedFiles {
         let mut files = NamedFiles::default();
+        files.write("--log", command.request_log().map(|log| &log.path), FileKind::Other);
         let (output, kind) = match command {
             CliCommand::Run(flags) => {
                 files.read(&flags.plan, None);

@@ -58,6 +58,7 @@ impl<'a> PlanRunner<'a> {
         } else if flags.native.native {
             let config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
                 .with_checkpoint(checkpoint)
+                .with_request_log(&flags.native.log)?
                 .with_faults(self.faults.clone());
             (
                 native_load::run_plan_natively(plan, None, &config, interrupt, progress)?,

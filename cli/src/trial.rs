@@ -1,7 +1,7 @@
 //! `fwit run --trial`: sends one request of each operation, and shows it with its response.
 
 use anyhow::{Result, ensure};
-use fwit_engine::diagnostics::trial::{TrialRequestResult, send_trial_requests};
+use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult, send_trial_requests};
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
@@ -21,7 +21,7 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
     let inputs = config.prepare(&mut plan, &ProgressReporter::new())?;
     let session = WorkloadSession::new(&id, config.api_key.clone(), inputs.into());
     let transport = config.transport_for(&plan.cluster)?;
-    let steps =
+    let TrialReport { steps, problems, notes } =
         block_on_local(send_trial_requests(plan, session, transport, config.network.clock))?
             .map_err(start_error_with_trust_hint)?;
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
@@ -30,9 +30,17 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
     }
     let failed = steps.iter().filter(|step| step.is_error).count();
     let not_found = steps.iter().filter(|step| step.status == 404).count();
-    sheet.add_paragraph(TerminalTone::Strong, &describe_trial(steps.len(), failed, not_found));
+    for note in &notes {
+        sheet.add_list_item("-", TerminalTone::Plain, note);
+    }
+    if failed > 0 || problems.is_empty() {
+        sheet.add_paragraph(TerminalTone::Strong, &describe_trial(steps.len(), failed, not_found));
+    }
+    for problem in &problems {
+        sheet.add_list_item("✗", TerminalTone::Bad, problem);
+    }
     terminal::print_stdout(&sheet.into_text())?;
-    Ok(if failed > 0 { ExitOutcome::Failed } else { ExitOutcome::Success })
+    Ok(if failed > 0 || !problems.is_empty() { ExitOutcome::Failed } else { ExitOutcome::Success })
 }
 
 fn write_step(sheet: &mut TerminalTextBuilder, step: &TrialRequestResult) {

@@ -26,6 +26,8 @@ use clap::{Args, Parser, Subcommand};
 use clap_complete::Shell;
 use fwit_quantities::sample::Measure;
 
+use crate::request_log::RequestLogFile;
+
 /// Printed below the list of commands.
 const EXIT_CODES_HELP: &str = "\
 Exit codes:
@@ -94,6 +96,17 @@ pub enum CliCommand {
     #[cfg(feature = "cluster")]
     #[command(hide = true)]
     Node(Box<fwit_cluster::flags::NodeFlags>),
+}
+
+impl CliCommand {
+    pub fn request_log(&self) -> Option<&RequestLogFile> {
+        match self {
+            CliCommand::Run(RunFlags { native, .. })
+            | CliCommand::Experiment(ExperimentFlags { native, .. }) => native.log.log.as_ref(),
+            CliCommand::Capacity(flags) => flags.log.log.as_ref(),
+            _ => None,
+        }
+    }
 }
 
 /// Where the page is served.
@@ -290,6 +303,15 @@ pub struct NativeLoadFlags {
     pub native: bool,
     #[command(flatten)]
     pub sender: NativeSenderFlags,
+    #[command(flatten)]
+    pub log: RequestLogFlags,
+}
+
+#[derive(Clone, Debug, Default, Args)]
+pub struct RequestLogFlags {
+    /// Write one CSV row per request to this file
+    #[arg(long, value_name = "FILE", value_parser = RequestLogFile::parse)]
+    pub log: Option<RequestLogFile>,
 }
 
 /// Connections, certificates and fault commands of a native load.
@@ -374,7 +396,7 @@ pub struct RunFlags {
     #[arg(required = true, value_name = "URL|PLAN")]
     pub plan: Vec<String>,
     /// Send only one request of each operation, natively, and show it with its response
-    #[arg(long, conflicts_with_all = ["sim", "vary", "repeat", "json", "junit", "markdown", "output", "baseline", "fault", "browsers", "webdriver", "firefox"])]
+    #[arg(long, conflicts_with_all = ["sim", "vary", "repeat", "json", "junit", "markdown", "output", "baseline", "fault", "log", "browsers", "webdriver", "firefox"])]
     pub trial: bool,
     #[command(flatten)]
     pub text: TextFlags,
@@ -421,6 +443,8 @@ pub struct CapacityFlags {
     pub sim_and_save: SimAndSaveFlags,
     #[command(flatten)]
     pub sent: ApiKeyAndNetworkFlags,
+    #[command(flatten)]
+    pub log: RequestLogFlags,
     #[command(flatten)]
     pub target: TargetFlags,
 }
@@ -471,7 +495,8 @@ impl BrowserFlags {
 impl NativeLoadFlags {
     /// A flag that implies `--native`.
     pub fn first_implying_flag(&self) -> Option<&'static str> {
-        self.sender.network.connection.first_set_flag()
+        let log = self.log.log.as_ref().map(|_| "--log");
+        self.sender.network.connection.first_set_flag().or(log)
     }
 }
 

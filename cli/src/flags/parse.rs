@@ -95,7 +95,7 @@ const HINTS: &[(&[&str], &str)] = &[
             "--export-json",
             "--export-csv",
         ],
-        "write --json, as in `--json | jq .summary.latency_ms.p99`; a p99 needs -n 300 or more. For CSV, write -o run.json, then run `fwit convert run.json -o run.csv`; --to seconds-csv gives a row per second. Single requests are not saved",
+        "write --json, as in `--json | jq .summary.latency_ms.p99`; a p99 needs -n 300 or more. For CSV, write -o run.json, then run `fwit convert run.json -o run.csv`; --to seconds-csv gives a row per second. --log FILE writes a row per request",
     ),
     (
         &["-s", "--script", "--stage", "--stages"],

@@ -14,6 +14,8 @@ use fwit_plan::protocol::{EventSubscription, Protocol, ProtocolRequest, Protocol
 use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestOutcome};
 use fwit_quantities::units::Micros;
 
+use crate::load::request_log::RequestLog;
+
 /// The time, and timers.
 pub trait Clock {
     /// The time since the clock's start. Never decreases.
@@ -180,6 +182,15 @@ pub enum TimingAvailability {
     Absent,
 }
 
+impl TimingAvailability {
+    pub fn known(&self) -> Option<&NetworkTiming> {
+        match self {
+            TimingAvailability::Known(timing) => Some(timing),
+            _ => None,
+        }
+    }
+}
+
 /// Why there is no response. Each kind has a message for the user.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TransportError {
@@ -288,6 +299,11 @@ pub trait Transport {
     /// Whether a WebSocket's request has the API key in a header. Browsers can't add one.
     fn sends_websocket_headers(&self) -> bool {
         false
+    }
+
+    /// Where the load's requests are logged. Their timings must not be pending.
+    fn request_log(&self) -> Option<&dyn RequestLog> {
+        None
     }
 
     /// The injector for faults that the protocol does not define. A browser has none.

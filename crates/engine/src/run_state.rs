@@ -7,6 +7,7 @@ use crate::environment::{ConcurrencyLimits, TransportRequestCounts};
 use crate::workload::login::Authenticator;
 use crate::workload::request_values::SharedPoolItem;
 use crate::workload::session::WorkloadSession;
+use fwit_plan::data::PROXY_AUTHORIZATION;
 use fwit_plan::protocol::KeyPool;
 use fwit_quantities::sample::RequestSample;
 use fwit_run_file::traffic::TrafficCounts;
@@ -380,11 +381,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let own = self.transport.own_requests();
         let sent = self.session.sent_requests.get() - sends_before + own.followed_redirects
             - own_before.followed_redirects;
-        TrafficCounts {
+        let mut traffic = TrafficCounts {
             retries: own.retries - own_before.retries,
             unmeasured: sent.saturating_sub(recorder.issued_count() + recorder.traffic.redirects),
             ..recorder.traffic.clone()
-        }
+        };
+        traffic.other_pages.has_credentials =
+            !traffic.other_pages.is_empty() && self.has_credentials();
+        traffic
+    }
+
+    /// Whether the load's requests have an API key, a token or a cookie.
+    fn has_credentials(&self) -> bool {
+        let mut secret_headers = self.session.inputs.secret_headers.names();
+        self.session.api_key.is_some()
+            || self.protocol.login().is_some()
+            || secret_headers.any(|name| name != PROXY_AUTHORIZATION)
+            || self.protocol.has_credentials_in_requests()
     }
 
     /// Records the network timings that have arrived.

@@ -1,14 +1,25 @@
 //! Writes CSV (RFC 4180) that is safe from formula injection in spreadsheets.
 
+use std::borrow::Cow;
+
 use crate::error::ExportError;
 
 /// A name or message as a cell. Spreadsheets read cells that begin with `=`, `+`, `-`, `@`, a tab
 /// or a line break as formulas, also in quotes. An apostrophe before them prevents that.
 pub(crate) fn escape_formula(name: &str) -> String {
+    text_cell(name).into_owned()
+}
+
+/// Like [`escape_formula`], without copying an ordinary text.
+pub fn text_cell(name: &str) -> Cow<'_, str> {
     // Some spreadsheets skip leading blanks, and some accept full-width characters.
     let first = name.trim_start_matches([' ', '\u{a0}', '\u{feff}']).chars().next();
     let formula = ['=', '+', '-', '@', '\t', '\r', '\n', '＝', '＋', '－', '＠'];
-    if first.is_some_and(|c| formula.contains(&c)) { format!("'{name}") } else { name.into() }
+    if first.is_some_and(|c| formula.contains(&c)) {
+        format!("'{name}").into()
+    } else {
+        name.into()
+    }
 }
 
 /// Writes rows as CSV, with CRLF line endings.

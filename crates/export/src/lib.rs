@@ -29,6 +29,7 @@ mod seconds_csv;
 mod summary_csv;
 mod timestamps;
 
+pub use csv_writer::text_cell;
 pub use error::ExportError;
 pub use export::export_run;
 pub use format::{ExportFormat, ExportSelection, RunExportFile};

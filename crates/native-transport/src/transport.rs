@@ -9,6 +9,7 @@ use fwit_engine::environment::{
     ConcurrencyLimits, FaultInjector, Transport, TransportError, TransportRequest,
     TransportRequestCounts, TransportResponse,
 };
+use fwit_engine::load::request_log::RequestLog;
 use fwit_plan::data::SecretHeaders;
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::EventSubscription;
@@ -34,6 +35,7 @@ pub struct NativeTransport {
     threads: Option<Rc<SenderThreadPool>>,
     limits: ConcurrencyLimits,
     fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
+    request_log: Option<Arc<dyn RequestLog + Send + Sync>>,
 }
 
 /// How requests are sent, and how faults are injected.
@@ -55,6 +57,7 @@ pub struct NativeTransportConfig {
     pub secret_headers: SecretHeaders,
     /// Injects faults that the protocol does not define.
     pub fault_injector: Option<Arc<dyn FaultInjector + Send + Sync>>,
+    pub request_log: Option<Arc<dyn RequestLog + Send + Sync>>,
 }
 
 impl NativeTransportConfig {
@@ -115,6 +118,7 @@ impl NativeTransport {
             threads,
             limits,
             fault_injector: config.fault_injector.clone(),
+            request_log: config.request_log.clone(),
         }
     }
 }
@@ -188,6 +192,10 @@ impl Transport for NativeTransport {
 
     fn may_resend_writes(&self) -> bool {
         false
+    }
+
+    fn request_log(&self) -> Option<&dyn RequestLog> {
+        Some(&**self.request_log.as_ref()?)
     }
 
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {

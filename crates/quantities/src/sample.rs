@@ -186,26 +186,30 @@ impl HttpVersion {
     }
 }
 
-/// Size of bodies in bytes, without headers: as handed to the browser, and after it decompressed
-/// them.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// Size of bodies in bytes, without headers, over all hops.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BodyByteCounts {
-    /// Request bodies, counted once per hop.
     pub sent: u64,
-    /// Response bodies, counted once per hop.
-    pub received: u64,
+    /// Uncompressed. `None` if any compressed body was not decompressed.
+    #[serde(default)]
+    pub received: Option<u64>,
+    /// As the responses arrived. `None` if the load generator does not know that.
+    #[serde(default)]
+    pub transferred: Option<u64>,
+}
+
+impl Default for BodyByteCounts {
+    fn default() -> BodyByteCounts {
+        BodyByteCounts { sent: 0, received: Some(0), transferred: None }
+    }
 }
 
 impl BodyByteCounts {
-    /// Adds another value to this one.
     pub fn merge(&mut self, other: BodyByteCounts) {
-        *self = self.saturating_add(other);
-    }
-
-    pub fn saturating_add(self, other: BodyByteCounts) -> BodyByteCounts {
-        BodyByteCounts {
-            sent: self.sent.saturating_add(other.sent),
-            received: self.received.saturating_add(other.received),
+        self.sent = self.sent.saturating_add(other.sent);
+        self.received = self.received.zip(other.received).map(|(a, b)| a.saturating_add(b));
+        if let Some(more) = other.transferred {
+            self.transferred = Some(more.saturating_add(self.transferred.unwrap_or_default()));
         }
     }
 }

@@ -17,6 +17,10 @@ pub enum CheckKind {
     Requests,
     /// No operation failed every time.
     Operations,
+    /// No node failed every time.
+    Nodes,
+    /// The requests did not all end on one other page, such as a login form.
+    Redirects,
     /// At least one read returned a value.
     ReadsReturnValues,
     WritesKept,
@@ -65,9 +69,9 @@ impl CheckKind {
         )
     }
 
-    /// Whether every run has this check, whatever its plan and flags are.
+    /// Whether runs have this check without a plan or a flag asking for it.
     pub fn applies_to_every_run(self) -> bool {
-        matches!(self, Self::LoadCompleted | Self::Requests | Self::Operations)
+        matches!(self, Self::LoadCompleted | Self::Requests | Self::Operations | Self::Nodes)
     }
 }
 

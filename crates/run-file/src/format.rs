@@ -1,11 +1,11 @@
-//! The file format of runs, version 2, described in docs/reference/format.md. It is frozen: a change of
+//! The file format of runs, described in docs/reference/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
 use crate::shared_view::SharedView;
 use crate::workload::{CleanupResult, LoginResult};
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 
 use crate::browsers::BrowserResult;
 use crate::capacity::CapacityResult;
@@ -32,7 +32,9 @@ use fwit_stats::error_groups::ErrorSample;
 use fwit_stats::sparse::SparseHistogram;
 
 /// The newest version of the file format.
-pub const RUN_FORMAT_VERSION: u32 = 2;
+pub const RUN_FORMAT_VERSION: u32 = 3;
+/// The version of runs that need no later one, so that earlier releases can read them.
+pub const BASE_RUN_VERSION: u32 = 2;
 
 /// The maximum number of buckets for all seconds together: about 130 MB of memory, and at most 110
 /// MB of a run file. A day with 400 requests per second needs fewer.
@@ -166,7 +168,7 @@ impl RunFile {
         RunFile {
             opened_from: None,
             format: "fwit-run".into(),
-            version: RUN_FORMAT_VERSION,
+            version: BASE_RUN_VERSION,
             id: String::new(),
             name: plan.name.clone(),
             labels: UserLabels::default(),
@@ -213,6 +215,16 @@ impl RunFile {
             left_out: Vec::new(),
             shared_view: None,
         }
+    }
+
+    /// Version 3 differs only in that `bytes.received` may be absent.
+    pub fn set_required_version(&mut self) {
+        let lacks_received = self
+            .counts
+            .iter()
+            .filter_map(|entry| entry.bytes)
+            .any(|bytes| bytes.received.is_none());
+        self.version = if lacks_received { RUN_FORMAT_VERSION } else { BASE_RUN_VERSION };
     }
 
     /// The run without its counts, latencies, seconds and clients, which are most of its size.
@@ -407,7 +419,7 @@ pub struct NodeCountsRecord {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub completed: Option<u64>,
     /// Size of the bodies of those responses and their requests. Absent in older files.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "known_bytes")]
     pub bytes: Option<BodyByteCounts>,
     /// The requests whose last hop was to this node. Absent in older files, and if no request
     /// changed its node.
@@ -415,6 +427,17 @@ pub struct NodeCountsRecord {
     pub last_hop: Option<OutcomeCounts>,
     #[serde(flatten)]
     pub counts: OutcomeCounts,
+}
+
+/// Omits the unknown counts. [`BodyByteCounts`] itself can't, because postcard needs all fields.
+#[allow(clippy::ref_option, reason = "serde asks so")]
+fn known_bytes<S: Serializer>(
+    bytes: &Option<BodyByteCounts>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    let BodyByteCounts { sent, received, transferred } = bytes.unwrap_or_default();
+    let counts = [("sent", Some(sent)), ("received", received), ("transferred", transferred)];
+    serializer.collect_map(counts.into_iter().filter_map(|(name, count)| Some((name, count?))))
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -26,6 +26,7 @@ pub mod latency_breakdown;
 pub mod latency_histograms;
 pub mod leadership;
 pub mod measurements;
+pub mod other_pages;
 pub mod percentiles;
 mod read;
 pub mod relabel;

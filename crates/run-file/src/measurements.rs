@@ -375,6 +375,7 @@ impl Measurements {
                 }
             }
         }
+        run.set_required_version();
     }
 }
 

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::count_format::format_integer;
 use crate::format::RunFile;
+use crate::other_pages::OtherPages;
 
 /// A run that left a larger share of its scheduled requests unsent did not apply its load.
 const MAX_UNSENT_SHARE: f64 = 0.05;
@@ -34,6 +35,8 @@ pub struct TrafficCounts {
     /// Only of the measured window.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub redirect_chains: Vec<RedirectChain>,
+    #[serde(skip_serializing_if = "OtherPages::is_empty")]
+    pub other_pages: OtherPages,
 }
 
 /// The requests that were redirected alike.
@@ -118,6 +121,7 @@ impl TrafficCounts {
         if self.unsent_cause.is_empty() {
             self.unsent_cause = other.unsent_cause;
         }
+        self.other_pages.merge(other.other_pages);
         other.redirect_chains.into_iter().for_each(|chain| self.add_redirect_chain(chain));
     }
 }

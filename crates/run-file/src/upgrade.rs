@@ -1,19 +1,19 @@
 //! Upgrades run files from older versions.
 
 use crate::faults::FaultResult;
-use crate::format::{LatencyRecord, RUN_FORMAT_VERSION, RunFile};
+use crate::format::{LatencyRecord, RunFile};
 use crate::health::GeneratorHealth;
 use crate::timeline::TimelineEventKind;
 use crate::verification::{UncheckedReason, VerificationResult};
 use crate::warning::{RunWarning, WarningKind, WarningLevel};
 use fwit_quantities::sample::Measure;
 
-/// Upgrades a file of any known version to the newest one.
+/// Upgrades a file of any known version to the current meaning of its fields.
 pub fn upgrade_run(file: &mut RunFile) {
     if file.version == 1 {
         upgrade_from_v1(file);
     }
-    file.version = RUN_FORMAT_VERSION;
+    file.set_required_version();
     if file.checks.is_empty() && file.source.is_none() {
         upgrade_text_only_results(file);
     }

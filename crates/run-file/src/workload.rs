@@ -70,11 +70,12 @@ pub enum RemainingReason {
     NotProvenNew,
     /// A counter that existed before the run.
     ExistedBefore,
-    /// The keys were deleted, but the bucket has versioning.
+    /// The keys were deleted, but the store keeps their versions.
     OldVersions,
     /// The delete did not find a key that was written.
     NotFound,
-    /// The load's delete had no clear response, so another record may have the numeric ID now.
+    /// A delete had no clear response. It is not repeated, because another record may have a numeric
+    /// ID by now.
     DeleteUnconfirmed,
 }
 

@@ -1,6 +1,6 @@
 //! Sends one request of each operation, to see whether a protocol fits its system.
 
-use fwit_engine::diagnostics::trial::{TrialRequestResult, send_trial_requests};
+use fwit_engine::diagnostics::trial::{TrialReport, send_trial_requests};
 use fwit_engine::environment::Clock as _;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
@@ -8,10 +8,7 @@ use fwit_worker_protocol::TryProtocol;
 
 use crate::TaskHost;
 
-pub async fn run_trial(
-    host: impl TaskHost,
-    request: TryProtocol,
-) -> Result<Vec<TrialRequestResult>, String> {
+pub async fn run_trial(host: impl TaskHost, request: TryProtocol) -> Result<TrialReport, String> {
     let TryProtocol { plan_json, mut api_key, inputs } = request;
     let mut plan = crate::parse_plan(&plan_json)?;
     if plan.cluster.sim.is_some() {
@@ -22,11 +19,11 @@ pub async fn run_trial(
     let id = format!("trial-{}", clock.unix_time_ms());
     let inputs = RunInputs::load(&[&plan.cluster.protocol], inputs)?;
     let session = WorkloadSession::new(&id, api_key, inputs.into());
-    let mut results = send_trial_requests(plan, session, transport, clock)
+    let mut report = send_trial_requests(plan, session, transport, clock)
         .await
         .map_err(|error| error.to_string())?;
     if host.page_origin().is_none() {
-        results.iter_mut().for_each(|result| result.preflight_reasons.clear());
+        report.steps.iter_mut().for_each(|result| result.preflight_reasons.clear());
     }
-    Ok(results)
+    Ok(report)
 }

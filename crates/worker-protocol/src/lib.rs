@@ -28,7 +28,7 @@ use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, LiveSnapshot, Measure, RunView,
 };
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_engine::diagnostics::trial::TrialRequestResult;
+use fwit_engine::diagnostics::trial::TrialReport;
 use fwit_engine::live_run::RunStartError;
 use fwit_engine::load::capacity;
 use fwit_engine::load::controls::RunControl;
@@ -184,7 +184,7 @@ define_queries! {
         /// Never saved.
         api_key: Option<String>,
         inputs: SuppliedInputs,
-    } -> Vec<TrialRequestResult>;
+    } -> TrialReport;
     /// Check a data file against a protocol. The reply is its `DataFileEntry` as JSON.
     DescribeDataFile {
         protocol_json: String,

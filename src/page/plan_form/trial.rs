@@ -11,7 +11,7 @@ use leptos::prelude::*;
 
 use crate::page::components::{Badge, BadgeTone};
 use crate::page::state::{EngineClient, NoticeQueue, PlanFormState, TrialState};
-use fwit_engine::diagnostics::trial::TrialRequestResult;
+use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult};
 use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 
@@ -66,13 +66,13 @@ pub fn ProtocolTrialReport() -> impl IntoView {
                     view! { <p class="busy">"Sending one request of each operation…"</p> }.into_any()
                 }
                 TrialState::Failed(error) => view! { <p class="wrong">{error}</p> }.into_any(),
-                TrialState::Done(steps) => render_trial_report(steps).into_any(),
+                TrialState::Done(report) => render_trial_report(report).into_any(),
             }}
         </section>
     }
 }
 
-fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
+fn render_trial_report(TrialReport { steps, problems, notes }: TrialReport) -> impl IntoView {
     let failed = steps.iter().filter(|s| s.is_error).count();
     let not_found = steps.iter().filter(|s| s.status == 404).count();
     let count = steps.len();
@@ -85,13 +85,16 @@ fn render_trial_report(steps: Vec<TrialRequestResult>) -> impl IntoView {
         0 => "",
         _ => " Open them to see why.",
     };
-    let summary = describe_trial(count, failed, not_found) + advice;
+    let summary = (failed > 0 || problems.is_empty())
+        .then(|| describe_trial(count, failed, not_found) + advice);
     view! {
         <h2>"One request of each operation"</h2>
-        <p>{summary}</p>
+        {summary.map(|text| view! { <p>{text}</p> })}
+        {problems.into_iter().map(|text| view! { <p class="wrong">{text}</p> }).collect_view()}
         <ul class="check-list">
             {steps.into_iter().map(|s| view! { <li>{render_trial_step(s, needs_id)}</li> }).collect_view()}
         </ul>
+        {notes.into_iter().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
     }
 }
 

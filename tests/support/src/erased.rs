@@ -9,6 +9,7 @@ use fwit_engine::environment::{
     Clock, ConcurrencyLimits, EventStream, EventStreamItem, FaultInjector, Transport,
     TransportError, TransportRequest, TransportRequestCounts, TransportResponse,
 };
+use fwit_engine::load::request_log::RequestLog;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::{HttpVersion, NetworkTiming};
@@ -96,6 +97,7 @@ trait DynTransport {
     fn check_connection(&self, base: &str) -> BoxFuture<'_, Result<HttpVersion, TransportError>>;
     fn sends_websocket_headers(&self) -> bool;
     fn includes_connect_time(&self) -> bool;
+    fn request_log(&self) -> Option<&dyn RequestLog>;
     fn fault_injector(&self) -> Option<&dyn FaultInjector>;
 }
 
@@ -145,6 +147,10 @@ impl<T: Transport + 'static> DynTransport for Adapter<T> {
 
     fn includes_connect_time(&self) -> bool {
         self.0.includes_connect_time()
+    }
+
+    fn request_log(&self) -> Option<&dyn RequestLog> {
+        self.0.request_log()
     }
 
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {
@@ -206,6 +212,10 @@ impl Transport for AnyTransport {
 
     fn includes_connect_time(&self) -> bool {
         self.0.includes_connect_time()
+    }
+
+    fn request_log(&self) -> Option<&dyn RequestLog> {
+        self.0.request_log()
     }
 
     fn fault_injector(&self) -> Option<&dyn FaultInjector> {

@@ -7,7 +7,9 @@
 
 mod correctness;
 mod events;
+mod nodes;
 mod planned;
+pub mod redirects;
 mod requests;
 mod rolling;
 mod workload;
@@ -35,8 +37,11 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     // The user may inject faults that are not in the plan, and a violation counts even if the plan
     // has no check for it.
     let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
-    let with_results =
-        [(CheckKind::Login, file.login.is_some()), (CheckKind::Cleanup, file.cleanup.is_some())];
+    let with_results = [
+        (CheckKind::Login, file.login.is_some()),
+        (CheckKind::Cleanup, file.cleanup.is_some()),
+        (CheckKind::Redirects, redirects::evaluate_redirects(file).is_some()),
+    ];
     let with_results =
         with_results.into_iter().filter_map(|(kind, has_result)| has_result.then_some(kind));
     for check in faults.chain(
@@ -63,6 +68,8 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
         CheckKind::Cleanup => file.cleanup.as_ref().map(workload::evaluate_cleanup),
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
         CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
+        CheckKind::Nodes => Some(nodes::evaluate_failing_nodes(file)),
+        CheckKind::Redirects => redirects::evaluate_redirects(file),
         CheckKind::ReadsReturnValues => Some(requests::evaluate_reads_return_values(file)),
         CheckKind::EventsDelivered => Some(events::evaluate_event_delivery(&file.subscribers)),
         CheckKind::Threshold => {

@@ -13,6 +13,9 @@ pub fn planned_checks(plan: &Plan) -> Vec<Check> {
     let mut checks: Vec<Check> =
         faults.map(|line| Check::new(CheckKind::Fault, &line.text)).collect();
     checks.extend(DEFAULT_CHECK_KINDS.map(check_with_default_name));
+    if plan.cluster.nodes.len() > 1 {
+        checks.push(check_with_default_name(CheckKind::Nodes));
+    }
     if plan.verify {
         checks.extend(applicable_correctness_kinds(plan).map(check_with_default_name));
     }
@@ -29,6 +32,8 @@ pub fn check_with_default_name(kind: CheckKind) -> Check {
         CheckKind::LoadCompleted => "the load is complete",
         CheckKind::Requests => "requests are answered",
         CheckKind::Operations => "no operation always fails",
+        CheckKind::Nodes => "no node always fails",
+        CheckKind::Redirects => "requests reach their pages",
         CheckKind::ReadsReturnValues => "reads return values",
         CheckKind::WritesKept => "acknowledged writes are kept",
         CheckKind::NodesAgree => "nodes have the same values",

@@ -17,7 +17,7 @@ const MIN_REQUESTS_TO_FAIL: u64 = 20;
 /// Maximum number of operations named in a message.
 const MAX_LISTED_OPERATIONS: usize = 5;
 
-const NOTHING_MEASURED_MESSAGE: &str = "no request was measured";
+pub(super) const NOTHING_MEASURED_MESSAGE: &str = "no request was measured";
 
 /// The operation of each error threshold; `None` for one that covers all operations.
 fn operations_with_error_threshold(file: &RunFile) -> Vec<Option<String>> {

@@ -79,14 +79,14 @@ fn describe_remaining(remaining: &RemainingData) -> String {
     let keys = format!("{} of “{op}”{examples}", format_count_with_noun(*count, "key"));
     match remaining.reason {
         RemainingReason::NotFound => format!("may remain: {keys}, which the delete did not find"),
-        RemainingReason::DeleteUnconfirmed => format!(
-            "may remain: {keys}, whose delete had no clear response; other records may have these IDs now"
-        ),
+        RemainingReason::DeleteUnconfirmed => {
+            format!("may remain: {keys}, whose delete had no clear response")
+        }
         RemainingReason::NotDeleted => format!("not deleted: {keys}"),
         RemainingReason::NotProvenNew => format!("kept: {keys}, which may have existed before"),
         RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),
         RemainingReason::OldVersions => {
-            format!("remaining: the old versions of {keys}, in a bucket with versioning")
+            format!("remaining: the old versions of {keys}, which the store keeps after a delete")
         }
         RemainingReason::MayBeRealRecord if !examples.is_empty() => {
             format!("kept: {keys}, which the request named and may be real records")

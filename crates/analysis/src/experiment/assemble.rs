@@ -81,6 +81,7 @@ pub fn assemble_experiment_result(
     (file.ended, file.problem, file.periods) =
         (Some(outcome.ended), outcome.error, outcome.periods);
     file.cleanup = outcome.cleanup;
+    file.set_required_version();
     let view = analyze_experiment(&file)?;
     file.comparisons.clone_from(&view.comparisons);
     Ok((file, view))

@@ -13,12 +13,15 @@ use fwit_plan::json;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::ratio::ChangeWording;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::format::BASE_RUN_VERSION;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timeline::RunEndReason;
 
 /// The newest version of the file format.
-pub const EXPERIMENT_FORMAT_VERSION: u32 = 4;
+pub const EXPERIMENT_FORMAT_VERSION: u32 = 5;
+/// The version for newer plans and benchmarks.
+const NEW_PLAN_VERSION: u32 = 4;
 /// The version written for files that use no later feature, so that earlier releases can read them.
 pub(super) const BASE_VERSION: u32 = 3;
 /// Maximum number of benchmark metrics in the base version.
@@ -118,8 +121,11 @@ impl ExperimentFile {
             benchmark.metrics.len() > MAX_METRICS_IN_BASE_VERSION
                 || values.any(|value| value.is_none_or(|value| value == 0.0))
         });
-        self.version = if has_new_plan || has_new_benchmark {
+        let has_new_run = self.periods.iter().any(|period| period.run.version > BASE_RUN_VERSION);
+        self.version = if has_new_run {
             EXPERIMENT_FORMAT_VERSION
+        } else if has_new_plan || has_new_benchmark {
+            NEW_PLAN_VERSION
         } else {
             BASE_VERSION
         };

@@ -54,7 +54,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         started_write: Option<WriteInProgress>,
         exchange: &Exchange,
     ) {
-        let (reply, outcome, node) = (exchange.reply(), exchange.outcome, exchange.node);
+        let (reply, outcome, node) = (exchange.reply(), exchange.proven_outcome(), exchange.node);
         let Some(operation) = self.protocol.operations().get(request.op) else { return };
         // Keys from responses are recorded when they are captured.
         if !self.history.borrow().is_enabled() || operation.key_source().is_some() {
@@ -62,6 +62,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let value = exchange
             .success_text()
+            .filter(|_| !exchange.is_unproven)
             .and_then(|text| self.extract_value(request.op, &request.key, text));
         let mut history = self.history.borrow_mut();
         if operation.kind == OperationKind::Write && operation.key != KeySelection::Counter {
@@ -73,7 +74,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
         }
         // These responses are not real rejections: the write may have happened.
-        let is_outcome_unknown = reply.is_some_and(|r| r.too_long || r.status == 408);
+        let is_outcome_unknown = reply.is_some_and(|r| r.too_long || matches!(r.status, 408 | 499));
         // Only one client knows such a key. So if its delete finds nothing, the item was lost,
         // unless a browser has sent the delete twice.
         let may_be_resent = self.transport.may_resend_writes() && self.has_connection_failed.get();

@@ -613,6 +613,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
         request.needs_text = self.needs_response_value(op);
         let exchange = self.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
+        if exchange.is_unproven {
+            return Err(format!(
+                r#"{}. If that means “not found”, add the rule {{"status": "301-303", "class": "not_found"}} to the read's answers"#,
+                self.error_message(&request, &exchange)
+            ));
+        }
         let value = exchange.success_text().and_then(|text| self.extract_value(op, key, text));
         match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
             Some(found) => Ok((exchange.node, found, value)),

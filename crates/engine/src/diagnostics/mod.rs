@@ -6,3 +6,4 @@ pub mod connection_check;
 pub mod preflights;
 pub mod response_fields;
 pub mod trial;
+mod trial_notes;

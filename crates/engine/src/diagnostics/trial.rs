@@ -4,6 +4,7 @@
 //! This writes to the cluster like a run, with the same keys.
 
 use super::response_fields::{ResponseField, list_response_fields, mask_secret_fields};
+use super::trial_notes::describe_writes;
 use crate::consistency::register::hash_value;
 use crate::request::error_message::{MaskFn, mask_beginning};
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -12,9 +13,12 @@ use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::created_items::{MIN_REFUSALS, Permission, SharedPoolItem};
+use crate::workload::journal::WriteJournal;
 use crate::workload::login::LoginAttempt;
 use crate::workload::session::WorkloadSession;
 use crate::workload::setup::StepResult;
+use crate::workload::upsert_check::EXISTING_RECORDS_ADVICE;
+use futures_util::future::join_all;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, KeySelection, Operation, OperationKind};
 use serde::{Deserialize, Serialize};
@@ -35,6 +39,15 @@ const MIN_PRIVATE_TEXT_BYTES: usize = 3;
 /// The user is waiting for the result.
 const MAX_RATE_LIMIT_WAIT: Micros = Micros(5_000_000);
 const STATUS_TIMEOUT: Micros = Micros(2_000_000);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TrialReport {
+    pub steps: Vec<TrialRequestResult>,
+    /// What is wrong with other nodes, or with all steps together. Each is a sentence.
+    pub problems: Vec<String>,
+    /// The writes that the steps don't show, and the records that remain.
+    pub notes: Vec<String>,
+}
 
 /// One trial request and its response.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,7 +115,7 @@ pub enum TrialRole {
 }
 
 /// Logs in, and sends the setup, one request for every operation with a weight, and the teardown.
-/// They go to the leader, or else to the first node that responds.
+/// They go to the leader, or else to the first node that responds. The other nodes get one read.
 ///
 /// # Errors
 /// A data file or the credentials are missing, or the login's origin is not confirmed.
@@ -111,11 +124,12 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     session: Rc<WorkloadSession>,
     transport: T,
     clock: C,
-) -> Result<Vec<TrialRequestResult>, RunStartError> {
+) -> Result<TrialReport, RunStartError> {
     // With the plan's seed, a later run would generate the same values again.
     (plan.verify, plan.keys.preload, plan.seed) =
         (false, false, plan.seed ^ hash_value(&session.id));
     session.rate_limit.max_wait.set(MAX_RATE_LIMIT_WAIT);
+    session.journal.replace(Some(WriteJournal::default()));
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
     shared.auth().check_inputs()?;
     let mut trial = Trial {
@@ -123,18 +137,24 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         node: 0,
         results: Vec::new(),
         additional_items: Vec::new(),
+        node_problems: None,
+        ends: Vec::new(),
         private_texts: SecretMask::default(),
     };
     if trial.log_in().await {
         shared.auth().while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
-    Ok(trial.results)
+    Ok(trial.into_report())
 }
 
 struct Trial<'a, T, C> {
     shared: &'a SharedRunState<T, C>,
     node: u16,
     results: Vec<TrialRequestResult>,
+    /// `None` until the other nodes were tried.
+    node_problems: Option<Vec<String>>,
+    /// The kind of each operation that has succeeded, and the other page on which it ended.
+    ends: Vec<(OperationKind, Option<String>)>,
     /// The pool of each item that was created only to detect an upsert.
     additional_items: Vec<Option<u8>>,
     /// The cells and captured values of all requests so far, because a later read may return them.
@@ -142,6 +162,70 @@ struct Trial<'a, T, C> {
 }
 
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
+    fn into_report(self) -> TrialReport {
+        let shown = |op: &str| {
+            self.results.iter().filter(|step| step.op == op && !step.request.is_empty()).count()
+                as u64
+        };
+        let notes = describe_writes(&self.shared.session.journal.take().unwrap_or_default(), shown);
+        let problems =
+            self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
+        TrialReport { problems: problems.collect(), notes, steps: self.results }
+    }
+
+    /// The rule of a run's check of redirects, for one request of each operation.
+    fn describe_common_page(&self) -> Option<String> {
+        let [(_, Some(page)), _, ..] = &self.ends[..] else { return None };
+        let has_read = self.ends.iter().any(|(kind, _)| *kind == OperationKind::Read);
+        (has_read && self.ends.iter().all(|(_, other)| other.as_ref() == Some(page)))
+            .then(|| format!("All requests were redirected to {page}, reads included."))
+    }
+
+    /// Repeats a successful read at each node but the one that has responded to it.
+    async fn read_at_other_nodes(&mut self, request: &OperationRequest<'_>, responding_node: u16) {
+        let shared = self.shared;
+        let reads = self.other_nodes(responding_node).map(|node| async move {
+            let exchange = shared.send_unmeasured(request, node, RetryPolicy::SameNode).await;
+            let error = (!exchange.outcome.is_success())
+                .then(|| shared.error_message(request, &exchange))?;
+            Some(format!(
+                "At {}, “{}” failed: {error}",
+                shared.node_name(node),
+                request.operation.name
+            ))
+        });
+        self.node_problems = Some(self.to_sentences(join_all(reads).await));
+    }
+
+    /// Without a read, the other nodes can only be checked for a connection.
+    async fn connect_to_other_nodes(&mut self) {
+        let shared = self.shared;
+        let checks = self.other_nodes(self.node).map(|node| async move {
+            let (_, base) = shared.topology.borrow().first_address(node)?;
+            let error = match with_timeout(
+                &shared.clock,
+                STATUS_TIMEOUT,
+                shared.transport.check_connection(&base),
+            )
+            .await
+            {
+                Some(result) => result.err()?.to_string(),
+                None => "no connection within the timeout".into(),
+            };
+            Some(format!("{} can't be reached: {error}", shared.node_name(node)))
+        });
+        self.node_problems = Some(self.to_sentences(join_all(checks).await));
+    }
+
+    fn other_nodes(&self, known: u16) -> impl Iterator<Item = u16> + use<T, C> {
+        (0..self.shared.plan.cluster.nodes.len() as u16).filter(move |node| *node != known)
+    }
+
+    fn to_sentences(&self, problems: Vec<Option<String>>) -> Vec<String> {
+        let sentence = |problem: String| format!("{}.", self.mask(problem.trim_end_matches('.')));
+        problems.into_iter().flatten().map(sentence).collect()
+    }
+
     /// Returns whether the trial can continue.
     async fn log_in(&mut self) -> bool {
         let Some(login) = self.shared.auth().login() else { return true };
@@ -187,6 +271,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             }
         }
         self.send_operations().await;
+        if self.node_problems.is_none() {
+            self.connect_to_other_nodes().await;
+        }
         shared.delete_created_keys().await;
         for step in shared.protocol.teardown_requests() {
             self.send_step("teardown", step).await;
@@ -244,11 +331,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                     reserved = keys.reserve(shared, || op);
                 }
             }
+            let provider_name = &operations[provider].name;
             let problem = match reserved.permission {
-                None => "it needs an ID from",
-                Some(_) => {
-                    "it may change an existing record, because there is no evidence for a new ID from"
-                }
+                None => format!("it needs an ID from “{provider_name}”"),
+                Some(_) => format!(
+                    "it may change an existing record, because there is no evidence for a new ID from “{provider_name}”. {EXISTING_RECORDS_ADVICE}"
+                ),
             };
             match reserved.sent_for {
                 None => self.send_operation(&keys, &mut generator, &reserved).await,
@@ -257,7 +345,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                     role: TrialRole::Operation(op),
                     class: "not sent".into(),
                     is_error: true,
-                    problem: Some(format!("{problem} “{}”", operations[provider].name)),
+                    problem: Some(problem),
                     ..TrialRequestResult::default()
                 }),
             }
@@ -336,6 +424,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             step.fields.clear();
         }
         self.results.push(step);
+        if result.outcome.is_success() {
+            self.ends.push((operations[op].kind, result.other_page().map(|page| self.mask(page))));
+            if operations[op].kind == OperationKind::Read && self.node_problems.is_none() {
+                self.read_at_other_nodes(&request, result.node).await;
+            }
+        }
         if let Some(item) = items.first().filter(|item| shared.must_repeat_create(op, item)) {
             let repeated = shared.repeat_create(&mut chosen, request, item, result.node).await;
             self.adopt_additional_items(keys, repeated);

@@ -1,13 +1,13 @@
 //! One simulated client. In a loop it chooses an operation, waits for a connection permit, sends
 //! the request, records the result, and waits for its think time.
 
-use crate::request::error_message::replace_item_key_with_placeholder;
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::workload::client_keys::ClientKeys;
 use crate::workload::request_values::SharedPoolItem;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
+use super::completed_request::CompletedRequest;
 use super::guards::ActiveClientGuard;
 use super::pending_request::PendingRequest;
 use super::request_generator::{GeneratedRequest, RequestGenerator};
@@ -19,9 +19,8 @@ use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::run_state::SharedRunState;
 use crate::run_windows::RunWindows;
 use fwit_plan::protocol::{Operation, OperationKind};
-use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
-use fwit_stats::error_groups::ErrorGroupKey;
 use fwit_stats::random::RandomStream;
 
 /// Longest pause that a node's `Retry-After` can cause.
@@ -284,7 +283,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         self.reusable_request.replace(chosen);
     }
 
-    /// Records the outcome of a request, and updates the client's leader and back-off.
+    /// Records the outcome of a request, and updates the client's keys, leader and back-off.
     fn finish_request(
         &self,
         pending: &mut PendingRequest<T, C>,
@@ -294,7 +293,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         new_item: Option<&SharedPoolItem>,
     ) {
         let shared = &*self.shared;
-        let outcome = exchange.outcome;
         let response = exchange.reply();
         pending.sample.responding_node = response.map(|_| exchange.node);
         let now = shared.clock.now();
@@ -302,64 +300,34 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             let latency = now.since(pending.sample.issued);
             shared.leadership.borrow_mut().record_response(exchange.node, latency, now);
             shared.topology.borrow_mut().mark_responded(exchange.node);
-        } else if matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
+        } else if matches!(exchange.outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
             shared.topology.borrow_mut().mark_no_response(exchange.node);
             shared.has_connection_failed.set(true);
             shared.record_node_downtime(exchange.node, pending.sample.sent);
         }
         pending.record_outcome(
-            outcome,
+            exchange.outcome,
             response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
             now,
         );
-        let is_write = shared.protocol.operations()[chosen.op].kind != OperationKind::Read;
-        shared.observe_request_end(is_write, &pending.sample);
-        if pending.sample.issued >= shared.windows.get().measured_from {
-            let mut recorder = shared.recorder.borrow_mut();
-            recorder.record_status(exchange.status());
-            let label = |target: &str| {
-                replace_item_key_with_placeholder(
-                    shared.mask_for_request(request, target),
-                    &shared.session.mask(&chosen.key),
-                )
-            };
-            if let Some(chain) = exchange.redirect_chain(label) {
-                recorder.traffic.add_redirect_chain(chain);
-            }
-            let slowest = &mut recorder.slowest;
-            if slowest.should_retain(&pending.sample) {
-                let id = response.and_then(|reply| reply.id.as_deref());
-                let id = id.map(|id| shared.mask_for_request(request, id));
-                let key = match new_item.or(request.item()) {
-                    Some(item) => shared.label_for_item(&item.borrow()),
-                    None if request.operation.sends_key() => chosen.key.clone(),
-                    None => String::new(),
-                };
-                slowest.add(pending.sample, &key, id.as_deref());
-            }
-        }
-        if outcome.is_error() {
-            let message = shared.error_message(request, exchange);
-            let key = ErrorGroupKey {
-                outcome,
-                op: chosen.op as u8,
-                node: pending.sample.first_node,
-                last_node: Some(exchange.node).filter(|node| *node != pending.sample.first_node),
-                text: replace_item_key_with_placeholder(message, &shared.session.mask(&chosen.key)),
-            };
-            shared.record_error(key, self.number, exchange.status(), pending.sample.issued);
-        }
-        if outcome == RequestOutcome::Aborted {
-            shared.recorder.borrow_mut().traffic.unsent += u64::from(response.is_none());
-            shared.record_local_resource_error(
-                shared.error_message(request, exchange),
-                pending.sample.issued,
-            );
-        }
+        let sample = &pending.sample;
+        shared.observe_request_end(request.operation.kind != OperationKind::Read, sample);
+        CompletedRequest { shared, sample, key: &chosen.key, request, exchange, new_item }.record();
+        self.update_keys_and_events(sample, chosen, exchange);
+        self.update_routing(sample, request.operation, exchange);
+    }
+
+    fn update_keys_and_events(
+        &self,
+        sample: &RequestSample,
+        chosen: &GeneratedRequest,
+        exchange: &Exchange,
+    ) {
+        let shared = &*self.shared;
+        let (outcome, response) = (exchange.outcome, exchange.reply());
         if outcome == RequestOutcome::Ok {
             let operations = shared.protocol.operations();
             if operations[chosen.op].kind != OperationKind::Read {
-                let sample = &pending.sample;
                 let latency = sample.done.since(sample.issued);
                 shared.leadership.borrow_mut().record_write_acknowledged(sample.done, latency);
             }
@@ -377,11 +345,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             }
             self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
             if let Some(seq) = chosen.event {
-                shared.ledger.borrow_mut().record_acknowledged(
-                    self.number,
-                    seq,
-                    pending.sample.issued,
-                );
+                shared.ledger.borrow_mut().record_acknowledged(self.number, seq, sample.issued);
             }
         }
         if outcome == RequestOutcome::Conflict {
@@ -389,12 +353,18 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 .borrow_mut()
                 .forget_version_after_conflict(shared.protocol.operations(), chosen);
         }
+    }
+
+    /// Updates the client's back-off, and the node that it sticks to.
+    fn update_routing(&self, sample: &RequestSample, operation: &Operation, exchange: &Exchange) {
+        let shared = &*self.shared;
+        let (outcome, response, now) = (exchange.outcome, exchange.reply(), sample.done);
         if let Some(pause) = response.and_then(|reply| reply.retry_after) {
             self.not_before.set((now + pause.min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
         }
         self.back_off_after_failure(exchange.node, outcome);
         // The remembered leader may have changed. The next redirected request asks for it again.
-        if pending.sample.redirected
+        if sample.redirected
             && matches!(
                 outcome,
                 RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
@@ -404,8 +374,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         // A node that accepts writes is as good as the leader. If no node has ever reported that it
         // is the leader, so is any node that responds.
-        let writes = |o: &Operation| o.kind != OperationKind::Read;
-        let writes = shared.protocol.operations().get(chosen.op).is_some_and(writes);
+        let writes = operation.kind != OperationKind::Read;
         if outcome.is_success() && (writes || !shared.leader_cache.leader_ever_reported.get()) {
             self.leader_loss.set(None);
         }
@@ -421,7 +390,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                     let leader = shared.leadership.borrow().current_leader();
                     self.leader_loss.set(Some(LeaderLoss { at: now, had_response: response.is_some(), leader }));
                 }
-            _ if pending.sample.redirected && response.is_some() && exchange.node != self.target_node() => {
+            _ if sample.redirected && response.is_some() && exchange.node != self.target_node() => {
                 self.sticky_node.set(Some(exchange.node));
             }
             _ => {}

@@ -3,6 +3,7 @@
 pub mod arrivals;
 pub mod capacity;
 pub mod client;
+mod completed_request;
 pub mod controls;
 pub(crate) mod guards;
 pub mod parking;
@@ -10,3 +11,4 @@ mod pending_request;
 pub mod permits;
 pub mod request_generator;
 pub mod request_limit;
+pub mod request_log;

@@ -8,6 +8,7 @@ use fwit_quantities::units::Micros;
 
 use super::guards::WaitingClientGuard;
 use super::permits::ConnectionPermit;
+use super::request_log::ResponseDetails;
 use crate::environment::{Clock, TimingAvailability, Transport, TransportResponse};
 use crate::recorder::HopOverhead;
 use crate::request::exchange::{Hop, HopObserver};
@@ -157,6 +158,7 @@ impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
             (true, true) => {
                 let now = self.shared.clock.now();
                 self.record_outcome(RequestOutcome::Aborted, TimingAvailability::Absent, now);
+                self.shared.log_request(&self.sample, None, ResponseDetails::default());
             }
             (true, false) => self.record_never_issued(),
         }
@@ -168,7 +170,11 @@ impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
         let sample = &mut self.sample;
         sample.bytes.sent += request.body_bytes().len() as u64;
         let Some(reply) = reply else { return };
-        sample.bytes.received += reply.bytes;
+        sample.bytes.merge(BodyByteCounts {
+            sent: 0,
+            received: (!reply.is_compressed).then_some(reply.bytes),
+            transferred: reply.transferred_bytes,
+        });
         sample.redirected |= reply.final_url.is_some();
         if reply.preflight {
             self.shared.recorder.borrow_mut().record_preflight(

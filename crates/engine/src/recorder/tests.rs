@@ -20,7 +20,7 @@ fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64)
         redirect_overhead: Micros::ZERO,
         done: Micros(issued + latency_us),
         outcome,
-        bytes: BodyByteCounts { sent: 10, received: 20 },
+        bytes: BodyByteCounts { sent: 10, received: Some(20), transferred: None },
     }
 }
 

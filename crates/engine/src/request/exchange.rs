@@ -4,13 +4,16 @@
 use std::pin::pin;
 
 use futures_util::future::{Either, select};
-use fwit_plan::protocol::{CapturedValues, Operation, OperationArgs, ProtocolRequest};
+use fwit_plan::protocol::{
+    CapturedValues, Operation, OperationArgs, OperationKind, ProtocolRequest,
+};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
 
 use super::error_message::{failure_message, protocol_mismatch_message};
-use super::same_node::redirect_target_label;
+use super::other_page::is_other_page;
+use super::same_node::{redirect_target_label, split_origin_and_path};
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::environment::{RedirectMode, TimingAvailability};
@@ -104,8 +107,19 @@ pub(crate) struct Exchange {
     pub has_pending_attempt: bool,
     /// Whether the first node named another one, instead of only rejecting the request.
     pub was_redirected: bool,
-    /// The status of its first redirect, or 0 if that is hidden, and where the last one led.
-    pub(super) followed: Option<Box<(u16, String)>>,
+    pub(super) followed: Option<Box<FollowedRedirects>>,
+    /// Whether its response is from another page, and so no evidence about the requested record. A
+    /// write may redirect to its result, unless reads end on that page too.
+    pub is_unproven: bool,
+}
+
+#[derive(Debug)]
+pub(super) struct FollowedRedirects {
+    /// 0 if the browser hides it.
+    first_status: u16,
+    /// Where the last one led.
+    target: String,
+    is_other_page: bool,
 }
 
 impl Exchange {
@@ -122,6 +136,7 @@ impl Exchange {
             has_pending_attempt: false,
             was_redirected: false,
             followed: None,
+            is_unproven: false,
         }
     }
 
@@ -132,14 +147,26 @@ impl Exchange {
     }
 
     /// Call it while the redirect is the latest response.
-    fn record_followed_redirect(&mut self, target: String) {
-        let first_status = self.followed.as_ref().map_or(self.status(), |followed| followed.0);
-        self.followed = Some(Box::new((first_status, target)));
+    fn record_followed_redirect(&mut self, target: String, is_other_page: bool) {
+        let first_status =
+            self.followed.as_ref().map_or(self.status(), |followed| followed.first_status);
+        self.followed = Some(Box::new(FollowedRedirects { first_status, target, is_other_page }));
+    }
+
+    /// The page that a successful response is from, unless that is the requested one. Not masked.
+    pub fn other_page(&self) -> Option<&str> {
+        let followed = self.followed.as_deref()?;
+        (followed.is_other_page && self.outcome.is_success()).then_some(&followed.target)
+    }
+
+    /// The outcome for the requested record, for the verification and the cleanup.
+    pub fn proven_outcome(&self) -> RequestOutcome {
+        if self.is_unproven { RequestOutcome::WrongAnswer } else { self.outcome }
     }
 
     /// `label` removes secrets and keys from the target.
     pub fn redirect_chain(&self, label: impl Fn(&str) -> String) -> Option<RedirectChain> {
-        let (first_status, target) = self.followed.as_deref()?;
+        let FollowedRedirects { first_status, target, .. } = self.followed.as_deref()?;
         Some(RedirectChain {
             first_status: *first_status,
             target: label(target),
@@ -219,8 +246,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if is_followed {
                 self.check_followed_redirect(request, base, &mut exchange);
                 let target = exchange.reply().and_then(|reply| reply.final_url.as_deref());
-                exchange.followed =
-                    target.map(|url| Box::new((0, redirect_target_label(url, base))));
+                exchange.followed = target.map(|url| {
+                    let path = split_origin_and_path(url).map_or("", |(_, path)| path);
+                    Box::new(FollowedRedirects {
+                        first_status: 0,
+                        target: redirect_target_label(url, base),
+                        is_other_page: is_other_page(&request.http.path, path),
+                    })
+                });
             }
             if exchange.outcome != RequestOutcome::NotLeader {
                 break;
@@ -267,11 +300,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 }
             };
             if exchange.reply().is_some_and(|reply| reply.redirect || reply.location.is_some()) {
-                exchange.record_followed_redirect(self.redirect_target(
-                    first_node,
-                    moved.as_deref(),
-                    node,
-                ));
+                let is_other = moved
+                    .as_ref()
+                    .is_some_and(|moved| is_other_page(&request.http.path, &moved.http.path));
+                exchange.record_followed_redirect(
+                    self.redirect_target(first_node, moved.as_deref(), node),
+                    is_other,
+                );
             }
             let queued = self.clock.now();
             hop = observer.begin_next_hop(node).await?;
@@ -289,6 +324,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 "after a redirect: {}",
                 self.error_message(request, &exchange)
             ));
+        }
+        if let Some(page) = exchange.other_page() {
+            let mut pages = self.session.pages_of_reads.borrow_mut();
+            if operation.kind == OperationKind::Read {
+                pages.add(page);
+            }
+            exchange.is_unproven = pages.contains(page);
         }
         Some(exchange)
     }
@@ -329,6 +371,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mask = |text: &str| self.mask_for_request(request, text);
         match (&exchange.problem, exchange.reply()) {
             (Some(problem), _) => problem.clone(),
+            _ if let Some(page) = exchange.other_page() => {
+                format!("redirected to {}, which says nothing about the record", mask(page))
+            }
             (_, Some(reply)) if exchange.outcome == RequestOutcome::WrongAnswer => {
                 protocol_mismatch_message(reply, &mask)
             }

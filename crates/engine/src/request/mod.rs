@@ -3,6 +3,7 @@
 
 pub(crate) mod error_message;
 pub(crate) mod exchange;
+pub(crate) mod other_page;
 pub(crate) mod rate_limit;
 mod redirects;
 pub mod same_node;

@@ -7,7 +7,7 @@ use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_plan::protocol::{CleanupRule, KeySelection, OperationArgs};
+use fwit_plan::protocol::{CleanupRule, KeySelection, Operation, OperationArgs};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
@@ -15,7 +15,6 @@ use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, R
 use super::created_items::{CreatedItem, Deletion, ItemOrigin, Permission};
 use super::created_keys::{CreatedKey, CreatedKeys};
 use crate::environment::{Clock, Transport, with_timeout};
-use crate::request::exchange::Exchange;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
@@ -29,6 +28,17 @@ const DELETE_MARKER_HEADER: &str = "x-amz-delete-marker";
 
 /// A key, and the operation that deletes it.
 type KeyToDelete = (usize, String, CreatedKey);
+
+enum DeleteResult {
+    Deleted,
+    /// The store keeps its versions.
+    Hidden,
+    NotFound {
+        has_pending_attempt: bool,
+    },
+    /// The response was from another page.
+    Unconfirmed,
+}
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Prevents the cleanup if the verification has found a violation.
@@ -207,20 +217,24 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut last_success = self.clock.now();
         while let Some((index, response)) = deletes.next().await {
             match response {
-                Ok(Exchange { outcome: RequestOutcome::NotFound, has_pending_attempt, .. }) => {
+                Ok(DeleteResult::NotFound { has_pending_attempt }) => {
                     result.not_found += 1;
                     let (_, _, created) = &keys[index];
                     if (created.must_exist || created.pending_writes > 0) && !has_pending_attempt {
                         self.add_remaining_key(result, &keys[index], RemainingReason::NotFound);
                     }
                 }
-                Ok(exchange) => {
+                Ok(DeleteResult::Deleted) => result.deleted += 1,
+                Ok(DeleteResult::Hidden) => {
                     result.deleted += 1;
-                    let mut headers = exchange.reply().into_iter().flat_map(|reply| &reply.headers);
-                    if headers.any(|(name, value)| name == DELETE_MARKER_HEADER && value == "true")
-                    {
-                        self.add_remaining_key(result, &keys[index], RemainingReason::OldVersions);
-                    }
+                    self.add_remaining_key(result, &keys[index], RemainingReason::OldVersions);
+                }
+                Ok(DeleteResult::Unconfirmed) => {
+                    self.add_remaining_key(
+                        result,
+                        &keys[index],
+                        RemainingReason::DeleteUnconfirmed,
+                    );
                 }
                 Err(error) => {
                     let name = &self.protocol.delete_operation(keys[index].0).name;
@@ -246,7 +260,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         &self,
         (delete, key, created): &KeyToDelete,
         visible_at: Micros,
-    ) -> Result<Exchange, String> {
+    ) -> Result<DeleteResult, String> {
         let operation = self.protocol.delete_operation(*delete);
         let version = match &created.item {
             Some(item) => Some(item.borrow().version.clone()),
@@ -270,9 +284,44 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             self.clock.sleep_until(visible_at).await;
             exchange = send().await;
         }
-        match exchange.outcome {
-            RequestOutcome::Ok | RequestOutcome::NotFound => Ok(exchange),
+        let mut headers = exchange.reply().into_iter().flat_map(|reply| &reply.headers);
+        let keeps_versions = self.protocol.delete_keeps_versions(operation)
+            || headers.any(|(name, value)| name == DELETE_MARKER_HEADER && value == "true");
+        self.record_in_journal(&request, key, &exchange, &[]);
+        match exchange.proven_outcome() {
+            _ if let Some(page) = exchange.other_page().filter(|_| !exchange.is_unproven) => {
+                self.confirm_delete(operation, &args, created, page).await
+            }
+            RequestOutcome::Ok if keeps_versions => Ok(DeleteResult::Hidden),
+            RequestOutcome::Ok => Ok(DeleteResult::Deleted),
+            RequestOutcome::NotFound => {
+                Ok(DeleteResult::NotFound { has_pending_attempt: exchange.has_pending_attempt })
+            }
             _ => Err(self.error_message(&request, &exchange)),
+        }
+    }
+
+    /// Reads a record whose delete has ended on another page, which may be its result or a login.
+    async fn confirm_delete(
+        &self,
+        delete: &Operation,
+        args: &OperationArgs<'_>,
+        created: &CreatedKey,
+        page: &str,
+    ) -> Result<DeleteResult, String> {
+        let Some(op) = delete.key.pool().and_then(|pool| self.read_back_operation(pool)) else {
+            return Ok(DeleteResult::Unconfirmed);
+        };
+        let read =
+            self.build_unmeasured(&self.protocol.operations()[op], args, created.item.clone());
+        let exchange = self.send_unmeasured(&read, created.node, RetryPolicy::Idempotent).await;
+        let redirected =
+            |rest| format!("redirected to {}, {rest}", self.mask_for_request(&read, page));
+        match (exchange.other_page(), exchange.outcome) {
+            (Some(of_read), _) if of_read == page => Err(redirected("like a read of the record")),
+            (Some(_), _) | (None, RequestOutcome::NotFound) => Ok(DeleteResult::Deleted),
+            (None, RequestOutcome::Ok) => Err(redirected("and the record still exists")),
+            (None, _) => Ok(DeleteResult::Unconfirmed),
         }
     }
 }

@@ -143,6 +143,7 @@ impl ClientKeys {
         }
         if outcome == RequestOutcome::Ok && reserved.sent_for.is_some() {
             match operation.key_source().filter(|_| new_items.is_empty()) {
+                Some(_) if exchange.is_unproven && operation.kind == OperationKind::Write => {}
                 Some(place) => exchange.reject_response(format!(
                     "the list at {place} is empty, and other operations need an ID from it"
                 )),

@@ -15,8 +15,10 @@ use fwit_run_file::workload::LoginResult;
 
 use super::created_items::CreatedItems;
 use super::created_keys::CreatedKeys;
+use super::journal::WriteJournal;
 use super::secrets::SessionSecrets;
 use super::token::TokenState;
+use crate::request::other_page::RecentPages;
 use crate::request::rate_limit::RateLimitBackoff;
 
 pub struct WorkloadSession {
@@ -42,6 +44,10 @@ pub struct WorkloadSession {
     pub(crate) is_set_up: Cell<bool>,
     /// Whether the browser follows the redirects of each operation that has had one.
     pub(crate) followed_in_browser: RefCell<BTreeMap<String, bool>>,
+    /// A write that ends on one of them was not taken to its result.
+    pub(crate) pages_of_reads: RefCell<RecentPages>,
+    /// Set for a trial, which reports all its writes.
+    pub(crate) journal: RefCell<Option<WriteJournal>>,
     /// The key space and value size that were last preloaded. Variants may differ in them.
     pub(crate) preloaded: Cell<Option<KeyValueConfig>>,
     /// The last known versions of preloaded blobs, which all clients share.
@@ -78,6 +84,8 @@ impl WorkloadSession {
             salt: Cell::default(),
             is_set_up: Cell::default(),
             followed_in_browser: RefCell::default(),
+            pages_of_reads: RefCell::default(),
+            journal: RefCell::default(),
             preloaded: Cell::default(),
             blob_versions: RefCell::default(),
             created: RefCell::default(),

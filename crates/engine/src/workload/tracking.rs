@@ -70,7 +70,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if self.plan.cleanup {
             let mut created = self.session.created.borrow_mut();
             created.record_write_end(chosen.op, operation, &chosen.key, write_outcome(exchange));
-            if exchange.outcome == RequestOutcome::Ok {
+            if exchange.proven_outcome() == RequestOutcome::Ok {
                 created.record_deleted(self.protocol.operations(), chosen.op, &chosen.key);
             }
         }
@@ -86,12 +86,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         exchange: &Exchange,
     ) -> Vec<SharedPoolItem> {
         let (operation, mut created) = (request.operation, self.session.items.borrow_mut());
-        let items = match exchange.outcome {
+        // A list may be on another page, but the ID in the address of a login page is none.
+        let outcome = if operation.fills_pool && operation.kind == OperationKind::Read {
+            exchange.outcome
+        } else {
+            exchange.proven_outcome()
+        };
+        let items = match outcome {
             RequestOutcome::Ok => self.store_captured_values(chosen, request, exchange),
             _ => Vec::new(),
         };
         if let Some(item) = request.item().filter(|_| operation.is_delete()) {
-            created.record_delete_end(&item.borrow().id, exchange.outcome);
+            created.record_delete_end(&item.borrow().id, outcome);
         }
         if operation.fills_pool && operation.kind == OperationKind::Write {
             for item in items.iter().filter(|_| self.plan.deletes_items_of(operation)) {
@@ -159,6 +165,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let started = self.record_operation_start(chosen, request, write);
         let mut exchange = self.send_unmeasured(request, node, policy).await;
         let items = self.record_operation_end(chosen, request, write, &mut exchange);
+        self.record_in_journal(request, &chosen.key, &exchange, &items);
         if started.is_some() {
             let (mut history, outcome) = (self.history.borrow_mut(), write_outcome(&exchange));
             history.record_write_end(
@@ -248,7 +255,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
 /// An earlier attempt without a response may still overwrite a later value.
 fn write_outcome(exchange: &Exchange) -> RequestOutcome {
-    if exchange.has_pending_attempt { RequestOutcome::Timeout } else { exchange.outcome }
+    if exchange.has_pending_attempt { RequestOutcome::Timeout } else { exchange.proven_outcome() }
 }
 
 fn item_origin(

@@ -14,6 +14,9 @@ use crate::request::exchange::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
+/// What to do if a create's IDs can't be proven to be new.
+pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check its “key_from”, and give each record a unique value such as ${uuid}, or set “always_creates”";
+
 /// Ends an operation's repetition, also if it is cancelled.
 struct RepetitionGuard<'a>(&'a RefCell<CreatedItems>, usize);
 
@@ -117,7 +120,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let describe = |((op, provider), count): (&(usize, usize), &u64)| {
             let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[*op].name);
             format!(
-                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. Check its “key_from”, and give each record a unique value such as ${{uuid}}.",
+                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
                 format_count_with_noun(*count, "request")
             )
         };

@@ -41,7 +41,7 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
             redirect_overhead: Micros::ZERO,
             done: issued + service,
             outcome: RequestOutcome::Ok,
-            bytes: BodyByteCounts { sent: 18, received: 120 },
+            bytes: BodyByteCounts { sent: 18, received: Some(120), transferred: None },
         };
         recorder.record_request_outcome(sample, Some(node), None, Some(n));
         let wire = NetworkTiming {

@@ -36,6 +36,7 @@ pub fn single_node_transport_with_tls(
         max_total_connections: None,
         threads,
         fault_injector: None,
+        request_log: None,
     };
     NativeTransport::new(&cluster, &network, key)
 }

@@ -151,9 +151,31 @@ impl Protocol {
 
     /// Whether any operation has `Connection: close`.
     pub fn has_closing_requests(&self) -> bool {
+        self.headers_of_operations().any(|(name, value)| types::is_connection_close(name, value))
+    }
+
+    /// Whether its operations themselves have a cookie or another credential.
+    pub fn has_credentials_in_requests(&self) -> bool {
+        let mut names = self.headers_of_operations().map(|(name, _)| name);
+        names.any(|name| crate::secret::is_secret_name(name) || name.eq_ignore_ascii_case("cookie"))
+            || !self.literal_secrets().is_empty()
+    }
+
+    fn headers_of_operations(&self) -> impl Iterator<Item = (&String, &String)> {
         let of_operations = self.file.operations.iter().flat_map(|spec| &spec.request.headers);
-        let mut headers = self.file.headers.iter().chain(of_operations);
-        headers.any(|(name, value)| types::is_connection_close(name, value))
+        self.file.headers.iter().chain(of_operations)
+    }
+
+    /// Whether a delete only hides the newest version of its key, as in Vault's KV 2.
+    pub fn delete_keeps_versions(&self, delete: &Operation) -> bool {
+        let is_vault = self
+            .file
+            .auth
+            .as_ref()
+            .is_some_and(|auth| auth.header.eq_ignore_ascii_case("X-Vault-Token"));
+        let mut specs = self.file.operations.iter();
+        is_vault
+            && specs.any(|spec| spec.name == delete.name && spec.request.path.contains("/data/"))
     }
 
     /// The credentials that are written into its requests.

@@ -63,7 +63,8 @@ fn random_recorder_calls(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Record
                 outcome,
                 bytes: BodyByteCounts {
                     sent: u64::from(random.uniform_below(200)),
-                    received: u64::from(random.uniform_below(5_000)),
+                    received: Some(u64::from(random.uniform_below(5_000))),
+                    transferred: None,
                 },
             };
             let wire = NetworkTiming {

@@ -152,7 +152,8 @@ fn a_trial_creates_first_deletes_last_and_hides_the_token() {
         .clock
         .block_on(send_trial_requests(plan, session, api.clone(), api.clock.clone()))
         .unwrap()
-        .unwrap();
+        .unwrap()
+        .steps;
     let summary: Vec<_> = steps.iter().map(|step| (step.op.as_str(), step.status)).collect();
     assert_eq!(
         summary,

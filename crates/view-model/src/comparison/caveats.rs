@@ -24,6 +24,7 @@ use super::headline::HeadlineInput;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser_limit::describe_browser_limit;
+use crate::run::messages::late_responses_note;
 use crate::run::stickiness::stickiness_note;
 use crate::run::verdict::describe_added_delay;
 
@@ -135,6 +136,10 @@ fn add_problems_of_runs(caveats: &mut Caveats, input: HeadlineInput) {
         );
         let without_effect = stickiness_note(run).map(|note| format!("In “{name}”: {note}"));
         caveats.add(Cause::Stickiness, without_effect);
+        caveats.add(
+            Cause::LateResponses,
+            late_responses_note(run).map(|note| format!("In “{name}”: {note}")),
+        );
         let unread = file.environment.get(UNREAD_DATA);
         caveats.add(Cause::UnreadData, unread.map(|loss| format!("In “{name}”: {loss}")));
         caveats.add(Cause::Redirects, describe_redirects(name, &[file]));
@@ -191,7 +196,7 @@ fn add_differences_of_setup(caveats: &mut Caveats, input: HeadlineInput) {
             (source(run).is_none() && !run.is_simulated()).then(|| run.is_native())
         }),
         Cause::OtherTools,
-        "Only some runs were sent by a browser, which adds time to each request.",
+        "Only some runs were sent by a browser. It adds time to each request, and sends GETs with “Cache-Control: no-cache”, which may bypass a server's cache.",
     );
     add_if(
         input.differ_in(|run| run.file.environment.get("test").cloned()),

@@ -250,6 +250,7 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
 }
 
 pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
+    let is_uncompressed = run.total.bytes.is_some_and(|bytes| bytes.received.is_some());
     let cells = |row: &StatsRow| {
         let per = |n: u64, divisor: f64| {
             if divisor > 0.0 {
@@ -266,10 +267,17 @@ pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
             ]
         };
         let name = table_row![row.op.as_deref().unwrap_or("all")];
-        Some([name, sizes(row.bytes?.sent), sizes(row.bytes?.received)].concat())
+        let bytes = row.bytes?;
+        let of_responses = if is_uncompressed { bytes.received } else { bytes.transferred };
+        Some([name, sizes(bytes.sent), sizes(of_responses?)].concat())
     };
     let total @ Some(_) = cells(&run.total) else { return Vec::new() };
-    let sizes = ["sent", "per second", "per request", "received", "per second", "per response"];
+    let (responses, encoding) = if is_uncompressed {
+        ("received", "uncompressed")
+    } else {
+        ("transferred", "compressed as they arrived")
+    };
+    let sizes = ["sent", "per second", "per request", responses, "per second", "per response"];
     let heads = [text_column("operation")].into_iter().chain(sizes.map(number_column)).collect();
     let table = DocumentTable::new(
         "Bytes by operation",
@@ -278,10 +286,9 @@ pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
     );
     vec![
         DocumentTable { total, ..table }.into_block(),
-        hint_block(
-            "Uncompressed bodies of successful requests and their responses, on all hops, without \
-             headers.",
-        ),
+        hint_block(format!(
+            "Bodies of successful requests and their responses, {encoding}, on all hops, without headers."
+        )),
     ]
 }
 

@@ -56,6 +56,7 @@ pub fn run_summary(run: &RunView) -> RunSummary {
         .iter()
         .find(|check| check.kind == CheckKind::Cleanup && check.status == CheckStatus::Passed);
     let notes = [
+        messages::late_responses_note(run),
         health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
         health.warning(WarningKind::ConnectTime).map(|hint| hint.text.clone()),
         stickiness::stickiness_note(run),

@@ -1,6 +1,6 @@
 //! Messages and labels that describe plans and runs.
 
-use crate::number_format::format_count_with_noun;
+use crate::number_format::{format_count_with_noun, format_integer};
 use fwit_analysis::run::view::{
     BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
     LiveRunPhase, LiveSnapshot, RunEndReason, RunView,
@@ -83,6 +83,21 @@ pub fn literal_secrets_warning(plans: &[&Plan], unsaved_headers: &[&str]) -> Opt
     names.sort_unstable();
     names.dedup();
     (!names.is_empty()).then(|| format!("The value of {} looks like a credential. Saved plans and runs contain it; reports and links don't. Supply it as the API key or in a data file instead.", names.join(", ")))
+}
+
+/// Why the rate is lower than the number of successes suggests, if that is by much.
+pub fn late_responses_note(run: &RunView) -> Option<String> {
+    const MIN_LATE_SHARE: f64 = 0.1;
+    let successes = run.total.successes();
+    let late = successes.saturating_sub(run.total.completed);
+    (run.file.source.is_none() && late as f64 > MIN_LATE_SHARE * successes as f64).then(|| {
+        format!(
+            "The rate leaves out {} of {}, which arrived after the measured {}. For a true rate, run much longer than a request takes.",
+            format_integer(late),
+            format_count_with_noun(successes, "successful response"),
+            format_planned_duration(Micros::from_secs(run.file.window.measured_s))
+        )
+    })
 }
 
 /// The result of sending one request of each operation.

@@ -1,5 +1,6 @@
 //! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
 
+use fwit_analysis::checks::redirects::find_common_page;
 use fwit_analysis::judgement::failures;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::{self, LatencyCause};
@@ -7,7 +8,7 @@ use fwit_analysis::run::view::{
     LatencySummary, NodeRecord, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::units::Micros;
+use fwit_quantities::units::{Micros, capitalize};
 
 use super::event_descriptions::{describe_election_outcome, describe_worst_fault};
 use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
@@ -53,6 +54,12 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
     if failures::has_mostly_failed(run) {
         // The latency of the few successful requests is not representative.
         return RunVerdict::from_sentences([failures].into_iter().chain(failing_nodes));
+    }
+    if let Some(found) = find_common_page(&run.file) {
+        // The latencies are those of the redirects and of that page.
+        let sentences =
+            [capitalize(&found.describe()) + "."].into_iter().chain(describe_median_latencies(run));
+        return RunVerdict::from_sentences(sentences);
     }
     if let Some(reason) = &run.inconclusive_reason {
         return RunVerdict::from_sentences([format!("Inconclusive: {reason}.")]);

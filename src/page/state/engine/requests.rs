@@ -8,7 +8,7 @@ use super::{AddressSearchCallback, CalibrationCallback, EngineClient, EngineClie
 use crate::browser::document;
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_engine::diagnostics::trial::TrialRequestResult;
+use fwit_engine::diagnostics::trial::TrialReport;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_view_model::run::browser_overhead;
 use fwit_worker_protocol::{CalibrateBrowser, FindAddresses, TryProtocol};
@@ -48,7 +48,7 @@ pub enum TrialState {
     NotStarted,
     Running,
     /// The requests and their responses.
-    Done(Vec<TrialRequestResult>),
+    Done(TrialReport),
     /// No request could be sent, for this reason.
     Failed(String),
 }

@@ -2,6 +2,7 @@
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::view::{HealthVerdict, RunView};
+use fwit_run_file::warning::WarningKind;
 
 use crate::document::{Block, Cause, Caveats, StatusNote, hint_block, text_block};
 use crate::number_format::format_count_with_noun;
@@ -59,6 +60,11 @@ pub(in crate::document) fn list_caveats(run: &RunView) -> Caveats {
     };
     caveats.add(Cause::Events, delivery.filter(is_problem).map(|(_, line)| line));
     caveats.add(Cause::Stickiness, stickiness_note(run));
+    caveats.add(Cause::LateResponses, messages::late_responses_note(run));
+    caveats.add(
+        Cause::ConnectTime,
+        run.file.health.warning(WarningKind::ConnectTime).map(|hint| hint.text.clone()),
+    );
     caveats.add(
         Cause::Link,
         (!run.file.left_out.is_empty()).then(|| omitted_data_message(&run.file.left_out)),

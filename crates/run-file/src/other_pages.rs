@@ -1,0 +1,56 @@
+//! The successful requests that a redirect took to another page than the requested one.
+
+use serde::{Deserialize, Serialize};
+
+const MAX_PAGES_PER_OPERATION: usize = 4;
+const MAX_PAGE_CHARS: usize = 100;
+
+/// Only of the measured window.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OtherPages {
+    /// Whether the requests had an API key, a token or a cookie.
+    pub has_credentials: bool,
+    /// The most frequent pages of each operation.
+    pub counts: Vec<OtherPageCount>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OtherPageCount {
+    pub op: String,
+    /// A path, or a URL of another origin, without a query.
+    pub page: String,
+    /// Whether the status of the redirect was 303, which names the result of a request.
+    #[serde(rename = "see_other")]
+    pub is_see_other: bool,
+    pub count: u64,
+}
+
+impl OtherPages {
+    pub fn is_empty(&self) -> bool {
+        self.counts.is_empty()
+    }
+
+    /// A new page replaces its operation's rarest one, so that a page that first appears late in a
+    /// run is counted too.
+    pub fn add(&mut self, mut added: OtherPageCount) {
+        added.page.truncate(added.page.floor_char_boundary(MAX_PAGE_CHARS));
+        let mut of_operation =
+            Vec::from_iter(self.counts.iter_mut().filter(|known| known.op == added.op));
+        if let Some(known) = of_operation.iter_mut().find(|known| known.page == added.page) {
+            known.count = known.count.saturating_add(added.count);
+            known.is_see_other &= added.is_see_other;
+            return;
+        }
+        let is_full = of_operation.len() >= MAX_PAGES_PER_OPERATION;
+        match of_operation.into_iter().filter(|_| is_full).min_by_key(|known| known.count) {
+            Some(rarest) => *rarest = added,
+            None => self.counts.push(added),
+        }
+    }
+
+    pub fn merge(&mut self, other: OtherPages) {
+        self.has_credentials |= other.has_credentials;
+        other.counts.into_iter().for_each(|count| self.add(count));
+    }
+}
