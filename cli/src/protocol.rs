@@ -36,6 +36,8 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
         let mut target = Target { draft, choice: ProtocolChoice::default() };
         target.use_import(&imported);
         let mut draft = target.draft;
+        // The notes say which requests need --native.
+        draft.native = Some(Default::default());
         // A plan needs nodes. The user can replace these with --nodes.
         if draft.nodes.is_empty() {
             draft.nodes = local_nodes;

@@ -39,7 +39,7 @@ pub fn print_plan(flags: &PlanFlags) -> Result<()> {
     }
     for file in &inputs.files {
         terminal::print_stderr_line(&format!(
-            "The plan does not contain the body. Run it with --data {}={}.",
+            "The plan does not contain {1}. Run it with --data {0}={1}.",
             file.name, file.file_name
         ));
     }

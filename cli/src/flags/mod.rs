@@ -392,7 +392,7 @@ pub struct SweepFlags {
 
 #[derive(Debug, Args)]
 pub struct RunFlags {
-    /// URLs to load, a plan file, or the name of a plan that `fwit plan` prints
+    /// URLs to load or a file that lists them, a plan file, or the name of a plan that `fwit plan` prints
     #[arg(required = true, value_name = "URL|PLAN")]
     pub plan: Vec<String>,
     /// Send only one request of each operation, natively, and show it with its response
@@ -418,7 +418,7 @@ pub struct RunFlags {
 
 #[derive(Debug, Args)]
 pub struct CapacityFlags {
-    /// URLs to load, a plan file, or the name of a plan that `fwit plan` prints
+    /// URLs to load or a file that lists them, a plan file, or the name of a plan that `fwit plan` prints
     #[arg(required = true, value_name = "URL|PLAN")]
     pub plan: Vec<String>,
     /// The limit, in threshold syntax: a latency percentile or the error rate

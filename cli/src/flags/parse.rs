@@ -10,7 +10,7 @@ use clap::{Arg, Command, CommandFactory as _, FromArgMatches as _};
 
 use super::help::{with_examples, with_short_help};
 use super::{BrowserFlags, Cli, CliCommand, DemoFlags, NativeLoadFlags, ServeCommandFlags};
-use crate::targets::{COMPARE_URLS_HINT, is_url, is_url_list};
+use crate::targets::{COMPARE_URLS_HINT, is_url, is_url_file, is_url_list};
 
 /// Flags of oha, hey, wrk, ab, k6, vegeta, hyperfine and curl, and what to write instead.
 const HINTS: &[(&[&str], &str)] = &[
@@ -120,7 +120,7 @@ const HINTS: &[(&[&str], &str)] = &[
     (&["--cpus"], "write --threads N"),
     (&["--thresholds"], "write --threshold 'p95 < 200ms'"),
     (&["--url", "--target"], "write the URL without a flag"),
-    (&["--urls-from-file", "--targets"], "write the URLs as arguments: $(cat FILE)"),
+    (&["--urls-from-file", "--targets"], "name the file in place of a URL: fwit run FILE"),
     (
         &["--rand-regex-url"],
         "write a placeholder into the URL, in single quotes: '…/items/${int(1,1000)}'",
@@ -186,7 +186,7 @@ pub fn parse_command_line(
     let mut cli = Cli::from_arg_matches(&matches)?;
     let problem = match &mut cli.task {
         CliCommand::Run(flags) => {
-            let is_for_urls = is_url_list(&flags.plan);
+            let is_for_urls = is_url_list(&flags.plan) || is_url_file(&flags.plan);
             let is_implied = is_for_urls || flags.trial;
             // A URL gets the load of `--rate` at each value.
             if let Some(rates) =
@@ -339,7 +339,7 @@ mod tests {
         assert!(error("fwit -c -5 http://a:1/").contains("'-5' for '--clients"));
         assert!(error("fwit -h2 http://a:1/").contains("HTTP/2"));
         assert!(error("fwit -disable-keepalive http://a:1/").contains("write --disable-keepalive"));
-        assert!(error("fwit -n 20 --urls-from-file urls.txt").contains("$(cat FILE)"));
+        assert!(error("fwit -n 20 --urls-from-file urls.txt").contains("fwit run FILE"));
     }
 
     #[test]

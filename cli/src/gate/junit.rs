@@ -39,19 +39,20 @@ pub fn render_junit_xml(
     let count = |result| checks.iter().filter(|c| junit_status(c, policy) == result).count();
     let (failures, errors) = (count(JunitStatus::Failure), count(JunitStatus::Error));
     let skipped = count(JunitStatus::Skipped);
+    // The schema of Jenkins's xUnit plugin allows `skipped` only on a suite.
     let totals = format!(
-        "name=\"{}\" tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\" skipped=\"{skipped}\" \
-         time=\"{seconds:.3}\"",
+        "name=\"{}\" tests=\"{}\" failures=\"{failures}\" errors=\"{errors}\"",
         escape_xml(name),
         checks.len()
     );
+    let time = format!("time=\"{seconds:.3}\"");
     let cases: String = checks
         .iter()
         .map(|check| render_test_case(name, check, junit_status(check, policy)))
         .collect();
     format!(
-        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals}>\n<testsuite \
-         {totals}>\n{cases}</testsuite>\n</testsuites>\n"
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {totals} {time}>\n<testsuite \
+         {totals} skipped=\"{skipped}\" {time}>\n{cases}</testsuite>\n</testsuites>\n"
     )
 }
 

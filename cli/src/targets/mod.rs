@@ -1,7 +1,8 @@
-//! Turns the arguments of `run`, `plan`, `capacity` and `experiment` into a plan: a file, a preset
-//! or URLs, changed by the flags through the mechanism of `--set`.
+//! Turns the arguments of `run`, `plan`, `capacity` and `experiment` into a plan: a file, a preset,
+//! URLs or a list of them, changed by the flags through the mechanism of `--set`.
 
 mod headers;
+mod url_file;
 mod urls;
 
 use std::path::Path;
@@ -16,6 +17,7 @@ use fwit_plan::plan::{
 };
 use fwit_plan::protocol::{BUILT_IN_PROTOCOLS, Protocol, built_in_protocol};
 
+pub use self::url_file::is_url_file;
 use crate::files::{self, OpenedItem};
 use crate::flags::TargetFlags;
 use crate::simulate;
@@ -46,6 +48,11 @@ impl Target {
                     "URLs can't be simulated: leave out --sim"
                 );
                 let plan = urls::plan_for_urls(args, flags, &mut inputs)?;
+                Target { plan, inputs }.with_flags(flags, sim, key_env)
+            }
+            [path] if is_url_file(args) => {
+                ensure!(sim.is_none(), "URLs can't be simulated: leave out --sim");
+                let plan = url_file::plan_for_url_file(path, flags, &mut inputs)?;
                 Target { plan, inputs }.with_flags(flags, sim, key_env)
             }
             [name] => Target::from_plan(
@@ -205,7 +212,8 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
             "{name} is no plan: a plan has the fields `cluster` and `load`. To get one, name the request with flags, such as\n  \
              fwit plan URL -X POST --body TEXT -H 'NAME: VALUE' -c 10 --duration 30s --threshold 'p95 < 500ms' > plan.json\n  \
              fwit run plan.json --native\n\
-             For different requests, write each as a curl command, and use `fwit protocol FILE --plan`"
+             For different requests, write each as a curl command, and use `fwit protocol FILE --plan`. \
+             A list of URLs must be a file with one per line, and not a pipe"
         ),
         _ => error,
     });

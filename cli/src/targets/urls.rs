@@ -10,7 +10,7 @@ use fwit_plan::json;
 use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
 use fwit_plan::plan::{OPEN_MODEL, Plan, validate_plan};
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec};
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod, is_request_placeholder};
 use fwit_request_import::{
     TypedUrl, UNENCODED_PASSWORD_ADVICE, escape_unknown_placeholders, has_unencoded_password,
     protocol_for_paths,
@@ -19,7 +19,7 @@ use serde::de::IgnoredAny;
 
 use super::COMPARE_URLS_HINT;
 use crate::flags::TargetFlags;
-use crate::{files, inputs};
+use crate::{files, inputs, terminal};
 
 const DEFAULT_DURATION_S: f64 = 10.0;
 /// A larger or binary body becomes the data file `body`, which the plan does not contain.
@@ -139,6 +139,13 @@ fn protocol_for_urls(
     Ok(ProtocolFile { auth: Some(auth), ..protocol_for_paths(&paths, &request) })
 }
 
+fn has_request_placeholder(text: &str) -> bool {
+    text.split("${")
+        .skip(1)
+        .filter_map(|rest| rest.split_once('}'))
+        .any(|(name, _)| is_request_placeholder(name))
+}
+
 /// The body and its content type. A file is sent unchanged, and a text may have placeholders.
 fn body_template(
     body: &str,
@@ -159,6 +166,11 @@ fn body_template(
     };
     let file = inputs::read_data_file("body", path).map_err(|error| anyhow!("{error:#}"))?;
     let (content_type, text) = (json_type(&file.bytes), std::str::from_utf8(&file.bytes).ok());
+    if text.is_some_and(has_request_placeholder) {
+        terminal::print_stderr_line(&format!(
+            "{path} is sent unchanged, with its placeholders. To fill them, write --body \"$(cat {path})\"."
+        ));
+    }
     if let Some(text) = text.filter(|text| text.len() <= MAX_INLINE_BODY_BYTES) {
         return Ok((text.replace("${", "${$}{"), content_type));
     }

@@ -11,6 +11,8 @@ mod benchmark;
 mod broken_server;
 mod checks;
 mod client_certificates;
+#[cfg(unix)]
+mod connections;
 mod contract;
 #[cfg(unix)]
 mod curl;
@@ -26,6 +28,7 @@ mod manual_examples;
 mod native;
 #[cfg(unix)]
 mod native_engine;
+mod other_pages;
 #[cfg(unix)]
 mod output_files;
 mod own_api;
@@ -37,6 +40,7 @@ mod shell;
 mod summaries;
 #[cfg(unix)]
 mod sweeps;
+mod url_lists;
 mod urls;
 
 use std::path::Path;
@@ -48,4 +52,28 @@ fn fwit_command(folder: impl AsRef<Path>, args: &[&str]) -> Command {
     // Tests that run on GitHub must not write a summary there.
     command.args(args).current_dir(folder).env_remove("GITHUB_STEP_SUMMARY").stdin(Stdio::null());
     command
+}
+
+/// What a command has printed, with all white space as single spaces.
+#[derive(Debug)]
+struct Printed {
+    code: i32,
+    text: String,
+}
+
+/// Runs a command line with shell quoting.
+fn run_line(folder: &Path, line: &str) -> Printed {
+    let args = shell_words::split(line).unwrap();
+    let output =
+        fwit_command(folder, &Vec::from_iter(args.iter().map(String::as_str))).output().unwrap();
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    Printed {
+        code: output.status.code().unwrap(),
+        text: Vec::from_iter(text.split_whitespace()).join(" "),
+    }
+}
+
+/// The rows of a file of `--log`, each by the names of the columns.
+fn read_request_log(path: &Path) -> Vec<std::collections::HashMap<String, String>> {
+    csv::Reader::from_path(path).unwrap().deserialize().map(Result::unwrap).collect()
 }

@@ -4,7 +4,8 @@
 //! Rules: Mixed Content (W3C), and Local Network Access as in Chromium since version 142, and
 //! gradually in Firefox. A page from a more public address space needs the user's permission to
 //! reach this machine or the local network, and can get it only if it was loaded over https (or
-//! from this machine).
+//! from this machine). Chromium exempts the local network from the rules for mixed content only in
+//! documents, and not in workers, which send the load.
 
 use fwit_engine::diagnostics::preflights::is_webkit;
 use fwit_plan::plan::BaseUrl;
@@ -131,35 +132,17 @@ pub fn predict_browser_reachability(
     let list = |some: &[&BaseUrl]| {
         join_some_with_and(&Vec::from_iter(some.iter().map(ToString::to_string)), 4)
     };
-    let mixed = |space: IpAddressSpace| -> Vec<&BaseUrl> {
-        let all = addresses.iter().filter(|_| page.is_secure());
-        all.filter(|a| !a.is_secure() && IpAddressSpace::from_url(a) == space).collect()
-    };
-    let (named, public): (Vec<_>, Vec<_>) =
-        mixed(IpAddressSpace::Public).into_iter().partition(has_host_name);
-    if !named.is_empty() {
-        report.notes.push(format!(
-            "{} is http, and this page came over https: Chromium allows that where the name leads \
-             into your local network and you permit it; Firefox and Safari refuse it. An https \
-             address works everywhere.",
-            list(&named)
-        ));
-    }
-    if !public.is_empty() {
+    let mixed = Vec::from_iter(
+        addresses.iter().filter(|a| page.is_secure() && !a.is_secure() && !a.is_loopback()),
+    );
+    if !mixed.is_empty() {
         report.blocked.push(format!(
-            "This page uses https, so the browser blocks requests to http addresses: {}. Give \
-             the nodes https addresses, put fwit-gateway in front of them, or open the page from \
-             your own machine (cargo xtask demo).",
-            list(&public)
+            "This page uses https, so the browser blocks its load to http addresses: {}. Run `fwit gateway \
+             --node n1={}` on your machine, and use the page that it serves. Or give the nodes https addresses.",
+            list(&mixed),
+            mixed[0]
         ));
-    }
-    let local = mixed(IpAddressSpace::Local);
-    if !local.is_empty() {
-        report.notes.push(format!(
-            "{} is http, and this page came over https: Chromium allows that once you permit the \
-             local network; Firefox and Safari refuse it.",
-            list(&local)
-        ));
+        return report;
     }
     for space in [IpAddressSpace::Loopback, IpAddressSpace::Local] {
         let nearer: Vec<&BaseUrl> = addresses
@@ -169,9 +152,10 @@ pub fn predict_browser_reachability(
         let Some(first) = nearer.first() else { continue };
         let (label, all) = (space.label(), list(&nearer));
         match permission(space) {
+            _ if !is_secure_context && page_space == IpAddressSpace::Local => {}
             _ if !is_secure_context => report.notes.push(format!(
-                "Chromium blocks http pages of other machines from reaching {label} ({all}): open \
-                 this page over https or from this machine."
+                "If this page is on the internet, Chromium blocks it from reaching {label} ({all}), \
+                 because it uses http. Then open it over https or from this machine."
             )),
             Some(BrowserPermissionState::Denied) => report.blocked.push(format!(
                 "This browser does not let this page reach {label} ({all}). Allow it with the \
@@ -255,16 +239,22 @@ mod tests {
 
     #[test]
     fn reports_mixed_content() {
-        let found = check_from_page("https://fwit.example", &["http://8.8.8.8"], None);
-        assert!(found.blocked[0].contains("http://8.8.8.8") && found.notes.is_empty());
-        let named = check_from_page("https://fwit.example", &["http://n1.example"], None);
-        assert!(named.blocked.is_empty() && named.notes[0].contains("where the name leads"));
+        for node in ["http://8.8.8.8", "http://n1.example", "http://nas.local", "http://10.0.0.1:1"]
+        {
+            let found = check_from_page(
+                "https://fwit.example",
+                &[node],
+                Some(BrowserPermissionState::Granted),
+            );
+            assert!(
+                found.blocked[0].contains(&format!("fwit gateway --node n1={node}"))
+                    && found.notes.is_empty()
+            );
+        }
         assert_eq!(
             check_from_page("https://fwit.example", &["https://n1.example"], None),
             ReachabilityReport::default()
         );
-        let local = check_from_page("https://fwit.example", &["http://10.0.0.1:1"], None);
-        assert!(local.blocked.is_empty() && local.notes[0].contains("Firefox and Safari refuse"));
         // A request to this machine over http is not mixed content.
         assert_eq!(
             check_from_page("https://fwit.example", &["http://127.0.0.1:1"], None),
@@ -290,7 +280,12 @@ mod tests {
         );
         let insecure =
             check_from_page("http://fwit.example", &nodes, Some(BrowserPermissionState::Prompt));
-        assert!(insecure.notes[0].contains("http pages") && insecure.probe_before_start.is_empty());
+        assert!(
+            insecure.notes[0].contains("on the internet") && insecure.probe_before_start.is_empty()
+        );
+        let in_network =
+            check_from_page("http://10.0.0.5", &nodes, Some(BrowserPermissionState::Prompt));
+        assert_eq!(in_network, ReachabilityReport::default());
         // This machine is also a less public space than the local network.
         let near =
             check_from_page("https://10.0.0.5", &nodes, Some(BrowserPermissionState::Prompt));
@@ -299,7 +294,7 @@ mod tests {
 
     #[test]
     fn each_named_host_is_asked_once_because_it_may_be_in_the_local_network() {
-        let nodes = ["https://db1.corp.example:1", "https://db1.corp.example:2", "http://db2"];
+        let nodes = ["https://db1.corp.example:1", "https://db1.corp.example:2", "https://db2"];
         let hosts = [parse_url(nodes[0]), parse_url(nodes[2])];
         let page = "https://fwit.example";
         assert_eq!(

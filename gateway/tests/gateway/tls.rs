@@ -171,6 +171,39 @@ async fn uses_http2_when_node_offers_it() {
     assert_eq!(seen.headers["authorization"], format!("Bearer {API_KEY}"));
 }
 
+#[tokio::test]
+async fn a_truncated_http2_response_stays_truncated() {
+    let certificate = TestCertificate::self_signed("127.0.0.1", false);
+    let acceptor = certificate.tls_acceptor(&["h2"]);
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("https://{}", listener.local_addr().unwrap());
+    let (begun, mut streams) = tokio::sync::mpsc::unbounded_channel();
+    tokio::spawn(async move {
+        while let Ok((socket, _)) = listener.accept().await {
+            let Ok(socket) = acceptor.accept(socket).await else { continue };
+            let Ok(mut connection) = h2::server::handshake(socket).await else { continue };
+            let begun = begun.clone();
+            tokio::spawn(async move {
+                while let Some(Ok((request, mut sender))) = connection.accept().await {
+                    let is_cut = request.uri().path() == "/cut";
+                    let mut body =
+                        sender.send_response(axum::http::Response::new(()), false).unwrap();
+                    body.send_data("part".into(), !is_cut).unwrap();
+                    if is_cut {
+                        begun.send(body).unwrap();
+                    }
+                }
+            });
+        }
+    });
+    let gateway =
+        GatewayProcess::start(&[&url], &[&certificate.ca_flag(), "--key-env", KEY_ENV_VAR]);
+    assert_eq!(gateway.get_as_page("/whole").await.text().await.unwrap(), "part");
+    let response = gateway.get_as_page("/cut").await;
+    streams.recv().await.unwrap().send_reset(h2::Reason::NO_ERROR);
+    assert!(with_timeout(response.text()).await.is_err());
+}
+
 #[test]
 fn reports_unusable_ca_file() {
     let folder = tempfile::tempdir().unwrap();

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
+use fwit_page_forms::reachability::{BrowserPermissionState, predict_browser_reachability};
+use fwit_plan::plan::BaseUrl;
 use fwit_test_support::rest_api::RestApi;
 use serde_json::json;
 
@@ -45,26 +47,43 @@ fn warns_about_local_network_permission_before_start() {
     assert_eq!(quiet, true);
 }
 
+/// The load runs in a worker, whose rules differ from those of a document.
 #[test]
-fn https_page_reaches_a_name_of_this_machine_with_requests_and_streams() {
+fn the_form_predicts_which_http_nodes_a_worker_of_an_https_page_reaches() {
     let options = MockServerOptions::with_latency(LatencyProfile::Fixed(Duration::ZERO));
     let host = MockServer::start(MockServerOptions { tls: true, ..options }).unwrap();
-    let api = RestApi::default();
-    let node = api.serve().replace("127.0.0.1", "node.example");
-    let browser =
-        Browser::start_with_args(&["--host-resolver-rules=MAP *.example 127.0.0.1".into()])
-            .unwrap();
-    let granted = json!({ "permission": { "name": "loopback-network" }, "setting": "granted" });
-    browser.send_devtools_command("Browser.setPermission", &granted).unwrap();
-    browser.open(&format!("{}/db/api/v1/ping", host.url("page.example"))).unwrap();
-    let script = "const load = () => import(URL.createObjectURL(new Blob([args[0]], { type: 'text/javascript' })));
-        const [{ JsFetchClient }, { BodyStream }] = [await load(), await load()];
-        return Promise.all([
-            new Promise((done) => new JsFetchClient((_, __, status) => done(status), '', 'id', false).send(0, 0, args[1], 1, {}, '{}')),
-            new Promise((done) => new BodyStream(args[1], false, {}, undefined, '', undefined, done)),
-        ]);";
-    let source = include_str!("../../../crates/worker/src/browser/fetch.js");
-    let results = browser.eval(script, &[source.into(), format!("{node}/items").into()]).unwrap();
-    assert_eq!(results, json!([201, 0]), "created, and opened");
-    assert_eq!(api.state().requests.len(), 2);
+    let [on_machine, in_network] = [(); 2].map(|()| RestApi::default().serve());
+    let browser = Browser::start_with_args(&[
+        "--host-resolver-rules=MAP *.example 127.0.0.1, MAP nas.local 127.0.0.1".into(),
+        format!("--ip-address-space-overrides={}=local", in_network.trim_start_matches("http://")),
+    ])
+    .unwrap();
+    for name in ["loopback-network", "local-network"] {
+        let granted = json!({ "permission": { "name": name }, "setting": "granted" });
+        browser.send_devtools_command("Browser.setPermission", &granted).unwrap();
+    }
+    let page = host.url("page.example");
+    browser.open(&format!("{page}/db/api/v1/ping")).unwrap();
+    // A request that declares its address space gets the most that Chromium allows.
+    let script = "const source = 'onmessage = ({ data: [url, targetAddressSpace] }) =>'
+            + 'fetch(url, { targetAddressSpace }).then(() => postMessage(true), () => postMessage(false))';
+        const worker = new Worker(URL.createObjectURL(new Blob([source], { type: 'text/javascript' })));
+        return new Promise((done) => {
+            worker.onmessage = ({ data }) => done(data);
+            worker.postMessage(args);
+        });";
+    for (node, space) in [
+        (on_machine.clone(), "loopback"),
+        (on_machine.replace("127.0.0.1", "node.example"), "loopback"),
+        (in_network.replace("127.0.0.1", "node.example"), "local"),
+        (in_network.replace("127.0.0.1", "nas.local"), "local"),
+    ] {
+        let is_reached =
+            browser.eval(script, &[format!("{node}/items").into(), space.into()]).unwrap();
+        let [page, node] = [&page, &node].map(|url| BaseUrl::parse(url).unwrap());
+        let granted = |_| Some(BrowserPermissionState::Granted);
+        let predicted =
+            predict_browser_reachability(&page, true, std::slice::from_ref(&node), granted);
+        assert_eq!(is_reached, predicted.blocked.is_empty(), "{node}");
+    }
 }

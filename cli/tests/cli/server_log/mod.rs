@@ -3,7 +3,7 @@
 
 mod server;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -16,7 +16,7 @@ use fwit_stats::random::RandomStream;
 use tempfile::TempDir;
 
 use self::server::{Behavior, LogEntry, LoggingServer};
-use crate::fwit_command;
+use crate::{fwit_command, read_request_log, run_line};
 
 const DEFAULT_CASES: u64 = 100;
 /// Most of a case's time is waiting.
@@ -94,11 +94,11 @@ impl Case {
         }
     }
 
-    fn run(&self, origin: &str) -> (RunFile, RunView) {
+    fn run(&self, origin: &str) -> (RunFile, RunView, Vec<HashMap<String, String>>) {
         let folder = TempDir::new().unwrap();
         let timeout = if self.behavior == Behavior::Stalls { "1s" } else { "20s" };
         let mut line = format!(
-            "run {origin}/load/${{uuid}} {} --threads {} --timeout {timeout} --set warmup=0s --insecure -o run.json",
+            "run {origin}/load/${{uuid}} {} --threads {} --timeout {timeout} --set warmup=0s --insecure -o run.json --log log.csv",
             self.load, self.threads
         );
         line.extend(self.connections.map(|limit| format!(" --connections {limit}")));
@@ -106,12 +106,14 @@ impl Case {
         let output =
             fwit_command(folder.path(), &Vec::from_iter(line.split(' '))).output().unwrap();
         let saved = std::fs::read(folder.path().join("run.json"));
-        read_run_with_view(&saved.unwrap_or_else(|_| panic!("{self:?}: {output:?}"))).unwrap()
+        let (file, run) =
+            read_run_with_view(&saved.unwrap_or_else(|_| panic!("{self:?}: {output:?}"))).unwrap();
+        (file, run, read_request_log(&folder.path().join("log.csv")))
     }
 
     fn check(&self) {
         let (server, _runtime) = LoggingServer::start(self.behavior, self.is_http2);
-        let (file, run) = self.run(&server.origin);
+        let (file, run, rows) = self.run(&server.origin);
         let log = server.log.lock().unwrap().clone();
         let (traffic, mut total) = (&file.traffic, OutcomeCounts::default());
         file.totals.values().for_each(|counts| total.merge(counts));
@@ -146,6 +148,27 @@ impl Case {
             "{context}"
         );
         assert_eq!(total.errors(), total.issued - total.ok, "{context}");
+        let rows_with = |column: &str, value: &str| {
+            rows.iter().filter(|row| row[column] == value).count() as u64
+        };
+        assert_eq!(
+            [
+                rows.len() as u64,
+                rows_with("status", "200"),
+                rows_with("status", "429"),
+                rows_with("outcome", "timeout"),
+                rows_with("error", "")
+            ],
+            [ids.len() as u64, with_status(200), with_status(429), total.timeout, total.ok],
+            "{context}"
+        );
+        let successes = rows.iter().filter(|row| row["outcome"] == "ok");
+        let logged_ms: f64 = successes.map(|row| row["latency_ms"].parse::<f64>().unwrap()).sum();
+        let reported_ms = run.total.cluster.mean_us * total.ok as f64 / 1e3;
+        assert!(
+            (logged_ms - reported_ms).abs() <= 0.01 * logged_ms,
+            "{logged_ms} ms, {reported_ms} ms: {context}"
+        );
         let is_healthy =
             is_closing || matches!(self.behavior, Behavior::Responds | Behavior::SendsLargeBody);
         assert!(
@@ -221,6 +244,36 @@ fn every_request_in_the_log_is_in_the_result() {
     };
     std::thread::scope(|scope| (0..PARALLEL_CASES).for_each(|_| drop(scope.spawn(check_cases))));
     assert_eq!(failed.into_inner(), 0, "cases of {count} failed");
+}
+
+#[test]
+fn one_request_log_has_the_warmups_and_all_runs_of_a_sweep() {
+    let (server, _runtime) = LoggingServer::start(Behavior::Responds, false);
+    let folder = TempDir::new().unwrap();
+    let url = format!("{}/load/a", server.origin);
+    let before = jiff::Timestamp::now();
+    run_line(
+        folder.path(),
+        &format!(
+            "run {url} -z 1s --set warmup=1s --set think=50ms --vary clients=1,2 -o runs --log log.csv"
+        ),
+    );
+    let rows = read_request_log(&folder.path().join("log.csv"));
+    assert_eq!(rows.len(), server.log.lock().unwrap().len());
+    let times = before..jiff::Timestamp::now();
+    assert!(rows.iter().all(|row| times.contains(&row["time"].parse().unwrap())));
+    for entry in std::fs::read_dir(folder.path().join("runs")).unwrap() {
+        let (file, _) = read_run_with_view(&std::fs::read(entry.unwrap().path()).unwrap()).unwrap();
+        for (is_warmup, totals) in [("true", &file.warmup_totals), ("false", &file.totals)] {
+            let count = rows
+                .iter()
+                .filter(|row| row["run"] == file.id && row["warmup"] == is_warmup)
+                .count();
+            assert_eq!(count as u64, totals.values().map(|counts| counts.issued).sum::<u64>());
+        }
+    }
+    let conflict = run_line(folder.path(), &format!("run {url} --log run.json -o run.json"));
+    assert!(conflict.code == 1 && conflict.text.contains("both write run.json"), "{conflict:?}");
 }
 
 #[test]

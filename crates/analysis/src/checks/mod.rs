@@ -9,7 +9,7 @@ mod correctness;
 mod events;
 mod nodes;
 mod planned;
-pub mod redirects;
+mod redirects;
 mod requests;
 mod rolling;
 mod workload;
@@ -23,6 +23,7 @@ use fwit_run_file::health::ThresholdResult;
 use fwit_run_file::timeline::RunEndReason;
 
 pub use self::planned::{check_with_default_name, planned_checks};
+pub(crate) use self::redirects::describe_common_page;
 
 /// A status, and the evidence for it.
 type StatusAndDetail = (CheckStatus, String);

@@ -14,12 +14,12 @@ const MIN_SHARE: f64 = 0.05;
 
 /// Another page on which requests of every operation have ended.
 #[derive(Debug)]
-pub struct CommonPage<'a> {
-    pub page: &'a str,
+struct CommonPage<'a> {
+    page: &'a str,
     /// The requests that ended on it.
-    pub count: u64,
+    count: u64,
     /// All successful requests.
-    pub total: u64,
+    total: u64,
     operations: usize,
     /// Whether most requests of each operation ended on it.
     is_usual: bool,
@@ -28,7 +28,7 @@ pub struct CommonPage<'a> {
 }
 
 /// Several writes may have one page as their result, so among several operations one must be a read.
-pub fn find_common_page(file: &RunFile) -> Option<CommonPage<'_>> {
+fn find_common_page(file: &RunFile) -> Option<CommonPage<'_>> {
     let pages = &file.traffic.other_pages.counts;
     let successes = Vec::from_iter(
         file.totals
@@ -74,8 +74,8 @@ pub fn find_common_page(file: &RunFile) -> Option<CommonPage<'_>> {
 }
 
 impl CommonPage<'_> {
-    /// `all 60 requests ended on /login`
-    pub fn describe(&self) -> String {
+    /// `all 60 successful requests were redirected to /login`
+    fn describe(&self) -> String {
         let total = format_count_with_noun(self.total, "successful request");
         match self.count {
             1 if self.total == 1 => format!("the request was redirected to {}", self.page),
@@ -85,6 +85,10 @@ impl CommonPage<'_> {
             }
         }
     }
+}
+
+pub(crate) fn describe_common_page(file: &RunFile) -> Option<String> {
+    Some(find_common_page(file)?.describe())
 }
 
 /// `None` unless there is a problem, because most runs have no redirects.

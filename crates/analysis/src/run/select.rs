@@ -122,6 +122,7 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     part.clients.clear();
     part.thresholds.clear();
     part.checks.clear();
+    part.traffic.other_pages = Default::default();
     part.capacity = None;
     let ops = selection.selected_operations(file);
     let includes_op = |op: &str| ops.as_ref().is_none_or(|ops| ops.iter().any(|name| name == op));

@@ -156,6 +156,7 @@ fn build_overview(
         outages: super::outages::find_outages(file),
         seconds,
         headlines,
+        common_page: crate::checks::describe_common_page(file),
         inconclusive_reason: super::useless_responses::describe_useless_operation(file),
         clients: build_client_views(file, &used),
         latency_groups: super::latency_groups::latency_groups_of_run(file),

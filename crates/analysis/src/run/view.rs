@@ -390,6 +390,9 @@ pub struct RunView {
     /// Why the latencies say little, if nearly all responses to an operation were useless.
     #[serde(default)]
     pub inconclusive_reason: Option<String>,
+    /// The other page that the requests of all operations were redirected to, as a clause.
+    #[serde(default)]
+    pub common_page: Option<String>,
     pub clients: Vec<VirtualClientView>,
     /// Latency groups of clients and of requests.
     pub latency_groups: LatencyGroupsView,

@@ -569,7 +569,8 @@ mod tests {
                 clock.clone(),
             ))
             .unwrap()
-            .expect("it comes to an end");
+            .expect("it comes to an end")
+            .steps;
         let names: Vec<&str> = steps.iter().map(|s| s.op.as_str()).collect();
         assert_eq!(
             names.join(" "),

@@ -75,15 +75,12 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         let new_key = self.new_item.map(|item| item.borrow().key.clone());
         let key = self.shared.session.mask(new_key.as_deref().unwrap_or(self.key));
         // A “key” from the address of a login page is one of its words.
-        let is_word = new_key.is_some() && key.chars().all(char::is_alphabetic);
-        let segments = masked.split('/').map(|segment| match segment {
-            _ if segment == key && !key.is_empty() && !is_word => KEY_PLACEHOLDER,
-            _ => segment,
-        });
-        replace_item_key_with_placeholder(
-            Vec::from_iter(segments).join("/"),
-            &self.shared.session.mask(self.key),
-        )
+        if key.chars().all(char::is_alphabetic) {
+            return masked;
+        }
+        let segments =
+            masked.split('/').map(|segment| if segment == key { KEY_PLACEHOLDER } else { segment });
+        replace_item_key_with_placeholder(Vec::from_iter(segments).join("/"), &key)
     }
 
     fn record_if_slow(&self) {

@@ -5,6 +5,7 @@ mod csv_table;
 pub(crate) mod decimal_comma;
 mod json_lines;
 mod table;
+pub mod url_list;
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -250,7 +251,10 @@ fn check_table_size(text: &str) -> Result<(), String> {
 fn read_table(text: &str, uses: &[&DataFileUse]) -> Result<DataTable, String> {
     check_table_size(text)?;
     let mut table = DataTable::with_columns_of(uses);
+    let is_url_list = url_list::first_origin(text).is_some()
+        && table.columns.iter().all(|column| column.name == url_list::PATH_COLUMN);
     match text.trim_start().bytes().next() {
+        _ if is_url_list => url_list::read_rows(text, &mut table)?,
         None => return Err("is empty".into()),
         Some(b'P') if text.starts_with("PK\u{3}\u{4}") => {
             return Err("is a workbook or an archive: save it as CSV".into());

@@ -53,18 +53,29 @@ impl DataTable {
 
     /// Appends the next cell of the current row. `line` is for the error.
     pub(super) fn push_cell(&mut self, text: &str, is_json: bool, line: u64) -> Result<(), String> {
+        let column = &self.columns[self.cells.len() % self.columns.len()];
+        if column.is_in_path && is_unsafe_path_segment(text) {
+            return Err(format!(
+                "has “{}” as “{}” in line {line}. In a path, that would address another resource: fill the cell, or remove the row",
+                text, column.name
+            ));
+        }
+        self.push_unchecked_cell(text, is_json, line)
+    }
+
+    /// For a cell that is a whole path, and so may be empty.
+    pub(super) fn push_unchecked_cell(
+        &mut self,
+        text: &str,
+        is_json: bool,
+        line: u64,
+    ) -> Result<(), String> {
         let index = self.cells.len() % self.columns.len();
         let column = &mut self.columns[index];
         column.total_bytes += text.len() as u64;
         if let Some(notation) = &mut column.notation {
             // A JSON value has a known notation.
             notation.record(if is_json { "0" } else { text }, line);
-        }
-        if column.is_in_path && is_unsafe_path_segment(text) {
-            return Err(format!(
-                "has “{}” as “{}” in line {line}. In a path, that would address another resource: fill the cell, or remove the row",
-                text, column.name
-            ));
         }
         self.text.push_str(text);
         let end = u32::try_from(self.text.len()).map_err(|_| "is too large: use a part of it")?;

@@ -241,6 +241,8 @@ fn parses_leader_status_of_other_systems() {
     let vault = protocol_named("vault-kv2").parse_node_status(vault).unwrap();
     assert_eq!(vault.is_leader, Some(false));
     assert_eq!(vault.leader_url.as_deref(), Some("http://127.0.0.1:22001"));
+    let alone = r#"{"ha_enabled":false,"is_self":false,"leader_address":""}"#;
+    assert_eq!(role_and_term("vault-kv1", alone), (Some(true), None));
     let rqlite = r#"{"store":{"raft":{"state":"Follower","term":2}}}"#;
     assert_eq!(role_and_term("rqlite", rqlite), (Some(false), Some(2)));
     for name in
@@ -267,6 +269,7 @@ fn classifies_responses_recorded_from_real_systems() {
     let vault_cas = r#"{"errors":["check-and-set parameter did not match the current version"]}"#;
     let vault_mount = r#"{"errors":["no handler for route \"none/k\". route entry not found."]}"#;
     let vault_sealed = r#"{"errors":["Vault is sealed"]}"#;
+    let rqlite_failed = r#"{"results":[],"error":"leadership lost while committing log"}"#;
     let nomad_found = r#"{"CreateIndex":8,"Items":{"v":"a"},"ModifyIndex":10,"Path":"fwit/k"}"#;
     let couch_found = r#"{"_id":"k","_rev":"1-cd6dcd82","v":"a"}"#;
     let couch_conflict = r#"{"error":"conflict","reason":"Document update conflict."}"#;
@@ -287,6 +290,10 @@ fn classifies_responses_recorded_from_real_systems() {
         ("vault-kv1", "put", 307, "", RequestOutcome::NotLeader),
         ("vault-kv1", "put", 204, "", RequestOutcome::Ok),
         ("vault-kv1", "put", 404, vault_mount, RequestOutcome::Rejected),
+        ("rqlite", "set", 200, rqlite_failed, RequestOutcome::Unavailable),
+        ("rqlite", "get", 200, rqlite_failed, RequestOutcome::Unavailable),
+        ("rqlite", "get_local", 200, rqlite_failed, RequestOutcome::Unavailable),
+        ("rqlite", "delete", 200, rqlite_failed, RequestOutcome::Unavailable),
         ("consul", "set", 200, "true\n", RequestOutcome::Ok),
         ("consul", "compare_and_set", 200, "false\n", RequestOutcome::Conflict),
         ("consul", "delete", 200, "true\n", RequestOutcome::Ok),

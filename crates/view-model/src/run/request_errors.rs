@@ -103,7 +103,11 @@ pub fn error_groups_in_selection<'a>(
 }
 
 /// Substrings of known error messages, each with an explanation and a fix.
-const KNOWN_ERROR_ADVICE: [(&str, &str); 4] = [
+const KNOWN_ERROR_ADVICE: [(&str, &str); 5] = [
+    (
+        "HTTP 403: AccessDenied",
+        "S3 also denies a read of a missing key unless the credentials have s3:ListBucket. If only some reads fail, grant that.",
+    ),
     (
         "database space exceeded",
         "etcd's database has reached its quota. Compact and defragment it, then disarm the alarm \

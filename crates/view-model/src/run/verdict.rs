@@ -1,6 +1,5 @@
 //! The verdict at the top of a result: how fast the cluster is and why, in one sentence each.
 
-use fwit_analysis::checks::redirects::find_common_page;
 use fwit_analysis::judgement::failures;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::{self, LatencyCause};
@@ -55,10 +54,10 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
         // The latency of the few successful requests is not representative.
         return RunVerdict::from_sentences([failures].into_iter().chain(failing_nodes));
     }
-    if let Some(found) = find_common_page(&run.file) {
+    if let Some(redirects) = &run.common_page {
         // The latencies are those of the redirects and of that page.
         let sentences =
-            [capitalize(&found.describe()) + "."].into_iter().chain(describe_median_latencies(run));
+            [capitalize(redirects) + "."].into_iter().chain(describe_median_latencies(run));
         return RunVerdict::from_sentences(sentences);
     }
     if let Some(reason) = &run.inconclusive_reason {

@@ -36,31 +36,6 @@ async function readBody(response, wantsText) {
   return decoder ? { bytes, text: text + decoder.decode() } : { bytes };
 }
 
-// Whether the URL uses http and a host name other than localhost.
-function isNamedHttp(url) {
-  const host = /^http:\/\/([^/:]+)/.exec(url)?.[1];
-  return host !== undefined && !/^[\d.]+$|^\[|(^|\.)localhost$/.test(host);
-}
-
-const NEEDS_ADDRESS_SPACE = globalThis.origin?.startsWith("https:") && "targetAddressSpace" in Request.prototype;
-// By origin, once it has responded.
-const addressSpaces = new Map();
-
-// From an https page, Chromium reaches an http host by its name only if the request declares where
-// that name leads.
-function fetchInAddressSpace(url, options) {
-  if (!NEEDS_ADDRESS_SPACE || !isNamedHttp(url)) return fetch(url, options);
-  const { origin } = new URL(url);
-  const send = async (targetAddressSpace) => {
-    const response = await fetch(url, { ...options, targetAddressSpace });
-    addressSpaces.set(origin, targetAddressSpace);
-    return response;
-  };
-  const known = addressSpaces.get(origin);
-  // A request with the wrong space is not sent, so the host gets at most one of the two.
-  return known ? send(known) : send("local").catch(() => send("loopback"));
-}
-
 function randomHex(bytes) {
   const random = crypto.getRandomValues(new Uint8Array(bytes));
   return Array.from(random, (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -93,7 +68,7 @@ export class JsFetchClient {
     // The browser captures a stack trace for each fetch. After this await it has only one frame.
     await undefined;
     try {
-      const response = await fetchInAddressSpace(url, {
+      const response = await fetch(url, {
         method: METHODS[method],
         headers,
         body: extras?.[0] ?? body,
@@ -170,7 +145,7 @@ export class BodyStream {
     try {
       const headers = new Headers(planHeaders);
       if (lastEventId) headers.set("Last-Event-ID", lastEventId);
-      const response = await fetchInAddressSpace(url, {
+      const response = await fetch(url, {
         method: post ? "POST" : "GET",
         headers,
         body,

@@ -164,6 +164,11 @@ fn environment_block(run: &RunView) -> Block {
         import_source::has_start_time(&file.started_at)
             .then(|| ("started".into(), file.started_at.clone())),
     );
+    let is_of_browser = file.source.is_none() && !run.is_simulated() && !run.is_native();
+    facts.extend(is_of_browser.then(|| {
+        let text = "A browser sends GETs with “Cache-Control: no-cache”, which may bypass a server's cache.";
+        ("caching".to_string(), text.to_string())
+    }));
     facts.extend(simulated::relevant_health_facts(run).into_iter().chain(file.environment.clone()));
     Block::Facts(facts)
 }

@@ -1,0 +1,214 @@
+//! Redirects to a login page, and nodes that always fail: neither may look like a success.
+
+use std::fs;
+
+use fwit_test_support::rest_api::{ApiRequest, RestApi};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::{Printed, run_line};
+
+/// A web application in the style of Django's admin. Its login expires at the first request for
+/// which `expires` is true.
+fn start_application(
+    mut expires: impl FnMut(&ApiRequest) -> bool + Send + 'static,
+) -> (RestApi, String) {
+    let api = RestApi::default();
+    let (mut last_id, mut is_expired) = (0, false);
+    api.respond_instead(move |request, items| {
+        let redirect = |to: String| Some((302, json!({ "location": to })));
+        is_expired |= expires(request);
+        let segments = Vec::from_iter(request.path.split(['/', '?']).skip(1));
+        match (request.method.as_str(), &segments[..]) {
+            (_, ["login", ..]) => Some((200, json!("Log in"))),
+            _ if is_expired => redirect(format!("/login?next={}", request.path)),
+            ("POST", ["groups", "add"]) => {
+                last_id += 1;
+                items.insert(last_id.to_string(), Value::Null);
+                redirect(format!("/groups/{last_id}/change"))
+            }
+            (_, ["groups", id, _]) if !items.contains_key(*id) => redirect("/home".into()),
+            ("POST", ["groups", id, "delete"]) => {
+                items.remove(*id).and_then(|_| redirect("/groups".into()))
+            }
+            _ => Some((200, json!("A page"))),
+        }
+    });
+    let url = api.serve();
+    (api, url)
+}
+
+fn run_application(url: &str, flags: &str) -> Printed {
+    let operation = |name: &str, kind: &str, key: &str, method: &str, path: &str| {
+        let pool = if key == "any" { "none" } else { "groups" };
+        json!({ "name": name, "kind": kind, "key": key, "pool": pool, "request": { "method": method, "path": path } })
+    };
+    let mut create = operation("create", "write", "fresh", "POST", "/groups/add");
+    create["key_from"] = json!({ "header": "Location" });
+    create["request"]["body"] = json!("name=${uuid}");
+    let operations = [
+        operation("list", "read", "any", "GET", "/groups"),
+        create,
+        operation("open", "read", "known", "GET", "/groups/${key}/change"),
+        operation("delete", "write", "forget", "POST", "/groups/${key}/delete"),
+    ];
+    let protocol = json!({ "version": 3, "title": "Admin", "no_status_requests": true, "operations": operations });
+    let plan = json!({ "cluster": { "protocol": "custom", "nodes": [url], "custom": protocol } });
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    run_line(
+        folder.path(),
+        &format!(
+            "run plan.json --native -H 'Cookie: session=s3ss10n' -c 2 -n 60 --set think=0 {flags}"
+        ),
+    )
+}
+
+#[test]
+fn an_expired_login_fails_the_run_and_the_trial() {
+    let (_, url) = start_application(|_| true);
+    let printed = run_application(&url, "--threshold 'errors < 1%'");
+    assert!(
+        printed.code == 99
+            && printed.text.contains("All 60 successful requests were redirected to /login."),
+        "{printed:?}"
+    );
+    let trial = run_application(&url, "--trial");
+    assert!(
+        trial.code == 99 && trial.text.contains("All requests were redirected to /login"),
+        "{trial:?}"
+    );
+}
+
+#[test]
+fn a_login_that_expires_during_the_run_is_no_pass_and_no_accusation() {
+    let mut requests = 0..;
+    let (_, url) = start_application(move |_| requests.next() > Some(70));
+    let printed = run_application(&url, "--verify --cleanup --strict");
+    assert!(
+        printed.code == 4 && printed.text.contains("were redirected to /login, reads included"),
+        "{printed:?}"
+    );
+    assert!(printed.text.contains("not deleted: "), "{printed:?}");
+}
+
+#[test]
+fn the_page_for_a_missing_record_is_not_that_record() {
+    let (api, url) = start_application(|_| false);
+    let printed = run_application(&url, "--verify --cleanup");
+    assert!(
+        printed.code != 99
+            && printed.text.contains("keys deleted")
+            && !printed.text.contains("remain"),
+        "{printed:?}"
+    );
+    assert!(api.state().items.is_empty());
+    // With the rule that the message suggests, everything is checked.
+    let rule =
+        r#"--set 'cluster.custom.operations.2.answers=[{"status":"301-303","class":"not_found"}]'"#;
+    assert_eq!(run_application(&url, &format!("--verify --cleanup {rule}")).code, 0);
+}
+
+#[test]
+fn a_cleanup_after_the_login_has_expired_deletes_nothing_and_says_so() {
+    let (api, url) = start_application(|request| request.path.ends_with("/delete"));
+    let printed = run_application(&url, "--cleanup --set mix.delete=0");
+    let remaining = format!("not deleted: {} keys", api.state().items.len());
+    assert!(
+        printed.code == 4
+            && printed.text.contains(&remaining)
+            && !printed.text.contains("keys deleted"),
+        "{printed:?}"
+    );
+}
+
+#[test]
+fn a_single_url_names_the_page_that_it_has_measured() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| match request.path.as_str() {
+        "/private" => Some((302, json!({ "location": "/login" }))),
+        "/docs" => Some((301, json!({ "location": "/docs/" }))),
+        "/form" => Some((303, json!({ "location": "/thanks" }))),
+        _ => Some((200, json!("A page"))),
+    });
+    let (url, folder) = (api.serve(), TempDir::new().unwrap());
+    for (path, flags, code, page) in [
+        ("/private", "", 0, Some("/login")),
+        ("/private", "-H 'Cookie: a=b1234'", 4, Some("/login")),
+        ("/private", "-H 'Cookie: a=b1234' --body x", 4, Some("/login")),
+        ("/docs", "-H 'Cookie: a=b1234'", 0, None),
+        ("/form", "-H 'Cookie: a=b1234' --body x", 0, Some("/thanks")),
+    ] {
+        let printed =
+            run_line(folder.path(), &format!("run {url}{path} -n 5 --strict --no-save {flags}"));
+        let named = printed
+            .text
+            .split_once("were redirected to ")
+            .and_then(|(_, rest)| rest.split('.').next());
+        assert_eq!((printed.code, named), (code, page), "{printed:?}");
+    }
+}
+
+#[test]
+fn a_node_that_always_fails_is_named_by_the_run_and_the_trial() {
+    let (healthy, broken) = (RestApi::default(), RestApi::default());
+    healthy.respond_instead(|_, _| Some((200, json!("ok"))));
+    broken.respond_instead(|_, _| Some((500, json!("no such bucket"))));
+    let (urls, folder) =
+        (format!("{}/a {}/a", healthy.serve(), broken.serve()), TempDir::new().unwrap());
+    let run = |flags: &str| run_line(folder.path(), &format!("run {urls} {flags}"));
+    let load = "-c 10 -n 100 --no-save --threshold 'errors < 99%'";
+    let printed = run(load);
+    let failed = broken.state().requests.len();
+    assert!(
+        printed.code == 0
+            && printed.text.contains(&format!(
+                "failed all of its {failed} requests, most often “HTTP 500: no such bucket”"
+            )),
+        "{printed:?}"
+    );
+    assert_eq!(run(&format!("{load} --strict")).code, 4);
+    let trial = run("--trial");
+    assert!(
+        trial.code == 99 && trial.text.contains("failed: HTTP 500: no such bucket."),
+        "{trial:?}"
+    );
+
+    let fault = r#"--fault 'kill=true ${node}' --set 'chaos=["at 0s: kill n2"]' --set cluster.nodes.1.name=n2"#;
+    let printed = run(&format!("-c 10 -z 1s --no-save --threshold 'errors < 99%' {fault}"));
+    assert!(printed.code == 0 && !printed.text.contains("no node always fails"), "{printed:?}");
+}
+
+#[test]
+fn a_trial_reports_its_extra_writes_and_what_remains() {
+    let api = RestApi::default();
+    let request = |method: &str, path: &str| json!({ "method": method, "path": path });
+    let mut create = json!({ "name": "create", "kind": "write", "key": "fresh", "pool": "items", "key_from": { "pointer": "/id" }, "request": request("POST", "/items") });
+    create["request"]["body"] = json!({ "name": "${int(1,1000000)}" });
+    let delete = json!({ "name": "delete", "kind": "write", "key": "forget", "pool": "items", "request": request("DELETE", "/items/${key}") });
+    // Like a form, it refuses a duplicate with status 200.
+    api.respond_instead(|request, items| {
+        let is_duplicate = items.values().any(|item| *item == request.json());
+        let id = (items.len() + 100).to_string();
+        (request.method == "POST").then(|| match is_duplicate {
+            true => (200, json!("This name exists")),
+            false => items
+                .insert(id.clone(), request.json())
+                .map_or((200, json!({ "id": id })), |_| (500, Value::Null)),
+        })
+    });
+    let protocol = json!({ "version": 3, "title": "API", "no_status_requests": true, "operations": [create, delete] });
+    let plan =
+        json!({ "cluster": { "protocol": "custom", "nodes": [api.serve()], "custom": protocol } });
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    let printed = run_line(folder.path(), "run plan.json --trial");
+    let state = api.state();
+    let extra = format!("{} requests of “create”", state.requests_to("POST", "/items").len() - 1);
+    let ids = Vec::from_iter(state.items.keys().map(String::as_str)).join(", ");
+    let remaining = format!("Left behind: {} records of “create”: {ids}.", state.items.len());
+    assert!(
+        [&extra, &remaining, "always_creates"].iter().all(|part| printed.text.contains(part)),
+        "{extra} {remaining} {printed:?}"
+    );
+}
