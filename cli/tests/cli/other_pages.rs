@@ -89,7 +89,11 @@ fn a_login_that_expires_during_the_run_is_no_pass_and_no_accusation() {
         printed.code == 4 && printed.text.contains("were redirected to /login, reads included"),
         "{printed:?}"
     );
-    assert!(printed.text.contains("not deleted: "), "{printed:?}");
+    assert!(
+        printed.text.contains("? cleanup succeeds") && !printed.text.contains("Cleanup: "),
+        "{printed:?}"
+    );
+    assert!(!printed.text.contains("such as login"), "{printed:?}");
 }
 
 #[test]
@@ -98,7 +102,7 @@ fn the_page_for_a_missing_record_is_not_that_record() {
     let printed = run_application(&url, "--verify --cleanup");
     assert!(
         printed.code != 99
-            && printed.text.contains("keys deleted")
+            && printed.text.contains(" deleted.")
             && !printed.text.contains("remain"),
         "{printed:?}"
     );

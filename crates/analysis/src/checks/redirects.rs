@@ -12,7 +12,7 @@ use crate::judgement::failures::MOSTLY_FAILED_SHARE;
 /// A page with a smaller share of the successful requests is only listed with the status codes.
 const MIN_SHARE: f64 = 0.05;
 
-/// Another page on which requests of every operation have ended.
+/// Another page on which requests of most operations have ended.
 #[derive(Debug)]
 struct CommonPage<'a> {
     page: &'a str,
@@ -20,57 +20,60 @@ struct CommonPage<'a> {
     count: u64,
     /// All successful requests.
     total: u64,
-    operations: usize,
-    /// Whether most requests of each operation ended on it.
+    /// Whether most requests of every operation ended on it.
     is_usual: bool,
     /// Whether it is the stated result of a write.
     is_result: bool,
 }
 
-/// Several writes may have one page as their result, so among several operations one must be a read.
+/// The operations that had successes, with their numbers.
+fn count_successes(file: &RunFile) -> Vec<(&String, u64)> {
+    let counts = file.totals.iter().map(|(op, counts)| (op, counts.successes()));
+    counts.filter(|(_, count)| *count > 0).collect()
+}
+
 fn find_common_page(file: &RunFile) -> Option<CommonPage<'_>> {
-    let pages = &file.traffic.other_pages.counts;
-    let successes = Vec::from_iter(
-        file.totals
-            .iter()
-            .map(|(op, counts)| (op, counts.successes()))
-            .filter(|(_, count)| *count > 0),
-    );
-    let is_read = |name: &String| {
-        file.operations.iter().any(|op| op.name == *name && op.kind == OperationKind::Read)
-    };
-    let has_read = successes.iter().any(|(op, _)| is_read(op));
+    let successes = count_successes(file);
+    let candidates = file.traffic.other_pages.counts.iter();
+    candidates
+        .filter_map(|candidate| summarize_page(file, &successes, candidate))
+        .max_by_key(|found| found.count)
+}
+
+/// `None` if the page of `candidate` is not a common one.
+fn summarize_page<'a>(
+    file: &RunFile,
+    successes: &[(&String, u64)],
+    candidate: &'a OtherPageCount,
+) -> Option<CommonPage<'a>> {
+    let pages = &file.traffic.other_pages;
+    let entries = Vec::from_iter(pages.counts.iter().filter(|entry| entry.page == candidate.page));
+    let has_read = entries.iter().any(|entry| {
+        file.operations.iter().any(|op| op.name == entry.op && op.kind == OperationKind::Read)
+    });
+    // Several writes may have one page as their result.
     if successes.len() > 1 && !has_read {
         return None;
     }
-    let summarize = |candidate: &'_ OtherPageCount| {
-        let of_operation = |op: &String| {
-            pages.iter().find(|other| other.op == *op && other.page == candidate.page)
-        };
-        successes
-            .iter()
-            .map(|(op, total)| Some((of_operation(op)?, *total)))
-            .collect::<Option<Vec<_>>>()
+    // After a login has expired, some operations stop, because they get no records.
+    let needed_operations =
+        if pages.has_credentials { successes.len() / 2 + 1 } else { successes.len() };
+    let count = entries.iter().map(|entry| entry.count).fold(0, u64::saturating_add);
+    let total = successes.iter().map(|(_, count)| *count).fold(0, u64::saturating_add);
+    if entries.len() < needed_operations || (count as f64) < MIN_SHARE * total as f64 {
+        return None;
+    }
+    let mostly_ends_here = |(op, total): &(&String, u64)| {
+        let entry = entries.iter().find(|entry| entry.op == **op);
+        entry.is_some_and(|entry| entry.count as f64 > MOSTLY_FAILED_SHARE * *total as f64)
     };
-    let (first_operation, _) = successes.first()?;
-    let candidates = pages.iter().filter(|candidate| candidate.op == **first_operation).filter_map(
-        |candidate| {
-            let counts = summarize(candidate)?;
-            Some(CommonPage {
-                page: &candidate.page,
-                count: counts.iter().map(|(entry, _)| entry.count).fold(0, u64::saturating_add),
-                total: counts.iter().map(|(_, total)| *total).fold(0, u64::saturating_add),
-                operations: counts.len(),
-                is_usual: counts
-                    .iter()
-                    .all(|(entry, total)| entry.count as f64 > MOSTLY_FAILED_SHARE * *total as f64),
-                is_result: !has_read && candidate.is_see_other,
-            })
-        },
-    );
-    candidates
-        .max_by_key(|found| found.count)
-        .filter(|found| found.count as f64 >= MIN_SHARE * found.total as f64)
+    Some(CommonPage {
+        page: &candidate.page,
+        count,
+        total,
+        is_usual: successes.iter().all(mostly_ends_here),
+        is_result: !has_read && candidate.is_see_other,
+    })
 }
 
 impl CommonPage<'_> {
@@ -96,7 +99,7 @@ pub(super) fn evaluate_redirects(file: &RunFile) -> Option<StatusAndDetail> {
     let found = find_common_page(file)?;
     let has_credentials = file.traffic.other_pages.has_credentials;
     let advice = if has_credentials { ". The credentials may have expired" } else { "" };
-    if found.operations > 1 {
+    if count_successes(file).len() > 1 {
         let status = if found.is_usual { Failed } else { Inconclusive };
         return Some((status, format!("{}, reads included{advice}", found.describe())));
     }

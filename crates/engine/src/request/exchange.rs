@@ -12,7 +12,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
 
 use super::error_message::{failure_message, protocol_mismatch_message};
-use super::other_page::is_other_page;
+use super::other_page::ReachedPage;
 use super::same_node::{redirect_target_label, split_origin_and_path};
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
@@ -109,7 +109,7 @@ pub(crate) struct Exchange {
     pub was_redirected: bool,
     pub(super) followed: Option<Box<FollowedRedirects>>,
     /// Whether its response is from another page, and so no evidence about the requested record. A
-    /// write may redirect to its result, unless reads end on that page too.
+    /// write may redirect to its result, unless reads end on that page too, or it is an interstitial.
     pub is_unproven: bool,
 }
 
@@ -119,7 +119,7 @@ pub(super) struct FollowedRedirects {
     first_status: u16,
     /// Where the last one led.
     target: String,
-    is_other_page: bool,
+    page: ReachedPage,
 }
 
 impl Exchange {
@@ -147,16 +147,21 @@ impl Exchange {
     }
 
     /// Call it while the redirect is the latest response.
-    fn record_followed_redirect(&mut self, target: String, is_other_page: bool) {
+    fn record_followed_redirect(&mut self, target: String, page: ReachedPage) {
         let first_status =
             self.followed.as_ref().map_or(self.status(), |followed| followed.first_status);
-        self.followed = Some(Box::new(FollowedRedirects { first_status, target, is_other_page }));
+        self.followed = Some(Box::new(FollowedRedirects { first_status, target, page }));
     }
 
     /// The page that a successful response is from, unless that is the requested one. Not masked.
     pub fn other_page(&self) -> Option<&str> {
         let followed = self.followed.as_deref()?;
-        (followed.is_other_page && self.outcome.is_success()).then_some(&followed.target)
+        let is_other = followed.page != ReachedPage::Requested;
+        (is_other && self.outcome.is_success()).then_some(&followed.target)
+    }
+
+    fn has_reached_interstitial(&self) -> bool {
+        self.followed.as_ref().is_some_and(|followed| followed.page == ReachedPage::Interstitial)
     }
 
     /// The outcome for the requested record, for the verification and the cleanup.
@@ -251,7 +256,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     Box::new(FollowedRedirects {
                         first_status: 0,
                         target: redirect_target_label(url, base),
-                        is_other_page: is_other_page(&request.http.path, path),
+                        page: ReachedPage::classify(&request.http.path, path),
                     })
                 });
             }
@@ -300,12 +305,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 }
             };
             if exchange.reply().is_some_and(|reply| reply.redirect || reply.location.is_some()) {
-                let is_other = moved
-                    .as_ref()
-                    .is_some_and(|moved| is_other_page(&request.http.path, &moved.http.path));
+                let page = moved.as_ref().map_or(ReachedPage::Requested, |moved| {
+                    ReachedPage::classify(&request.http.path, &moved.http.path)
+                });
                 exchange.record_followed_redirect(
                     self.redirect_target(first_node, moved.as_deref(), node),
-                    is_other,
+                    page,
                 );
             }
             let queued = self.clock.now();
@@ -330,7 +335,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if operation.kind == OperationKind::Read {
                 pages.add(page);
             }
-            exchange.is_unproven = pages.contains(page);
+            exchange.is_unproven = pages.contains(page) || exchange.has_reached_interstitial();
         }
         Some(exchange)
     }

@@ -6,19 +6,38 @@ use fwit_plan::protocol::percent_decode;
 
 const MAX_REMEMBERED_PAGES: usize = 64;
 
-/// Both arguments are paths with their queries. A trailing slash, a prefix such as `/en` and
-/// further parameters leave the page the same.
-pub(super) fn is_other_page(requested: &str, reached: &str) -> bool {
-    let split = |target: &str| {
-        let (path, query) = target.split_once('?').unwrap_or((target, ""));
-        (percent_decode(path.trim_end_matches('/')), percent_decode(query))
-    };
-    let ((path, query), (reached_path, reached_query)) = (split(requested), split(reached));
-    let is_same_path =
-        if path.is_empty() { reached_path.is_empty() } else { reached_path.ends_with(&path) };
-    let mut parameters = query.split('&').filter(|parameter| !parameter.is_empty());
-    !is_same_path
-        || parameters.any(|parameter| reached_query.split('&').all(|other| other != parameter))
+/// Where the redirects of a request have led.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum ReachedPage {
+    /// A trailing slash, a prefix such as `/en` and further parameters leave the page the same.
+    Requested,
+    /// It may be the result of a write.
+    Other,
+    /// It is told where to return to, as in `/login?next=/items`, so the request was not carried out.
+    Interstitial,
+}
+
+impl ReachedPage {
+    /// Both arguments are paths with their queries.
+    pub fn classify(requested: &str, reached: &str) -> Self {
+        let split = |target: &str| {
+            let (path, query) = target.split_once('?').unwrap_or((target, ""));
+            (percent_decode(path.trim_end_matches('/')), percent_decode(query))
+        };
+        let ((path, query), (reached_path, reached_query)) = (split(requested), split(reached));
+        let is_same_path =
+            if path.is_empty() { reached_path.is_empty() } else { reached_path.ends_with(&path) };
+        let mut parameters = query.split('&').filter(|parameter| !parameter.is_empty());
+        let has_parameter = |parameter| reached_query.split('&').any(|other| other == parameter);
+        if is_same_path && parameters.all(has_parameter) {
+            return Self::Requested;
+        }
+        let names_requested_path = |part: &str| part.trim_end_matches('/').ends_with(&path);
+        if !path.is_empty() && reached_query.split(['&', '?']).any(names_requested_path) {
+            return Self::Interstitial;
+        }
+        Self::Other
+    }
 }
 
 /// The other pages on which reads have ended most recently.
@@ -44,17 +63,20 @@ mod tests {
 
     #[test]
     fn only_the_same_resource_is_the_same_page() {
-        for (requested, reached, is_other) in [
-            ("/items/5", "/items/5/", false),
-            ("/items/a%2Cb?x=1", "/en/items/a,b?signature=2&x=1", false),
-            ("/", "/", false),
-            ("/", "/login", true),
-            ("/admin/", "/admin/login/", true),
-            ("/items/5", "/login?next=/items/5", true),
-            ("/items/5", "/items/15", true),
-            ("/index.php?item=5", "/index.php?login", true),
+        use ReachedPage::{Interstitial, Other, Requested};
+        for (requested, reached, page) in [
+            ("/items/5", "/items/5/", Requested),
+            ("/items/a%2Cb?x=1", "/en/items/a,b?signature=2&x=1", Requested),
+            ("/", "/", Requested),
+            ("/", "/login?next=/", Other),
+            ("/admin/", "/admin/login/", Other),
+            ("/items/5", "/items/15", Other),
+            ("/items", "/thanks?item=/items/5", Other),
+            ("/index.php?item=5", "/index.php?login", Other),
+            ("/items/5/", "/login?next=/items/5/", Interstitial),
+            ("/items?a=1", "/login?to=https%3A%2F%2Fa.test%2Fitems%3Fa%3D1", Interstitial),
         ] {
-            assert_eq!(is_other_page(requested, reached), is_other, "{requested} → {reached}");
+            assert_eq!(ReachedPage::classify(requested, reached), page, "{requested} → {reached}");
         }
     }
 }
