@@ -366,8 +366,9 @@ impl VerificationResult {
         } else {
             format!("{not_compared} of {all}")
         };
+        let subject = if self.present == 1 { "key was" } else { "keys were" };
         format!(
-            "{keys} keys were only checked for existence, because the protocol does not say where a \
+            "{keys} {subject} only checked for existence, because the protocol does not say where a \
              response has the value"
         )
     }
