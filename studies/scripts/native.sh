@@ -100,6 +100,7 @@ for _ in $(seq "$rounds"); do
   done
   one GET oha oha --no-tui -c 50 -z "${seconds}s" "$node/db/api/v1/get?key=a"
   one GET "fwit run URL" "$fwit" run -c 50 --duration "${seconds}s" --no-save "$node/db/api/v1/get?key=a"
+  one GET "fwit run URL --log" "$fwit" run -c 50 --duration "${seconds}s" --no-save "$node/db/api/v1/get?key=a" --log log.csv
   one GET fwit "$fwit" run get.json --native --no-save
   [ -z "$older" ] || one GET "fwit before" "$older" run get.json --native --no-save
   one GET k6 k6 run --quiet bare.js

@@ -42,6 +42,8 @@ const JSON_OUTPUTS: &[(&str, &str)] = &[
     ("plan", "for f in $FORMATS/plan-?.json $FORMATS/*/plan.json; do $FWIT plan $f; done"),
     ("plan", "$FWIT plan faults.json; $FWIT plan open.json; $FWIT plan drifting"),
     ("protocol", "for p in $PROTOCOLS; do $FWIT plan http://a.test --protocol $p -H 'A: b'; done"),
+    // As released, with a condition that no built-in protocol has now.
+    ("protocol", "$FWIT plan $FORMATS/release-2026-12-29/vault-plan.json"),
     ("run", "for p in faults open; do $FWIT run $p.json --tag a=b -o - | tee $p-run.json; done"),
     ("run", "$FWIT run 'loses values' -z 20s -o - | tee loses.json; cat capacity.json"),
     (

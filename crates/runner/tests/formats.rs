@@ -159,6 +159,16 @@ fn a_file_has_the_newest_version_only_if_it_needs_it() {
 }
 
 #[test]
+fn results_without_uncompressed_sizes_open() {
+    let (file, view) = run::read_run_with_view(fixture!("run-3.json.gz")).unwrap();
+    let bytes = view.total.bytes.unwrap();
+    assert!(file.version == 3 && bytes.received.is_none() && bytes.transferred > Some(0));
+    let (file, view) =
+        experiment::read_and_analyze_experiment(fixture!("experiment-5.json.gz")).unwrap();
+    assert_eq!((file.version, view.pairs_used), (5, 4));
+}
+
+#[test]
 fn a_start_time_with_a_time_zone_is_converted() {
     let (mut file, _) = run::read_run_with_view(fixture!("run-2.json.gz")).unwrap();
     file.started_at = "2026-01-01T12:00:00+05:30".into();
