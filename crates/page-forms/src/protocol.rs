@@ -49,7 +49,7 @@ mod tests {
     #[test]
     fn untested_protocols_are_marked() {
         assert!(protocol_options().contains(&("etcd", "etcd v3".into())));
-        assert!(protocol_options().contains(&("rqlite", "rqlite (untested)".into())));
+        assert!(protocol_options().contains(&("elasticsearch", "Elasticsearch (untested)".into())));
         assert!(describe_protocol("etcd").starts_with("Tried with etcd 3.4.23"));
         assert!(describe_protocol("rqlite").starts_with("Written from its documentation"));
     }
