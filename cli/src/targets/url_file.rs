@@ -6,7 +6,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use fwit_plan::data::SuppliedInputs;
-use fwit_plan::data::url_list::{PATH_COLUMN, first_origin};
+use fwit_plan::data::url_list::{LIST_NAME, PATH_TEMPLATE, first_origin};
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::{Plan, validate_plan};
 use fwit_plan::protocol::file::ResponseRuleSpec;
@@ -16,8 +16,6 @@ use super::urls::plan_for_urls;
 use crate::flags::TargetFlags;
 use crate::{files, inputs};
 
-/// The name of the data file, and of the operation.
-const LIST_NAME: &str = "urls";
 /// The first URL must begin within this many bytes. It is even, for UTF-16.
 const HEAD_BYTES: u64 = 64 * 1024;
 
@@ -43,7 +41,7 @@ pub(super) fn plan_for_url_file(
         "--protocol has its own requests: give the nodes' URLs instead of {path}"
     );
     let origin = read_first_origin(path).with_context(|| format!("{path} can't be read"))?;
-    let url = format!("{origin}/${{{LIST_NAME}.{PATH_COLUMN}|raw}}");
+    let url = origin + PATH_TEMPLATE;
     let mut file = to_plan_file(&plan_for_urls(&[url], flags, supplied)?);
     for operation in file.cluster.custom.iter_mut().flat_map(|protocol| &mut protocol.operations) {
         operation.name = LIST_NAME.into();

@@ -102,7 +102,7 @@ fn the_page_for_a_missing_record_is_not_that_record() {
     let printed = run_application(&url, "--verify --cleanup");
     assert!(
         printed.code != 99
-            && printed.text.contains(" deleted.")
+            && printed.text.contains("Cleanup: ")
             && !printed.text.contains("remain"),
         "{printed:?}"
     );
@@ -151,6 +151,17 @@ fn a_single_url_names_the_page_that_it_has_measured() {
             .and_then(|(_, rest)| rest.split('.').next());
         assert_eq!((printed.code, named), (code, page), "{printed:?}");
     }
+}
+
+#[test]
+fn a_list_of_urls_that_all_end_on_one_page_fails() {
+    let (_, url) = start_application(|_| true);
+    let folder = TempDir::new().unwrap();
+    fs::write(folder.path().join("urls.txt"), format!("{url}/a\n{url}/b\n")).unwrap();
+    let printed = run_line(folder.path(), "run urls.txt -n 4 --no-save");
+    assert!(printed.code == 99 && printed.text.contains("redirected to /login"), "{printed:?}");
+    let trial = run_line(folder.path(), "run urls.txt --trial");
+    assert!(trial.text.contains("The request was redirected to /login"), "{trial:?}");
 }
 
 #[test]

@@ -283,7 +283,7 @@ fn build_protocol(
         let method = match raw.method {
             Some(HttpMethod::Get) if has_body && is_search && last.starts_with('_') => {
                 notes.push(format!(
-                    "A browser sends no body with GET: {} is sent with POST instead.",
+                    "A browser sends no body with GET: {} is sent with POST instead. With --native, you can set its method to GET.",
                     raw.path
                 ));
                 HttpMethod::Post

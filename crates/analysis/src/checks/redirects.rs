@@ -22,6 +22,7 @@ struct CommonPage<'a> {
     total: u64,
     /// Whether most requests of every operation ended on it.
     is_usual: bool,
+    has_read: bool,
     /// Whether it is the stated result of a write.
     is_result: bool,
 }
@@ -72,6 +73,7 @@ fn summarize_page<'a>(
         count,
         total,
         is_usual: successes.iter().all(mostly_ends_here),
+        has_read,
         is_result: !has_read && candidate.is_see_other,
     })
 }
@@ -90,6 +92,12 @@ impl CommonPage<'_> {
     }
 }
 
+/// Whether a data file supplies whole paths, so that one operation stands for many pages.
+fn has_list_of_urls(file: &RunFile) -> bool {
+    let mut operations = file.plan.cluster.custom.iter().flat_map(|custom| &custom.operations);
+    operations.any(|operation| operation.request.path == fwit_plan::data::url_list::PATH_TEMPLATE)
+}
+
 pub(crate) fn describe_common_page(file: &RunFile) -> Option<String> {
     Some(find_common_page(file)?.describe())
 }
@@ -99,9 +107,12 @@ pub(super) fn evaluate_redirects(file: &RunFile) -> Option<StatusAndDetail> {
     let found = find_common_page(file)?;
     let has_credentials = file.traffic.other_pages.has_credentials;
     let advice = if has_credentials { ". The credentials may have expired" } else { "" };
+    let status = if found.is_usual { Failed } else { Inconclusive };
     if count_successes(file).len() > 1 {
-        let status = if found.is_usual { Failed } else { Inconclusive };
         return Some((status, format!("{}, reads included{advice}", found.describe())));
+    }
+    if found.has_read && has_list_of_urls(file) {
+        return Some((status, format!("{}{advice}", found.describe())));
     }
     (has_credentials && !found.is_result)
         .then(|| (Inconclusive, format!("{}{advice}", found.describe())))

@@ -167,7 +167,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             self.results.iter().filter(|step| step.op == op && !step.request.is_empty()).count()
                 as u64
         };
-        let notes = describe_writes(&self.shared.session.journal.take().unwrap_or_default(), shown);
+        let mut notes =
+            describe_writes(&self.shared.session.journal.take().unwrap_or_default(), shown);
+        if let [(_, Some(page))] = &self.ends[..] {
+            notes.push(format!(
+                "The request was redirected to {page}, and the response is that page's."
+            ));
+        }
         let problems =
             self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
         TrialReport { problems: problems.collect(), notes, steps: self.results }

@@ -4,8 +4,12 @@ use super::table::DataTable;
 use crate::plan::BaseUrl;
 use crate::protocol::{encode_query_value, is_url_safe_char};
 
+/// The name of the data file.
+pub const LIST_NAME: &str = "urls";
 /// It has each URL's path and query, without the first slash.
 pub const PATH_COLUMN: &str = "path";
+/// The path of the operation that sends the list.
+pub const PATH_TEMPLATE: &str = "/${urls.path|raw}";
 const MAX_URLS: usize = 1_000_000;
 
 /// The lines that are neither empty nor comments, with their numbers.
