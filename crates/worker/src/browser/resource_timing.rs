@@ -186,6 +186,7 @@ impl ResourceTimingState {
             response_start: Some(Micros::from_millis(entry.response_start())),
             response_end: Micros::from_millis(entry.response_end()),
             connect,
+            queue: Micros::ZERO,
             new_connection,
             from_cache: self.may_be_cached
                 && self.reports_transfer_size

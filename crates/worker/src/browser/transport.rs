@@ -229,6 +229,8 @@ impl Transport for FetchTransport {
             location: location.map(Into::into),
             redirect: false,
             bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
+            is_compressed: false,
+            transferred_bytes: None,
             text: response.text.filter(|_| (call.wants_text)(response.status)),
             too_long: response.too_long,
             leader: response.leader,
