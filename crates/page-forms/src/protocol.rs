@@ -51,7 +51,7 @@ mod tests {
         assert!(protocol_options().contains(&("etcd", "etcd v3".into())));
         assert!(protocol_options().contains(&("elasticsearch", "Elasticsearch (untested)".into())));
         assert!(describe_protocol("etcd").starts_with("Tried with etcd 3.4.23"));
-        assert!(describe_protocol("rqlite").starts_with("Written from its documentation"));
+        assert!(describe_protocol("elasticsearch").starts_with("Written from its documentation"));
     }
 
     #[test]

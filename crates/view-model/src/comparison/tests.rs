@@ -380,6 +380,7 @@ fn each_difference_of_the_setup_is_one_caveat() {
         for run in &mut runs {
             run.file.window.measured_s = 10.0;
             run.file.time_sources.wire = 10_000;
+            run.total.completed = run.total.successes();
         }
         change(&mut runs[1].file);
         let (_, caveats) = answer(&group(&runs), &Vec::from_iter(&runs));
