@@ -10,31 +10,12 @@ const MAX_SLEEP: Duration = Duration::from_secs(400 * 86_400);
 
 /// Microseconds since the clock was created.
 #[derive(Clone, Copy, Debug)]
-pub struct NativeClock {
-    started: Instant,
-    /// [`monotonic_ns`] just before `started`, so that no timer ends before its time.
-    origin_ns: u64,
-}
-
-/// A request reads the clock about ten times. `Instant::elapsed` takes three times as many
-/// instructions as this.
-#[cfg(target_os = "linux")]
-fn monotonic_ns() -> u64 {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::Monotonic);
-    time.tv_sec as u64 * 1_000_000_000 + time.tv_nsec as u64
-}
-
-#[cfg(not(target_os = "linux"))]
-fn monotonic_ns() -> u64 {
-    static FIRST_READING: std::sync::LazyLock<Instant> = std::sync::LazyLock::new(Instant::now);
-    FIRST_READING.elapsed().as_nanos() as u64
-}
+pub struct NativeClock(Instant);
 
 impl NativeClock {
     /// A clock that starts now.
     pub fn start() -> NativeClock {
-        let origin_ns = monotonic_ns();
-        NativeClock { started: Instant::now(), origin_ns }
+        NativeClock(Instant::now())
     }
 }
 
@@ -44,14 +25,15 @@ impl Clock for NativeClock {
     }
 
     fn now(&self) -> Micros {
-        Micros(monotonic_ns().saturating_sub(self.origin_ns) / 1_000)
+        let elapsed = self.0.elapsed();
+        Micros(elapsed.as_secs() * 1_000_000 + u64::from(elapsed.subsec_micros()))
     }
 
     async fn sleep_until(&self, at: Micros) {
         // A timer takes at least a millisecond, so a client without a pause must not use one.
         if at > self.now() {
             let after = Duration::from_micros(at.0).min(MAX_SLEEP);
-            tokio::time::sleep_until((self.started + after).into()).await;
+            tokio::time::sleep_until((self.0 + after).into()).await;
         }
     }
 }
