@@ -31,9 +31,9 @@ impl Clock for NativeClock {
 
     async fn sleep_until(&self, at: Micros) {
         // A timer takes at least a millisecond, so a client without a pause must not use one.
-        if at > self.now() {
-            let after = Duration::from_micros(at.0).min(MAX_SLEEP);
-            tokio::time::sleep_until((self.0 + after).into()).await;
+        let deadline = self.0 + Duration::from_micros(at.0).min(MAX_SLEEP);
+        if deadline > Instant::now() {
+            tokio::time::sleep_until(deadline.into()).await;
         }
     }
 }

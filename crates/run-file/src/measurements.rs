@@ -170,6 +170,14 @@ impl Measurements {
     /// The statistics of an operation and a node, by their indexes in the lists of names.
     #[inline]
     pub fn stats_mut(&mut self, op_index: usize, node_index: usize) -> &mut OperationNodeStats {
+        if self.cells.get(op_index).is_none_or(|nodes| nodes.len() <= node_index) {
+            self.add_cells_up_to(op_index, node_index);
+        }
+        self.cells[op_index][node_index].get_or_insert_with(new_cell)
+    }
+
+    #[cold]
+    fn add_cells_up_to(&mut self, op_index: usize, node_index: usize) {
         if self.cells.len() <= op_index {
             self.cells.resize_with(op_index + 1, Vec::new);
         }
@@ -177,7 +185,6 @@ impl Measurements {
         if nodes.len() <= node_index {
             nodes.resize_with(node_index + 1, || None);
         }
-        nodes[node_index].get_or_insert_default()
     }
 
     /// The statistics of an operation and a node, by their names.
@@ -407,4 +414,11 @@ fn latency_records(
             first_byte: first_byte.map(EncodedHistogram::from_histogram).unwrap_or_default(),
         })
     })
+}
+
+/// Not inlined, because every request looks its cell up, and only the first creates it.
+#[cold]
+#[inline(never)]
+fn new_cell<T: Default>() -> T {
+    T::default()
 }

@@ -229,17 +229,14 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pending.sample.first_node = node;
         let Some(permit) = pending.acquire_permit(node, false).await else { return };
 
+        let mut now = pending.sample.issued;
         if shared.auth().login().is_some() {
             Box::pin(shared.auth().wait_for_token()).await;
+            now = shared.clock.now();
         }
         let mut chosen = self.reusable_request.take();
         chosen.op = op;
-        self.generator.borrow_mut().fill_key_and_value(
-            operations,
-            &shared.topic,
-            shared.clock.now(),
-            &mut chosen,
-        );
+        self.generator.borrow_mut().fill_key_and_value(operations, &shared.topic, now, &mut chosen);
         if chosen.is_shared_blob
             && let Some(version) = shared.session.blob_versions.borrow().get(&chosen.key)
         {

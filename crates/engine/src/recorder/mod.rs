@@ -516,16 +516,20 @@ impl Recorder {
     fn second_tally_mut(&mut self, at: Micros) -> Option<&mut SecondTally> {
         let second = (at.since(self.start).0 / 1_000_000) as usize;
         if self.seconds.len() <= second {
-            // 25 hours, which is longer than any plan. This limits the memory if the clock is
-            // wrong.
-            if second > 90_000 {
-                return None;
-            }
-            let ops = vec![OperationSecondStats::default(); self.measurements.operations.len()];
-            let empty = SecondTally { ops, ..SecondTally::default() };
-            self.seconds.resize(second + 1, empty);
+            self.add_seconds_up_to(second);
         }
         self.seconds.get_mut(second)
+    }
+
+    #[cold]
+    fn add_seconds_up_to(&mut self, second: usize) {
+        // 25 hours, which is longer than any plan. This limits the memory if the clock is wrong.
+        if second > 90_000 {
+            return;
+        }
+        let ops = vec![OperationSecondStats::default(); self.measurements.operations.len()];
+        let empty = SecondTally { ops, ..SecondTally::default() };
+        self.seconds.resize(second + 1, empty);
     }
 
     fn increment_in_flight(&mut self, node: u16, now: Micros) {
