@@ -518,7 +518,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 continue;
             }
             shared.request_limit.record_begin();
-            in_flight.push(Box::pin(client.execute_request(due)));
+            in_flight.push(Box::pin(client.execute_request(due, shared.clock.now())));
         }
         while in_flight.next().await.is_some() {}
     }

@@ -43,6 +43,9 @@ const MAX_CLOSE_DELAY: Micros = Micros(100_000);
 pub(crate) struct ThreadHttpClient {
     pub(crate) settings: Rc<HttpClientSettings>,
     origins: RefCell<BTreeMap<String, Rc<OriginEndpoint>>>,
+    /// The emptied map of the last response. hyper parses a response into its request's map, which
+    /// would have to grow each time if it were a new one.
+    spare_headers: RefCell<HeaderMap>,
 }
 
 /// One request, and where it goes.
@@ -104,7 +107,11 @@ impl CompletedResponse {
 
 impl ThreadHttpClient {
     pub(crate) fn new(settings: HttpClientSettings) -> ThreadHttpClient {
-        ThreadHttpClient { settings: Rc::new(settings), origins: RefCell::default() }
+        ThreadHttpClient {
+            settings: Rc::new(settings),
+            origins: RefCell::default(),
+            spare_headers: RefCell::default(),
+        }
     }
 
     /// The endpoint for a base URL. Fails if the plan neither names nor trusts its origin.
@@ -134,8 +141,14 @@ impl ThreadHttpClient {
         with_key: bool,
     ) -> Result<HeaderMap, TransportError> {
         let cache_key = set.index.map(|index| (index, with_key));
-        if let Some(known) = cache_key.and_then(|key| origin.headers.borrow().get(&key).cloned()) {
-            return Ok(known);
+        if let Some(key) = cache_key
+            && let Some(known) = origin.headers.borrow().get(&key)
+        {
+            let mut headers = self.spare_headers.take();
+            for (name, value) in known {
+                headers.append(name, value.clone());
+            }
+            return Ok(headers);
         }
         let credentials = if with_key { &self.settings.credentials[..] } else { &[] };
         let new =
@@ -411,6 +424,9 @@ impl ThreadHttpClient {
                 completed.set_text(text)?;
             }
         }
+        let mut spare = std::mem::take(unread.response.headers_mut());
+        spare.clear();
+        *self.spare_headers.borrow_mut() = spare;
         Ok(completed)
     }
 

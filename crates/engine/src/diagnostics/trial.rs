@@ -386,7 +386,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let (protocol, operations) = (&shared.protocol, shared.protocol.operations());
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        generator.fill_key_and_value(operations, &shared.topic, shared.clock.now(), &mut chosen);
+        generator.fill_key_and_value(operations, &shared.topic, || shared.clock.now(), &mut chosen);
         if shared.plan.cleanup && operations[op].key == KeySelection::Counter {
             // If the read fails, cleanup keeps the counter.
             let _ = shared.read_initial_counter(self.node, &chosen.key).await;

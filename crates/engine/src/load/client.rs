@@ -121,7 +121,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 return;
             }
             shared.request_limit.record_begin();
-            self.execute_request(due).await;
+            // `due` is the latest reading of the clock.
+            self.execute_request(due, due).await;
             if shared.permits.is_closed_to_new_requests() {
                 return;
             }
@@ -206,14 +207,14 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     }
 
     /// Sends one request that is due at `due`.
-    pub async fn execute_request(&self, due: Micros) {
+    pub async fn execute_request(&self, due: Micros, now: Micros) {
         let shared = &*self.shared;
         self.update_sticky_node();
         let operations = shared.protocol.operations();
         let pick = || self.generator.borrow_mut().pick_operation(operations);
         let reserved = self.keys.as_deref().map(|keys| (keys, keys.reserve(shared, pick)));
         let op = reserved.as_ref().map_or_else(pick, |(_, reserved)| reserved.op);
-        shared.recorder.borrow_mut().record_request_arrival(due, shared.clock.now());
+        shared.recorder.borrow_mut().record_request_arrival(due, now);
         let mut pending = PendingRequest::new(
             shared,
             &self.addresses,
@@ -229,14 +230,17 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pending.sample.first_node = node;
         let Some(permit) = pending.acquire_permit(node, false).await else { return };
 
-        let mut now = pending.sample.issued;
         if shared.auth().login().is_some() {
             Box::pin(shared.auth().wait_for_token()).await;
-            now = shared.clock.now();
         }
         let mut chosen = self.reusable_request.take();
         chosen.op = op;
-        self.generator.borrow_mut().fill_key_and_value(operations, &shared.topic, now, &mut chosen);
+        self.generator.borrow_mut().fill_key_and_value(
+            operations,
+            &shared.topic,
+            || shared.clock.now(),
+            &mut chosen,
+        );
         if chosen.is_shared_blob
             && let Some(version) = shared.session.blob_versions.borrow().get(&chosen.key)
         {

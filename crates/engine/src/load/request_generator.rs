@@ -163,7 +163,7 @@ impl RequestGenerator {
         &mut self,
         operations: &[Operation],
         topic: &str,
-        now: Micros,
+        now: impl FnOnce() -> Micros,
         out: &mut GeneratedRequest,
     ) {
         out.event = None;
@@ -244,7 +244,7 @@ impl RequestGenerator {
                 let numbers = [
                     ("\",\"publisher\":", u64::from(self.client)),
                     (",\"seq\":", self.published_count),
-                    (",\"sent_us\":", now.0),
+                    (",\"sent_us\":", now().0),
                 ];
                 for (name, number) in numbers {
                     out.value.push_str(name);
@@ -380,7 +380,7 @@ mod tests {
         (0..300)
             .map(|_| {
                 chosen.op = c.pick_operation(ops);
-                c.fill_key_and_value(ops, "topic", Micros(5), &mut chosen);
+                c.fill_key_and_value(ops, "topic", || Micros(5), &mut chosen);
                 if succeeds {
                     c.remember_key_after_success(ops, &chosen, None);
                 }
@@ -433,7 +433,7 @@ mod tests {
         for _ in 0..2_000 {
             let empty = c.value_keys.keys.is_empty();
             chosen.op = c.pick_operation(ops);
-            c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+            c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
             match ops[chosen.op].name.as_str() {
                 "set" => written.push(chosen.key.clone()),
                 "get" | "delete" if !empty => {
@@ -459,22 +459,22 @@ mod tests {
         let op = |name: &str| ops.iter().position(|o| o.name == name).unwrap();
         let mut c = quick_plan_generator(1, 0);
         let mut chosen = GeneratedRequest { op: op("put"), ..GeneratedRequest::default() };
-        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
         c.remember_key_after_success(ops, &chosen, Some("7".into()));
         let written = chosen.key.clone();
         chosen.op = op("compare_and_put");
-        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
         assert_eq!((&chosen.key, chosen.version.as_str()), (&written, "7"));
         assert!(!chosen.value.is_empty());
         c.remember_key_after_success(ops, &chosen, Some("9".into()));
-        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
         assert_eq!(chosen.version, "9");
         c.forget_version_after_conflict(ops, &chosen);
-        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
         assert_eq!(chosen.version, "0");
         // A delete sends no value and no version, and removes both from the pool.
         chosen.op = op("delete");
-        c.fill_key_and_value(ops, "t", Micros(0), &mut chosen);
+        c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
         assert_eq!((chosen.value.as_str(), chosen.version.as_str()), ("", ""));
         assert!(c.value_keys.keys.is_empty() && c.value_keys.versions.is_empty());
     }
@@ -488,7 +488,7 @@ mod tests {
         let mut seqs = Vec::new();
         while seqs.len() < 3 {
             chosen.op = c.pick_operation(ops);
-            c.fill_key_and_value(ops, "t", Micros(42), &mut chosen);
+            c.fill_key_and_value(ops, "t", || Micros(42), &mut chosen);
             if let Some(seq) = chosen.event {
                 let data: serde_json::Value = serde_json::from_str(&chosen.value).unwrap();
                 assert_eq!(

@@ -147,7 +147,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         RequestGenerator::new(&self.plan, client, &self.run_id).fill_key_and_value(
             self.protocol.operations(),
             &self.topic,
-            self.clock.now(),
+            || self.clock.now(),
             &mut chosen,
         );
         chosen
