@@ -166,6 +166,19 @@ pub fn redact_setting(path: &str, text: &str) -> String {
 
 /// Like [`redact_plan_secrets`], for JSON text. Text without secrets is returned unchanged.
 pub fn redact_secrets_in_json_text(text: &str) -> Cow<'_, str> {
+    /// As a tree of values, the seconds of a run would take fifty times the size of their text.
+    #[derive(serde::Deserialize)]
+    struct WithoutSeries {
+        #[serde(rename = "series")]
+        _series: serde::de::IgnoredAny,
+        #[serde(flatten)]
+        others: Value,
+    }
+    if let Ok(WithoutSeries { mut others, .. }) = crate::json::parse_json(text.as_bytes())
+        && redact_plan_secrets(&mut others).is_empty()
+    {
+        return Cow::Borrowed(text);
+    }
     let mut json = crate::json::parse_json(text.as_bytes()).unwrap_or_default();
     match redact_plan_secrets(&mut json).is_empty() {
         true => Cow::Borrowed(text),
