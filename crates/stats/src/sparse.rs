@@ -68,6 +68,22 @@ impl SparseHistogram {
         self.cells = sum;
     }
 
+    /// The sum of many histograms. It takes linear time, where merging them one by one would not.
+    pub fn sum<'a>(parts: impl Iterator<Item = &'a SparseHistogram> + Clone) -> SparseHistogram {
+        let lowest = parts.clone().filter_map(|part| Some(part.cells.first()?.0)).min();
+        let highest = parts.clone().filter_map(|part| Some(part.cells.last()?.0)).max();
+        let (Some(lowest), Some(highest)) = (lowest, highest) else { return Self::default() };
+        let mut counts = vec![0_u32; usize::from(highest.saturating_sub(lowest)) + 1];
+        for (index, count) in parts.flat_map(|part| &part.cells) {
+            if let Some(sum) = counts.get_mut(usize::from(index.saturating_sub(lowest))) {
+                *sum = sum.saturating_add(*count);
+            }
+        }
+        SparseHistogram {
+            cells: (lowest..=highest).zip(counts).filter(|cell| cell.1 > 0).collect(),
+        }
+    }
+
     /// Buckets and their counts, in ascending order.
     pub fn bucket_counts(&self) -> &[(u16, u32)] {
         &self.cells

@@ -63,6 +63,10 @@ pub struct GroupValue {
     #[serde(skip)]
     pub positive_values: Vec<f64>,
     pub change: Option<GroupChange>,
+    /// Without a typical value: that of the runs in which most requests failed. It is shown, but
+    /// not judged.
+    #[serde(skip)]
+    pub of_failed_runs: Option<f64>,
 }
 
 impl GroupValue {
@@ -77,7 +81,16 @@ impl GroupValue {
         values.sort_by(f64::total_cmp);
         let is_rounded_to_zero = values.last() == Some(&0.0);
         let reliable = found.iter().filter(|found| found.has_enough_samples).count();
+        let failed = runs.iter().filter(|run| found.is_empty() && has_mostly_failed(run));
+        let unjudged = failed.filter_map(|run| metric.reported_value_in(run, measure));
+        let unjudged = Vec::from_iter(unjudged.map(|found| found.value));
+        let is_all_zero = !unjudged.is_empty() && unjudged.iter().all(|value| *value == 0.0);
         GroupValue {
+            of_failed_runs: if is_all_zero {
+                Some(0.0).filter(|_| !metric.is_latency())
+            } else {
+                geometric_mean(&unjudged)
+            },
             typical: geometric_mean(&positive_values).filter(|_| !is_rounded_to_zero),
             values,
             positive_values,

@@ -138,7 +138,7 @@ impl Metric {
     pub(super) fn value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
         /// The coarsest resolution of tools that don't state theirs.
         const WHOLE_MILLISECONDS_US: f64 = 1_000.0;
-        let found = self.reported_value_in(run, measure)?;
+        let found = self.reported_value_in(run, measure).filter(|_| !has_mostly_failed(run))?;
         if found.value > 0.0 {
             return Some(found);
         }
@@ -151,7 +151,7 @@ impl Metric {
         has_resolution.then_some(RunValue { value: resolution, limit: ValueLimit::AtMost, ..found })
     }
 
-    fn reported_value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
+    pub(super) fn reported_value_in(&self, run: &RunView, measure: Measure) -> Option<RunValue> {
         let of_row = |row: &StatsRow| {
             let column = self.column()?;
             Some(RunValue {
@@ -166,7 +166,6 @@ impl Metric {
             })
         };
         let found = match &self.scope {
-            _ if has_mostly_failed(run) => None,
             _ if self.statistic == Statistic::Capacity => capacity_of(run),
             Scope::All => of_row(&run.total),
             Scope::Kind(kind) => of_row(&StatsRow {

@@ -107,6 +107,7 @@ fn extract_selection_with_view(
         view.by_node = node_rows_for_time_range(file, selection, from, to);
     }
     view.buckets = build_time_buckets(file, selection, bucket_width_s);
+    view.faults = super::fault_phases::list_fault_phases(file, selection);
     (part, view)
 }
 

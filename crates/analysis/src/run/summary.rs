@@ -154,6 +154,7 @@ fn build_overview(
         ),
         buckets: build_time_buckets(file, &RunSelection::default(), bucket_width_s(file, None)),
         outages: super::outages::find_outages(file),
+        faults: super::fault_phases::list_fault_phases(file, &RunSelection::default()),
         seconds,
         headlines,
         common_page: crate::checks::describe_common_page(file),

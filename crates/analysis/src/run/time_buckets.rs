@@ -1,6 +1,9 @@
 //! Sums a run's seconds into the time buckets that charts draw. A bucket's percentiles come from
 //! its merged histograms; percentiles are never averaged.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
 use fwit_stats::sparse::bucket_index;
 use serde::{Deserialize, Serialize};
 
@@ -41,9 +44,64 @@ pub struct TimeBucket {
     pub group_medians_us: [Option<u32>; 2],
     /// Mean cluster latency, µs. Only with [`BucketLatency::Mean`].
     pub mean_us: Option<f64>,
+    /// Empty unless the latencies are [`BucketLatency::Histograms`].
+    #[serde(default)]
+    pub histograms: Arc<LatencyHistograms>,
+}
+
+/// The latencies of the requests that succeeded in some seconds, µs.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct LatencyHistograms {
+    /// Cluster latencies of reads, of writes, and of all other operations.
+    cluster: [SparseHistogram; 3],
+    response: SparseHistogram,
+}
+
+impl LatencyHistograms {
+    /// Of all operations, unless `ops` names some.
+    pub(super) fn of_seconds(
+        file: &RunFile,
+        seconds: &[PerSecondRecord],
+        ops: Option<&[String]>,
+    ) -> LatencyHistograms {
+        let slots = BTreeMap::from_iter(file.operations.iter().filter_map(|op| {
+            Some((&op.name, SPLIT_KINDS.iter().position(|kind| *kind == op.kind)?))
+        }));
+        let all = seconds.iter().flat_map(|second| &second.ops);
+        let selected = all.filter(|(name, _)| ops.is_none_or(|ops| ops.contains(name)));
+        let selected =
+            Vec::from_iter(selected.map(|(name, stats)| {
+                (slots.get(name).copied().unwrap_or(SPLIT_KINDS.len()), stats)
+            }));
+        let cluster = std::array::from_fn(|slot| {
+            let of_slot = selected.iter().filter(|(own_slot, _)| *own_slot == slot);
+            SparseHistogram::sum(of_slot.map(|(_, stats)| &stats.cluster))
+        });
+        let response = SparseHistogram::sum(selected.iter().map(|(_, stats)| &stats.response));
+        LatencyHistograms { cluster, response }
+    }
+
+    /// The histograms whose sum has these latencies. Kinds have only cluster latencies.
+    pub fn parts(&self, measure: Measure, kind: Option<OperationKind>) -> &[SparseHistogram] {
+        match kind {
+            None if measure == Measure::Response => std::slice::from_ref(&self.response),
+            None => &self.cluster,
+            Some(OperationKind::Read) => &self.cluster[..1],
+            Some(OperationKind::Write) => &self.cluster[1..2],
+            Some(OperationKind::Publish) => &self.cluster[2..],
+        }
+    }
 }
 
 impl TimeBucket {
+    fn set_histograms(&mut self, histograms: LatencyHistograms) {
+        let [reads, writes, _] = &histograms.cluster;
+        self.by_kind_us = [reads, writes].map(percentiles_us);
+        self.cluster_us = percentiles_us(&SparseHistogram::sum(histograms.cluster.iter()));
+        self.response_us = percentiles_us(&histograms.response);
+        self.histograms = Arc::new(histograms);
+    }
+
     pub fn percentile_us(&self, measure: Measure, percentile: Percentile) -> Option<u32> {
         let all = if measure == Measure::Response { self.response_us } else { self.cluster_us };
         all[percentile]
@@ -167,13 +225,7 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
         let mut bucket =
             sum_seconds(inside, end_s - f64::from(from), latency, ops, &selection.nodes);
         if latency == BucketLatency::Histograms {
-            bucket.by_kind_us = SPLIT_KINDS.map(|kind| {
-                let names = file.operations.iter().filter(|op| op.kind == kind).map(|op| &op.name);
-                let stats = names
-                    .filter(|name| ops.is_none_or(|ops| ops.contains(name)))
-                    .flat_map(|name| inside.iter().filter_map(move |second| second.ops.get(name)));
-                merged_percentiles_us(&stats.map(|op| &op.cluster).collect::<Vec<_>>())
-            });
+            bucket.set_histograms(LatencyHistograms::of_seconds(file, inside, ops));
         }
         if let Some((kind, cut_us)) = client_gap {
             let mut sides = <[SparseHistogram; 2]>::default();
@@ -226,7 +278,6 @@ fn sum_seconds(
 ) -> TimeBucket {
     let mut bucket = TimeBucket::default();
     let (mut sum, mut active_s) = (NodeSecondStats::default(), 0);
-    let (mut cluster, mut response) = (Vec::new(), Vec::new());
     for second in seconds {
         let before = sum.successes;
         if latency == BucketLatency::Mean {
@@ -239,17 +290,12 @@ fn sum_seconds(
                     errors: op.errors,
                     cluster_us: 0,
                 });
-                cluster.push(&op.cluster);
-                response.push(&op.response);
             }
         }
         active_s += u32::from(sum.successes > before);
     }
     match latency {
-        BucketLatency::Histograms => {
-            bucket.cluster_us = merged_percentiles_us(&cluster);
-            bucket.response_us = merged_percentiles_us(&response);
-        }
+        BucketLatency::Histograms => {}
         BucketLatency::HighestReported => {
             for (index, percentile) in [Percentile::P50, Percentile::P99].into_iter().enumerate() {
                 let reported = seconds.iter().filter_map(|second| second.reported_us);
@@ -270,23 +316,9 @@ fn sum_seconds(
     }
 }
 
-fn merged_percentiles_us(histograms: &[&SparseHistogram]) -> [Option<u32>; 5] {
-    let cells = || histograms.iter().map(|histogram| histogram.bucket_counts());
-    let lowest = cells().filter_map(|cells| Some(cells.first()?.0)).min();
-    let highest = cells().filter_map(|cells| Some(cells.last()?.0)).max();
-    let (Some(lowest), Some(highest)) = (lowest, highest) else { return [None; 5] };
-    // A dense array takes linear time, where merging sparse histograms one by one would not.
-    let mut counts = vec![0_u32; usize::from(highest.saturating_sub(lowest)) + 1];
-    for (index, count) in cells().flatten() {
-        if let Some(sum) = counts.get_mut(usize::from(index.saturating_sub(lowest))) {
-            *sum = sum.saturating_add(*count);
-        }
-    }
-    let mut merged = SparseHistogram::default();
-    for (index, count) in (lowest..=highest).zip(counts).filter(|(_, count)| *count > 0) {
-        merged.add_to_bucket(index, count);
-    }
-    PERCENTILES.map(|p| merged.value_at_quantile(p).map(|us| u32::try_from(us).unwrap_or(u32::MAX)))
+fn percentiles_us(histogram: &SparseHistogram) -> [Option<u32>; 5] {
+    PERCENTILES
+        .map(|p| histogram.value_at_quantile(p).map(|us| u32::try_from(us).unwrap_or(u32::MAX)))
 }
 
 #[cfg(test)]

@@ -376,6 +376,8 @@ pub struct RunView {
     pub buckets: TimeBuckets,
     #[serde(default)]
     pub outages: Vec<Outage>,
+    #[serde(default)]
+    pub faults: Vec<super::fault_phases::FaultPhases>,
     pub op_seconds: Vec<OpSeries>,
     /// Percentile curves of latencies at the cluster: all, each operation, each node.
     pub cluster_curves: Vec<LatencyPercentileCurve>,
