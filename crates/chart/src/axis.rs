@@ -2,13 +2,13 @@
 //! Also draws the cursor and the selection.
 
 use super::color::{ColorName, Fill};
-use super::number::AxisQuantity;
+use super::number::{AxisQuantity, format_time_range};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize,
 };
-use super::ticks::{self, AxisOrientation};
+use super::ticks::{self, AxisOrientation, Tick};
 use super::viewport::Viewport;
 
 /// What an axis shows.
@@ -22,12 +22,41 @@ pub struct ChartAxis {
     pub kind: ScaleKind,
     /// Whole numbers that an x axis labels instead of round ones, if they fit.
     pub ticks: Vec<f64>,
+    /// A text for each of `ticks`, in place of its number. As many are shown as fit.
+    pub tick_names: Vec<String>,
+    /// The value that a linear x axis labels as 0.
+    pub origin: f64,
 }
 
 impl ChartAxis {
     /// A linear axis.
     pub fn linear(title: &str, quantity: AxisQuantity) -> Self {
-        Self { title: title.to_owned(), quantity, kind: ScaleKind::Linear, ticks: Vec::new() }
+        Self {
+            title: title.to_owned(),
+            quantity,
+            kind: ScaleKind::Linear,
+            ticks: Vec::new(),
+            tick_names: Vec::new(),
+            origin: 0.0,
+        }
+    }
+
+    /// A time axis in seconds, whose labels count from `origin_s`.
+    pub fn time(origin_s: f64) -> Self {
+        Self { origin: origin_s, ..Self::linear("time", AxisQuantity::Elapsed) }
+    }
+
+    /// A value as the axis labels it, with its unit.
+    pub fn format_value(&self, value: f64) -> String {
+        self.quantity.format_value(value - self.origin)
+    }
+
+    /// `18–28 s`, or `1:10–2:20`.
+    pub fn format_range(&self, range: [f64; 2]) -> String {
+        if self.quantity != AxisQuantity::Elapsed {
+            return range.map(|value| self.format_value(value)).join(" to ");
+        }
+        format_time_range(range.map(|value| value - self.origin))
     }
 
     /// A logarithmic axis.
@@ -71,7 +100,10 @@ impl ChartAxis {
     pub fn nice_domain(&self, domain: [f64; 2], height: f64) -> [f64; 2] {
         match self.kind {
             ScaleKind::Linear => {
-                ticks::nice_linear_domain(self.quantity, domain, (height / 50.0).clamp(2.0, 8.0))
+                let steps = ticks::vertical_step_count(height);
+                let [low, high] = ticks::nice_linear_domain(self.quantity, domain, steps);
+                // Nothing falls by more than 100 %.
+                [if self.quantity == AxisQuantity::Change { low.max(-1.0) } else { low }, high]
             }
             ScaleKind::Log => ticks::nice_log_domain(domain),
             ScaleKind::Percentile => domain,
@@ -81,7 +113,7 @@ impl ChartAxis {
 
 const TOP_MARGIN_PX: f64 = 8.0;
 const BOTTOM_MARGIN_PX: f64 = 24.0;
-const CAPTION_HEIGHT_PX: f64 = 16.0;
+pub(crate) const CAPTION_HEIGHT_PX: f64 = 16.0;
 const RIGHT_MARGIN_PX: f64 = 6.0;
 const LABEL_GAP_PX: f64 = 8.0;
 /// Left edge of a plot whose row names are above the rows. If names are beside the plot, it begins
@@ -121,10 +153,76 @@ pub fn truncate_to_width(
     String::new()
 }
 
+/// Like [`truncate_to_width`], with the ellipsis in the middle. Long names often differ at the end.
+pub fn truncate_middle(
+    text: &str,
+    size: TextSize,
+    max_width: f64,
+    measure: MeasureText<'_>,
+) -> String {
+    if measure(text, size) <= max_width {
+        return text.to_owned();
+    }
+    let chars = Vec::from_iter(text.chars());
+    // No character of a name is narrower than three pixels.
+    let longest = chars.len().min((max_width / 3.0) as usize);
+    let shortened = |kept: usize| {
+        let (start, end) = (&chars[..kept / 2], &chars[chars.len() - kept.div_ceil(2)..]);
+        format!("{}…{}", String::from_iter(start), String::from_iter(end))
+    };
+    let mut candidates = (1..longest).rev().map(shortened);
+    candidates.find(|text| measure(text, size) <= max_width).unwrap_or_default()
+}
+
+/// The room around a plot, besides that of its axes, px.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct PlotMargins {
+    /// The least width left of the plot.
+    pub min_left: f64,
+    pub right: f64,
+    /// The least height of the captions above the plot.
+    pub caption: f64,
+    /// Between the plot and the labels of its x axis.
+    pub track: f64,
+}
+
+impl PlotMargins {
+    fn top_px(self, y: &ChartAxis) -> f64 {
+        y.top_margin_px().max(TOP_MARGIN_PX + self.caption)
+    }
+}
+
 /// Height of the plot that [`layout_xy_axes`] creates in a chart of this size. Needed to choose the
 /// y domain.
-pub fn plot_height(size: ChartSize, x: &ChartAxis, y: &ChartAxis) -> f64 {
-    (size.height - y.top_margin_px() - x.bottom_margin_px()).max(1.0)
+pub fn plot_height(size: ChartSize, x: &ChartAxis, y: &ChartAxis, margins: PlotMargins) -> f64 {
+    (size.height - margins.top_px(y) - margins.track - x.bottom_margin_px()).max(1.0)
+}
+
+/// The ticks of a y axis. The last one has the unit.
+pub(crate) fn y_axis_ticks(
+    scale: &AxisScale,
+    y: &ChartAxis,
+    measure: MeasureText<'_>,
+) -> Vec<Tick> {
+    let [bottom, top] = scale.range();
+    let orientation = AxisOrientation::Vertical([top - 8.0, bottom + 8.0]);
+    let mut ticks = ticks::fit_ticks(scale, y.quantity, orientation, measure);
+    if let Some(last) = ticks.major.last_mut() {
+        last.label += &y.last_tick_suffix(ticks.unit);
+    }
+    ticks.major
+}
+
+pub(crate) fn draw_y_grid(plot: Rect, ticks: &[Tick], items: &mut Vec<SceneItem>) {
+    let across = |px| [PixelPoint::new(plot.x, px), PixelPoint::new(plot.right(), px)];
+    draw_grid_lines(items, ticks.iter().map(|tick| across(tick.px)).collect());
+}
+
+pub(crate) fn draw_y_labels(plot: Rect, ticks: Vec<Tick>, items: &mut Vec<SceneItem>) {
+    items.extend(ticks.into_iter().map(|tick| {
+        let at = PixelPoint::new(plot.x - LABEL_GAP_PX, tick.label_px);
+        text_item(at, tick.label, TextAnchor::End, TextBaseline::Middle, ColorName::Muted)
+    }));
 }
 
 /// Lays out a plot with a y axis on the left and an x axis below. Returns its frame and the scene
@@ -135,42 +233,63 @@ pub fn layout_xy_axes(
     x_domain: [f64; 2],
     y: &ChartAxis,
     y_domain: [f64; 2],
+    margins: PlotMargins,
     measure: MeasureText<'_>,
 ) -> (PlotFrame, Vec<SceneItem>) {
-    let top = y.top_margin_px();
-    let bottom = top + plot_height(size, x, y);
+    let top = margins.top_px(y);
+    let bottom = top + plot_height(size, x, y, margins);
     let y_scale = AxisScale::new(y.kind, y_domain, [bottom, top]);
-    let orientation = AxisOrientation::Vertical([top - 8.0, bottom + 8.0]);
-    let mut ticks = ticks::fit_ticks(&y_scale, y.quantity, orientation, measure);
-    if let Some(last) = ticks.major.last_mut() {
-        last.label += &y.last_tick_suffix(ticks.unit);
-    }
-    let widths = ticks.major.iter().map(|tick| measure(&tick.label, TextSize::Small));
-    let left = (widths.fold(0.0, f64::max) + LABEL_GAP_PX).min(size.width * 0.5).ceil();
-    let plot = Rect::new(left, top, (size.width - left - RIGHT_MARGIN_PX).max(1.0), bottom - top);
+    let ticks = y_axis_ticks(&y_scale, y, measure);
+    let widths = ticks.iter().map(|tick| measure(&tick.label, TextSize::Small) + LABEL_GAP_PX);
+    let left = widths.fold(margins.min_left, f64::max).min(size.width * 0.5).ceil();
+    let width = size.width - left - RIGHT_MARGIN_PX - margins.right;
+    let plot = Rect::new(left, top, width.max(1.0), bottom - top);
     let x_scale = AxisScale::new(x.kind, x_domain, [plot.x, plot.right()]);
     let frame = PlotFrame { plot, x: x_scale, y: y_scale };
 
     let mut items = Vec::new();
-    let across = |px| [PixelPoint::new(plot.x, px), PixelPoint::new(plot.right(), px)];
-    draw_grid_lines(&mut items, ticks.major.iter().map(|tick| across(tick.px)).collect());
-    for tick in ticks.major {
-        let at = PixelPoint::new(plot.x - LABEL_GAP_PX, tick.label_px);
-        items.push(text_item(
-            at,
-            tick.label,
-            TextAnchor::End,
-            TextBaseline::Middle,
-            ColorName::Muted,
-        ));
-    }
+    draw_y_grid(plot, &ticks, &mut items);
+    draw_y_labels(plot, ticks, &mut items);
     if y.kind == ScaleKind::Log {
         let at = PixelPoint::new(0.0, 0.0);
         let text = "log scale".into();
         items.push(text_item(at, text, TextAnchor::Start, TextBaseline::Top, ColorName::Muted));
     }
-    draw_x_axis(&frame, x, size, measure, &mut items);
+    draw_x_axis(&frame, x, size, margins.track, measure, &mut items);
     (frame, items)
+}
+
+/// The ticks of an x axis whose labels don't touch. The last number has the unit.
+fn x_axis_ticks(
+    scale: &AxisScale,
+    axis: &ChartAxis,
+    chart_width: f64,
+    measure: MeasureText<'_>,
+) -> Vec<Tick> {
+    if !axis.tick_names.is_empty() {
+        return ticks::fit_named_ticks(scale, &axis.ticks, &axis.tick_names, chart_width, measure);
+    }
+    let labelled =
+        AxisScale::new(scale.kind(), scale.domain().map(|end| end - axis.origin), scale.range());
+    let orientation = AxisOrientation::Horizontal([0.0, chart_width]);
+    let mut ticks =
+        ticks::fit_given_ticks(&labelled, axis.quantity, orientation, &axis.ticks, measure)
+            .unwrap_or_else(|| ticks::fit_ticks(&labelled, axis.quantity, orientation, measure));
+    let half_width = |label: &str| measure(label, TextSize::Small) / 2.0;
+    if let Some(mut last) = ticks.major.pop() {
+        last.label += &axis.last_tick_suffix(ticks.unit);
+        last.label = truncate_to_width(&last.label, TextSize::Small, chart_width / 2.0, measure);
+        let half = half_width(&last.label);
+        last.label_px = last.label_px.min(chart_width - half).max(half);
+        let last_start = last.label_px - half - LABEL_GAP_PX;
+        for tick in &mut ticks.major {
+            if tick.label_px + half_width(&tick.label) > last_start {
+                tick.label.clear();
+            }
+        }
+        ticks.major.push(last);
+    }
+    ticks.major
 }
 
 /// Adds the axis below the plot. Returns the positions of its ticks, px.
@@ -178,32 +297,21 @@ fn draw_x_axis(
     frame: &PlotFrame,
     axis: &ChartAxis,
     size: ChartSize,
+    track_height: f64,
     measure: MeasureText<'_>,
     items: &mut Vec<SceneItem>,
 ) -> Vec<f64> {
     let plot = frame.plot;
-    let bottom = frame.plot.bottom();
-    let orientation = AxisOrientation::Horizontal([0.0, size.width]);
-    let mut ticks =
-        ticks::fit_given_ticks(&frame.x, axis.quantity, orientation, &axis.ticks, measure)
-            .unwrap_or_else(|| ticks::fit_ticks(&frame.x, axis.quantity, orientation, measure));
-    let positions = ticks.major.iter().map(|tick| tick.px).collect();
-    let half_width = |label: &str| measure(label, TextSize::Small) / 2.0;
-    if let Some(mut last) = ticks.major.pop() {
-        last.label += &axis.last_tick_suffix(ticks.unit);
-        last.label = truncate_to_width(&last.label, TextSize::Small, size.width / 2.0, measure);
-        last.label_px = last.label_px.min(size.width - half_width(&last.label));
-        let last_start = last.label_px - half_width(&last.label) - LABEL_GAP_PX;
-        ticks.major.retain(|tick| tick.label_px + half_width(&tick.label) <= last_start);
-        ticks.major.push(last);
-    }
-    let ends = vec![[PixelPoint::new(plot.x, bottom), PixelPoint::new(plot.right(), bottom)]];
-    items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Axis) });
+    let ticks = x_axis_ticks(&frame.x, axis, size.width, measure);
+    let positions = ticks.iter().map(|tick| tick.px).collect();
+    let ends = [plot.x, plot.right()].map(|x| PixelPoint::new(x, plot.bottom()));
+    items.push(SceneItem::Segments { ends: vec![ends], stroke: Stroke::hairline(ColorName::Axis) });
+    let bottom = plot.bottom() + track_height;
     let mut add_text = |x, y, text| {
         let at = PixelPoint::new(x, y);
         items.push(text_item(at, text, TextAnchor::Middle, TextBaseline::Top, ColorName::Muted));
     };
-    for tick in ticks.major {
+    for tick in ticks.into_iter().filter(|tick| !tick.label.is_empty()) {
         add_text(tick.label_px, bottom + LABEL_GAP_PX, tick.label);
     }
     if let Some(caption) = axis.caption().filter(|_| size.height > axis.bottom_margin_px()) {
@@ -272,7 +380,7 @@ pub fn layout_rows(
     let pitch = plot.h / n;
     let (middle, available_px) = row_data_center_and_height(&frame);
     let mut items = Vec::new();
-    let ticks = draw_x_axis(&frame, x, size, measure, &mut items);
+    let ticks = draw_x_axis(&frame, x, size, 0.0, measure, &mut items);
     let upright = |px| [PixelPoint::new(px, plot.y), PixelPoint::new(px, plot.bottom())];
     draw_grid_lines(&mut items, ticks.into_iter().map(upright).collect());
     let lines = (1..names.len())
@@ -323,12 +431,12 @@ pub fn draw_selection(view: &Viewport, frame: &PlotFrame, items: &mut Vec<SceneI
     let rect = Rect::from_corners(a, plot.y, b, plot.bottom());
     items.push(SceneItem::Rects {
         rects: vec![rect],
-        fill: Fill::translucent(ColorName::Accent, 0.18),
+        fill: Fill::translucent(ColorName::Muted, 0.18),
     });
     let edge = |x| [PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())];
     items.push(SceneItem::Segments {
         ends: vec![edge(a), edge(b)],
-        stroke: Stroke::hairline(ColorName::Accent),
+        stroke: Stroke::hairline(ColorName::Muted),
     });
 }
 
@@ -345,10 +453,17 @@ pub fn draw_crosshair(
     if !frame.x.contains(c.x) {
         return;
     }
-    let (plot, x) = (frame.plot, frame.x.to_px(c.x));
-    let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
-    items.push(SceneItem::Segments { ends, stroke: Stroke::hairline(ColorName::Accent) });
-    draw_label_badge(PixelPoint::new(x, plot.bottom() + 2.0), position_label, size, measure, items);
+    items.extend(cursor_line(frame, c.x));
+    let position = PixelPoint::new(frame.x.to_px(c.x), frame.plot.bottom() + 2.0);
+    draw_label_badge(position, position_label, size, measure, items);
+}
+
+/// A vertical line at this value, if it is visible.
+pub fn cursor_line(frame: &PlotFrame, value: f64) -> Option<SceneItem> {
+    let ends =
+        [frame.plot.y, frame.plot.bottom()].map(|y| PixelPoint::new(frame.x.to_px(value), y));
+    let stroke = Stroke::hairline(ColorName::Muted);
+    frame.x.contains(value).then(|| SceneItem::Segments { ends: vec![ends], stroke })
 }
 
 /// Draws a small label with a background. Its top centre is at `position`, unless it has to be
@@ -367,7 +482,7 @@ pub fn draw_label_badge(
     let w = measure(&label, TextSize::Small) + 8.0;
     let x = (position.x - w / 2.0).min(size.width - w).max(0.0);
     let rect = Rect::new(x, position.y, w, 17.0);
-    items.push(SceneItem::Rects { rects: vec![rect], fill: Fill::solid(ColorName::Accent) });
+    items.push(SceneItem::Rects { rects: vec![rect], fill: Fill::solid(ColorName::Muted) });
     let middle = PixelPoint::new(x + w / 2.0, position.y + 8.5);
     items.push(text_item(
         middle,
@@ -396,8 +511,15 @@ mod tests {
         let y = ChartAxis::log("latency of a request", AxisQuantity::Micros);
         for (w, h) in [(1280.0, 400.0), (400.0, 240.0), (120.0, 100.0), (1.0, 1.0)] {
             let size = ChartSize::new(w, h);
-            let (frame, items) =
-                layout_xy_axes(size, &x, [0.0, 600.0], &y, [100.0, 2e6], &estimate_text_width);
+            let (frame, items) = layout_xy_axes(
+                size,
+                &x,
+                [0.0, 600.0],
+                &y,
+                [100.0, 2e6],
+                PlotMargins::default(),
+                &estimate_text_width,
+            );
             assert!(frame.plot.w >= 1.0 && frame.plot.h >= 1.0);
             if w < 200.0 {
                 continue;

@@ -69,6 +69,10 @@ impl Chart for BarChart {
         &self.title
     }
 
+    fn has_fixed_height(&self) -> bool {
+        true
+    }
+
     fn summary_text(&self) -> String {
         let values = self.named_bars().map(|(name, bar)| format!(" {name}: {}.", bar.text));
         format!("{}.{}", self.title, String::from_iter(values))

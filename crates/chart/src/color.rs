@@ -18,7 +18,7 @@ pub enum ColorName {
     Muted,
     /// The background of the picture.
     Surface,
-    /// Cursor and selection.
+    /// Links and the focus.
     Accent,
     /// A warning.
     Warn,

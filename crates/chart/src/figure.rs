@@ -5,6 +5,7 @@ use super::axis;
 use super::color::ColorName;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Rect, Scene};
+use super::tooltip::Tooltip;
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
 /// Why a chart can't be made from the data.
@@ -186,6 +187,16 @@ pub trait Chart: CursorNavigation + Send + Sync {
         self.legend().len() <= 1
     }
 
+    /// Whether more height would show no more of it.
+    fn has_fixed_height(&self) -> bool {
+        false
+    }
+
+    /// The height that it needs beyond that of a plain chart, px.
+    fn extra_height(&self) -> f64 {
+        0.0
+    }
+
     /// The index of the item under the cursor, if the chart has items that can be selected.
     fn item_index_at_cursor(&self, _view: &Viewport, _frame: &PlotFrame) -> Option<usize> {
         None
@@ -197,6 +208,16 @@ pub trait Chart: CursorNavigation + Send + Sync {
     /// The values at the cursor; empty if there is none.
     fn readout(&self, _view: &Viewport, _frame: &PlotFrame) -> CursorReadout {
         CursorReadout::default()
+    }
+
+    /// The readout as a table.
+    fn tooltip(&self, view: &Viewport, frame: &PlotFrame) -> Tooltip {
+        Tooltip::from_readout(self.readout(view, frame), &self.legend())
+    }
+
+    /// The figures of the selected range, for a chart that [keeps one](CursorNavigation::snap_range).
+    fn describe_range(&self, _view: &Viewport) -> String {
+        String::new()
     }
 
     /// Draws the overlay: the cursor, its values and the selection. `frame` comes from the chart

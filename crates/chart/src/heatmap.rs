@@ -1,8 +1,9 @@
 //! The heat map of latencies over time: a logarithmic latency axis, and counts as colours.
 
 use super::annotations::TimeAnnotations;
-use super::axis::{self, ChartAxis};
+use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
+use super::event_track::EventTrack;
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_length,
@@ -308,7 +309,7 @@ impl Chart for Heatmap {
     }
 
     fn summary_text(&self) -> String {
-        let [a, b] = self.x_domain().map(|v| self.x_axis.quantity.format_value(v));
+        let [a, b] = self.x_domain().map(|v| self.x_axis.format_value(v));
         let Some([low, high]) = self.occupied_bins else {
             return format!("{}: no requests.", self.title);
         };
@@ -325,8 +326,12 @@ impl Chart for Heatmap {
             q.format_value(self.grid.bin_lower_edge(low)),
             q.format_value(self.grid.bin_lower_edge(high + 1)),
             self.format_bin_range(mode),
-            self.annotations.describe(self.x_axis.quantity),
+            self.annotations.describe(&self.x_axis),
         )
+    }
+
+    fn extra_height(&self) -> f64 {
+        EventTrack::new(&self.annotations).extra_height()
     }
 
     fn legend(&self) -> Vec<LegendEntry> {
@@ -343,12 +348,19 @@ impl Chart for Heatmap {
         let g = &self.grid;
         let [low, high] = self.occupied_bins.unwrap_or([0, g.bins.saturating_sub(1)]);
         let y_domain = [g.bin_lower_edge(low), g.bin_lower_edge(high + 1)];
+        let track = EventTrack::new(&self.annotations);
+        let margins = PlotMargins {
+            min_left: track.name_width(measure),
+            track: track.height(),
+            ..PlotMargins::default()
+        };
         let (frame, axis_items) = axis::layout_xy_axes(
             size,
             &self.x_axis,
             view.visible_domain(self.x_domain()),
             &self.y_axis,
             y_domain,
+            margins,
             measure,
         );
         let mut scene = Scene::new(size);
@@ -373,10 +385,9 @@ impl Chart for Heatmap {
             });
             scene.items.push(SceneItem::Clip { rect: frame.plot, items: self.line_items(&frame) });
         }
-        let mut unclipped = Vec::new();
-        let items = self.annotations.draw_highlights(&frame, measure, true, &mut unclipped);
+        let items = self.annotations.draw_highlights(&frame, true);
         scene.items.push(SceneItem::Clip { rect: frame.plot, items });
-        scene.items.extend(unclipped);
+        scene.items.extend(track.draw(&frame, measure));
         DrawnChart { scene, frame }
     }
 
@@ -385,15 +396,14 @@ impl Chart for Heatmap {
         view: &Viewport,
         frame: &PlotFrame,
         size: ChartSize,
-        measure: MeasureText<'_>,
+        _: MeasureText<'_>,
     ) -> Scene {
         let mut scene = Scene::new(size);
         axis::draw_selection(view, frame, &mut scene.items);
         let Some((column, bin)) = view.cursor.and_then(|c| self.cell_at_cursor(c)) else {
             return scene;
         };
-        let time_label = self.x_axis.quantity.format_value(self.grid.column_start(column));
-        axis::draw_crosshair(view, frame, &time_label, size, measure, &mut scene.items);
+        scene.items.extend(view.cursor.and_then(|cursor| axis::cursor_line(frame, cursor.x)));
         if let Some(bin) = bin {
             let (x, y) = (&frame.x, &frame.y);
             let rect = Rect::from_corners(
@@ -404,12 +414,12 @@ impl Chart for Heatmap {
             );
             let cell = SceneItem::Rects {
                 rects: vec![rect],
-                fill: Fill::translucent(ColorName::Accent, 0.5),
+                fill: Fill::translucent(ColorName::Muted, 0.5),
             };
             let py = y.to_px(self.grid.bin_lower_edge(bin) * self.grid.ratio.sqrt());
             let ends =
                 vec![[PixelPoint::new(frame.plot.x, py), PixelPoint::new(frame.plot.right(), py)]];
-            let stroke = Stroke::hairline(ColorName::Accent);
+            let stroke = Stroke::hairline(ColorName::Muted);
             scene.items.push(SceneItem::Clip {
                 rect: frame.plot,
                 items: vec![cell, SceneItem::Segments { ends, stroke }],
@@ -446,7 +456,7 @@ impl Chart for Heatmap {
             }
         }
         CursorReadout {
-            position_label: self.x_axis.quantity.format_value(self.grid.column_start(column)),
+            position_label: self.x_axis.format_value(self.grid.column_start(column)),
             values,
         }
     }
@@ -462,7 +472,7 @@ impl Chart for Heatmap {
             let mode = (0..column.len()).max_by_key(|b| column[*b]).filter(|_| total > 0);
             let text = |v: Option<f64>| v.map_or("–".to_owned(), |v| q.format_value(v));
             vec![
-                self.x_axis.quantity.format_value(self.grid.column_start(i)),
+                self.x_axis.format_value(self.grid.column_start(i)),
                 AxisQuantity::Count.format_value(total as f64),
                 text(first.map(|b| self.grid.bin_lower_edge(b))),
                 mode.map_or("–".to_owned(), |b| self.format_bin_range(b)),

@@ -1,7 +1,7 @@
 //! The distribution of values: logarithmic bins as bars or outlines. Several distributions can be
 //! overlaid, and modes can be marked.
 
-use super::axis::{self, ChartAxis};
+use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
@@ -10,7 +10,8 @@ use super::figure::{
 use super::number::AxisQuantity;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke,
+    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
+    TextBaseline, TextSize,
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
@@ -132,16 +133,39 @@ impl HistogramChart {
         from..to.max(from)
     }
 
-    fn value_mark_items(&self, frame: &PlotFrame, measure: MeasureText<'_>) -> Vec<SceneItem> {
-        let (plot, mut items, mut labels) = (frame.plot, Vec::new(), Vec::new());
-        for mark in self.marks.iter().filter(|mark| frame.x.contains(mark.value)) {
+    /// A line at each mark, with its name above the plot.
+    fn value_mark_items(
+        &self,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Vec<SceneItem> {
+        let plot = frame.plot;
+        let mut marks =
+            Vec::from_iter(self.marks.iter().filter(|mark| frame.x.contains(mark.value)));
+        marks.sort_by(|a, b| a.value.total_cmp(&b.value));
+        let mut items = Vec::new();
+        let mut free_from = plot.x;
+        for mark in marks {
             let x = frame.x.to_px(mark.value);
             let ends = vec![[PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())]];
             let stroke = Stroke::solid(mark.color, 1.0).with_dash(DashPattern::Dashed);
             items.push(SceneItem::Segments { ends, stroke });
-            labels.push((x, mark.label.as_str(), mark.color));
+            let width = measure(&mark.label, TextSize::Small);
+            let left = (x - width / 2.0).min(size.width - width).max(free_from);
+            if left + width <= size.width {
+                free_from = left + width + 8.0;
+                let at = PixelPoint::new(left, plot.y - axis::CAPTION_HEIGHT_PX);
+                let label = mark.label.clone();
+                items.push(axis::text_item(
+                    at,
+                    label,
+                    TextAnchor::Start,
+                    TextBaseline::Top,
+                    mark.color,
+                ));
+            }
         }
-        items.extend(crate::annotations::stacked_labels(labels, plot, true, measure));
         items
     }
 }
@@ -216,11 +240,19 @@ impl Chart for HistogramChart {
             self.visible_series(view).map(|(i, s)| (i, s, self.bar_values(s))).collect();
         let max_value = tables.iter().flat_map(|t| &t.2[bins.clone()]).copied().fold(0.0, f64::max);
         let max_value = if max_value > 0.0 { max_value } else { 1.0 };
-        let y_domain = self
-            .y_axis
-            .nice_domain([0.0, max_value], axis::plot_height(size, &self.x_axis, &self.y_axis));
-        let (frame, axis_items) =
-            axis::layout_xy_axes(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
+        let caption = if self.marks.is_empty() { 0.0 } else { axis::CAPTION_HEIGHT_PX };
+        let margins = PlotMargins { caption, ..PlotMargins::default() };
+        let height = axis::plot_height(size, &self.x_axis, &self.y_axis, margins);
+        let y_domain = self.y_axis.nice_domain([0.0, max_value], height);
+        let (frame, axis_items) = axis::layout_xy_axes(
+            size,
+            &self.x_axis,
+            x_domain,
+            &self.y_axis,
+            y_domain,
+            margins,
+            measure,
+        );
         let is_single_series = self.series.len() == 1;
         let mut data = Vec::new();
         for (i, s, values) in &tables {
@@ -250,10 +282,11 @@ impl Chart for HistogramChart {
                 data.push(SceneItem::Path { points: outline, stroke });
             }
         }
-        data.extend(self.value_mark_items(&frame, measure));
+
         let mut scene = Scene::new(size);
         scene.items = axis_items;
         scene.items.push(SceneItem::Clip { rect: frame.plot, items: data });
+        scene.items.extend(self.value_mark_items(&frame, size, measure));
         DrawnChart { scene, frame }
     }
 

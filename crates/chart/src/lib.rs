@@ -23,16 +23,21 @@ pub mod scale;
 pub mod ticks;
 
 pub mod bars;
+mod event_track;
 pub mod figure;
 pub mod heatmap;
 pub mod histogram;
 pub mod line;
-mod line_decorations;
+pub mod line_decorations;
 mod line_labels;
 pub mod percentile;
+pub mod range_chart;
+pub mod range_panel;
 pub mod spans;
+pub mod stacked_bars;
 pub mod strip;
 pub mod swarm;
+pub mod tooltip;
 pub mod traffic;
 pub mod viewport;
 

@@ -1,38 +1,31 @@
 //! A line chart of values over time: several series, confidence bands, and annotated time ranges
 //! such as faults and the warm-up.
 
+mod drawing;
+
 use std::sync::Arc;
 
 use super::annotations::TimeAnnotations;
-use super::axis::{self, ChartAxis};
+use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::decimate;
+use super::event_track::EventTrack;
 use super::figure::{
     Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
     ReadoutValue, check_ascending, check_length, step_cursor_through,
 };
-use super::line_decorations::{
-    band_outline, error_bar_segments, isolated_points, spaced_marker_positions,
-};
-use super::line_labels::{DrawnLine, place_line_labels};
+use super::line_decorations::{NeutralBand, isolated_points, spaced_marker_positions};
+use super::number::format_change;
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
-    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke,
-    StrokeWidth, TextAnchor, TextBaseline,
+    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem,
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
-/// With more points than this, lines are one device pixel wide.
-const HAIRLINE_POINT_THRESHOLD: usize = 3000;
 /// With at most this many points that stand for separate runs, each gets a marker.
 const MAX_POINTS_WITH_MARKERS: usize = 30;
 /// More lines get a legend.
 const MAX_LABELLED_LINES: usize = 4;
-const END_LABEL_MARGIN_PX: f64 = 52.0;
-/// The factor by which the y axis extends above the highest of several lines, for its label.
-const LABEL_HEADROOM: f64 = 1.08;
-/// Leaves room for two rows of labels of events.
-const EVENT_LABEL_HEADROOM: f64 = 1.25;
 
 /// A horizontal reference line.
 #[derive(Clone, Debug)]
@@ -104,8 +97,9 @@ pub struct LineChart {
     /// Values that the y axis includes besides those of the series.
     y_extent: Option<[f64; 2]>,
     level: Option<Level>,
-    /// Whether there is room for labels after the ends of the lines.
-    has_label_margin: bool,
+    neutral_band: Option<NeutralBand>,
+    /// Whether the readout has the change from the first series to the second.
+    shows_change: bool,
 }
 
 impl LineChart {
@@ -136,7 +130,8 @@ impl LineChart {
             scattered_series: Vec::new(),
             y_extent: None,
             level: None,
-            has_label_margin: false,
+            neutral_band: None,
+            shows_change: false,
         })
     }
 
@@ -254,7 +249,7 @@ impl LineChart {
         Self { scattered_series, ..self }
     }
 
-    /// Extends the y axis, so that it has the same scale as that of another chart.
+    /// Extends the y axis to include these values.
     #[must_use]
     pub fn with_y_extent(self, y_extent: Option<[f64; 2]>) -> Self {
         Self { y_extent, ..self }
@@ -265,10 +260,31 @@ impl LineChart {
         Self { level, ..self }
     }
 
-    /// Leaves room for short labels after the ends of the lines.
+    /// Colours the lines where they leave the band.
     #[must_use]
-    pub fn with_label_margin(self, has_label_margin: bool) -> Self {
-        Self { has_label_margin, ..self }
+    pub fn with_neutral_band(self, neutral_band: Option<NeutralBand>) -> Self {
+        Self { neutral_band, ..self }
+    }
+
+    /// Adds the change from the first series to the second to the readout, if there are two.
+    pub fn with_change_in_readout(self, shows_change: bool) -> Self {
+        Self { shows_change, ..self }
+    }
+
+    pub(crate) fn axes(&self) -> (&ChartAxis, &ChartAxis) {
+        (&self.x_axis, &self.y_axis)
+    }
+
+    /// The rows and labels of the events in a range.
+    pub(crate) fn events_between(
+        &self,
+        [from, to]: [f64; 2],
+    ) -> impl Iterator<Item = ReadoutValue> {
+        self.annotations.between(from, to).map(|event| ReadoutValue {
+            series: None,
+            label: event.row.into(),
+            value: event.label.clone(),
+        })
     }
 
     /// A series without a label only guides the eye.
@@ -293,36 +309,10 @@ impl LineChart {
         let mut marked = isolated_points(points);
         if !self.has_direct_labels() {
             marked.extend(spaced_marker_positions(points, frame, series));
-        } else if !self.secondary_series.contains(&series) {
+        } else {
             marked.extend(drawable.next_back());
         }
         marked
-    }
-
-    /// Adds the line or band to `behind_data`, and returns its label.
-    fn draw_level(&self, frame: &PlotFrame, behind_data: &mut Vec<SceneItem>) -> Option<SceneItem> {
-        let Level { value, label, is_band } = self.level.as_ref()?;
-        let plot = frame.plot;
-        let y = frame.y.to_px(*value).clamp(plot.y, plot.bottom());
-        let label_y = if *is_band {
-            let rects = vec![Rect::from_corners(plot.x, y, plot.right(), plot.bottom())];
-            behind_data
-                .push(SceneItem::Rects { rects, fill: Fill::translucent(ColorName::Muted, 0.09) });
-            plot.bottom() - 18.0
-        } else {
-            let ends = vec![[PixelPoint::new(plot.x, y), PixelPoint::new(plot.right(), y)]];
-            let stroke = Stroke::solid(ColorName::Text, 1.0).with_dash(DashPattern::Dashed);
-            behind_data.push(SceneItem::Segments { ends, stroke });
-            if y - 17.0 < plot.y { y + 5.0 } else { y - 17.0 }
-        };
-        let at = PixelPoint::new(plot.x + 8.0, label_y);
-        Some(axis::text_item(
-            at,
-            label.clone(),
-            TextAnchor::Start,
-            TextBaseline::Top,
-            ColorName::Muted,
-        ))
     }
 
     fn dash_pattern(&self, series: usize) -> DashPattern {
@@ -355,10 +345,7 @@ impl LineChart {
 
     /// The label of the n-th position on the x axis.
     fn x_label(&self, n: usize) -> String {
-        self.x_labels
-            .get(n)
-            .cloned()
-            .unwrap_or_else(|| self.x_axis.quantity.format_value(self.x[n]))
+        self.x_labels.get(n).cloned().unwrap_or_else(|| self.x_axis.format_value(self.x[n]))
     }
 
     /// The end of the time that the n-th value represents.
@@ -414,15 +401,7 @@ impl LineChart {
                 }
             }
         }
-        let [mut lo, mut hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
-        let has_line_labels =
-            (self.series.len() > 1 || self.y_extent.is_some()) && !self.has_label_margin;
-        if self.annotations.labels_between(x[0], x[1]).any(|label| !label.is_empty()) && hi > 0.0 {
-            hi *=
-                if log { (hi / lo).powf(EVENT_LABEL_HEADROOM - 1.0) } else { EVENT_LABEL_HEADROOM };
-        } else if has_line_labels && hi > 0.0 {
-            hi *= LABEL_HEADROOM;
-        }
+        let [mut lo, hi] = d.unwrap_or(if log { [1.0, 10.0] } else { [0.0, 1.0] });
         if self.y_from_zero && !log {
             lo = lo.min(0.0);
         }
@@ -474,10 +453,9 @@ impl Chart for LineChart {
     }
 
     fn summary_text(&self) -> String {
-        let q = self.x_axis.quantity;
-        let [a, b] = [self.x.first(), self.x.last()].map(|x| x.copied().unwrap_or_default());
-        let mut out =
-            format!("{}, from {} to {}.", self.title, q.format_value(a), q.format_value(b));
+        let ends = [self.x.first(), self.x.last()].map(|x| x.copied().unwrap_or_default());
+        let [from, to] = ends.map(|x| self.x_axis.format_value(x));
+        let mut out = format!("{}, from {from} to {to}.", self.title);
         for (_, s) in self.named_series() {
             let mut v: Vec<f64> = s.y.iter().copied().filter(|v| v.is_finite()).collect();
             if v.is_empty() {
@@ -497,7 +475,7 @@ impl Chart for LineChart {
                 text(hi)
             );
         }
-        out + &self.annotations.describe(q)
+        out + &self.annotations.describe(&self.x_axis)
     }
 
     fn legend(&self) -> Vec<LegendEntry> {
@@ -528,85 +506,12 @@ impl Chart for LineChart {
         decimate::nearest_index(&self.x, view.cursor?.x)
     }
 
+    fn extra_height(&self) -> f64 {
+        EventTrack::new(&self.annotations).extra_height()
+    }
+
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let x_domain = view.visible_domain(self.x_domain());
-        let y_domain =
-            self.y_domain(view, x_domain, axis::plot_height(size, &self.x_axis, &self.y_axis));
-        let label_margin = if self.has_label_margin { END_LABEL_MARGIN_PX } else { 0.0 };
-        let (frame, axis_items) = axis::layout_xy_axes(
-            ChartSize::new(size.width - label_margin, size.height),
-            &self.x_axis,
-            x_domain,
-            &self.y_axis,
-            y_domain,
-            measure,
-        );
-        let mut scene = Scene::new(size);
-        let mut unclipped = Vec::new();
-        let mut data = self.annotations.draw_highlights(&frame, measure, false, &mut unclipped);
-        unclipped.extend(self.draw_level(&frame, &mut data));
-        for (_, s) in self.visible_series(view) {
-            match &s.band {
-                Some(band) if self.has_error_bars => {
-                    let ends = error_bar_segments(&self.x, band, &frame);
-                    data.push(SceneItem::Segments {
-                        ends,
-                        stroke: Stroke::solid(s.color, 1.0).with_alpha(0.7),
-                    });
-                }
-                Some(band) => {
-                    let points = band_outline(&self.x, band, &frame);
-                    data.push(SceneItem::Area { points, fill: Fill::translucent(s.color, 0.12) });
-                }
-                None => {}
-            }
-        }
-        let line = |(i, series): (usize, &'_ LineSeries)| DrawnLine {
-            label: series.label.clone(),
-            color: series.color,
-            points: match self.paths.get(i) {
-                Some(path) => {
-                    path.iter().map(|n| frame.to_pixel_point(self.x[*n], series.y[*n])).collect()
-                }
-                None => self.series_points(series, &frame),
-            },
-        };
-        let lines = Vec::from_iter(self.visible_series(view).map(line));
-        if self.has_direct_labels() && self.named_series().count() > 1 {
-            let labels = place_line_labels(&lines, frame.plot, size, &unclipped, measure);
-            unclipped.extend(labels);
-        }
-        let is_dense =
-            lines.iter().map(|line| line.points.len()).sum::<usize>() > HAIRLINE_POINT_THRESHOLD;
-        // A dashed line stays visible on top of a solid one.
-        let mut lines = Vec::from_iter(self.visible_series(view).zip(lines));
-        lines.sort_by_key(|((i, _), _)| self.secondary_series.contains(i));
-        for ((i, _), DrawnLine { color, points, .. }) in lines {
-            let marked = self.marker_positions(i, &points, &frame);
-            let width = match self.dash_pattern(i) {
-                _ if is_dense => StrokeWidth::Hairline,
-                DashPattern::Solid => StrokeWidth::Px(2.0),
-                _ => StrokeWidth::Px(1.5),
-            };
-            if !self.scattered_series.contains(&i) {
-                let stroke =
-                    Stroke { width, ..Stroke::hairline(color) }.with_dash(self.dash_pattern(i));
-                data.push(SceneItem::Path { points, stroke });
-            }
-            let shape = self.marker_shape(i);
-            let fill = Fill::solid(color);
-            data.push(SceneItem::Markers {
-                points: marked,
-                shape,
-                radius: 3.3,
-                fill,
-                hollow: false,
-            });
-        }
-        scene.items = axis_items;
-        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
-        scene.items.extend(unclipped);
-        DrawnChart { scene, frame }
+        self.draw_within(view, size, PlotMargins::default(), measure)
     }
 
     fn draw_overlay(
@@ -614,17 +519,14 @@ impl Chart for LineChart {
         view: &Viewport,
         frame: &PlotFrame,
         size: ChartSize,
-        measure: MeasureText<'_>,
+        _: MeasureText<'_>,
     ) -> Scene {
         let mut scene = Scene::new(size);
         axis::draw_selection(view, frame, &mut scene.items);
         let Some(i) = view.cursor.and_then(|c| decimate::nearest_index(&self.x, c.x)) else {
             return scene;
         };
-        let snapped =
-            Viewport { cursor: Some(ChartCursor { x: self.x[i], y: None }), ..Viewport::default() };
-        let position_label = self.x_label(i);
-        axis::draw_crosshair(&snapped, frame, &position_label, size, measure, &mut scene.items);
+        scene.items.extend(axis::cursor_line(frame, self.x[i]));
         if frame.x.contains(self.x[i]) {
             for (n, s) in self.visible_series(view) {
                 let p = frame.to_pixel_point(self.x[i], s.y[i]);
@@ -664,9 +566,11 @@ impl Chart for LineChart {
             .filter(|(_, s)| !s.label.is_empty() && (self.paths.is_empty() || s.y[i].is_finite()))
             .map(|(n, s)| ReadoutValue { series: Some(n), label: s.label.clone(), value: value(s) })
             .collect();
-        values.extend(self.annotations.labels_between(self.x[i], self.period_end(i)).map(
-            |label| ReadoutValue { series: None, label: "event".into(), value: label.into() },
-        ));
+        if let ([before, after], true) = (&self.series[..], self.shows_change) {
+            let value = format_change(before.y[i], after.y[i]);
+            values.push(ReadoutValue { series: None, label: "change".into(), value });
+        }
+        values.extend(self.events_between([self.x[i], self.period_end(i)]));
         CursorReadout { position_label: self.x_label(i), values }
     }
 

@@ -117,6 +117,29 @@ pub fn format_run_time(seconds: f64) -> String {
     }
 }
 
+/// The change from one value to another: `−85 %`, or `12×` from three times on.
+pub fn format_change(before: f64, after: f64) -> String {
+    let ratio = if before == after { 1.0 } else { after / before };
+    let percent = (100.0 * (ratio - 1.0)).round();
+    match ratio {
+        _ if !ratio.is_finite() => "–".into(),
+        3.0.. => format!("{}×", format_fixed(ratio, usize::from(ratio < 10.0))),
+        _ if percent > 0.0 => format!("+{percent} %"),
+        _ => format!("{} %", format_fixed(percent, 0)),
+    }
+}
+
+/// A range of seconds: `18–28 s`, `0:50–2:10`, or `−5 to 3 s`.
+pub fn format_time_range([from, to]: [f64; 2]) -> String {
+    let separator = if from < 0.0 { " to " } else { "–" };
+    if to > 120.0 {
+        let ends = [from, to].map(|end| format_minutes_and_seconds(end, 0, to >= 3600.0));
+        return ends.join(separator);
+    }
+    let number = |end: f64| format_fixed(end, usize::from(end.fract() != 0.0));
+    format!("{}{separator}{} s", number(from), number(to))
+}
+
 /// The remainder of a division, for non-negative values. Avoids `%` on floats, which needs a
 /// 128-bit division.
 fn remainder(value: f64, divisor: f64) -> f64 {

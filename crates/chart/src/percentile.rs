@@ -1,6 +1,6 @@
 //! Latency by percentile, on the axis of HdrHistogram: each additional nine takes the same length.
 
-use super::axis::{self, ChartAxis};
+use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::decimate;
 use super::figure::{
@@ -84,10 +84,8 @@ impl PercentileChart {
         ranks.sort_by(f64::total_cmp);
         ranks.dedup();
         let x_axis = ChartAxis {
-            title: "percentile".to_owned(),
-            quantity: AxisQuantity::Rank,
             kind: ScaleKind::Percentile,
-            ticks: Vec::new(),
+            ..ChartAxis::linear("percentile", AxisQuantity::Rank)
         };
         Ok(Self {
             title: title.to_owned(),
@@ -239,10 +237,18 @@ impl Chart for PercentileChart {
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let x_domain = view.visible_domain(self.x_domain());
-        let y_domain =
-            self.y_domain(view, x_domain, axis::plot_height(size, &self.x_axis, &self.y_axis));
-        let (frame, axis_items) =
-            axis::layout_xy_axes(size, &self.x_axis, x_domain, &self.y_axis, y_domain, measure);
+        let margins = PlotMargins::default();
+        let height = axis::plot_height(size, &self.x_axis, &self.y_axis, margins);
+        let y_domain = self.y_domain(view, x_domain, height);
+        let (frame, axis_items) = axis::layout_xy_axes(
+            size,
+            &self.x_axis,
+            x_domain,
+            &self.y_axis,
+            y_domain,
+            margins,
+            measure,
+        );
         let mut data = Vec::new();
         for (_, c) in self.visible_curves(view) {
             if let Some([low, high]) = &c.band {

@@ -300,7 +300,7 @@ impl Chart for StripChart {
                 continue;
             };
             let group = self.clients[hit.client].group;
-            let color = if row == hit.strip { ColorName::Text } else { ColorName::Accent };
+            let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
             let (points, shape) = (vec![*p], MarkerShape::for_series(group));
             scene.items.push(SceneItem::Markers {
                 points,

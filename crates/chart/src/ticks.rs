@@ -79,10 +79,19 @@ fn multiples_in_domain([lo, hi]: [f64; 2], step: f64) -> Vec<f64> {
         .collect()
 }
 
+/// The most steps of a vertical axis of this height, px.
+pub fn vertical_step_count(height: f64) -> f64 {
+    (height / 20.0).floor().clamp(2.0, 8.0)
+}
+
 /// Widens the domain to whole steps, about `step_count` of them, for a linear axis.
 pub fn nice_linear_domain(quantity: AxisQuantity, [lo, hi]: [f64; 2], step_count: f64) -> [f64; 2] {
-    let s = nice_step(quantity, (hi - lo) / step_count.max(1.0));
-    [(lo / s + 1e-9).floor() * s, (hi / s - 1e-9).ceil() * s]
+    let widened = |[lo, hi]: [f64; 2]| {
+        let step = nice_step(quantity, (hi - lo) / step_count.max(1.0));
+        [(lo / step + 1e-9).floor() * step, (hi / step - 1e-9).ceil() * step]
+    };
+    // Widening both ends may add a step, so that the ticks need the next larger one.
+    widened(widened([lo, hi]))
 }
 
 /// Widens the domain to 1, 2 or 5 times a power of ten at both ends, for a log axis.
@@ -213,8 +222,10 @@ pub fn fit_ticks(
     orientation: AxisOrientation,
     measure: MeasureText<'_>,
 ) -> AxisTicks {
-    let pitch = if matches!(orientation, AxisOrientation::Horizontal(_)) { 56.0 } else { 36.0 };
-    let max_ticks = ((scale.length_px() / pitch).floor().clamp(1.0, 12.0)) as usize;
+    let max_ticks = match orientation {
+        AxisOrientation::Horizontal(_) => (scale.length_px() / 48.0).floor().clamp(1.0, 12.0),
+        AxisOrientation::Vertical(_) => vertical_step_count(scale.length_px()),
+    } as usize;
     let mut ticks = AxisTicks { major: Vec::new(), unit: "" };
     let found = candidate_tick_sets(scale, quantity, max_ticks);
     for (i, (values, step)) in found.iter().enumerate() {
@@ -259,6 +270,40 @@ pub fn fit_given_ticks(
     let TickLayout { ticks: major, fits } =
         layout_ticks(scale, orientation, values, &notation, measure);
     fits.then(|| AxisTicks { major, unit: notation.unit() })
+}
+
+/// Every n-th of these named values, counted from the last, so that their labels don't touch.
+pub fn fit_named_ticks(
+    scale: &AxisScale,
+    values: &[f64],
+    names: &[String],
+    chart_width: f64,
+    measure: MeasureText<'_>,
+) -> Vec<Tick> {
+    const MAX_NAME_WIDTH_PX: f64 = 90.0;
+    let tick = |(value, name): (&f64, &String)| {
+        let max_width = MAX_NAME_WIDTH_PX.min(chart_width / 2.0);
+        let label = crate::axis::truncate_middle(name, TextSize::Small, max_width, measure);
+        let half_width = measure(&label, TextSize::Small) / 2.0;
+        let px = scale.to_px(*value);
+        let label_px = px.min(chart_width - half_width).max(half_width);
+        (Tick { value: *value, px, label, label_px }, half_width)
+    };
+    let visible =
+        Vec::from_iter(values.iter().zip(names).filter(|(value, _)| scale.contains(**value)));
+    let least_stride = (visible.len() as f64 * 20.0 / scale.length_px().max(1.0)) as usize;
+    for stride in least_stride.max(1)..=visible.len() {
+        let mut ticks = Vec::from_iter(visible.iter().copied().rev().step_by(stride).map(tick));
+        ticks.reverse();
+        let has_room = |pair: &[(Tick, f64)]| {
+            let distance = pair[1].0.label_px - pair[0].0.label_px;
+            distance >= pair[0].1 + pair[1].1 + HORIZONTAL_LABEL_GAP_PX
+        };
+        if ticks.windows(2).all(has_room) {
+            return ticks.into_iter().map(|(tick, _)| tick).collect();
+        }
+    }
+    Vec::new()
 }
 
 /// Removes every second tick until the labels fit. Empty if not even one fits.

@@ -44,6 +44,8 @@ pub struct Viewport {
     pub cursor: Option<ChartCursor>,
     /// The part selected by dragging, or with Shift and the arrow keys.
     pub selection: Option<RangeSelection>,
+    /// The range that stays selected, in a chart that [keeps one](CursorNavigation::snap_range).
+    pub range: Option<[f64; 2]>,
     /// Whether the user is dragging.
     pub dragging: bool,
 }
@@ -60,7 +62,9 @@ impl Viewport {
 
     /// Whether changing to `other` requires redrawing the data, not only the overlay.
     pub fn needs_redraw(&self, other: &Self) -> bool {
-        self.x_range != other.x_range || self.hidden_series != other.hidden_series
+        self.x_range != other.x_range
+            || self.hidden_series != other.hidden_series
+            || self.range != other.range
     }
 }
 
@@ -167,6 +171,12 @@ pub trait CursorNavigation {
     fn extend_to_period_end(&self, range: [f64; 2]) -> [f64; 2] {
         range
     }
+
+    /// The whole periods that a selection covers, if the chart keeps it as its range. Other charts
+    /// zoom in on a selection.
+    fn snap_range(&self, _selection: [f64; 2]) -> Option<[f64; 2]> {
+        None
+    }
 }
 
 /// A drag shorter than this many pixels is a click.
@@ -181,6 +191,10 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
     frame: &PlotFrame,
     chart: &C,
 ) -> Viewport {
+    let keeps_range = chart.snap_range(frame.x.domain()).is_some();
+    if keeps_range && let Some(next) = apply_range_input(view, input, frame, chart) {
+        return next;
+    }
     let mut next = view.clone();
     match input {
         ChartInput::PointerMove(p) => {
@@ -234,6 +248,65 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
         }
     }
     next
+}
+
+/// Handles the input that selects, changes or uses a kept range. `None` for other input.
+fn apply_range_input<C: CursorNavigation + ?Sized>(
+    view: &Viewport,
+    input: ChartInput,
+    frame: &PlotFrame,
+    chart: &C,
+) -> Option<Viewport> {
+    let mut next = view.clone();
+    match input {
+        ChartInput::PointerDown(p) => {
+            next.selection = Some(grab_range_edge(view.range?, p, frame)?);
+            next.dragging = true;
+        }
+        ChartInput::PointerMove(p) | ChartInput::PointerUp(p) if view.dragging => {
+            let selection =
+                RangeSelection { head: frame.x.to_clamped_value(p.x), ..view.selection? };
+            let has_ended = matches!(input, ChartInput::PointerUp(_));
+            let length_px = (frame.x.to_px(selection.anchor) - frame.x.to_px(selection.head)).abs();
+            if length_px >= MIN_DRAG_PX {
+                next.range = chart.snap_range(selection.sorted_range());
+            } else if has_ended {
+                // A click beside the range clears it.
+                next.range =
+                    view.range.filter(|[from, to]| (*from..=*to).contains(&selection.head));
+            }
+            next.cursor = cursor_at_point(frame, p, true);
+            next.selection = (!has_ended).then_some(selection);
+            next.dragging = !has_ended;
+        }
+        ChartInput::Key(ChartKeyboardKey::Enter | ChartKeyboardKey::Plus, _) => {
+            next.x_range = clamp_zoom_range(chart, frame, next.range.take()?);
+            next.selection = None;
+        }
+        ChartInput::Key(ChartKeyboardKey::Escape, _) => {
+            next.range.take()?;
+            next.selection = None;
+        }
+        ChartInput::Key(key, true) => {
+            handle_key(&mut next, key, true, frame, chart);
+            next.range = chart.snap_range(next.selection?.sorted_range());
+        }
+        _ => return None,
+    }
+    Some(next)
+}
+
+/// The selection that moves the edge of `range` near the pointer, and keeps the other edge.
+fn grab_range_edge(range: [f64; 2], p: PixelPoint, frame: &PlotFrame) -> Option<RangeSelection> {
+    /// How near a pointer or a finger must be to an edge.
+    const GRAB_DISTANCE_PX: f64 = 12.0;
+    let [to_start, to_end] = range.map(|edge| (frame.x.to_px(edge) - p.x).abs());
+    if to_start.min(to_end) > GRAB_DISTANCE_PX || p.y > frame.plot.bottom() {
+        return None;
+    }
+    let [start, end] = range;
+    let (anchor, head) = if to_start < to_end { (end, start) } else { (start, end) };
+    Some(RangeSelection { anchor, head })
 }
 
 fn cursor_at_point(frame: &PlotFrame, p: PixelPoint, is_dragging: bool) -> Option<ChartCursor> {

@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::number::AxisQuantity;
+use crate::scene::StrokeWidth;
 use crate::scene::estimate_text_width;
 
 fn three_series_chart(n: usize) -> LineChart {

@@ -1,0 +1,167 @@
+//! Draws a line chart: its axes, lines and bands, and the labels around its plot.
+
+use super::{Level, LineChart, LineSeries};
+use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
+use crate::color::{ColorName, Fill};
+use crate::event_track::EventTrack;
+use crate::figure::{Chart, DrawnChart};
+use crate::line_decorations::{band_outline, error_bar_segments};
+use crate::line_labels::{DrawnLine, draw_line_names, margin_for_names};
+use crate::scale::{PlotFrame, ScaleKind};
+use crate::scene::{
+    ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, StrokeWidth,
+    TextAnchor, TextBaseline, TextSize,
+};
+use crate::viewport::{CursorNavigation, Viewport};
+
+/// With more points than this, lines are one device pixel wide.
+const HAIRLINE_POINT_THRESHOLD: usize = 3000;
+
+impl LineChart {
+    /// Leaves at least the left margin and the caption height of `least`.
+    pub(crate) fn draw_within(
+        &self,
+        view: &Viewport,
+        size: ChartSize,
+        least: PlotMargins,
+        measure: MeasureText<'_>,
+    ) -> DrawnChart {
+        let track = EventTrack::new(&self.annotations);
+        let has_names = self.has_direct_labels() && self.named_series().count() > 1;
+        let names = self.named_series().map(|(_, series)| series.label.as_str());
+        let margins = PlotMargins {
+            min_left: track.name_width(measure).max(least.min_left),
+            right: if has_names { margin_for_names(names, size.width, measure) } else { 0.0 },
+            caption: least.caption.max(self.level.as_ref().map_or(0.0, |_| CAPTION_HEIGHT_PX)),
+            track: track.height(),
+        };
+        let (x_axis, y_axis) = self.axes();
+        let x_domain = view.visible_domain(self.x_domain());
+        let y_domain =
+            self.y_domain(view, x_domain, axis::plot_height(size, x_axis, y_axis, margins));
+        let (frame, items) =
+            axis::layout_xy_axes(size, x_axis, x_domain, y_axis, y_domain, margins, measure);
+        let mut scene = Scene { items, ..Scene::new(size) };
+
+        let mut data = self.annotations.draw_highlights(&frame, false);
+        if let Some(level) = &self.level {
+            let y = frame.y.to_px(level.value).clamp(frame.plot.y, frame.plot.bottom());
+            let area = Rect::from_corners(frame.plot.x, y, frame.plot.right(), frame.plot.bottom());
+            data.push(level_item(level, area));
+            scene.items.extend(self.level_caption(level, size, measure));
+        }
+        data.extend(self.neutral_band.iter().flat_map(|band| band.draw_background(&frame)));
+        data.extend(
+            self.visible_series(view).flat_map(|(_, series)| self.band_items(series, &frame)),
+        );
+        let lines = Vec::from_iter(self.visible_series(view).map(|(index, series)| DrawnLine {
+            label: series.label.clone(),
+            color: series.color,
+            points: self.line_points(index, &frame),
+        }));
+        if has_names {
+            scene.items.extend(draw_line_names(&lines, frame.plot, margins.right, measure));
+        }
+        data.extend(self.line_items(view, lines, &frame));
+        scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
+        scene.items.extend(track.draw(&frame, measure));
+        DrawnChart { scene, frame }
+    }
+
+    /// A sample of the level and its name, above the plot at the right.
+    fn level_caption(
+        &self,
+        level: &Level,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> [SceneItem; 2] {
+        const SAMPLE_WIDTH_PX: f64 = 20.0;
+        const LOG_CAPTION_WIDTH_PX: f64 = 60.0;
+        let taken = if self.y_axis.kind == ScaleKind::Log { LOG_CAPTION_WIDTH_PX } else { 0.0 };
+        let room = size.width - taken - SAMPLE_WIDTH_PX - 8.0;
+        let label = axis::truncate_to_width(&level.label, TextSize::Small, room, measure);
+        let left = size.width - measure(&label, TextSize::Small) - 2.0;
+        let top = if level.is_band { 2.0 } else { 7.0 };
+        let sample = Rect::new(left - SAMPLE_WIDTH_PX - 6.0, top, SAMPLE_WIDTH_PX, 10.0);
+        let at = PixelPoint::new(left, 1.0);
+        let text =
+            axis::text_item(at, label, TextAnchor::Start, TextBaseline::Top, ColorName::Muted);
+        [level_item(level, sample), text]
+    }
+
+    fn band_items(&self, series: &LineSeries, frame: &PlotFrame) -> Option<SceneItem> {
+        let band = series.band.as_ref()?;
+        if self.has_error_bars {
+            let stroke = Stroke::solid(series.color, 1.0).with_alpha(0.7);
+            return Some(SceneItem::Segments {
+                ends: error_bar_segments(&self.x, band, frame),
+                stroke,
+            });
+        }
+        let points = band_outline(&self.x, band, frame);
+        Some(SceneItem::Area { points, fill: Fill::translucent(series.color, 0.12) })
+    }
+
+    fn line_points(&self, index: usize, frame: &PlotFrame) -> Vec<PixelPoint> {
+        let series = &self.series[index];
+        match self.paths.get(index) {
+            Some(path) => {
+                path.iter().map(|n| frame.to_pixel_point(self.x[*n], series.y[*n])).collect()
+            }
+            None => self.series_points(series, frame),
+        }
+    }
+
+    /// `lines` are those of the visible series.
+    fn line_items(
+        &self,
+        view: &Viewport,
+        lines: Vec<DrawnLine>,
+        frame: &PlotFrame,
+    ) -> Vec<SceneItem> {
+        let point_count: usize = lines.iter().map(|line| line.points.len()).sum();
+        let mut lines =
+            Vec::from_iter(self.visible_series(view).map(|(index, _)| index).zip(lines));
+        // A dashed line stays visible on top of a solid one.
+        lines.sort_by_key(|(index, _)| self.secondary_series.contains(index));
+        let mut items = Vec::new();
+        for (index, DrawnLine { color, points, .. }) in lines {
+            let marked = self.marker_positions(index, &points, frame);
+            let dash = self.dash_pattern(index);
+            let width = match dash {
+                _ if point_count > HAIRLINE_POINT_THRESHOLD => StrokeWidth::Hairline,
+                DashPattern::Solid => StrokeWidth::Px(2.0),
+                _ => StrokeWidth::Px(1.5),
+            };
+            let stroke = Stroke { width, ..Stroke::hairline(color) }.with_dash(dash);
+            if !self.scattered_series.contains(&index) {
+                let bands = self.neutral_band.iter();
+                let beyond = bands.flat_map(|band| band.draw_beyond(index, &points, stroke, frame));
+                let beyond = Vec::from_iter(beyond);
+                items.push(SceneItem::Path { points, stroke });
+                items.extend(beyond);
+            }
+            items.push(SceneItem::Markers {
+                points: marked,
+                shape: self.marker_shape(index),
+                radius: 3.3,
+                fill: Fill::solid(color),
+                hollow: false,
+            });
+        }
+        items
+    }
+}
+
+/// A band that fills `area`, or a line along its top.
+fn level_item(level: &Level, area: Rect) -> SceneItem {
+    if level.is_band {
+        return SceneItem::Rects {
+            rects: vec![area],
+            fill: Fill::translucent(ColorName::Muted, 0.12),
+        };
+    }
+    let ends = vec![[PixelPoint::new(area.x, area.y), PixelPoint::new(area.right(), area.y)]];
+    let stroke = Stroke::solid(ColorName::Text, 1.0).with_dash(DashPattern::Dashed);
+    SceneItem::Segments { ends, stroke }
+}

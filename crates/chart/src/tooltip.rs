@@ -1,0 +1,52 @@
+//! The table that is shown beside the cursor.
+
+use super::color::ColorName;
+use super::figure::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Tooltip {
+    /// The cursor's position.
+    pub heading: String,
+    /// The names of the columns. Empty if there is only one.
+    pub columns: Vec<String>,
+    pub rows: Vec<TooltipRow>,
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct TooltipRow {
+    /// Of the series that the row is about.
+    pub key: Option<(LegendSymbol, ColorName)>,
+    pub label: String,
+    pub cells: Vec<(String, ColorName)>,
+}
+
+impl Tooltip {
+    pub fn from_readout(readout: CursorReadout, legend: &[LegendEntry]) -> Tooltip {
+        let row = |ReadoutValue { series, label, value }| {
+            let entry = legend.iter().find(|entry| series.is_some() && entry.series == series);
+            let key = entry.map(|entry| (entry.symbol, entry.color));
+            TooltipRow { key, label, cells: vec![(value, ColorName::Text)] }
+        };
+        let rows = readout.values.into_iter().map(row).collect();
+        Tooltip { heading: readout.position_label, columns: Vec::new(), rows }
+    }
+
+    /// The same values for screen readers: `sticky p50 455 ms, p99 540 ms`.
+    pub fn to_readout(&self) -> CursorReadout {
+        let value = |row: &TooltipRow| {
+            let names = self.columns.iter().filter(|_| row.cells.len() == self.columns.len());
+            let names =
+                names.map(|name| format!("{name} ")).chain(std::iter::repeat(String::new()));
+            let cells = names.zip(&row.cells).map(|(name, (text, _))| name + text);
+            ReadoutValue {
+                series: None,
+                label: row.label.clone(),
+                value: Vec::from_iter(cells).join(", "),
+            }
+        };
+        CursorReadout {
+            position_label: self.heading.clone(),
+            values: self.rows.iter().map(value).collect(),
+        }
+    }
+}
