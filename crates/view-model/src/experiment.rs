@@ -158,7 +158,6 @@ pub fn pairs_chart(
     view: &ExperimentView,
     title: &str,
     y_axis: ChartAxis,
-    y_extent: Option<[f64; 2]>,
     value_of: &dyn Fn(&PeriodView) -> Option<f64>,
 ) -> Result<OptionalChart, ChartError> {
     let point = |period: &PeriodView| {
@@ -189,7 +188,7 @@ pub fn pairs_chart(
     }
     let x_axis = ChartAxis { ticks, ..ChartAxis::linear("pairs", AxisQuantity::Count) };
     let chart = LineChart::from_curves(&format!("{title}, pair by pair"), x_axis, y_axis, curves)?;
-    Ok(Some(Arc::new(chart.with_y_extent(y_extent))))
+    Ok(Some(Arc::new(chart)))
 }
 
 /// Latency by percentile, with one curve per variant: the centre of the percentiles of its periods,
@@ -424,14 +423,8 @@ mod tests {
         let view = sample_experiment_view();
         let summary = |d: OptionalChart| d.unwrap().summary_text();
         let pairs = |value_of: &dyn Fn(&PeriodView) -> Option<f64>| {
-            pairs_chart(
-                &view,
-                "Latency",
-                ChartAxis::linear("", AxisQuantity::Plain),
-                None,
-                value_of,
-            )
-            .unwrap()
+            pairs_chart(&view, "Latency", ChartAxis::linear("", AxisQuantity::Plain), value_of)
+                .unwrap()
         };
         assert!(
             summary(pairs(&|period| Some(period.variant.into()))).contains("sticky: typically 1")

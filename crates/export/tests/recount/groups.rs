@@ -63,9 +63,9 @@ fn check_metric(table: &GroupTable, index: usize, logs: &[Log], filter: &Filter)
     let metric = &table.metrics[index];
     let value = |log: &Log| recount(metric, log, filter);
     let styles = RunStyle::for_names(&table.grouping.names);
-    let figures = &Figures { table, details: None, only_kind: None, styles };
+    let figures = &Figures { table, details: Vec::new(), only_kind: None, styles };
     let chart = ChartedGroups { figures, rows: vec![0, 1], groups: vec![0, 1] }
-        .across_number(metric, None)
+        .across_number(metric)
         .unwrap()
         .unwrap();
     let what = format!("{}, {filter:?}", metric.name);

@@ -4,7 +4,7 @@ use fwit_analysis::run::select::build_selection_view;
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_view_model::document::run::{run_document, run_headline};
-use fwit_view_model::document::{Block, ChartPanel, DocumentTable, RunFilters};
+use fwit_view_model::document::{Block, ChartPanel, DocumentTable, MetricTile, RunFilters};
 
 use super::*;
 
@@ -32,22 +32,25 @@ pub fn check(file: &RunFile, log: &Log, filter: &Filter) {
             ..RunFilters::default()
         },
     );
-    let (expected, mut checked) = (log.count(filter), 0);
-    let of_kind = |is_write| log.count(&Filter { is_write: Some(is_write), ..filter.clone() });
+    let mut checked = 0;
     for tile in document.board.iter().flat_map(|column| &column.tiles) {
-        let ms = |count: &reference::Counted| {
-            count.percentile_us(tile.qualifier[1..].parse().unwrap()).map(|us| us / 1e3)
+        let Some((first, last)) = tile.qualifier.split_once(" → ") else {
+            check_tile(tile, &tile.value, log, filter);
+            continue;
         };
-        let value = match tile.name.as_str() {
-            "Throughput" => Some((expected.rate * 100.0).round() / 100.0),
-            "Errors" => Some(expected.errors()),
-            "Reads" | "Writes" if filter.is_write == Some(tile.name == "Reads") => None,
-            "Reads" | "Writes" => ms(&of_kind(tile.name == "Writes")),
-            _ => ms(&expected),
-        };
-        let rounding = value.map_or(0.0, |value| 0.011 / value.max(0.01));
-        let precision = precision_of(filter) + TEXT_PRECISION + rounding;
-        assert_near(parse(&tile.value), value, precision, &format!("{tile:?}, {filter:?}"));
+        let fault = &part.run.faults[document.faults.1];
+        for (name, shown) in [(first, tile.before.as_ref().unwrap()), (last, &tile.value)] {
+            let phase = match name.rsplit(' ').next() {
+                Some("before") => fault.before.as_ref().unwrap(),
+                Some("during") => &fault.during,
+                _ => fault.after.as_ref().unwrap(),
+            };
+            let seconds = Some((phase.from_s.into(), phase.to_s.into()));
+            // Too few samples give a dash.
+            if shown != "–" {
+                check_tile(tile, shown, log, &Filter { seconds, ..filter.clone() });
+            }
+        }
     }
     let charts = Vec::from_iter(document.board.iter().filter_map(|column| column.chart.clone()));
     check_charts(&charts, &part.run, file.series.coarse.is_some(), log, filter);
@@ -56,12 +59,39 @@ pub fn check(file: &RunFile, log: &Log, filter: &Filter) {
         match table.label.as_str() {
             "Operations" | "Latency by operation" => check_table(table, log, filter),
             "Latency by node" => check_table(table, log, &Filter::default()),
+            // The tiles have its figures.
+            label if label.starts_with("Phases of") => {}
             _ => continue,
         }
         checked += 1;
     }
     assert!(checked >= 2, "the document lacks a table");
     check_headline_and_node_load(&run, log);
+}
+
+/// `shown` is one of the tile's values.
+fn check_tile(tile: &MetricTile, shown: &str, log: &Log, filter: &Filter) {
+    let expected = log.count(filter);
+    let of_kind = |is_write| log.count(&Filter { is_write: Some(is_write), ..filter.clone() });
+    let ms = |count: &reference::Counted| {
+        let timed = count.requests.iter().filter(|request| request.status != 503);
+        match tile.qualifier.split(',').next().unwrap() {
+            "max" => timed.map(|request| request.latency_ms).max().map(|ms| ms as f64),
+            percentile => count.percentile_us(percentile[1..].parse().unwrap()).map(|us| us / 1e3),
+        }
+    };
+    let value = match tile.name.as_str() {
+        // It is no statistic of the requests.
+        "Outage" => return,
+        "Throughput" => Some((expected.rate * 100.0).round() / 100.0),
+        "Errors" => Some(expected.errors()),
+        "Reads" | "Writes" if filter.is_write == Some(tile.name == "Reads") => None,
+        "Reads" | "Writes" => ms(&of_kind(tile.name == "Writes")),
+        _ => ms(&expected),
+    };
+    let rounding = value.map_or(0.0, |value| 0.011 / value.max(0.01));
+    let precision = precision_of(filter) + TEXT_PRECISION + rounding;
+    assert_near(parse(shown), value, precision, &format!("{tile:?}, {filter:?}"));
 }
 
 fn check_headline_and_node_load(run: &RunView, log: &Log) {

@@ -34,14 +34,11 @@ impl ChartedGroups<'_> {
         Curve { label: style.name.clone(), color: style.color(), is_dashed: false, points }
     }
 
-    /// Of the typical values of these metrics.
-    pub fn extent(&self, metrics: &[Metric]) -> Option<[f64; 2]> {
+    /// Of the typical values of a metric.
+    pub fn extent(&self, metric: &Metric) -> Option<[f64; 2]> {
         let cells =
             self.rows.iter().flat_map(|row| self.groups.iter().map(move |group| (*row, *group)));
-        let values = cells.flat_map(|(row, group)| {
-            metrics.iter().map(move |metric| self.figures.value(row, group, metric))
-        });
-        extent_of(values.filter_map(|value| value.typical))
+        extent_of(cells.filter_map(|(row, group)| self.figures.value(row, group, metric).typical))
     }
 
     /// `position` gives the x value and its label for a row and a group.
@@ -50,7 +47,6 @@ impl ChartedGroups<'_> {
         title: &str,
         x_axis: ChartAxis,
         metric: &Metric,
-        extent: Option<[f64; 2]>,
         position: &dyn Fn(usize, usize) -> Option<(f64, String)>,
     ) -> Result<OptionalChart, ChartError> {
         let curve = |group: &usize| {
@@ -68,21 +64,16 @@ impl ChartedGroups<'_> {
             self.curve(*group, rows.filter_map(point).collect())
         };
         let y_axis = match metric.unit {
-            ValueUnit::Micros => latency_axis(extent),
+            ValueUnit::Micros => latency_axis(self.extent(metric)),
             ValueUnit::Share => ChartAxis::linear("errors", AxisQuantity::Fraction),
             _ => ChartAxis::linear("requests", AxisQuantity::PerSecond),
         };
         let chart =
             LineChart::from_curves(title, x_axis, y_axis, self.groups.iter().map(curve).collect())?;
-        Ok(some_chart(chart.with_y_extent(extent)))
+        Ok(some_chart(chart))
     }
 
-    /// The y axis includes `extent`.
-    pub fn across_number(
-        &self,
-        metric: &Metric,
-        extent: Option<[f64; 2]>,
-    ) -> Result<OptionalChart, ChartError> {
+    pub fn across_number(&self, metric: &Metric) -> Result<OptionalChart, ChartError> {
         let grouping = self.table().grouping;
         let across = grouping.across.as_deref().unwrap_or_default();
         let positions =
@@ -93,7 +84,7 @@ impl ChartedGroups<'_> {
             AxisQuantity::Plain,
         );
         let title = format!("{} by {across}", capitalize_metric(metric));
-        self.chart(&title, ChartAxis { ticks: positions, ..x_axis }, metric, extent, &|row, _| {
+        self.chart(&title, ChartAxis { ticks: positions, ..x_axis }, metric, &|row, _| {
             Some((grouping.rows[row].position?, grouping.rows[row].label.clone()))
         })
     }
@@ -105,8 +96,8 @@ impl ChartedGroups<'_> {
     ) -> Result<OptionalChart, ChartError> {
         let title = format!("{} against throughput", capitalize_metric(metric));
         let x_axis = ChartAxis::linear("throughput", AxisQuantity::PerSecond);
-        let extent = self.extent(std::slice::from_ref(metric));
-        self.chart(&title, x_axis, metric, extent, &|row, group| {
+
+        self.chart(&title, x_axis, metric, &|row, group| {
             let rate = self.figures.value(row, group, throughput).typical?;
             Some((
                 rate,

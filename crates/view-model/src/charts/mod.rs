@@ -4,7 +4,10 @@
 //! data.
 
 pub mod distributions;
+pub mod explorer;
 pub mod groups;
+#[cfg(test)]
+mod layout_tests;
 pub mod over_time;
 pub(crate) mod time_series;
 
@@ -156,10 +159,8 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
         ratio: next / lowest,
         bins,
     };
-    let (x, y) = (
-        ChartAxis::linear("time", AxisQuantity::Elapsed),
-        ChartAxis::log("latency", AxisQuantity::Micros),
-    );
+    let marks = TimelineMarks::from_run(run);
+    let (x, y) = (marks.time_axis(), ChartAxis::log("latency", AxisQuantity::Micros));
     let line = |(i, label, dash): (usize, &str, DashPattern)| {
         let point = |s: &PerSecondView| Some([f64::from(s.t_s) + 0.5, f64::from(s.cluster_us?[i])]);
         HeatmapLine {
@@ -172,7 +173,7 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
         .with_y_range_from_counts_after(run.file.window.warmup_s)
         .with_line(line((0, "p50", DashPattern::Solid)))
         .with_line(line((1, "p99", DashPattern::Dashed)));
-    Ok(some_chart(chart.with_annotations(TimelineMarks::from_run(run).to_time_annotations())))
+    Ok(some_chart(chart.with_annotations(marks.to_time_annotations())))
 }
 
 /// The distribution of latencies, with its modes.

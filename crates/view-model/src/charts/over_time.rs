@@ -1,5 +1,7 @@
 //! The charts over time of results and comparisons: latency, throughput and errors.
 
+mod explore;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -19,14 +21,26 @@ use fwit_chart::line::{Level, LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
 use super::some_chart;
-use super::time_series::{TimelineMarks, extent_of, latency_axis, time_series_measure};
+use super::time_series::{TimelineMarks, WARMUP_ROW, extent_of, latency_axis, time_series_measure};
 use crate::comparison::compared_runs::RunStyle;
 use crate::document::ChartWithNote;
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::run::selection::time_origin_s;
 use crate::run::stickiness::{dividing_kind, mean_of_kind_us};
 
 /// The histograms of seconds round a latency by less than this factor.
 const HISTOGRAM_TOLERANCE: f64 = 1.05;
+
+const THROUGHPUT_TITLE: &str = "Throughput";
+const ERRORS_TITLE: &str = "Errors per second";
+
+fn latency_title(kind: Option<OperationKind>) -> &'static str {
+    match kind {
+        None => "Latency over time",
+        Some(OperationKind::Read) => "Read latency over time",
+        Some(_) => "Write latency over time",
+    }
+}
 
 /// A run in a chart over time.
 #[derive(Clone, Copy, Debug)]
@@ -78,6 +92,7 @@ pub struct TimeCharts<'a> {
     percentile: Percentile,
     /// The warm-up is left out unless the selected seconds include it.
     from_s: u32,
+    x_axis: ChartAxis,
 }
 
 impl<'a> TimeCharts<'a> {
@@ -101,6 +116,7 @@ impl<'a> TimeCharts<'a> {
             measure: time_series_measure(measure),
             percentile,
             from_s,
+            x_axis: ChartAxis::time(time_origin_s(whole_runs).into()),
         }
     }
 
@@ -188,11 +204,15 @@ impl<'a> TimeCharts<'a> {
     /// For one run: its reads and writes, or else the chosen percentile, with p99 above the median.
     pub fn latency_of_run(&self, is_split: bool, level: Option<&Level>) -> ChartWithNote {
         let run = &self.runs[0];
-        let of_kinds = OPERATION_KINDS.iter().rev().filter(|_| is_split);
-        let mut lines =
-            Vec::from_iter(of_kinds.flat_map(|(kind, name)| {
-                self.latency_lines(run, name, Some(*kind), self.percentile)
-            }));
+        let mut lines = Vec::new();
+        for (kind, name) in OPERATION_KINDS.into_iter().filter(|_| is_split) {
+            let mut of_kind = self.latency_lines(run, name, Some(kind), self.percentile);
+            if kind == OperationKind::Write {
+                of_kind.iter_mut().for_each(|line| line.color = run.style.second_tone());
+                of_kind.last_mut().into_iter().for_each(|line| line.is_secondary = true);
+            }
+            lines.extend(of_kind);
+        }
         if self.has_only_means() {
             lines = self.latency_lines(run, "mean", None, self.percentile);
         } else if !is_split || run.selected.by_kind.is_empty() {
@@ -207,49 +227,37 @@ impl<'a> TimeCharts<'a> {
             };
             lines.extend(tail.into_iter().map(|line| Line { is_secondary: true, ..line }));
         }
-        let extent = extent_of(lines.iter().flat_map(Line::values));
-        self.latency_chart("Latency over time", &lines, extent, &|chart| {
-            chart.with_label_margin(true).with_level(level.cloned())
-        })
+        self.latency_chart("Latency over time", &lines, self.percentile, level)
     }
 
-    /// One chart for each kind of operations, or for all of them, on one scale.
-    pub fn latency_of_kinds(&self, kinds: &[Option<OperationKind>]) -> Vec<ChartWithNote> {
-        let lines = Vec::from_iter(kinds.iter().map(|kind| {
-            let lines = self
-                .runs
-                .iter()
-                .flat_map(|run| self.latency_lines(run, &run.style.name, *kind, self.percentile));
-            Vec::from_iter(lines)
-        }));
-        let extent = extent_of(lines.iter().flatten().flat_map(Line::values));
-        let chart = |(kind, lines): (&Option<OperationKind>, &Vec<Line>)| {
-            let title = match kind {
-                None => "Latency over time",
-                Some(OperationKind::Read) => "Read latency over time",
-                Some(_) => "Write latency over time",
-            };
-            self.latency_chart(title, lines, extent, &|chart| chart.with_y_extent(extent))
+    /// Of one kind of operations, or of all, in each run.
+    pub fn latency(&self, kind: Option<OperationKind>, percentile: Percentile) -> ChartWithNote {
+        let lines = self
+            .runs
+            .iter()
+            .flat_map(|run| self.latency_lines(run, &run.style.name, kind, percentile));
+        let title = match kind {
+            None if percentile != self.percentile => {
+                format!("{} over time", percentile_label(percentile))
+            }
+            _ => latency_title(kind).into(),
         };
-        kinds.iter().zip(&lines).map(chart).collect()
+        self.latency_chart(&title, &Vec::from_iter(lines), percentile, None)
     }
 
     fn latency_chart(
         &self,
         title: &str,
         lines: &[Line],
-        extent: Option<[f64; 2]>,
-        adjust: &dyn Fn(LineChart) -> LineChart,
+        percentile: Percentile,
+        level: Option<&Level>,
     ) -> ChartWithNote {
         let mut notes = self.ignored_filter_notes();
         if lines.iter().all(|line| line.points.is_empty()) {
             let note = match lines {
                 _ if self.has_only_means() => "For single nodes, see Nodes and clients.".into(),
-                [] => format!(
-                    "Too few successful requests for {}.",
-                    percentile_label(self.percentile)
-                ),
-                _ => format!("The files have no {} over time.", percentile_label(self.percentile)),
+                [] => format!("Too few successful requests for {}.", percentile_label(percentile)),
+                _ => format!("The files have no {} over time.", percentile_label(percentile)),
             };
             return (Ok(None), note);
         }
@@ -264,16 +272,21 @@ impl<'a> TimeCharts<'a> {
                 .then(|| "Means: files have no percentiles by node over time.".into()),
         );
         notes.dedup();
-        let chart = self.build_chart(title, latency_axis(extent), lines, false).map(adjust);
-        (chart.map(some_chart), notes.join(" "))
+        let axis = latency_axis(extent_of(lines.iter().flat_map(Line::values)));
+        let chart = self.build_chart(title, axis, lines, false);
+        (chart.map(|chart| some_chart(chart.with_level(level.cloned()))), notes.join(" "))
+    }
+
+    pub fn throughput(&self) -> ChartWithNote {
+        self.rate_chart(THROUGHPUT_TITLE, &self.throughput_lines())
     }
 
     /// Successful requests per second. A single run also has its failed and its planned requests.
-    pub fn throughput(&self) -> ChartWithNote {
+    fn throughput_lines(&self) -> Vec<Line> {
         let successes = |run, label| self.line(run, label, &|bucket| Some(bucket.successes_per_s));
         let [run] = &self.runs[..] else {
             let lines = self.runs.iter().map(|run| successes(run, &run.style.name));
-            return self.rate_chart("Throughput", &Vec::from_iter(lines));
+            return lines.collect();
         };
         let mut lines = vec![successes(run, "successful")];
         let errors = self.line(run, "errors", &|bucket| Some(bucket.errors_per_s));
@@ -295,15 +308,19 @@ impl<'a> TimeCharts<'a> {
             };
             lines.extend(Some(planned).filter(|line| !line.points.is_empty()));
         }
-        self.rate_chart("Throughput", &lines)
+        lines
     }
 
     pub fn errors(&self) -> ChartWithNote {
+        self.rate_chart(ERRORS_TITLE, &self.error_lines())
+    }
+
+    fn error_lines(&self) -> Vec<Line> {
         let lines = self
             .runs
             .iter()
             .map(|run| self.line(run, &run.style.name, &|bucket| Some(bucket.errors_per_s)));
-        self.rate_chart("Errors per second", &Vec::from_iter(lines))
+        lines.collect()
     }
 
     fn rate_chart(&self, title: &str, lines: &[Line]) -> ChartWithNote {
@@ -311,7 +328,7 @@ impl<'a> TimeCharts<'a> {
             return (Ok(None), "No complete second was measured.".into());
         }
         let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
-        let chart = self.build_chart(title, axis, lines, title == "Throughput");
+        let chart = self.build_chart(title, axis, lines, title == THROUGHPUT_TITLE);
         (chart.map(some_chart), self.ignored_filter_notes().join(" "))
     }
 
@@ -332,6 +349,34 @@ impl<'a> TimeCharts<'a> {
         notes
     }
 
+    /// Of all runs, on the time axis, ascending.
+    fn bucket_starts_s(&self) -> Vec<u32> {
+        let starts =
+            self.runs.iter().flat_map(|run| self.line(run, "", &|_| Some(0.0)).points.into_keys());
+        let mut times = Vec::from_iter(starts);
+        times.sort_unstable();
+        times.dedup();
+        times
+    }
+
+    /// Of the longest run, on the time axis.
+    fn end_s(&self) -> u32 {
+        let ends = self
+            .runs
+            .iter()
+            .map(|run| end_of_complete_seconds(&run.whole.file).saturating_sub(run.origin_s));
+        ends.max().unwrap_or_default()
+    }
+
+    /// Each run, or the repeats of each group.
+    fn groups(&self) -> impl Iterator<Item = &[ChartedRun<'a>]> {
+        self.runs.chunk_by(|a, b| a.style == b.style)
+    }
+
+    fn is_pair(&self) -> bool {
+        self.groups().count() == 2
+    }
+
     /// With `marks_idle_seconds`, a bucket in which a second had no success gets a bar down to 0.
     fn build_chart(
         &self,
@@ -341,27 +386,18 @@ impl<'a> TimeCharts<'a> {
         marks_idle_seconds: bool,
     ) -> Result<LineChart, ChartError> {
         let lines = &merge_repeats(lines);
-        let starts =
-            self.runs.iter().flat_map(|run| self.line(run, "", &|_| Some(0.0)).points.into_keys());
-        let mut times = Vec::from_iter(starts);
-        times.sort_unstable();
-        times.dedup();
-        let ends = self
-            .runs
-            .iter()
-            .map(|run| end_of_complete_seconds(&run.whole.file).saturating_sub(run.origin_s));
-        let x_axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
-        let mut chart =
-            LineChart::new(title, x_axis, y_axis, times.iter().map(|t| f64::from(*t)).collect())?
-                .with_x_start(self.from_s.into())
-                .with_x_end(f64::from(ends.max().unwrap_or_default()))
-                .with_y_from_zero(true)
-                .with_secondary_series(
-                    (0..lines.len()).filter(|i| lines[*i].is_secondary).collect(),
-                )
-                .with_style_indices(lines.iter().map(|line| line.line_style).collect())
-                .with_annotations(self.annotations())
-                .with_error_bars();
+        let times = self.bucket_starts_s();
+        let x = times.iter().map(|t| f64::from(*t)).collect();
+        let has_two_colors = matches!(&lines[..], [first, second] if first.color != second.color);
+        let mut chart = LineChart::new(title, self.x_axis.clone(), y_axis, x)?
+            .with_x_start(self.from_s.into())
+            .with_x_end(self.end_s().into())
+            .with_change_in_readout(self.is_pair() && title != ERRORS_TITLE && has_two_colors)
+            .with_y_from_zero(true)
+            .with_secondary_series((0..lines.len()).filter(|i| lines[*i].is_secondary).collect())
+            .with_style_indices(lines.iter().map(|line| line.line_style).collect())
+            .with_annotations(self.annotations())
+            .with_error_bars();
         let has_outage = self.runs.iter().any(|run| !run.whole.outages.is_empty());
         for line in lines {
             let values = |value: &dyn Fn(&Point) -> Option<f64>| -> Arc<[f64]> {
@@ -396,26 +432,47 @@ impl<'a> TimeCharts<'a> {
         for (index, run) in self.runs.iter().enumerate() {
             let origin_s = f64::from(run.origin_s);
             let is_alone = self.runs.len() == 1;
-            let is_shown = |range: &HighlightedRange| match range.kind {
+            let marks = TimelineMarks::from_run(run.whole);
+            let is_shown = |range: &HighlightedRange| match range.row {
                 _ if range.to - origin_s <= f64::from(self.from_s) => false,
-                HighlightKind::Excluded => index == 0,
+                WARMUP_ROW => index == 0,
                 // Brief delays that did not affect the result are marked only in Details.
-                HighlightKind::InaccurateTiming => {
+                row if row == marks.disturbance_row() => {
                     is_alone && run.whole.file.health.verdict != HealthVerdict::Healthy
                 }
-                _ => true,
+                _ => is_alone || range.kind != HighlightKind::State,
             };
-            let own = TimelineMarks::from_run(run.whole).to_time_annotations().highlights;
-            for mut range in own.into_iter().filter(is_shown) {
+            for mut range in marks.to_time_annotations().highlights.into_iter().filter(is_shown) {
                 (range.from, range.to) = ((range.from - origin_s).max(0.0), range.to - origin_s);
-                if !is_alone && range.kind != HighlightKind::Excluded {
+                if !is_alone && range.row != WARMUP_ROW {
                     range.label = format!("{}: {}", run.style.name, range.label);
                 }
                 highlights.push(range);
             }
+            if !is_alone {
+                highlights.extend(leader_changes(run));
+            }
         }
         TimeAnnotations { highlights }
     }
+}
+
+/// A comparison has no room for the times of all leaders.
+fn leader_changes(run: &ChartedRun) -> Vec<HighlightedRange> {
+    let elections = run.whole.file.leadership.iter().flat_map(|history| history.elections());
+    let changes = elections.filter_map(|election| {
+        let leader = election.to.filter(|to| *to != election.from)?;
+        let from = election.at_s + election.no_leader_s - f64::from(run.origin_s);
+        let label = format!("{}: {leader}", run.style.name);
+        Some(HighlightedRange {
+            from,
+            to: from + 0.2,
+            row: "New leader",
+            label,
+            kind: HighlightKind::Event,
+        })
+    });
+    changes.collect()
 }
 
 impl Line {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use fwit_analysis::run::view::Outage;
 use fwit_analysis::run::view::{
     DisturbanceSpan, LeadershipHistory, Measure, PerSecondView, RunView, TimelineEvent,
+    TimelineEventKind,
 };
 use fwit_chart::annotations::{self, HighlightKind, HighlightedRange};
 use fwit_chart::axis::ChartAxis;
@@ -16,6 +17,7 @@ use fwit_chart::number::AxisQuantity;
 use crate::charts::{OptionalChart, some_chart};
 use crate::comparison::compared_runs::RunStyle;
 use crate::run::messages;
+use crate::run::selection::time_origin_s;
 
 /// What time series charts mark: the warm-up, periods of inaccurate timing, faults and other
 /// events, and the leaders.
@@ -32,6 +34,10 @@ pub struct TimelineMarks<'a> {
     pub outages: &'a [Outage],
     /// Whether the run is from another tool, which has only one kind of latency.
     pub is_imported: bool,
+    /// Whether a browser sent the load.
+    pub is_browser_run: bool,
+    /// The second that the time axis labels as 0.
+    pub origin_s: u32,
 }
 
 impl<'a> TimelineMarks<'a> {
@@ -43,46 +49,64 @@ impl<'a> TimelineMarks<'a> {
             leadership: run.file.leadership.as_ref(),
             outages: &run.outages,
             is_imported: run.file.source.is_some(),
+            is_browser_run: run.is_browser_run(),
+            origin_s: time_origin_s(&[run]),
         }
     }
 
+    /// While a run is live, its times count from the start of the warm-up, as its clock does.
+    pub fn from_live_run(run: &'a RunView) -> TimelineMarks<'a> {
+        TimelineMarks { origin_s: 0, ..TimelineMarks::from_run(run) }
+    }
+
+    pub fn time_axis(&self) -> ChartAxis {
+        ChartAxis::time(self.origin_s.into())
+    }
+
+    /// The name of the row with the periods of inaccurate timing.
+    pub fn disturbance_row(&self) -> &'static str {
+        if self.is_browser_run { "Browser busy" } else { "Client busy" }
+    }
+
+    /// In the order of the event track's rows.
     pub fn to_time_annotations(&self) -> annotations::TimeAnnotations {
-        let region = |from: f64, to: f64, label: &str, kind| HighlightedRange {
-            from,
-            to,
-            label: label.into(),
-            kind,
+        let mut highlights = Vec::new();
+        let mut add = |row, [from, to]: [f64; 2], label: &str, kind| {
+            let to = to.max(from + MIN_MARK_DURATION_S);
+            highlights.push(HighlightedRange { from, to, row, label: label.into(), kind });
         };
-        let mut regions = Vec::new();
-        if self.warmup_s > 0.0 {
-            regions.push(region(0.0, self.warmup_s, "warm-up", HighlightKind::Excluded));
+        for (kind, row) in TIMELINE_ROWS {
+            for event in self.timeline.iter().filter(|event| event.kind == kind) {
+                add(row, [event.at_s, event.until_s], &event.description, HighlightKind::Event);
+            }
         }
-        for a in self.annotations.iter().filter(|a| messages::is_marked_in_charts(a)) {
-            let until = a.until_s.max(a.at_s + MIN_MARK_DURATION_S);
-            regions.push(region(a.at_s, until, &a.description, HighlightKind::InaccurateTiming));
-        }
-        for event in self.timeline {
-            let until = event.until_s.max(event.at_s + MIN_MARK_DURATION_S);
-            regions.push(region(event.at_s, until, &event.description, HighlightKind::Event));
+        let changed = self.leadership.filter(|history| !history.elections().is_empty());
+        for span in changed.iter().flat_map(|history| &history.spans) {
+            if let Some(leader) = &span.node {
+                add("Leader", [span.from_s, span.until_s], leader, HighlightKind::State);
+            }
         }
         for outage in self.outages {
-            let label = format!("{}, {}", outage.label(), outage.describe_duration());
-            regions.push(region(outage.from_s, outage.until_s, &label, HighlightKind::Outage));
+            let scope = if outage.is_writes_only { "writes, " } else { "" };
+            let label = format!("{scope}{}", outage.describe_duration());
+            add("Outage", [outage.from_s, outage.until_s], &label, HighlightKind::Outage);
         }
-        for election in self.leadership.iter().flat_map(|leadership| leadership.elections()) {
-            let Some(leader) = election.to.filter(|to| *to != election.from) else { continue };
-            let (at_s, kind) =
-                (election.at_s + election.no_leader_s, HighlightKind::Moment(ColorName::Text));
-            regions.push(region(
-                at_s,
-                at_s + MIN_MARK_DURATION_S,
-                &format!("new leader {leader}"),
-                kind,
-            ));
+        for span in self.annotations.iter().filter(|span| messages::is_marked_in_charts(span)) {
+            add(self.disturbance_row(), [span.at_s, span.until_s], "", HighlightKind::Event);
         }
-        annotations::TimeAnnotations { highlights: regions }
+        if self.warmup_s > 0.0 {
+            add(WARMUP_ROW, [0.0, self.warmup_s], "", HighlightKind::Shaded);
+        }
+        annotations::TimeAnnotations { highlights }
     }
 }
+
+const TIMELINE_ROWS: [(TimelineEventKind, &str); 3] = [
+    (TimelineEventKind::Fault, "Fault"),
+    (TimelineEventKind::Level, "Load"),
+    (TimelineEventKind::Note, "Note"),
+];
+pub(super) const WARMUP_ROW: &str = "Warm-up";
 
 /// Shorter events are widened to this duration so that they are visible.
 const MIN_MARK_DURATION_S: f64 = 0.2;
@@ -96,8 +120,7 @@ pub(crate) fn new_time_series_chart(
 ) -> Result<LineChart, ChartError> {
     let x: Arc<[f64]> = seconds.iter().map(|s| f64::from(s.t_s)).collect();
     let end = x.last().map_or(0.0, |last| last + 1.0);
-    let chart = LineChart::new(title, ChartAxis::linear("time", AxisQuantity::Elapsed), y, x)?
-        .with_x_end(end);
+    let chart = LineChart::new(title, marks.time_axis(), y, x)?.with_x_end(end);
     Ok(chart.with_y_from_zero(true).with_annotations(marks.to_time_annotations()))
 }
 
@@ -179,8 +202,11 @@ impl LiveCharts<'_> {
     pub fn latency(&self, is_split: bool) -> Result<OptionalChart, ChartError> {
         let series = if is_split {
             vec![
-                self.series("writes", |second| second.kind_medians_us[1]),
                 self.series("reads", |second| second.kind_medians_us[0]),
+                LineSeries {
+                    color: self.style.second_tone(),
+                    ..self.series("writes", |second| second.kind_medians_us[1])
+                },
             ]
         } else {
             vec![
@@ -190,8 +216,8 @@ impl LiveCharts<'_> {
         };
         let axis =
             latency_axis(extent_of(series.iter().flat_map(|series| series.y.iter().copied())));
-        let chart = self.chart("Latency over time", axis, series)?.with_label_margin(true);
-        Ok(some_chart(chart.with_secondary_series(Vec::from_iter((!is_split).then_some(1)))))
+        let chart = self.chart("Latency over time", axis, series)?;
+        Ok(some_chart(chart.with_secondary_series(vec![1])))
     }
 
     pub fn throughput(&self) -> Result<OptionalChart, ChartError> {

@@ -90,6 +90,16 @@ impl RunStyle {
         ColorName::for_series(self.color)
     }
 
+    /// For a second line of the same run: navy beside blue, and brown beside orange.
+    pub fn second_tone(&self) -> ColorName {
+        const OFFSET_TO_DARK_TONES: usize = 6;
+        ColorName::for_series(if self.color < 2 {
+            self.color + OFFSET_TO_DARK_TONES
+        } else {
+            self.color
+        })
+    }
+
     pub fn legend_symbol(&self) -> LegendSymbol {
         LegendSymbol::LineWithMarker(
             DashPattern::for_series(self.line_style),

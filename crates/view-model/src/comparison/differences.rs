@@ -1,6 +1,8 @@
 //! What differs between compared runs besides their speed: settings and leaders.
 
-use fwit_analysis::grouping::settings::{differing_settings, load_generator_name};
+use fwit_analysis::grouping::settings::{
+    DifferingSetting, differing_settings, load_generator_name,
+};
 use fwit_analysis::run::view::{Outage, RunView};
 
 /// With more runs, only the distinct values are listed.
@@ -11,10 +13,7 @@ const MAX_LISTED_LEADERS: usize = 3;
 pub fn list_differences(runs: &[&RunView]) -> Vec<(String, String)> {
     let generators = Vec::from_iter(runs.iter().map(|run| load_generator_name(run)));
     let generators = join_if_different(&generators).map(|values| ("Measured by".into(), values));
-    // A field of a list entry has only its path as a label, such as `outages.0.at_s`.
-    let settings =
-        differing_settings(runs).into_iter().filter(|setting| !setting.label.contains('.'));
-    let settings = settings.map(|setting| {
+    let settings = listed_settings(runs).map(|setting| {
         let values = if setting.has_short_values() {
             join_values(&setting.values)
         } else {
@@ -23,6 +22,12 @@ pub fn list_differences(runs: &[&RunView]) -> Vec<(String, String)> {
         (setting.label, values)
     });
     generators.into_iter().chain(settings).collect()
+}
+
+/// Without the fields of list entries, whose labels are only paths, such as `outages.0.at_s`.
+pub(super) fn listed_settings(runs: &[&RunView]) -> impl Iterator<Item = DifferingSetting> + use<> {
+    let is_of_list_entry = |label: &str| label.split('.').any(|part| part.parse::<usize>().is_ok());
+    differing_settings(runs).into_iter().filter(move |setting| !is_of_list_entry(&setting.label))
 }
 
 /// `None` unless the runs that have a leader had different ones.

@@ -14,7 +14,7 @@ pub struct Figures<'a> {
     /// The table that the headline is drawn from. It takes precedence.
     pub table: &'a GroupTable<'a>,
     /// The same groups, with the metrics that only tiles and tables show.
-    pub details: Option<GroupTable<'a>>,
+    pub details: Vec<GroupTable<'a>>,
     /// If a filter leaves only reads or writes, their metrics are those of all operations.
     pub only_kind: Option<OperationKind>,
     /// One for each group.
@@ -72,10 +72,11 @@ impl Figures<'_> {
     /// Without its unit. `≈` marks a rough value, as in the tables of a run.
     pub fn text(&self, row: usize, group: usize, metric: &Metric) -> String {
         let value = self.value(row, group, metric);
-        let Some(typical) = value.typical else {
+        let Some(typical) = value.typical.or(value.of_failed_runs) else {
             return if value.is_rounded_to_zero { "≈0" } else { "–" }.into();
         };
         let mark = match value {
+            GroupValue { typical: None, .. } => "",
             GroupValue { is_lower_bound: true, .. } => ">",
             GroupValue { is_approximate: true, .. } if metric.is_latency() => "≈",
             GroupValue { has_enough_samples: false, .. } => "≈",

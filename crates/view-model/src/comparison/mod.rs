@@ -2,6 +2,7 @@
 
 pub mod caveats;
 pub mod change;
+pub mod changes;
 pub mod compared_runs;
 pub mod differences;
 pub mod figures;

@@ -1,15 +1,19 @@
 //! The board of a result: columns of tiles, each of which titles the chart below it.
 
+use std::sync::Arc;
+
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope};
 use fwit_analysis::run::view::OperationKind;
 use fwit_quantities::units::capitalize;
 
 use super::{ChartPanel, ChartSync, ChartWithNote};
+use crate::charts::explorer::{ExploredChart, TimeExplorer};
 use crate::comparison::change::{ChangeDescription, format_number, unit_label};
 use crate::tone::ColorTone;
 
 /// With these heights in CSS pixels, a result fits into a window of 1280 × 800.
 pub(super) const BOARD_CHART_HEIGHT: f64 = 172.0;
+const ENLARGED_CHART_HEIGHT: f64 = 372.0;
 /// Leaves room for the traffic diagram.
 pub(super) const LIVE_CHART_HEIGHT: f64 = 116.0;
 
@@ -19,6 +23,8 @@ pub struct BoardColumn {
     /// `None` if the files lack the data. A panel without a chart keeps its place instead.
     pub chart: Option<ChartPanel>,
     pub is_wide: bool,
+    /// The data of its enlarged chart. Without any, that is the same chart.
+    pub explorer: Option<Arc<TimeExplorer>>,
 }
 
 impl BoardColumn {
@@ -29,7 +35,7 @@ impl BoardColumn {
     ) -> BoardColumn {
         let has_place = !matches!(chart.0, Ok(None)) || !chart.1.is_empty();
         let chart = has_place.then(|| ChartPanel::new(BOARD_CHART_HEIGHT, link, chart));
-        BoardColumn { tiles, chart, is_wide: false }
+        BoardColumn { tiles, chart, is_wide: false, explorer: None }
     }
 
     /// Its part of the width of `board`, for renderers without CSS layout.
@@ -39,8 +45,30 @@ impl BoardColumn {
     }
 
     #[must_use]
+    pub fn has_chart(&self) -> bool {
+        self.chart.as_ref().is_some_and(|panel| matches!(panel.chart, Ok(Some(_))))
+    }
+
+    /// Its chart at the height of an enlarged one, or else the `explored` chart of its data.
+    pub fn enlarged_panel(&self, explored: Option<&ExploredChart>) -> Option<ChartPanel> {
+        let mut panel = self.chart.clone()?;
+        if let Some(explored) = explored {
+            panel.chart = Ok(Some(explored.chart.clone()));
+        }
+        let chart = panel.chart.iter().flatten().next();
+        if chart.is_none_or(|chart| !chart.has_fixed_height()) {
+            panel.height = ENLARGED_CHART_HEIGHT;
+        }
+        Some(panel)
+    }
+
+    pub(super) fn with_explorer(self, explorer: Option<TimeExplorer>) -> BoardColumn {
+        BoardColumn { explorer: explorer.map(Arc::new), ..self }
+    }
+
+    /// In place of [`BOARD_CHART_HEIGHT`].
     pub(super) fn with_height(mut self, height: f64) -> BoardColumn {
-        self.chart.iter_mut().for_each(|panel| panel.height = height);
+        self.chart.iter_mut().for_each(|panel| panel.height += height - BOARD_CHART_HEIGHT);
         self
     }
 }

@@ -5,7 +5,8 @@ use fwit_analysis::judgement::sentence::Headline;
 use fwit_quantities::units::capitalize;
 use maud::{Markup, html};
 
-use super::html::{UntrustedText, color_css_class};
+use super::html::{UntrustedText, color_css_class, render_tiles};
+use super::{ChartPanel, Document};
 use crate::comparison::compared_runs::{MAX_NAMED_GROUPS, RunStyle};
 
 /// Longer texts are set smaller, so that they do not move the filters on a wide screen.
@@ -65,4 +66,44 @@ pub fn caveats_label(caveats: &Caveats) -> Option<String> {
 
 pub fn render_caveat(cause: Cause, line: &str) -> Markup {
     html! { strong { (capitalize(cause.title())) } p { (UntrustedText(line)) } }
+}
+
+/// The first screen with empty canvases, which the page shows while its code is loading. It
+/// reserves the space of the controls, so that the charts stay in place.
+pub fn render_preview(document: &Document) -> Markup {
+    let Document { keys, facts, headline, board, .. } = document;
+    html! {
+        article.frame.preview {
+            p.keys { (render_keys(keys)) }
+            p.context { (UntrustedText(&facts.join(" · "))) }
+            h1 class=(headline_css_class(headline)) { (render_headline_text(headline)) }
+            p class=(reason_css_class(headline)) { (UntrustedText(&headline.reason)) }
+            div.acts {}
+            div.filter-row {}
+            div.board {
+                @for column in board {
+                    div.is-wide[column.is_wide].has-chart[column.chart.is_some()] {
+                        div.column-head { (render_tiles(&column.tiles)) }
+                        @if let Some(panel) = &column.chart { (render_empty_figure(panel)) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn render_empty_figure(panel: &ChartPanel) -> Markup {
+    let Ok(Some(chart)) = &panel.chart else {
+        return html! { p.no-chart { (UntrustedText(&panel.note)) } };
+    };
+    html! {
+        div {
+            figure.chart {
+                div.chart-head { figcaption.chart-title { (UntrustedText(chart.title())) } }
+                p.chart-sentence { (UntrustedText(&chart.summary_text())) }
+                div.chart-plot { canvas.chart-data-canvas aria-hidden="true" {} }
+            }
+            p.hint.chart-note { (UntrustedText(&panel.note)) }
+        }
+    }
 }

@@ -5,7 +5,9 @@
 //! them.
 
 use fwit_chart::color::ColorName;
-use maud::{Markup, Render, html};
+use fwit_chart::legend_symbol::render_symbol_svg;
+use fwit_chart::tooltip::Tooltip;
+use maud::{Markup, PreEscaped, Render, html};
 
 use super::{
     Block, CheckStatus, ColumnHeader, DocumentTable, IntervalPlot, MetricTile, RowKind, StatusNote,
@@ -119,6 +121,26 @@ pub fn render_tiles(tiles: &[MetricTile]) -> Markup {
     }
 }
 
+/// The table beside a chart's cursor.
+pub fn render_tooltip(tooltip: &Tooltip) -> Markup {
+    /// More rows would be higher than a chart.
+    const MAX_ROWS: usize = 14;
+    html! {
+        table {
+            tr { th { (UntrustedText(&tooltip.heading)) } @for name in &tooltip.columns { td.muted { (name) } } }
+            @for row in tooltip.rows.iter().take(MAX_ROWS) {
+                tr {
+                    th.muted[row.key.is_none()] {
+                        @if let Some((symbol, color)) = row.key { (PreEscaped(render_symbol_svg(symbol, color))) }
+                        (UntrustedText(&row.label))
+                    }
+                    @for (text, color) in &row.cells { td class=(color_css_class(*color)) { (UntrustedText(text)) } }
+                }
+            }
+        }
+    }
+}
+
 /// The class that gives text the colour of a run.
 pub fn color_css_class(color: ColorName) -> &'static str {
     color.css_property().trim_start_matches('-')
@@ -151,6 +173,7 @@ pub fn column_css_class(header: &ColumnHeader) -> String {
     let classes = [
         header.is_number.then_some("number"),
         header.is_interval.then_some("interval"),
+        header.is_wide_only.then_some("wide-column"),
         (header.hide_priority > 0).then_some("spare"),
     ];
     Vec::from_iter(classes.into_iter().flatten()).join(" ")
@@ -170,13 +193,18 @@ pub fn render_column_groups(table: &DocumentTable) -> Markup {
     html! {
         @for columns in runs.filter(|_| table.headers.iter().any(|header| header.group.is_some())) {
             @match &columns[0].group {
-                Some((name, unit)) if !columns[0].is_interval => th scope="colgroup" colspan=(columns.len()) {
+                Some((name, unit)) if !columns[0].is_interval => th scope="colgroup" colspan=(columns.len()) class=(group_css_class(&columns[0])) {
                     div { (UntrustedText(name)) " " span { (UntrustedText(unit)) } }
                 },
-                _ => td colspan=(columns.len()) class=[columns[0].is_interval.then_some("interval")] {},
+                _ => td colspan=(columns.len()) class=(group_css_class(&columns[0])) {},
             }
         }
     }
+}
+
+/// A group is hidden with its columns.
+fn group_css_class(first: &ColumnHeader) -> String {
+    column_css_class(&ColumnHeader { is_number: false, ..first.clone() })
 }
 
 pub fn render_table_rows(table: &DocumentTable, rows: &[Vec<TableCell>]) -> Markup {
@@ -220,6 +248,8 @@ fn render_cell_content(cell: &TableCell) -> Markup {
             a href=(UntrustedText(link)) target=[is_external.then_some("_blank")] rel="noopener noreferrer" { (text) }
         } @else if let Some(row) = cell.opens_row {
             span.opens-row data-row=(row) role="link" tabindex="0" { (text) }
+        } @else if let Some(operation) = &cell.selects_operation {
+            span.selects-operation data-operation=(UntrustedText(operation)) { (text) }
         } @else if cell.details.is_empty() {
             (text)
         } @else {

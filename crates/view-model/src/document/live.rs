@@ -1,13 +1,13 @@
 //! Builds the document of a run in progress. Its tiles are where those of the result will be.
 
 use fwit_analysis::run::view::{
-    LiveRunPhase, LiveSnapshot, Measure, PerSecondView, Percentile, RunEndReason, RunView,
+    LiveRunPhase, LiveSnapshot, Measure, PerSecondView, RunEndReason, RunView,
 };
 use fwit_quantities::units::Micros;
 
 use super::SectionLayout::{Folded, Main, Titled};
 use super::board::{LIVE_CHART_HEIGHT, kind_heading};
-use super::run::{self, ShownRun, percentile_tile, status};
+use super::run::{self, ShownRun, status, tail_tile};
 use super::{
     Block, BoardColumn, BuiltTabs, Cause, ChartSync, Document, Headline, MetricTile, RunFilters,
     Section, TAB_CHART_HEIGHT, charts_block, hint_block, new_section, requests, text_block,
@@ -80,7 +80,7 @@ pub fn live_document(input: LiveInput, built: BuiltTabs) -> Document {
         ResultTab::Nodes => node_sections(input),
         ResultTab::Details => detail_sections(input),
         _ if input.findings.is_empty() => {
-            run::summary_tab::summary_sections(&ShownRun::new(run, RunFilters::default()))
+            run::summary_tab::summary_sections(&ShownRun::new(run, RunFilters::default()), built)
         }
         _ => vec![new_section(Main, "findings", "So far", input.findings.to_vec())],
     })
@@ -137,9 +137,7 @@ fn live_board(input: LiveInput) -> Vec<BoardColumn> {
     } else {
         (vec![median_tile("Latency", now.and_then(|now| Some(now.cluster_us?[0])))], "Latency")
     };
-    latency_tiles.push(
-        percentile_tile(tail_name, Some(&total.cluster), Percentile::P99).qualified("so far"),
-    );
+    latency_tiles.push(tail_tile(tail_name, &total.cluster, &total.cluster).qualified("so far"));
     let rate = now.map_or("–".into(), |now| format_integer(now.successes.into()));
     let rate_tiles = vec![
         MetricTile::new("Throughput", "", rate, "/s"),
@@ -149,7 +147,7 @@ fn live_board(input: LiveInput) -> Vec<BoardColumn> {
             &format_integer(total.errors() + total.successes()),
         ),
     ];
-    let marks = TimelineMarks::from_run(&input.live.view);
+    let marks = TimelineMarks::from_live_run(&input.live.view);
     let charts =
         LiveCharts { seconds: input.seconds, marks, total_s: input.total_s, style: input.style };
     let column = |tiles, chart| {
@@ -188,7 +186,7 @@ fn node_sections(LiveInput { live, previous, style, .. }: LiveInput) -> Vec<Sect
 
 fn detail_sections(LiveInput { live, seconds, .. }: LiveInput) -> Vec<Section> {
     let run = &live.view;
-    let marks = TimelineMarks::from_run(&live.view);
+    let marks = TimelineMarks::from_live_run(&live.view);
     let list = [charts::concurrency_chart, request_errors::errors_by_kind_chart];
     let charts = charts_block(
         TAB_CHART_HEIGHT,
@@ -201,7 +199,7 @@ fn detail_sections(LiveInput { live, seconds, .. }: LiveInput) -> Vec<Section> {
             Titled,
             "errors",
             "Errors",
-            vec![requests::error_messages_table(&Vec::from_iter(&run.file.errors))],
+            vec![requests::error_messages_table(&Vec::from_iter(&run.file.errors), 0)],
         ),
         new_section(Titled, "events", events_heading, timeline_and_subscriber_blocks(live)),
         new_section(

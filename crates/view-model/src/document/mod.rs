@@ -18,6 +18,7 @@ mod requests;
 pub mod run;
 pub mod summary;
 mod table;
+mod time_parts;
 mod traffic;
 pub mod trend;
 pub mod watch;
@@ -26,7 +27,7 @@ pub use fwit_analysis::checks::CheckStatus;
 pub use fwit_analysis::judgement::caveat::{Cause, Caveats};
 pub use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
-use fwit_analysis::run::view::{Measure, Percentile};
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_chart::figure::ChartError;
 use fwit_quantities::units::capitalize;
 
@@ -37,9 +38,10 @@ pub use self::table::{
 use crate::charts::OptionalChart;
 use crate::comparison::compared_runs::RunStyle;
 use crate::page::view_state::ResultTab;
+use crate::run::endpoints::EndpointLabels;
 use crate::run::latency_breakdown::LatencyBreakdownBar;
 use crate::run::node_status::NodeStatusRow;
-use crate::run::selection::selection_label;
+use crate::run::selection::{selection_label, time_origin_s};
 use crate::statistical_methods::StatisticalMethod;
 use crate::tone::ColorTone;
 
@@ -69,6 +71,9 @@ pub struct Document {
     pub legend: Legend,
     /// The part of the time axis that charts over time show, s; `None` for all of it.
     pub time_range: Option<[f64; 2]>,
+    /// The faults that the reader can choose from, and the index of the one that is shown. Empty
+    /// unless there are several.
+    pub faults: (Vec<String>, usize),
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -190,8 +195,8 @@ impl Document {
     }
 
     /// The facts name the filter if the headline does not.
-    fn with_selection(mut self, selection: &RunSelection) -> Document {
-        let label = selection_label(selection);
+    fn with_selection(mut self, selection: &RunSelection, whole_runs: &[&RunView]) -> Document {
+        let label = label_of_selection(selection, whole_runs);
         if !selection.is_whole_run() && !self.headline.text.contains(&format!("({label})")) {
             self.facts.push(format!("showing {label}"));
         }
@@ -222,10 +227,16 @@ impl Document {
     }
 }
 
+fn label_of_selection(selection: &RunSelection, whole_runs: &[&RunView]) -> String {
+    let labels = EndpointLabels::new(whole_runs);
+    let ops = selection.ops.iter().map(|op| labels.of(op).into()).collect();
+    selection_label(&RunSelection { ops, ..selection.clone() }, time_origin_s(whole_runs))
+}
+
 /// People quote headlines, so they name the filter. Checks are of whole runs.
-fn name_filter(headline: &mut Headline, selection: &RunSelection) {
+fn name_filter(headline: &mut Headline, selection: &RunSelection, whole_runs: &[&RunView]) {
     if !selection.is_whole_run() && headline.failure().is_none() {
-        let label = selection_label(selection);
+        let label = label_of_selection(selection, whole_runs);
         headline.text = format!("{} ({label}).", headline.text.trim_end_matches('.'));
     }
 }
@@ -402,7 +413,7 @@ pub struct StatusNote {
 #[derive(Clone)]
 pub struct ChartPanel {
     pub chart: Result<OptionalChart, String>,
-    /// Height of the plot in CSS pixels.
+    /// The least height of the chart in CSS pixels. The page adds the free height of its window.
     pub height: f64,
     pub link: ChartSync,
     /// Where the chart deviates from the filter, or why there is none.
@@ -471,7 +482,17 @@ pub fn caveats_line(caveats: &Caveats) -> Option<String> {
 pub type ChartWithNote = (Result<OptionalChart, ChartError>, String);
 
 impl ChartPanel {
+    /// The style sheet sets the free height where charts take it.
+    pub fn css_height(&self) -> String {
+        match self.chart.iter().flatten().any(|chart| chart.has_fixed_height()) {
+            true => format!("{}px", self.height),
+            false => format!("calc({}px + var(--free-height, 0px))", self.height),
+        }
+    }
+
     fn new(height: f64, link: ChartSync, (chart, note): ChartWithNote) -> ChartPanel {
+        let drawn = chart.iter().flatten().next();
+        let height = height + drawn.map_or(0.0, |chart| chart.extra_height());
         ChartPanel { chart: chart.map_err(|error| error.to_string()), height, link, note }
     }
 }
@@ -518,4 +539,6 @@ pub struct RunFilters<'a> {
     /// The address of a trace viewer, with `{trace_id}`.
     pub trace_viewer: &'a str,
     pub tabs: BuiltTabs,
+    /// The index of the fault whose phases are shown; `None` for the worst.
+    pub fault: Option<usize>,
 }

@@ -15,6 +15,7 @@ use super::{
 };
 use crate::number_format::{self, format_bytes, format_integer};
 use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
+use crate::run::selection::time_origin_s;
 use crate::run::table_cells::{StatColumn, latency_table_cell, used_nodes_and_unused_note};
 use crate::run::{request_errors, slowest_requests};
 use crate::tone::ColorTone;
@@ -228,7 +229,8 @@ pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<
         });
         let rows =
             slowest_requests::slowest_requests(run, op, MAX_SLOWEST_ROWS).into_iter().map(|slow| {
-                let mut cells = slowest_requests::slow_request_cells(slow).map(TableCell::from);
+                let mut cells = slowest_requests::slow_request_cells(slow, time_origin_s(&[run]))
+                    .map(TableCell::from);
                 let [.., id] = &mut cells;
                 id.link = slowest_requests::trace_viewer_url(filters.trace_viewer, &slow.id);
                 cells.into()
@@ -319,15 +321,22 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
         ));
     }
     blocks.extend(request_errors::advice_for_errors(&run.file.errors).into_iter().map(text_block));
-    blocks.push(error_messages_table(&groups));
+    blocks.push(error_messages_table(&groups, time_origin_s(&[run])));
     blocks
 }
 
 /// One row per message and node, most frequent first. Operations often fail for the same reason.
-pub(super) fn error_messages_table(groups: &[&ErrorGroup]) -> Block {
+/// Times count from `origin_s`.
+pub(super) fn error_messages_table(groups: &[&ErrorGroup], origin_s: u32) -> Block {
+    let time_us = |us: u64| us.saturating_sub(1_000_000 * u64::from(origin_s));
     let sample = |s: &ErrorSample| {
         let status = if s.status == 0 { "no status".into() } else { format!("HTTP {}", s.status) };
-        format!("at {}, client {}: {status} after {}", Micros(s.at_us), s.client, Micros(s.took_us))
+        format!(
+            "at {}, client {}: {status} after {}",
+            Micros(time_us(s.at_us)),
+            s.client,
+            Micros(s.took_us)
+        )
     };
     let mut alike = std::collections::BTreeMap::<_, Vec<&ErrorGroup>>::new();
     for group in groups {
@@ -352,8 +361,8 @@ pub(super) fn error_messages_table(groups: &[&ErrorGroup]) -> Block {
             request_errors::format_counts_by_name(
                 groups.iter().map(|group| (group.op.as_str(), group.count))
             ),
-            request_errors::format_error_time(first, first.first_us),
-            request_errors::format_error_time(last, last.last_us),
+            request_errors::format_error_time(first, time_us(first.first_us)),
+            request_errors::format_error_time(last, time_us(last.last_us)),
         ])
     });
     let heads = vec![

@@ -114,7 +114,7 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
         .flat_map(|block| block.to_label_value_pairs());
     blocks.extend(nodes.map(|(name, text)| text_block(format!("{name}: {text}"))));
     if !run.file.errors.is_empty() {
-        blocks.push(requests::error_messages_table(&Vec::from_iter(&run.file.errors)));
+        blocks.push(requests::error_messages_table(&Vec::from_iter(&run.file.errors), 0));
         blocks.extend(
             crate::run::request_errors::advice_for_errors(&run.file.errors)
                 .into_iter()

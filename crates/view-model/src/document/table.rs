@@ -5,6 +5,7 @@ use fwit_chart::color::ColorName;
 
 use super::Block;
 use crate::number_format;
+use crate::run::endpoints::EndpointLabels;
 use crate::tone::ColorTone;
 
 /// The first cell of each row is the row's heading.
@@ -85,7 +86,11 @@ impl DocumentTable {
     /// first column, and a sentence about the rows that are omitted.
     pub fn to_text_tables(&self) -> (Vec<DocumentTable>, Option<String>) {
         let is_text = |column: &usize| {
-            self.rows.iter().all(|row| row.get(*column).is_none_or(|cell| cell.plot.is_none()))
+            !self.headers[*column].is_wide_only
+                && self
+                    .rows
+                    .iter()
+                    .all(|row| row.get(*column).is_none_or(|cell| cell.plot.is_none()))
         };
         let columns = Vec::from_iter((1..self.headers.len()).filter(is_text));
         let shown = self.max_brief_rows.unwrap_or(usize::MAX).min(self.rows.len());
@@ -135,6 +140,8 @@ pub struct ColumnHeader {
     pub color: Option<ColorName>,
     /// Whether the page shows it only on request.
     pub is_interval: bool,
+    /// Whether only a wide window shows it. Text has no such columns.
+    pub is_wide_only: bool,
     /// A narrow terminal hides the column with the highest value first, and a phone hides all with
     /// a nonzero value. Columns with 0 are always shown.
     pub hide_priority: u8,
@@ -199,6 +206,8 @@ pub struct TableCell {
     pub link: Option<String>,
     /// The row of grouped runs that a click opens in the page.
     pub opens_row: Option<usize>,
+    /// The operation that a click selects in the page.
+    pub selects_operation: Option<String>,
     /// The sort key.
     pub value: Option<f64>,
 }
@@ -210,6 +219,16 @@ impl TableCell {
 
     pub fn heading(text: impl Into<String>, row: RowKind) -> TableCell {
         TableCell { text: text.into(), row, ..TableCell::default() }
+    }
+
+    /// The heading of an endpoint's row. Its tooltip has the name that thresholds use.
+    pub(super) fn endpoint(operation: &str, labels: &EndpointLabels) -> TableCell {
+        let label = labels.of(operation);
+        TableCell {
+            tooltip: (label != operation).then(|| format!("Operation “{operation}”")),
+            selects_operation: Some(operation.into()),
+            ..label.into()
+        }
     }
 
     pub fn passed_if(has_passed: bool) -> TableCell {

@@ -132,7 +132,7 @@ pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
         let name = TableCell {
             link,
             ..TableCell::heading(
-                &card.name,
+                run.name_and_commit(),
                 if is_step { RowKind::Highlighted } else { RowKind::Plain },
             )
         };

@@ -66,6 +66,26 @@ pub fn group_by_folder<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec
     by_top_folder.into_values().map(group).collect()
 }
 
+/// One group for each sweep whose files are among these. `runs` are IDs with the names of their
+/// files. A sweep numbers its files as it runs, and IDs begin with the time.
+pub fn group_sweep_files<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
+    const ID_TIME_CHARS: usize = "20261230-203648".len();
+    let numbered = runs.filter_map(|(id, file_name)| {
+        let (number, _) = file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
+        let number: u32 = number.parse().ok().filter(|_| number.len() >= 2)?;
+        Some((id.get(..ID_TIME_CHARS)?.to_owned(), number, id))
+    });
+    let mut numbered = Vec::from_iter(numbered);
+    numbered.sort();
+    // A run's own name may begin with a number too, but hardly with the next one.
+    let sweeps = numbered.chunk_by(|earlier, later| later.1 == earlier.1 + 1);
+    let group = |files: &[(String, u32, String)]| RunGroup {
+        ids: files.iter().map(|(_, _, id)| id.clone()).collect(),
+        ..RunGroup::default()
+    };
+    sweeps.filter(|files| files.len() > 1).map(group).collect()
+}
+
 /// The path from its group's folder on; empty for other runs.
 pub fn folder_path(groups: &[RunGroup], id: &str) -> String {
     let path = |group: &RunGroup| {
@@ -157,5 +177,25 @@ mod tests {
         let found = groups.iter().map(|group| (group.folder.as_deref().unwrap(), group.ids.len()));
         assert_eq!(Vec::from_iter(found), [("v1", 2), ("v2", 2)]);
         assert_eq!(folder_path(&groups, "/tmp/v1/b"), "v1/b");
+    }
+
+    #[test]
+    fn the_files_of_each_sweep_form_a_group() {
+        let files = [
+            (2, "100001-b"),
+            (1, "100001-z"),
+            (3, "100009-c"),
+            (1, "110000-d"),
+            (2, "110005-e"),
+            (50, "120000-f"),
+        ]
+        .map(|(number, id)| {
+            (format!("20261230-{id}"), format!("{number:02}-clients-20261230-{id}.fwit.json"))
+        });
+        let groups = group_sweep_files(files.iter().map(|(id, name)| (id.clone(), name.as_str())));
+        let ends = |group: &RunGroup| {
+            String::from_iter(group.ids.iter().filter_map(|id| id.chars().last()))
+        };
+        assert_eq!(Vec::from_iter(groups.iter().map(ends)), ["zbc", "de"]);
     }
 }

@@ -45,11 +45,8 @@ fn visible_count_label(visible: usize, all: usize) -> String {
 }
 
 /// How many runs are selected, and how many of them the search hides.
-pub fn selected_count_label(selected: usize, hidden: usize) -> String {
-    match hidden {
-        0 => format!("{selected} selected"),
-        _ => format!("{selected} selected, {hidden} of them not shown"),
-    }
+pub fn selected_count_label(selected: usize) -> String {
+    format!("{selected} selected")
 }
 
 /// The message after runs were deleted.
@@ -146,10 +143,7 @@ mod tests {
             (visible_count_label(1, 1), visible_count_label(1, 3)),
             ("1 run".into(), "1 of 3 runs".into())
         );
-        assert_eq!(
-            (selected_count_label(2, 0), selected_count_label(2, 1)),
-            ("2 selected".into(), "2 selected, 1 of them not shown".into())
-        );
+        assert_eq!(selected_count_label(2), "2 selected");
         assert_eq!(deleted_message(&[sample_card()]), "“run a” was deleted.");
         assert_eq!(
             deleted_message(&[sample_card(), sample_card(), sample_card()]),

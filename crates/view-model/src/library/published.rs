@@ -150,10 +150,16 @@ fn distribution_thumbnail(view: &RunView) -> Vec<u8> {
     bars.map(|count| (100.0 * count as f64 / highest).ceil() as u8).collect()
 }
 
-/// The runs that the page offers to compare: all of them, oldest first, if there are two to four.
-pub fn runs_offered_for_comparison(runs: &[PublishedRunEntry]) -> Vec<&PublishedRunEntry> {
-    let plain: Vec<&PublishedRunEntry> = runs.iter().rev().filter(|run| !run.experiment).collect();
-    if (2..=4).contains(&plain.len()) { plain } else { Vec::new() }
+/// What the page shows first: all runs in one comparison, oldest first, if there are two to four,
+/// and otherwise the newest result. Nothing if the files would take long to download.
+pub fn leading_entries(entries: &[PublishedRunEntry]) -> Vec<&PublishedRunEntry> {
+    const MAX_LEADING_BYTES: u64 = 20_000_000;
+    let mut leading = Vec::from_iter(entries.iter().rev().filter(|entry| !entry.experiment));
+    if !(2..=4).contains(&leading.len()) {
+        leading = Vec::from_iter(entries.first());
+    }
+    let bytes = leading.iter().map(|entry| entry.bytes).fold(0, u64::saturating_add);
+    if bytes <= MAX_LEADING_BYTES { leading } else { Vec::new() }
 }
 
 /// Whether a text is a plain file name: letters, digits, `-`, `_` and `.`. Such a name can't refer
@@ -213,9 +219,9 @@ mod tests {
         assert_eq!(read, list);
         let short: Vec<_> = read.runs.iter().map(|r| (r.file.as_str(), r.bytes)).collect();
         assert_eq!(short, [("a.json", 5), ("b.json.gz", 1_234)]);
-        assert_eq!(runs_offered_for_comparison(&read.runs).len(), 2);
+        assert_eq!(leading_entries(&read.runs).len(), 2);
         list.runs[0].experiment = true;
-        assert!(runs_offered_for_comparison(&list.runs).is_empty(), "one alone is not compared");
+        assert_eq!(leading_entries(&list.runs), [&list.runs[0]], "one run alone is not compared");
         assert_eq!(read.runs[0].name, "run a");
         let requests = format!(" s, {} requests", number_format::format_integer(2_000));
         assert!(read.runs[0].about.ends_with(&requests), "{}", read.runs[0].about);

@@ -23,11 +23,6 @@ impl LibrarySelection {
         self.ids.is_empty()
     }
 
-    /// Number of selected runs that are not shown.
-    pub fn hidden_count(&self, visible_ids: &[String]) -> usize {
-        self.len() - visible_ids.iter().filter(|id| self.contains(id)).count()
-    }
-
     /// The state of the "select all" checkbox: `Some(true)` if all visible runs are selected,
     /// `Some(false)` if none is, and `None` otherwise.
     pub fn select_all_checkbox_state(&self, visible_ids: &[String]) -> Option<bool> {
@@ -122,14 +117,7 @@ mod tests {
         selection.toggle("a", false, &visible_ids);
         assert_eq!(selection.select_all_checkbox_state(&visible_ids), None);
         selection.set_all_selected(&visible_ids[1..3], true);
-        assert_eq!(
-            (
-                selection.len(),
-                selection.hidden_count(&visible_ids[1..]),
-                joined_selected_ids(&selection)
-            ),
-            (3, 1, "abc".into())
-        );
+        assert_eq!((selection.len(), joined_selected_ids(&selection)), (3, "abc".into()));
         assert_eq!(selection.select_all_checkbox_state(&visible_ids[1..3]), Some(true));
         assert_eq!(selection.focus_after_delete(&visible_ids).as_deref(), Some("d"));
         assert_eq!(selection.focus_after_delete(&visible_ids[..3]), None);

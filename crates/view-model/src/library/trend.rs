@@ -21,6 +21,7 @@ use fwit_chart::number::AxisQuantity;
 use crate::charts::groups::capitalize_metric;
 use crate::charts::time_series::{extent_of, latency_axis};
 use crate::charts::{OptionalChart, some_chart};
+use crate::comparison::changes::commit_of;
 use crate::library::{LibraryCard, LibraryCardKind};
 use crate::run::import_source::has_start_time;
 use fwit_plan::plan::field_labels::{field_label, format_field_value};
@@ -48,9 +49,16 @@ pub struct TrendRun {
 }
 
 impl TrendRun {
+    /// Its name, with its commit if it is tagged with one.
+    pub fn name_and_commit(&self) -> String {
+        let name = &self.card.name;
+        let commit = commit_of(&self.card.labels).filter(|commit| !name.contains(commit));
+        commit.map_or_else(|| name.clone(), |commit| format!("{name} ({commit})"))
+    }
+
     /// Its name and start time.
     pub fn label(&self) -> String {
-        format!("{}, {}", self.card.name, self.start_time.text)
+        format!("{}, {}", self.name_and_commit(), self.start_time.text)
     }
 
     /// `None` if cards lack the metric.
@@ -188,11 +196,38 @@ impl RunTrend {
         (!changes.is_empty()).then(|| format!("The plan changed there ({changes})."))
     }
 
-    /// A run's name, with its start time if another has the same name.
+    /// A run's name. If another has the same, its commit, or else its name and start time.
     pub fn short_label(&self, run: usize) -> String {
         let name = &self.runs[run].card.name;
         let is_unique = self.runs.iter().filter(|other| other.card.name == *name).count() == 1;
-        if is_unique { name.clone() } else { self.runs[run].label() }
+        if is_unique {
+            return name.clone();
+        }
+        let commit_at = |run: &TrendRun| commit_of(&run.card.labels);
+        let commit = commit_at(&self.runs[run]);
+        let is_own = self.runs.iter().filter(|other| commit_at(other) == commit).count() == 1;
+        commit.filter(|_| is_own).unwrap_or_else(|| self.runs[run].label())
+    }
+
+    /// What tells the runs apart: their commits, days or times of day, or else their names.
+    fn axis_names(&self) -> Vec<String> {
+        let started = |run: &TrendRun, part: std::ops::Range<usize>| {
+            run.start_time
+                .text
+                .get(part)
+                .filter(|_| has_start_time(&run.card.started_at))
+                .map(String::from)
+        };
+        let commit = |run: &TrendRun| commit_of(&run.card.labels);
+        let day = |run: &TrendRun| started(run, 0..10);
+        let time = |run: &TrendRun| started(run, 11..19);
+        let varying_names = |name_of: &dyn Fn(&TrendRun) -> Option<String>| {
+            let names: Vec<String> = self.runs.iter().map(name_of).collect::<Option<_>>()?;
+            names.iter().any(|name| *name != names[0]).then_some(names)
+        };
+        let varying =
+            varying_names(&commit).or_else(|| varying_names(&day)).or_else(|| varying_names(&time));
+        varying.unwrap_or_else(|| self.runs.iter().map(|run| run.card.name.clone()).collect())
     }
 
     /// One metric from run to run, with its steps. Runs with confidence intervals get error bars.
@@ -209,6 +244,7 @@ impl RunTrend {
         } else {
             ChartAxis {
                 ticks: self.runs.iter().map(|run| run.x).collect(),
+                tick_names: self.axis_names(),
                 ..ChartAxis::linear("runs", AxisQuantity::Count)
             }
         };
@@ -241,14 +277,16 @@ impl RunTrend {
 
     /// A line between two runs where the plan changes, or where this metric steps.
     fn marks(&self, metric: &Metric) -> TimeAnnotations {
-        let mark = |at: f64, label, color| HighlightedRange {
+        let mark = |row, at: f64, label, color| HighlightedRange {
             from: at,
-            to: at + 0.5,
+            to: at + 0.01,
+            row,
             label,
             kind: HighlightKind::Moment(color),
         };
-        let changes =
-            self.plan_change_points().map(|(_, at)| mark(at, String::new(), ColorName::Muted));
+        let changes = self
+            .plan_change_points()
+            .map(|(_, at)| mark("New plan", at, String::new(), ColorName::Muted));
         let steps = self.steps.iter().filter_map(|step| {
             let judged = step.judgement.all().find(|judged| judged.estimate.metric == *metric)?;
             let color = match judged.verdict.outcome() {
@@ -256,7 +294,7 @@ impl RunTrend {
                 Outcome::Better => ColorName::Good,
                 _ => ColorName::Muted,
             };
-            Some(mark(self.runs[step.run_after].x - 0.5, judged.describe(""), color))
+            Some(mark("Step", self.runs[step.run_after].x - 0.5, judged.describe(""), color))
         });
         TimeAnnotations { highlights: changes.chain(steps).collect() }
     }

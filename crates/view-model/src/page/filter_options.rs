@@ -4,18 +4,24 @@ use fwit_analysis::run::time_buckets::{CommonTimeAxis, end_of_complete_seconds};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView, available_measures};
 
 use super::view_state::OPERATION_KINDS;
+use crate::run::endpoints::{EndpointLabels, is_api};
+use crate::run::selection::time_origin_s;
 
 /// A list is empty if it would offer no choice.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FilterOptions {
     pub kinds: Vec<(OperationKind, &'static str)>,
     pub operations: Vec<String>,
+    /// `Some` if the operations are the endpoints of an API.
+    pub endpoints: Option<EndpointLabels>,
     pub nodes: Vec<String>,
     pub measures: Vec<Measure>,
     /// The length of the time axis, s. 0 without data over time.
     pub length_s: u32,
     /// Where the charts begin unless a time range is chosen, s.
     pub warmup_s: u32,
+    /// The second that the time fields call 0.
+    pub origin_s: u32,
     /// The percentiles that have buttons.
     pub percentiles: Vec<Percentile>,
 }
@@ -53,6 +59,8 @@ impl FilterOptions {
                 nodes.filter_map(|row| row.node.clone()).filter(|name| !name.is_empty()),
             ),
             warmup_s: CommonTimeAxis::new(runs.iter().map(|run| &run.file)).warmup_s,
+            origin_s: time_origin_s(runs),
+            endpoints: runs.iter().all(|run| is_api(run)).then(|| EndpointLabels::new(runs)),
             // The limit of a capacity search decides its percentile.
             percentiles: choices(MAIN_PERCENTILES.into_iter().filter(|percentile| {
                 runs.iter().any(|run| {

@@ -17,6 +17,8 @@ use fwit_analysis::grouping::GroupingChoice;
 pub enum Route {
     /// `#/`: the plan form, with values to prefill.
     Plan(PlanPrefill),
+    /// `#/published`: the results that are published with the page.
+    Published,
     /// `#/run`: the current run.
     Live,
     /// `#/watch`: a run in other browsers, which this page's server coordinates.
@@ -129,6 +131,7 @@ impl Route {
         let mut parts = path.split('/').filter(|p| !p.is_empty()).map(percent_decode);
         match (parts.next().as_deref(), parts.next(), parts.next()) {
             (None, _, _) => Route::Plan(parse_prefill(query)),
+            (Some("published"), None, _) => Route::Published,
             (Some("run"), None, _) => Route::Live,
             (Some("watch"), None, _) => Route::Watch,
             (Some("runs"), None, _) => Route::Library(query_values(query, "q").concat()),
@@ -190,6 +193,7 @@ impl fmt::Display for Route {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Route::Plan(prefill) => write!(f, "#/{}", format_prefill_query(prefill)),
+            Route::Published => write!(f, "#/published"),
             Route::Live => write!(f, "#/run"),
             Route::Watch => write!(f, "#/watch"),
             Route::Library(search) if search.is_empty() => write!(f, "#/runs"),

@@ -84,6 +84,28 @@ pub struct ResultViewState {
     pub selection: RunSelection,
     /// `hide=p99@Latency`: hidden series, by the title of their chart.
     pub hidden: BTreeMap<String, Vec<String>>,
+    pub enlarged: Option<EnlargedView>,
+    /// `fault=2`: the index of the fault whose phases are shown. URLs count from 1.
+    pub fault: Option<usize>,
+}
+
+/// The chart that takes the place of the whole board.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct EnlargedView {
+    /// `chart=2`: the index of its column. URLs count from 1.
+    pub column: usize,
+    /// `view=difference`
+    pub shows_difference: bool,
+    /// `scale=log` or `scale=linear`. Otherwise the values decide.
+    pub is_log: Option<bool>,
+    /// `range=18-28`: seconds like those of the selection.
+    pub range: Option<(u32, u32)>,
+}
+
+fn parse_range(text: &str) -> Option<(u32, u32)> {
+    let (from, to) = text.split_once('-')?;
+    let (from, to) = (from.parse().ok()?, to.parse().ok()?);
+    (from < to).then_some((from, to))
 }
 
 impl Default for ResultViewState {
@@ -96,13 +118,28 @@ impl Default for ResultViewState {
             percentile: Percentile::P50,
             selection,
             hidden,
+            enlarged: None,
+            fault: None,
         }
     }
 }
 
 /// The query parameters that hold the view state.
-const QUERY_PARAMETERS: [&str; 8] =
-    ["show", "measure", "percentile", "at", "kind", "op", "node", "hide"];
+const QUERY_PARAMETERS: [&str; 13] = [
+    "show",
+    "measure",
+    "percentile",
+    "at",
+    "kind",
+    "op",
+    "node",
+    "hide",
+    "chart",
+    "view",
+    "scale",
+    "range",
+    "fault",
+];
 
 /// The kinds of operations that can be selected, with their names in URLs and labels.
 pub const OPERATION_KINDS: [(OperationKind, &str); 2] =
@@ -124,10 +161,13 @@ impl ResultViewState {
             Percentile::ALL.into_iter().find(|p| first("percentile") == Some(percentile_label(*p)));
         let kind =
             OPERATION_KINDS.into_iter().find(|(_, name)| first("kind").as_deref() == Some(name));
-        let seconds = first("at").and_then(|at| {
-            let (from, to) = at.split_once('-')?;
-            let (from, to) = (from.parse().ok()?, to.parse().ok()?);
-            (from < to).then_some((from, to))
+        let seconds = first("at").and_then(|text| parse_range(&text));
+        let index = |name: &str| first(name)?.parse::<usize>().ok()?.checked_sub(1);
+        let enlarged = index("chart").map(|column| EnlargedView {
+            column,
+            shows_difference: first("view").is_some_and(|view| view == "difference"),
+            is_log: first("scale").map(|scale| scale == "log"),
+            range: first("range").and_then(|text| parse_range(&text)),
         });
         let names = |name: &str| {
             query_values(query, name).into_iter().take(MAX_VALUES_PER_PARAMETER).collect()
@@ -156,6 +196,8 @@ impl ResultViewState {
                 nodes: names("node"),
             },
             hidden,
+            enlarged,
+            fault: index("fault"),
         }
     }
 
@@ -187,6 +229,21 @@ impl ResultViewState {
         for (title, series) in &self.hidden {
             series.iter().for_each(|series| put("hide", &format!("{series}@{title}")));
         }
+        if let Some(EnlargedView { column, shows_difference, is_log, range }) = self.enlarged {
+            put("chart", &(column + 1).to_string());
+            if shows_difference {
+                put("view", "difference");
+            }
+            if let Some(is_log) = is_log {
+                put("scale", if is_log { "log" } else { "linear" });
+            }
+            if let Some((from, to)) = range {
+                put("range", &format!("{from}-{to}"));
+            }
+        }
+        if let Some(fault) = self.fault {
+            put("fault", &(fault + 1).to_string());
+        }
         let is_unrelated = |pair: &&str| {
             let name = pair.split('=').next().unwrap_or_default();
             !pair.is_empty() && !QUERY_PARAMETERS.contains(&name)
@@ -203,6 +260,13 @@ mod tests {
     #[test]
     fn view_state_round_trips_through_url() {
         let state = ResultViewState {
+            enlarged: Some(EnlargedView {
+                column: 1,
+                shows_difference: true,
+                is_log: Some(false),
+                range: Some((18, 28)),
+            }),
+            fault: Some(0),
             tab: ResultTab::Nodes,
             measure: Measure::Response,
             percentile: Percentile::P50,

@@ -190,8 +190,9 @@ pub fn latency_by_rate_chart(capacity: &CapacityResult) -> Result<OptionalChart,
     let interval = capacity.interval_per_s.map(|[from, to]| HighlightedRange {
         from,
         to,
-        label: format!("estimate: {} to {}/s", format_rate(from), format_rate(to)),
-        kind: HighlightKind::Event,
+        row: "Estimate",
+        label: format!("{} to {}/s", format_rate(from), format_rate(to)),
+        kind: HighlightKind::Shaded,
     });
     let limit = match parse_threshold(&capacity.limit, &[]) {
         Ok(Threshold { metric: ThresholdMetric::Latency(..), limit, .. }) => Some(Level {

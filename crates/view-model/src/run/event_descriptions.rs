@@ -9,37 +9,45 @@ use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use crate::number_format::{format_integer, format_percent, format_stopwatch_time};
 
-/// A write outage is attributed to a fault if it begins at most this long after the fault ends.
-const MAX_FAULT_EFFECT_DELAY_S: f64 = 2.0;
+use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
 
-/// Describes the effect of the worst fault in the measured window. If the run injected no faults,
-/// elections count as faults.
-pub(crate) fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
+/// The faults in the measured window. If the run injected none, elections count as faults.
+fn list_faults(run: &RunView) -> Vec<&EventImpact> {
     let of_kind = |kind| {
         let measured = run.event_impacts.iter().filter(|e| e.until_s >= run.file.window.warmup_s);
-        measured.filter(|e| e.kind == kind).collect::<Vec<_>>()
+        Vec::from_iter(measured.filter(|e| e.kind == kind))
     };
-    let faults = [Some(TimelineEventKind::Fault), None]
-        .into_iter()
-        .map(of_kind)
-        .find(|list| !list.is_empty())?;
-    let no_writes_s = |e: &EventImpact| {
-        let gaps = run.file.leadership.iter().flat_map(|leadership| &leadership.gaps);
-        let near = gaps.filter(|gap| {
-            gap.until_s >= e.at_s && gap.from_s <= e.until_s + MAX_FAULT_EFFECT_DELAY_S
-        });
-        near.map(|gap| gap.until_s - gap.from_s).reduce(f64::max)
-    };
-    let outage_s = |e: &EventImpact| match e.recovery {
-        ThroughputRecovery::Never => f64::INFINITY,
-        ThroughputRecovery::After(s) => s.max(no_writes_s(e).unwrap_or_default()),
-        ThroughputRecovery::Undisturbed | ThroughputRecovery::Unknown => {
-            no_writes_s(e).unwrap_or_default()
+    let injected = of_kind(Some(TimelineEventKind::Fault));
+    if injected.is_empty() { of_kind(None) } else { injected }
+}
+
+fn longest_write_gap_s(run: &RunView, fault: &EventImpact) -> Option<f64> {
+    let gaps = run.file.leadership.iter().flat_map(|leadership| &leadership.gaps);
+    let near = gaps.filter(|gap| {
+        gap.until_s >= fault.at_s && gap.from_s <= fault.until_s + MAX_FAULT_EFFECT_DELAY_S
+    });
+    near.map(|gap| gap.until_s - gap.from_s).reduce(f64::max)
+}
+
+/// The one whose effect lasted longest.
+pub(crate) fn find_worst_fault(run: &RunView) -> Option<&EventImpact> {
+    let effect_s = |fault: &EventImpact| {
+        let gap_s = longest_write_gap_s(run, fault).unwrap_or_default();
+        match fault.recovery {
+            ThroughputRecovery::Never => f64::INFINITY,
+            ThroughputRecovery::After(s) => s.max(gap_s),
+            ThroughputRecovery::Undisturbed | ThroughputRecovery::Unknown => gap_s,
         }
     };
-    let worst = faults.iter().max_by(|a, b| outage_s(a).total_cmp(&outage_s(b)))?;
-    let writes =
-        no_writes_s(worst).map(|s| format!("no write was acknowledged for {}", format_duration(s)));
+    list_faults(run).into_iter().max_by(|a, b| effect_s(a).total_cmp(&effect_s(b)))
+}
+
+/// Describes the effect of the worst fault.
+pub(crate) fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
+    let faults = list_faults(run);
+    let worst = find_worst_fault(run)?;
+    let writes = longest_write_gap_s(run, worst)
+        .map(|s| format!("no write was acknowledged for {}", format_duration(s)));
     let throughput = match worst.recovery {
         ThroughputRecovery::Unknown => None,
         ThroughputRecovery::Undisturbed => {

@@ -312,12 +312,16 @@ pub fn is_marked_in_charts(annotation: &DisturbanceSpan) -> bool {
 }
 
 /// The disturbances that charts over time mark, in a sentence. `None` if there are none.
-pub fn describe_marked_disturbances(annotations: &[DisturbanceSpan]) -> Option<String> {
+pub fn describe_marked_disturbances(
+    annotations: &[DisturbanceSpan],
+    origin_s: u32,
+) -> Option<String> {
+    let time = |s: f64| s - f64::from(origin_s);
     let phrase = |a: &DisturbanceSpan| {
         if a.until_s - a.at_s < 0.05 {
-            format!("{} at {:.1} s", a.description, a.at_s)
+            format!("{} at {:.1} s", a.description, time(a.at_s))
         } else {
-            format!("{} {:.1} to {:.1} s", a.description, a.at_s, a.until_s)
+            format!("{} {:.1} to {:.1} s", a.description, time(a.at_s), time(a.until_s))
         }
     };
     let marked: Vec<&DisturbanceSpan> =

@@ -6,6 +6,7 @@ pub mod browser_table;
 pub mod capacity;
 pub mod checks;
 pub mod contradiction;
+pub mod endpoints;
 pub mod event_descriptions;
 pub mod import_source;
 pub mod latency_breakdown;

@@ -64,7 +64,7 @@ pub fn server_metric_chart(
         return Ok(None);
     }
     let x = vitals.t_s.iter().copied().collect();
-    let time = ChartAxis::linear("time", AxisQuantity::Elapsed);
+    let time = marks.time_axis();
     let mut chart = LineChart::new(metric.chart_title(), time, metric.y_axis(), x)?
         .with_y_from_zero(true)
         .with_annotations(marks.to_time_annotations());

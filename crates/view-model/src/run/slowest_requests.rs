@@ -34,8 +34,8 @@ pub fn slowest_requests<'a>(
     list
 }
 
-/// The cells of a request.
-pub fn slow_request_cells(slow: &SlowRequest) -> [String; 7] {
+/// The cells of a request. Its time counts from `origin_s`.
+pub fn slow_request_cells(slow: &SlowRequest, origin_s: u32) -> [String; 7] {
     let node = match (slow.node.as_str(), slow.responding_node.as_str()) {
         (requested, "") => requested.to_string(),
         (requested, responder) => format!("{requested}, then {responder}"),
@@ -43,7 +43,7 @@ pub fn slow_request_cells(slow: &SlowRequest) -> [String; 7] {
     let texts = [slow.key.as_str(), slow.id.as_str()];
     let texts: Vec<&str> = texts.into_iter().filter(|text| !text.is_empty()).collect();
     [
-        format_elapsed(slow.at_us as f64 / 1e6),
+        format_elapsed(slow.at_us as f64 / 1e6 - f64::from(origin_s)),
         Micros(slow.took_us).to_string(),
         slow.op.clone(),
         node,
@@ -100,11 +100,11 @@ pub fn describe_slowest_in_second(run: &RunView, second: u32) -> Option<String> 
         list => format!(" Then: {}.", list.join("; ")),
     };
     let destination = if node.is_empty() { String::new() } else { format!(" to {node}") };
-    Some(format!(
-        "Slowest request at {}: “{op}”{destination}, {}.{then}",
-        format_stopwatch_time(1_000_000 * u64::from(second)),
-        Micros(u64::from(*us))
-    ))
+    let time = match second.checked_sub(super::selection::time_origin_s(&[run])) {
+        Some(second) => format!("at {}", format_stopwatch_time(1_000_000 * u64::from(second))),
+        None => "in this second of the warm-up".into(),
+    };
+    Some(format!("Slowest request {time}: “{op}”{destination}, {}.{then}", Micros(u64::from(*us))))
 }
 
 #[cfg(test)]
@@ -141,7 +141,7 @@ mod tests {
         assert_eq!(ops, ["get", "set"]);
         assert_eq!(slowest_requests(&run, Some("set"), 20).len(), 1);
         assert_eq!(
-            slow_request_cells(&run.file.slowest[0]),
+            slow_request_cells(&run.file.slowest[0], 0),
             [
                 "1:01",
                 "9.00 ms",

@@ -4,15 +4,15 @@
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::series::find_series;
 use fwit_analysis::judgement::{Conclusion, Metric, Scope, Statistic};
-use fwit_analysis::run::view::{OperationKind, RunView};
+use fwit_analysis::run::view::{OperationKind, Percentile, RunView};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::ChartError;
 
-use super::{Compared, Shape, latency_scopes};
+use super::{Compared, Shape, pair_latencies};
+use crate::charts::explorer::TimeExplorer;
 use crate::charts::groups::{ChartedGroups, capitalize_metric};
 use crate::charts::over_time::TimeCharts;
-use crate::charts::{OptionalChart, some_chart};
+use crate::charts::some_chart;
 use crate::comparison::change::ChangeDescription;
 use crate::comparison::compared_runs::{MAX_COMPARED_RUNS, MAX_NAMED_GROUPS, RunStyle};
 use crate::comparison::figures::{Figures, error_metric};
@@ -38,16 +38,19 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
             .collect();
     }
     if *shape == Shape::Pair && whole_runs.iter().all(|run| !run.seconds.is_empty()) {
-        let charts = time_charts(&over_time, metrics);
-        return tiles
-            .zip(charts)
-            .map(|(tiles, chart)| BoardColumn::new(tiles, ChartSync::Time, chart))
-            .collect();
+        let column = |(tiles, metric): (_, &Metric)| {
+            let judged = figures.judged(0, compared.answer.group, metric);
+            let explorer =
+                explorer_of(&over_time, metric).map(|explorer| explorer.judged_as(judged));
+            BoardColumn::new(tiles, ChartSync::Time, time_chart(&over_time, metric))
+                .with_explorer(explorer)
+        };
+        return tiles.zip(metrics).map(column).collect();
     }
     tiles
         .zip(metrics)
         .map(|(tiles, metric)| {
-            let has_values = charted.extent(std::slice::from_ref(metric)).is_some();
+            let has_values = charted.extent(metric).is_some();
             let (chart, height) = match compared.grouping().rows[charted.rows[0]].position {
                 _ if !has_values && input.selection.is_whole_run() => {
                     return BoardColumn { tiles, ..BoardColumn::default() };
@@ -57,7 +60,7 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
                     return BoardColumn::new(tiles, ChartSync::None, placeholder);
                 }
                 Some(_) if *shape == Shape::Sweep => {
-                    (curve(&charted, metrics, metric), BOARD_CHART_HEIGHT)
+                    (charted.across_number(metric), BOARD_CHART_HEIGHT)
                 }
                 _ => {
                     let bars = bar_chart(compared, &charted, metric);
@@ -71,26 +74,33 @@ pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
         .collect()
 }
 
-/// Latencies share the scale of those among `all`.
-pub(super) fn curve(
-    charted: &ChartedGroups,
-    all: &[Metric],
-    metric: &Metric,
-) -> Result<OptionalChart, ChartError> {
-    let alike = Vec::from_iter(all.iter().filter(|other| other.unit == metric.unit).cloned());
-    charted.across_number(metric, charted.extent(&alike))
+fn kind_of(metric: &Metric) -> Option<OperationKind> {
+    if let Scope::Kind(kind) = metric.scope { Some(kind) } else { None }
+}
+
+fn time_chart(charts: &TimeCharts, metric: &Metric) -> ChartWithNote {
+    match metric.statistic {
+        Statistic::Throughput => charts.throughput(),
+        Statistic::Share(_) => charts.errors(),
+        Statistic::Percentile(quantile) => charts.latency(
+            kind_of(metric),
+            Percentile::from_quantile(quantile).unwrap_or(Percentile::P50),
+        ),
+        _ => charts.latency(kind_of(metric), Percentile::P50),
+    }
+}
+
+fn explorer_of(charts: &TimeCharts, metric: &Metric) -> Option<TimeExplorer> {
+    match metric.statistic {
+        Statistic::Throughput => charts.explore_throughput(),
+        Statistic::Share(_) => charts.explore_errors(),
+        _ => charts.explore_latency(kind_of(metric)),
+    }
 }
 
 /// One chart for each of the board's metrics.
 pub(super) fn time_charts(charts: &TimeCharts, metrics: &[Metric]) -> Vec<ChartWithNote> {
-    let kind_of =
-        |metric: &Metric| if let Scope::Kind(kind) = metric.scope { Some(kind) } else { None };
-    let kinds: Vec<Option<OperationKind>> =
-        metrics.iter().filter(|metric| metric.is_latency()).map(kind_of).collect();
-    let mut all = charts.latency_of_kinds(&kinds);
-    all.push(charts.throughput());
-    all.extend(metrics.contains(&error_metric()).then(|| charts.errors()));
-    all
+    metrics.iter().map(|metric| time_chart(charts, metric)).collect()
 }
 
 /// The board of a pair before it is judged. `runs` have the time buckets of the selection.
@@ -100,11 +110,7 @@ pub fn preview_board(
     state: &ResultViewState,
 ) -> Vec<BoardColumn> {
     let statistic = Statistic::Percentile(state.percentile.quantile());
-    let mut metrics = Vec::from_iter(
-        latency_scopes(runs, runs, state.measure)
-            .into_iter()
-            .map(|scope| Metric::new(statistic, scope)),
-    );
+    let mut metrics = pair_latencies(runs, runs, state.measure, statistic);
     metrics.push(Metric::new(Statistic::Throughput, Scope::All));
     metrics.extend(runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
     let charts =
@@ -119,7 +125,7 @@ pub fn preview_board(
 pub fn sweep_charts_block(table: &GroupTable) -> Block {
     let figures = Figures {
         table,
-        details: None,
+        details: Vec::new(),
         only_kind: None,
         styles: RunStyle::for_names(&table.grouping.names),
     };
@@ -131,7 +137,7 @@ pub fn sweep_charts_block(table: &GroupTable) -> Block {
     charts_block(
         TAB_CHART_HEIGHT,
         ChartSync::None,
-        metrics.iter().map(|metric| curve(&charted, &metrics, metric)).collect(),
+        metrics.iter().map(|metric| charted.across_number(metric)).collect(),
     )
 }
 
@@ -174,11 +180,7 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
             .unwrap_or_default(),
         _ => compared.answer.group,
     };
-    let has_value = figures
-        .value(row, group, metric)
-        .typical
-        .or(figures.value(row, 0, metric).typical)
-        .is_some();
+    let has_value = [0, group].iter().any(|side| figures.text(row, *side, metric) != "–");
     let mut tile = MetricTile {
         before: (group > 0 && has_value).then(|| figures.text(row, 0, metric)),
         value: figures.text(row, group, metric),

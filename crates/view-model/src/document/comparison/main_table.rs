@@ -1,20 +1,22 @@
 //! The one table of a comparison's summary. Each cell has one number.
 
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::judgement::{Metric, Scope};
+use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Scope, Statistic};
 use fwit_analysis::run::view::{OperationKind, RunView};
 use fwit_quantities::units::capitalize;
 
 use super::board::ranked_groups;
 use super::{Compared, Shape};
 use crate::comparison::change::unit_label;
-use crate::comparison::figures::Figures;
+use crate::comparison::figures::{Figures, error_metric};
 use crate::document::board::kind_heading;
 use crate::document::table::interval_column;
 use crate::document::{
     CheckStatus, ColumnHeader, DocumentTable, MetricTile, RowKind, TableCell, number_column,
     text_column,
 };
+use crate::page::view_state::OPERATION_KINDS;
+use crate::run::endpoints::is_api;
 use crate::tone::ColorTone;
 
 /// The operations that any of the runs has sent.
@@ -93,51 +95,169 @@ fn side_by_side_cells(figures: &Figures, row: usize, metric: &Metric) -> Vec<Tab
     values.chain(change.into_iter().flatten()).collect()
 }
 
-/// Reads and writes with their single operations below them, at the chosen percentile and a tail.
-fn operations_table(compared: &Compared) -> DocumentTable {
-    let figures = &compared.figures;
-    let table = compared.figures.table;
-    let named = || compared.answer.findings.iter().map(|finding| &finding.estimate.metric);
-    let mut statistics = vec![table.displayed];
-    for metric in named().filter(|metric| metric.is_latency()) {
-        if !statistics.contains(&metric.statistic) {
-            statistics.push(metric.statistic);
+/// The figures that the headline names.
+fn named_metrics<'a>(compared: &'a Compared) -> impl Iterator<Item = &'a Metric> {
+    compared.answer.findings.iter().map(|finding| &finding.estimate.metric)
+}
+
+/// A lower percentile in place of `tail`, if most endpoints have too few samples for that.
+fn tail_of_most_operations(compared: &Compared, tail: Statistic) -> Statistic {
+    let is_named = named_metrics(compared).any(|metric| metric.statistic == tail);
+    let is_of_api = compared.input.whole_runs.iter().all(|run| is_api(run));
+    if is_named || !is_of_api || tail != Statistic::Percentile(0.99) {
+        return tail;
+    }
+    let operations = operations_of(compared.input.runs);
+    let is_mostly_known = |statistic: &Statistic| {
+        let has_value = |(op, _): &&(String, OperationKind)| {
+            let metric = Metric::new(*statistic, Scope::Operation(op.clone()));
+            compared.figures.value(0, 0, &metric).typical.is_some()
+        };
+        2 * operations.iter().filter(has_value).count() >= operations.len()
+    };
+    let candidates = [0.99, 0.95, 0.9].map(Statistic::Percentile).into_iter();
+    candidates
+        .filter(|other| *other != compared.figures.table.displayed)
+        .find(is_mostly_known)
+        .unwrap_or(tail)
+}
+
+/// The columns of a pair's table.
+struct PairColumns<'a> {
+    compared: &'a Compared<'a>,
+    statistics: Vec<Statistic>,
+    /// One of `statistics`, for which only a wide window has room.
+    wide_only: Option<Statistic>,
+}
+
+impl<'a> PairColumns<'a> {
+    /// The chosen percentile, those that the headline or the board has, and a tail.
+    fn new(compared: &'a Compared<'a>) -> PairColumns<'a> {
+        let table = compared.figures.table;
+        let mut statistics = vec![table.displayed];
+        for metric in named_metrics(compared)
+            .chain(&compared.board_metrics)
+            .filter(|metric| metric.is_latency())
+        {
+            if !statistics.contains(&metric.statistic) {
+                statistics.push(metric.statistic);
+            }
+        }
+        if statistics.len() == 1 {
+            statistics.extend(tails_of(table).next_back().map(|tail| tail.statistic));
+        }
+        if let [_, tail] = &mut statistics[..] {
+            *tail = tail_of_most_operations(compared, *tail);
+        }
+        let [p50, p95, p99] = [0.5, 0.95, 0.99].map(Statistic::Percentile);
+        let wide_only = (statistics == [p50, p99]).then_some(p95);
+        statistics.splice(1..1, wide_only);
+        PairColumns { compared, statistics, wide_only }
+    }
+
+    fn metrics(&self, scope: &Scope) -> impl Iterator<Item = Metric> {
+        self.statistics.iter().map(|statistic| Metric::new(*statistic, scope.clone()))
+    }
+
+    fn row(&self, heading: TableCell, scope: &Scope) -> Vec<TableCell> {
+        let cells = self
+            .metrics(scope)
+            .flat_map(|metric| side_by_side_cells(&self.compared.figures, 0, &metric));
+        [heading].into_iter().chain(cells).collect()
+    }
+
+    fn headers(&self) -> impl Iterator<Item = ColumnHeader> {
+        self.metrics(&Scope::All).enumerate().flat_map(|(index, metric)| {
+            let is_named =
+                named_metrics(self.compared).any(|named| named.statistic == metric.statistic);
+            let is_wide_only = self.wide_only == Some(metric.statistic);
+            let headers = side_by_side_headers(
+                &self.compared.figures,
+                (metric.name, "ms".into()),
+                index > 0 && !is_named,
+            );
+            headers.into_iter().map(move |header| ColumnHeader { is_wide_only, ..header })
+        })
+    }
+
+    /// Reads and writes, with their single operations below them.
+    fn rows_by_kind(&self, mut operations: Vec<(String, OperationKind)>) -> Vec<Vec<TableCell>> {
+        let operation_row = |op: &String, kind| {
+            self.row(TableCell::heading(op, kind), &Scope::Operation(op.clone()))
+        };
+        let is_grouped = operations.len() != 1;
+        let mut rows = Vec::new();
+        for metric in self.compared.board_metrics.iter().filter(|_| is_grouped) {
+            let Scope::Kind(kind) = metric.scope else { continue };
+            let ops = Vec::from_iter(
+                operations.extract_if(.., |(_, other)| *other == kind).map(|(op, _)| op),
+            );
+            if ops.is_empty() {
+                continue;
+            }
+            let is_open = named_metrics(self.compared)
+                .any(|metric| ops.iter().any(|op| metric.operation() == Some(op)));
+            rows.push(self.row(
+                TableCell::heading(kind_heading(kind), RowKind::Parent { is_open }),
+                &metric.scope,
+            ));
+            rows.extend(ops.iter().map(|op| operation_row(op, RowKind::Child)));
+        }
+        rows.extend(operations.iter().map(|(op, _)| operation_row(op, RowKind::Plain)));
+        rows
+    }
+
+    /// Higher is worse: more errors, then the largest clear slowdown, then the change of the first
+    /// column. Clear gains come last.
+    fn severity(&self, operation: &str) -> (bool, i8, f64) {
+        let figures = &self.compared.figures;
+        let (scope, group) = (Scope::Operation(operation.into()), figures.styles.len() - 1);
+        let has_outcome = |judged: &JudgedMetric, outcome| judged.verdict.outcome() == outcome;
+        let errors = Metric::new(error_metric().statistic, scope.clone());
+        let has_more_errors = figures
+            .judged(0, group, &errors)
+            .is_some_and(|judged| has_outcome(judged, Outcome::Worse));
+        let shown = self.metrics(&scope).filter(|metric| self.wide_only != Some(metric.statistic));
+        let judged = Vec::from_iter(shown.filter_map(|metric| figures.judged(0, group, &metric)));
+        let slowdowns = judged.iter().filter(|judged| has_outcome(judged, Outcome::Worse));
+        match (slowdowns.map(|judged| judged.estimate.ratio).reduce(f64::max), judged.first()) {
+            (Some(ratio), _) => (has_more_errors, 1, ratio),
+            (None, Some(first)) => (
+                has_more_errors,
+                -i8::from(has_outcome(first, Outcome::Better)),
+                first.estimate.ratio,
+            ),
+            (None, None) => (has_more_errors, -2, 0.0),
         }
     }
-    if statistics.len() == 1 {
-        statistics.extend(tails_of(table).next_back().map(|tail| tail.statistic));
+
+    /// The worst change first. Reads or writes follow if the headline names them.
+    fn endpoint_rows(&self, operations: &[(String, OperationKind)]) -> Vec<Vec<TableCell>> {
+        let mut ranked = Vec::from_iter(operations.iter().map(|(op, _)| (self.severity(op), op)));
+        ranked.sort_by(|a, b| b.0.partial_cmp(&a.0).unwrap_or(std::cmp::Ordering::Equal));
+        let mut rows = Vec::from_iter(ranked.into_iter().map(|(_, op)| {
+            self.row(TableCell::endpoint(op, &self.compared.labels), &Scope::Operation(op.clone()))
+        }));
+        for (kind, name) in OPERATION_KINDS {
+            if named_metrics(self.compared).any(|metric| metric.scope == Scope::Kind(kind)) {
+                rows.push(self.row(format!("All {name}").into(), &Scope::Kind(kind)));
+            }
+        }
+        rows
     }
-    let row = |name: &str, kind, scope: Scope| {
-        let metrics = statistics.iter().map(|statistic| Metric::new(*statistic, scope.clone()));
-        let cells = metrics.flat_map(|metric| side_by_side_cells(figures, 0, &metric));
-        Vec::from_iter([TableCell::heading(name, kind)].into_iter().chain(cells))
+}
+
+fn operations_table(compared: &Compared) -> DocumentTable {
+    let columns = PairColumns::new(compared);
+    let operations = operations_of(compared.input.runs);
+    let total = (operations.len() != 1).then(|| columns.row("All".into(), &Scope::All));
+    let is_ranked = operations.len() > 1 && compared.figures.styles.len() > 1;
+    let (heading, rows) = match compared.input.whole_runs.iter().all(|run| is_api(run)) {
+        true if is_ranked => ("Endpoint, worst change first", columns.endpoint_rows(&operations)),
+        true => ("Endpoint", columns.endpoint_rows(&operations)),
+        false => ("Operation", columns.rows_by_kind(operations)),
     };
-    let mut ungrouped = operations_of(compared.input.runs);
-    let total = (ungrouped.len() != 1).then(|| row("All", RowKind::Plain, Scope::All));
-    let mut rows = Vec::new();
-    for metric in compared.board_metrics.iter().filter(|_| total.is_some()) {
-        let Scope::Kind(kind) = metric.scope else { continue };
-        let ops =
-            Vec::from_iter(ungrouped.extract_if(.., |(_, other)| *other == kind).map(|(op, _)| op));
-        let is_open = named().any(|metric| ops.iter().any(|op| metric.operation() == Some(op)));
-        rows.extend(
-            (!ops.is_empty())
-                .then(|| row(kind_heading(kind), RowKind::Parent { is_open }, Scope::Kind(kind))),
-        );
-        rows.extend(ops.iter().map(|op| row(op, RowKind::Child, Scope::Operation(op.clone()))));
-    }
-    rows.extend(
-        ungrouped.iter().map(|(op, _)| row(op, RowKind::Plain, Scope::Operation(op.clone()))),
-    );
-    let headers = statistics.iter().enumerate().flat_map(|(index, statistic)| {
-        let is_spare = index > 0 && named().all(|metric| metric.statistic != *statistic);
-        side_by_side_headers(
-            figures,
-            (Metric::new(*statistic, Scope::All).name, "ms".into()),
-            is_spare,
-        )
-    });
-    let headers = [text_column("Operation")].into_iter().chain(headers).collect();
+    let headers = [text_column(heading)].into_iter().chain(columns.headers()).collect();
     DocumentTable { total, ..DocumentTable::new("Operations", headers, rows) }
         .without_empty_columns()
 }

@@ -6,7 +6,7 @@ mod main_table;
 mod tables;
 mod tabs;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;
@@ -20,10 +20,11 @@ use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
 use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 pub use self::board::{preview_board, sweep_charts_block};
-use super::run::{context_facts, has_reads_and_writes};
-use super::{BuiltTabs, Cause, Caveats, Document, Legend, hint_block, name_filter, trend};
+use super::run::{best_tail, context_facts, has_reads_and_writes};
+use super::{Block, BuiltTabs, Cause, Caveats, Document, Legend, hint_block, name_filter, trend};
 use crate::charts::over_time::TimeCharts;
 use crate::comparison::caveats::list_caveats;
+use crate::comparison::changes::{ChangedSide, describe_changes};
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::describe_other_leaders;
 use crate::comparison::figures::{Figures, error_metric};
@@ -32,6 +33,7 @@ use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
 use crate::page::filter_options::MAIN_PERCENTILES;
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::run::endpoints::{EndpointLabels, is_api};
 use crate::run::selection::NODES_IGNORED_NOTE;
 
 const UNPAIRED_OPERATIONS_HINT: &str = "Operations are compared by name. Pair those with different \
@@ -88,6 +90,7 @@ struct Compared<'a> {
     shape: Shape,
     /// One for each column of the board. The whole runs decide them, so that a filter moves none.
     board_metrics: Vec<Metric>,
+    labels: EndpointLabels,
 }
 
 impl Compared<'_> {
@@ -141,24 +144,38 @@ fn build_document(input: ComparisonInput) -> Document {
     let answer = comparison_answer(headline_input, &mut caveats);
     let mut headline = answer.headline.clone();
     if !is_of_capacities {
-        name_filter(&mut headline, input.selection);
+        name_filter(&mut headline, input.selection, input.whole_runs);
     }
     let shape = match (table.cells.len(), grouping.names.len()) {
         (2.., _) => Shape::Sweep,
         (_, 3..) => Shape::Ranking,
         _ => Shape::Pair,
     };
+    let labels = EndpointLabels::new(input.whole_runs);
+    headline.text = labels.apply_to(&headline.text);
+    headline.reason = labels.apply_to(&headline.reason);
+    if shape != Shape::Sweep && !answer.is_of_step && answer.group > 0 {
+        let sides = [0, answer.group].map(|group| ChangedSide {
+            name: &grouping.names[group],
+            runs: grouping.rows[0].runs[group].iter().map(|run| input.whole_runs[*run]).collect(),
+        });
+        headline.add_reason(describe_changes(&sides));
+    }
     let figures = Figures {
         table: &table,
-        details: (!is_of_capacities).then(|| {
-            GroupTable::with_metrics(
-                grouping,
-                input.runs,
-                measure,
-                detail_metrics(input, &table, shape),
-                Some(input.comparison),
-            )
-        }),
+        details: detail_metrics(input, &table, shape)
+            .into_iter()
+            .filter(|metrics| !is_of_capacities && !metrics.is_empty())
+            .map(|metrics| {
+                GroupTable::with_metrics(
+                    grouping,
+                    input.runs,
+                    measure,
+                    metrics,
+                    Some(input.comparison),
+                )
+            })
+            .collect(),
         only_kind: only_kind_of(input.runs),
         styles: if groups.is_some() {
             RunStyle::for_names(&grouping.names)
@@ -173,8 +190,14 @@ fn build_document(input: ComparisonInput) -> Document {
     let has_unpaired =
         !unmatched_operations(&Vec::from_iter(input.runs.iter().map(|run| run.op_names())))
             .is_empty();
-    let compared =
-        Compared { input, figures, answer, shape, board_metrics: board_metrics(input, &table) };
+    let compared = Compared {
+        input,
+        figures,
+        answer,
+        shape,
+        board_metrics: board_metrics(input, &table, shape),
+        labels,
+    };
     let judgements = || table.cells.iter().flatten().map(|cell| &cell.judgement);
     let document = Document {
         keys: compared.figures.styles.clone(),
@@ -187,7 +210,8 @@ fn build_document(input: ComparisonInput) -> Document {
         brief: Vec::from_iter(
             (input.tabs == BuiltTabs::All && !has_series)
                 .then(|| brief::brief_table(&compared))
-                .flatten(),
+                .flatten()
+                .map(|block| with_endpoint_labels(block, &compared.labels)),
         ),
         legend: match judgements().any(|judgement| judgement.masked().next().is_some()) {
             _ if grouping.names.len() <= 1 || has_series => Legend::None,
@@ -206,11 +230,24 @@ fn build_document(input: ComparisonInput) -> Document {
         },
         false => document,
     };
-    let document =
-        if is_of_capacities { document } else { document.with_selection(input.selection) };
+    let document = if is_of_capacities {
+        document
+    } else {
+        document.with_selection(input.selection, input.whole_runs)
+    };
     document.with_tabs(tabs::list_tabs(&compared), input.tabs, &|tab| {
         tabs::sections_of(&compared, series.as_ref(), tab)
     })
+}
+
+/// The rows are named like the metrics in the headline.
+fn with_endpoint_labels(mut block: Block, labels: &EndpointLabels) -> Block {
+    if let Block::Table(table) = &mut block {
+        for heading in table.rows.iter_mut().filter_map(|row| row.first_mut()) {
+            heading.text = labels.apply_to(&heading.text);
+        }
+    }
+    block
 }
 
 fn only_kind_of(runs: &[&RunView]) -> Option<OperationKind> {
@@ -328,20 +365,59 @@ fn latency_scopes(runs: &[&RunView], whole_runs: &[&RunView], measure: Measure) 
     }
 }
 
-fn board_metrics(input: ComparisonInput, table: &GroupTable) -> Vec<Metric> {
+/// The latencies on the board of a pair. An API has its median and a tail.
+fn pair_latencies(
+    runs: &[&RunView],
+    whole_runs: &[&RunView],
+    measure: Measure,
+    displayed: Statistic,
+) -> Vec<Metric> {
+    if !whole_runs.iter().all(|run| is_api(run)) {
+        return latencies_by_kind(runs, whole_runs, measure, displayed);
+    }
+    let with_latencies = whole_runs.iter().filter(|run| run.total.successes() > 0);
+    let summaries = Vec::from_iter(with_latencies.map(|run| run.total.latency(measure)));
+    let other = match best_tail(&summaries).filter(|_| !summaries.is_empty()) {
+        _ if matches!(displayed, Statistic::Percentile(p) if p >= 0.99) => Some(Percentile::P50),
+        tail => tail,
+    };
+    let other = other.map(|percentile| Statistic::Percentile(percentile.quantile()));
+    let mut metrics = Vec::from_iter(
+        [displayed].into_iter().chain(other).map(|statistic| Metric::new(statistic, Scope::All)),
+    );
+    metrics.dedup();
+    metrics.sort_by_key(Metric::is_tail);
+    metrics
+}
+
+fn latencies_by_kind(
+    runs: &[&RunView],
+    whole_runs: &[&RunView],
+    measure: Measure,
+    displayed: Statistic,
+) -> Vec<Metric> {
+    latency_scopes(runs, whole_runs, measure)
+        .into_iter()
+        .map(|scope| Metric::new(displayed, scope))
+        .collect()
+}
+
+fn board_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> Vec<Metric> {
     if table.is_of_capacities() {
         return table.metrics.clone();
     }
-    let scopes = latency_scopes(input.runs, input.whole_runs, input.comparison.measure);
+    let latencies = if shape == Shape::Pair { pair_latencies } else { latencies_by_kind };
     let mut metrics =
-        Vec::from_iter(scopes.into_iter().map(|scope| Metric::new(table.displayed, scope)));
+        latencies(input.runs, input.whole_runs, input.comparison.measure, table.displayed);
     metrics.push(Metric::new(Statistic::Throughput, Scope::All));
     metrics.extend(input.whole_runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
     metrics
 }
 
 /// The latencies of kinds and operations, at the chosen percentile and the tails that the table has.
-fn detail_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> Vec<Metric> {
+/// The second list has the further percentiles of a pair. They are tested apart, so that they don't
+/// make the others harder to prove.
+fn detail_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> [Vec<Metric>; 2] {
     let mut scopes =
         vec![Scope::All, Scope::Kind(OperationKind::Read), Scope::Kind(OperationKind::Write)];
     let mut statistics = vec![table.displayed];
@@ -354,8 +430,13 @@ fn detail_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> V
             .extend(Some(table.metrics[0].statistic).filter(|typical| *typical != table.displayed));
         statistics.extend(main_table::tails_of(table).map(|tail| tail.statistic));
     }
-    let metrics = statistics
-        .iter()
-        .flat_map(|statistic| scopes.iter().map(|scope| Metric::new(*statistic, scope.clone())));
-    metrics.collect()
+    let further = [0.5, 0.9, 0.95, 0.99].map(Statistic::Percentile).into_iter();
+    let further = further
+        .filter(|statistic| shape == Shape::Pair && !statistics.contains(statistic))
+        .collect();
+    [statistics, further].map(|statistics: Vec<Statistic>| {
+        let metrics_of =
+            |statistic| scopes.iter().map(move |scope| Metric::new(statistic, scope.clone()));
+        statistics.into_iter().flat_map(metrics_of).collect()
+    })
 }

@@ -4,7 +4,7 @@ use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::compare::MetricAcrossRuns;
 use fwit_analysis::run::view::{Measure, RunView};
 
-use super::board::{chart_pages, curve, time_charts};
+use super::board::{chart_pages, time_charts};
 use super::main_table::{main_table, metrics_table, tails_of};
 use super::{Compared, ComparisonInput, Shape, tables};
 use crate::charts;
@@ -13,12 +13,14 @@ use crate::charts::groups::ChartedGroups;
 use crate::comparison::compared_runs::MAX_COMPARED_RUNS;
 use crate::comparison::differences::list_differences;
 use crate::document::SectionLayout::{Folded, Main, Titled};
+use crate::document::time_parts::time_parts_section;
 use crate::document::{
     Block, ChartSync, PageControl, Section, TAB_CHART_HEIGHT, TextStyle, annotated_charts_block,
     charts_block, hint_block, latency_groups, new_section, requests, text_block, traffic, trend,
 };
 use crate::library::trend::RunTrend;
 use crate::page::view_state::ResultTab;
+use crate::run::selection::time_origin_s;
 use crate::run::{checks, latency_breakdown};
 use crate::statistical_methods;
 
@@ -72,7 +74,7 @@ pub(super) fn sections_of(
     let time_block = |charts| annotated_charts_block(TAB_CHART_HEIGHT, ChartSync::Time, charts);
     let means = || {
         time_block(if over_time.has_only_means() {
-            over_time.latency_of_kinds(&[None])
+            vec![over_time.latency(None, input.percentile)]
         } else {
             Vec::new()
         })
@@ -90,8 +92,10 @@ pub(super) fn sections_of(
             let table = series
                 .map_or_else(|| main_table(compared), |series| trend::runs_table(series, false));
             let blocks = vec![table.into_block(), Block::Control(PageControl::PairOperations)];
-            let served = (compared.shape == Shape::Pair)
-                .then(|| traffic::served_section(&runs, &styles, input.selection));
+            let served = (compared.shape == Shape::Pair).then(|| {
+                time_parts_section(&runs, &styles)
+                    .unwrap_or_else(|| traffic::served_section(&runs, &styles, input.selection))
+            });
             [new_section(Main, "summary", "Summary", blocks).in_text_if(true)]
                 .into_iter()
                 .chain(served)
@@ -166,7 +170,7 @@ fn further_curves(compared: &Compared) -> Block {
             compared.board_metrics.iter().filter(|metric| metric.is_latency()).chain(tail);
         let against = latencies.map(|metric| page.against_throughput(metric, &rate));
         let across = compared.board_metrics.iter().filter(|_| pages.len() > 1).chain(tail);
-        let across = across.map(|metric| curve(page, std::slice::from_ref(metric), metric));
+        let across = across.map(|metric| page.across_number(metric));
         let names = match page.groups[..] {
             [_, first, .., last] if grouping.names.len() > MAX_COMPARED_RUNS => {
                 format!("{} to {}", grouping.names[first], grouping.names[last])
@@ -305,16 +309,19 @@ fn findings_blocks(
 fn problem_sections(input: ComparisonInput) -> [Section; 2] {
     let names = input.names();
     let whole_runs = input.whole_runs;
-    let errors =
-        names.iter().zip(whole_runs).filter(|(_, run)| !run.file.errors.is_empty()).flat_map(
-            |(name, run)| {
-                let mut table = requests::error_messages_table(&Vec::from_iter(&run.file.errors));
-                if let Block::Table(table) = &mut table {
-                    table.label = format!("Errors of {name}");
-                }
-                [Block::Text(TextStyle::Heading, name.clone()), table]
-            },
-        );
+    let errors = names
+        .iter()
+        .zip(whole_runs)
+        .filter(|(_, run)| !run.file.errors.is_empty())
+        .flat_map(|(name, run)| {
+            let origin_s = if time_origin_s(whole_runs) > 0 { time_origin_s(&[run]) } else { 0 };
+            let mut table =
+                requests::error_messages_table(&Vec::from_iter(&run.file.errors), origin_s);
+            if let Block::Table(table) = &mut table {
+                table.label = format!("Errors of {name}");
+            }
+            [Block::Text(TextStyle::Heading, name.clone()), table]
+        });
     let problems = names.iter().zip(whole_runs).flat_map(|(name, run)| {
         let problems = run.file.checks.iter().filter(|check| check.is_failed_or_unchecked());
         problems.map(move |check| {

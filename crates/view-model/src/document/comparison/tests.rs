@@ -27,7 +27,7 @@ fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFi
     file
 }
 
-fn compare(files: &[RunFile], selection: &RunSelection) -> Document {
+pub(crate) fn compare(files: &[RunFile], selection: &RunSelection) -> Document {
     compare_at(files, selection, Percentile::P50, BuiltTabs::All)
 }
 
@@ -254,7 +254,11 @@ fn fault_outage_and_new_leader_are_in_all_charts() {
     let document = compare(&[run(true, 100, 100, 20), faulty], &RunSelection::default());
     assert_eq!(headline(&document), "“with fault” had a write outage of 5.60 s.");
     for text in &chart_texts(&document) {
-        let marks = ["with fault: pause n1", "write outage, 5.60 s", "new leader n2"];
+        let marks = [
+            "with fault: pause n1",
+            "Outage: with fault: writes, 5.60 s",
+            "New leader: with fault: n2",
+        ];
         assert!(marks.iter().all(|mark| text.contains(mark)), "{text}");
     }
 }

@@ -68,27 +68,17 @@ fn primary_of<'a>(
     c.primaries.iter().find(|metric| metric.name == view.metrics[index].0)
 }
 
-/// Reads and writes share a scale.
-fn metric_chart(
-    view: &ExperimentView,
-    shown: &[usize],
-    index: usize,
-) -> Result<OptionalChart, ChartError> {
-    let value_of = |period: &PeriodView, index: usize| period.values.get(index).copied().flatten();
+fn metric_chart(view: &ExperimentView, index: usize) -> Result<OptionalChart, ChartError> {
+    let value_of = |period: &PeriodView| period.values.get(index).copied().flatten();
     let (name, unit) = &view.metrics[index];
-    let alike = shown.iter().filter(|other| {
-        **other == index
-            || percentile_of(name).is_some() && percentile_of(&view.metrics[**other].0).is_some()
-    });
-    let included = || view.periods.iter().filter(|period| period.excluded.is_none());
-    let extent =
-        extent_of(alike.flat_map(|other| included().filter_map(|period| value_of(period, *other))));
+    let included = view.periods.iter().filter(|period| period.excluded.is_none());
+    let extent = extent_of(included.filter_map(value_of));
     let axis = if *unit == MetricUnit::Micros {
         latency_axis(extent)
     } else {
         ChartAxis::linear("", quantity_for_unit(*unit))
     };
-    pairs_chart(view, name, axis, extent, &|period| value_of(period, index))
+    pairs_chart(view, name, axis, &value_of)
 }
 
 /// The charts of the pairs that are finished so far.
@@ -97,7 +87,7 @@ pub fn pair_charts_block(view: &ExperimentView) -> Block {
     charts_block(
         TAB_CHART_HEIGHT,
         ChartSync::None,
-        shown.iter().map(|index| metric_chart(view, &shown, *index)).collect(),
+        shown.iter().map(|index| metric_chart(view, *index)).collect(),
     )
 }
 
@@ -118,10 +108,7 @@ pub(super) fn experiment_board(view: &ExperimentView, percentile: Percentile) ->
     };
     let shown = shown_metrics(view, Some(focus), percentile);
     let columns = shown.iter().filter_map(|index| {
-        Some(column(
-            metric_tile(primary_of(view, focus, *index)?),
-            metric_chart(view, &shown, *index),
-        ))
+        Some(column(metric_tile(primary_of(view, focus, *index)?), metric_chart(view, *index)))
     });
     let mut columns = Vec::from_iter(columns);
     let error_share =
@@ -135,7 +122,7 @@ pub(super) fn experiment_board(view: &ExperimentView, percentile: Percentile) ->
         let axis = ChartAxis::linear("errors", AxisQuantity::Fraction);
         columns.push(column(
             tile,
-            pairs_chart(view, "Errors", axis, None, &|period| Some(period.error_share)),
+            pairs_chart(view, "Errors", axis, &|period| Some(period.error_share)),
         ));
     }
     columns

@@ -26,7 +26,7 @@ pub(in crate::document) fn has_reads_and_writes(run: &RunView, measure: Measure)
     measure == Measure::Cluster && OPERATION_KINDS.iter().all(has_median)
 }
 
-pub(in crate::document) fn percentile_tile(
+fn percentile_tile(
     name: &str,
     summary: Option<&LatencySummary>,
     percentile: Percentile,
@@ -36,8 +36,30 @@ pub(in crate::document) fn percentile_tile(
     MetricTile::new(name, &percentile_label(percentile), value, "ms")
 }
 
+/// The highest of p99, p95 and p90 that all of these latencies have enough samples for.
+pub(in crate::document) fn best_tail(summaries: &[&LatencySummary]) -> Option<Percentile> {
+    let is_known = |tail: &Percentile| {
+        summaries.iter().all(|summary| summary.percentile_us_if_enough_samples(*tail).is_some())
+    };
+    [Percentile::P99, Percentile::P95, Percentile::P90].into_iter().find(is_known)
+}
+
+/// The best tail that the selected requests have, or else their maximum.
+pub(in crate::document) fn tail_tile(
+    name: &str,
+    whole: &LatencySummary,
+    selected: &LatencySummary,
+) -> MetricTile {
+    match best_tail(&[selected]) {
+        None if whole.has_max() && selected.count_including_censored() > 0 => {
+            MetricTile::new(name, "max", format_mean_and_max(selected).1, "ms")
+        }
+        tail => percentile_tile(name, Some(selected), tail.unwrap_or(Percentile::P99)),
+    }
+}
+
 pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
-    let ShownRun { whole, selected, selection, measure, percentile, style } = shown;
+    let ShownRun { whole, selected, selection, measure, percentile, style, .. } = shown;
     let charts = TimeCharts::new(
         &[selected],
         &[whole],
@@ -54,13 +76,18 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
         return board;
     }
     let is_split = has_reads_and_writes(whole, *measure);
-    let latency_tiles = latency_tiles(shown, is_split);
-    let rate_tiles = rate_tiles(shown);
+    let (latency_tiles, mut rate_tiles) = super::faults::phase_tiles(shown)
+        .unwrap_or_else(|| (latency_tiles(shown, is_split), rate_tiles(shown)));
+    rate_tiles.extend(lost_writes_tile(whole).into_iter().chain(rollback_tile(whole)));
+    let rate_column = |tiles| {
+        BoardColumn::new(tiles, ChartSync::Time, charts.throughput())
+            .with_explorer(charts.explore_throughput())
+    };
     if charts.has_data()
         && whole.total.latency(*measure).count_including_censored() == 0
         && whole.total.successes() == 0
     {
-        return vec![BoardColumn::new(rate_tiles, ChartSync::Time, charts.throughput())];
+        return vec![rate_column(rate_tiles)];
     }
     if !charts.has_data() {
         let curve = (
@@ -74,11 +101,9 @@ pub(super) fn run_board(shown: &ShownRun) -> Vec<BoardColumn> {
         latency_tiles,
         ChartSync::Time,
         charts.latency_of_run(is_split, round_trip_band(shown).as_ref()),
-    );
-    vec![
-        BoardColumn { is_wide: search.is_some(), ..latency },
-        BoardColumn::new(rate_tiles, ChartSync::Time, charts.throughput()),
-    ]
+    )
+    .with_explorer(charts.explore_latency_of_run(is_split));
+    vec![BoardColumn { is_wide: search.is_some(), ..latency }, rate_column(rate_tiles)]
 }
 
 /// If the distance to the leader explains the latency.
@@ -104,20 +129,17 @@ fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
                 shown.percentile,
             )
         });
-        return tiles
-            .into_iter()
-            .chain([percentile_tile("All", Some(selected), Percentile::P99)])
-            .collect();
+        return tiles.into_iter().chain([tail_tile("All", all, selected)]).collect();
     }
     let (mean, max) = format_mean_and_max(selected);
     let first = match all.has_percentile(shown.percentile) {
         false if all.has_mean() => MetricTile::new("Latency", "mean", mean, "ms"),
         _ => percentile_tile("Latency", Some(selected), shown.percentile),
     };
-    let second = if all.has_percentile(Percentile::P99)
-        && shown.percentile.quantile() < Percentile::P99.quantile()
-    {
-        Some(percentile_tile("Latency", Some(selected), Percentile::P99))
+    let has_higher_tail =
+        best_tail(&[all]).is_some_and(|tail| tail.quantile() > shown.percentile.quantile());
+    let second = if has_higher_tail {
+        Some(tail_tile("Latency", all, selected))
     } else {
         all.has_max().then(|| MetricTile::new("Latency", "max", max, "ms"))
     };
@@ -126,11 +148,7 @@ fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
 
 fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {
     let rate = latency_table_cell(StatColumn::Rate, &shown.selected.total, shown.measure).text;
-    [MetricTile::new("Throughput", "", rate, "/s"), errors_tile(shown.selected)]
-        .into_iter()
-        .chain(lost_writes_tile(shown.whole))
-        .chain(rollback_tile(shown.whole))
-        .collect()
+    vec![MetricTile::new("Throughput", "", rate, "/s"), errors_tile(shown.selected)]
 }
 
 pub(super) fn errors_tile(run: &RunView) -> MetricTile {

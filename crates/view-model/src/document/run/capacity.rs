@@ -37,7 +37,8 @@ pub(super) fn capacity_board(
     );
     Some(vec![
         BoardColumn { is_wide: true, ..latency },
-        BoardColumn::new(tiles, ChartSync::Time, charts.throughput()),
+        BoardColumn::new(tiles, ChartSync::Time, charts.throughput())
+            .with_explorer(charts.explore_throughput()),
     ])
 }
 

@@ -2,6 +2,7 @@
 
 mod board;
 mod capacity;
+mod faults;
 pub mod status;
 pub(super) mod summary_tab;
 pub(super) mod tabs;
@@ -12,7 +13,7 @@ use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::capitalize;
 
-pub(super) use self::board::{has_reads_and_writes, percentile_tile};
+pub(super) use self::board::{best_tail, has_reads_and_writes, tail_tile};
 use super::{Cause, Document, Headline, RunFilters, name_filter};
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::percentile_cell;
@@ -29,6 +30,8 @@ pub(super) struct ShownRun<'a> {
     measure: Measure,
     percentile: Percentile,
     style: RunStyle,
+    /// The index of the fault whose phases are shown, if the selection has any.
+    fault: usize,
 }
 
 impl<'a> ShownRun<'a> {
@@ -40,6 +43,7 @@ impl<'a> ShownRun<'a> {
             measure: filters.measure.unwrap_or(Measure::Cluster),
             percentile: filters.percentile.unwrap_or(Percentile::P50),
             style: RunStyle::for_run(whole),
+            fault: faults::shown_fault(whole, filters.fault),
         }
     }
 }
@@ -62,7 +66,7 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
         ResultTab::Distribution => tabs::distribution_sections(&shown),
         ResultTab::Nodes => tabs::node_sections(&shown),
         ResultTab::Details => tabs::detail_sections(&shown, filters),
-        _ => summary_tab::summary_sections(&shown),
+        _ => summary_tab::summary_sections(&shown, filters.tabs),
     })
 }
 
@@ -83,9 +87,10 @@ pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
         headline: Headline { text, reason },
         caveats,
         board: board::run_board(&shown),
+        faults: (faults::list_choices(&shown), shown.fault),
         ..Document::new(&run.file.name, facts_beside_name(run), &run.file.started_at)
     }
-    .with_selection(&shown.selection)
+    .with_selection(&shown.selection, &[run])
 }
 
 /// Where the load went, and what it was.
@@ -131,7 +136,7 @@ fn answer_sentences(shown: &ShownRun) -> Vec<String> {
         }
         .into();
     }
-    name_filter(&mut headline, &shown.selection);
+    name_filter(&mut headline, &shown.selection, &[whole]);
     // The verdict of a run with a fault already reports its outage.
     let has_fault_verdict = describe_faults(whole).is_some();
     let is_repeated = |line: &String| {
@@ -140,10 +145,12 @@ fn answer_sentences(shown: &ShownRun) -> Vec<String> {
     let problems = whole.headlines.iter().filter(|line| !is_repeated(line)).cloned();
     let failure =
         describe_failed_check(whole).into_iter().flat_map(|failure| [failure.text, failure.reason]);
+    let lasting_change = faults::describe_lasting_change(shown);
+    let cause =
+        verdict.cause.into_iter().chain(lasting_change).reduce(|line, next| line + " " + &next);
     let is_filtered_search = whole.file.capacity.is_some() && !shown.selection.is_whole_run();
     let capacity = is_filtered_search.then(|| run_verdict(whole).headline);
-    let sentences =
-        failure.chain(capacity).chain([headline.text]).chain(problems).chain(verdict.cause);
+    let sentences = failure.chain(capacity).chain([headline.text]).chain(problems).chain(cause);
     sentences.filter(|sentence| !sentence.is_empty()).collect()
 }
 

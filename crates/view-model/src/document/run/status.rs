@@ -8,6 +8,7 @@ use crate::document::{Block, Cause, Caveats, StatusNote, hint_block, text_block}
 use crate::number_format::format_count_with_noun;
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser_limit::describe_browser_limit;
+use crate::run::selection::time_origin_s;
 use crate::run::stickiness::stickiness_note;
 use crate::run::{checks, messages, node_status, subscribers};
 use crate::tone::ColorTone;
@@ -126,7 +127,7 @@ pub(in crate::document) fn health_note(run: &RunView) -> Block {
         .hints
         .iter()
         .map(rest)
-        .chain(messages::describe_marked_disturbances(&health.annotations));
+        .chain(messages::describe_marked_disturbances(&health.annotations, time_origin_s(&[run])));
     reasons.extend(hints.map(hint_block));
     Block::Note(StatusNote {
         tone,

@@ -11,12 +11,14 @@ use fwit_quantities::units::capitalize;
 use super::{ShownRun, has_reads_and_writes};
 use crate::document::board::kind_heading;
 use crate::document::table::table_row;
+use crate::document::time_parts::time_parts_section;
 use crate::document::{
-    Block, DocumentTable, RowKind, Section, SectionLayout, TableCell, new_section, number_column,
-    requests, text_block, text_column, traffic,
+    Block, BuiltTabs, DocumentTable, RowKind, Section, SectionLayout, TableCell, new_section,
+    number_column, requests, text_block, text_column, traffic,
 };
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::page::view_state::OPERATION_KINDS;
+use crate::run::endpoints::{EndpointLabels, is_api};
 use crate::run::table_cells::StatColumn;
 use crate::run::{checks, request_errors, rolling, verification};
 use crate::tone::ColorTone;
@@ -24,7 +26,7 @@ use crate::tone::ColorTone;
 const MAX_ERROR_BARS: usize = 5;
 const MAX_FINDINGS_PER_CHECK: usize = 3;
 
-pub(in crate::document) fn summary_sections(shown: &ShownRun) -> Vec<Section> {
+pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) -> Vec<Section> {
     let ShownRun { whole, selected, selection, style, .. } = shown;
     let search = whole.file.capacity.as_ref().filter(|search| !search.steps.is_empty());
     let table = match search {
@@ -36,8 +38,13 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun) -> Vec<Section> {
             .filter(|_| selection.is_whole_run())
             .or_else(|| checks_table(whole)),
     };
-    let table = table.unwrap_or_else(|| operations_table(shown).into_block());
-    let is_in_text = !whole.file.faults.iter().all(|fault| fault.rolling.is_none());
+    let mut blocks = Vec::from_iter(table);
+    blocks.extend(super::faults::phase_blocks(shown, built == BuiltTabs::All));
+    if blocks.is_empty() {
+        blocks.push(operations_table(shown).into_block());
+    }
+    let is_in_text = !selected.faults.is_empty()
+        || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
     // Errors are counted for the whole run.
     let errors = request_errors::error_groups_in_selection(&whole.file.errors, selection);
     let aside = match selected.total.errors() {
@@ -47,10 +54,12 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun) -> Vec<Section> {
             "Errors",
             vec![error_bars(&errors, whole.file.nodes.len() > 1)],
         ),
-        _ => traffic::served_section(&[selected], std::slice::from_ref(style), selection),
+        _ => time_parts_section(&[selected], std::slice::from_ref(style)).unwrap_or_else(|| {
+            traffic::served_section(&[selected], std::slice::from_ref(style), selection)
+        }),
     };
     vec![
-        new_section(SectionLayout::Main, "summary", "Summary", vec![table]).in_text_if(is_in_text),
+        new_section(SectionLayout::Main, "summary", "Summary", blocks).in_text_if(is_in_text),
         aside,
     ]
 }
@@ -82,7 +91,7 @@ pub(super) fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     [table.into_block()].into_iter().chain(items).chain(total).collect()
 }
 
-/// Reads and writes, with their single operations below them.
+/// The endpoints of an API, or else reads and writes with their single operations below them.
 fn operations_table(shown: &ShownRun) -> DocumentTable {
     let ShownRun { whole, selected, measure, percentile, .. } = *shown;
     let latency = whole.total.latency(measure);
@@ -110,7 +119,7 @@ fn operations_table(shown: &ShownRun) -> DocumentTable {
     let name_of = |row: &StatsRow| row.op.clone().unwrap_or_default();
     let mut ungrouped =
         Vec::from_iter(selected.by_op.iter().filter(|row| row.issued > 0 || row.rate_per_s > 0.0));
-    let is_grouped = ungrouped.len() > 1 && has_reads_and_writes(whole, measure);
+    let is_grouped = ungrouped.len() > 1 && !is_api(whole) && has_reads_and_writes(whole, measure);
     let mut rows = Vec::new();
     for (kind, _) in OPERATION_KINDS.into_iter().filter(|_| is_grouped) {
         let Some(summary) = selected.summary_of_kind(kind) else { continue };
@@ -127,7 +136,14 @@ fn operations_table(shown: &ShownRun) -> DocumentTable {
         rows.push(cells(kind_heading(kind), RowKind::Parent { is_open: false }, &sum));
         rows.extend(ops.iter().map(|row| cells(&name_of(row), RowKind::Child, row)));
     }
-    rows.extend(ungrouped.iter().map(|row| cells(&name_of(row), RowKind::Plain, row)));
+    let labels = EndpointLabels::new(&[whole]);
+    for row in ungrouped {
+        let mut cells = cells(&name_of(row), RowKind::Plain, row);
+        if is_api(whole) {
+            cells[0] = TableCell::endpoint(&name_of(row), &labels);
+        }
+        rows.push(cells);
+    }
     let header = |column: &StatColumn| {
         let is_spare = matches!(column, StatColumn::Max)
             || *column == StatColumn::Percentile(Percentile::P95) && percentile != Percentile::P95;
@@ -136,7 +152,9 @@ fn operations_table(shown: &ShownRun) -> DocumentTable {
             .with_unit(if column.is_latency() { "ms" } else { "" })
             .with_hide_priority(is_spare.into())
     };
-    let headers = [text_column("Operation")].into_iter().chain(columns.iter().map(header));
+    let headers = [text_column(if is_api(whole) { "Endpoint" } else { "Operation" })]
+        .into_iter()
+        .chain(columns.iter().map(header));
     let total = (selected.by_op.len() != 1).then(|| cells("All", RowKind::Plain, &selected.total));
     DocumentTable { total, ..DocumentTable::new("Operations", headers.collect(), rows) }
 }

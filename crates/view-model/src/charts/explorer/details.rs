@@ -1,0 +1,232 @@
+//! The figures of an enlarged chart at the cursor and in a range.
+
+use std::ops::Range;
+use std::sync::Arc;
+
+use fwit_analysis::run::columns::percentile_name;
+use fwit_chart::color::ColorName;
+use fwit_chart::figure::{ChartTable, LegendSymbol};
+use fwit_chart::number::{AxisQuantity, format_change};
+use fwit_chart::range_chart::PeriodDetails;
+use fwit_chart::range_panel::{ChangeBar, Distribution, RangePanel};
+use fwit_chart::scene::MarkerShape;
+use fwit_chart::tooltip::{Tooltip, TooltipRow};
+use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
+
+use super::change_limits::{ChangeLimits, Limits};
+use super::samples::{Reading, Samples, SideSamples, values_of};
+use super::{ExploredQuantity, TimeExplorer};
+use crate::number_format::format_count_with_noun;
+use crate::page::view_state::percentile_label;
+
+/// The percentiles whose changes the panel shows.
+const PANEL_QUANTILES: [f64; 6] = [0.1, 0.25, 0.5, 0.75, 0.9, 0.99];
+const NO_DISTRIBUTION: &str = "The files have no distribution.";
+
+pub(super) struct Details {
+    pub explorer: Arc<TimeExplorer>,
+    pub samples: Samples,
+    pub limits: ChangeLimits,
+    pub shows_difference: bool,
+}
+
+impl Details {
+    fn is_latency(&self) -> bool {
+        matches!(self.explorer.quantity, ExploredQuantity::Latency { .. })
+    }
+
+    fn format(&self, reading: Option<Reading>) -> String {
+        let Some(Reading { value, is_rough }) = reading else { return "–".into() };
+        if !self.is_latency() {
+            return AxisQuantity::PerSecond.format_value(value);
+        }
+        let mark = if is_rough || self.explorer.is_approximate { "≈" } else { "" };
+        format!("{mark}{}", AxisQuantity::Micros.format_value(value))
+    }
+
+    fn change_of(
+        &self,
+        readings: [Option<Reading>; 2],
+        limits: Option<Limits>,
+    ) -> Option<(f64, ColorName)> {
+        let [before, after] = [readings[0]?, readings[1]?];
+        let change = Some(after.value / before.value - 1.0).filter(|change| change.is_finite())?;
+        Some((change, self.limits.color_of(change, limits)))
+    }
+
+    fn change_cell(
+        &self,
+        readings: [Option<Reading>; 2],
+        limits: Option<Limits>,
+    ) -> (String, ColorName) {
+        match self.change_of(readings, limits) {
+            Some((change, color)) => (format_change(1.0, 1.0 + change), color),
+            None => ("–".into(), ColorName::Muted),
+        }
+    }
+
+    /// The typical value and, if there is one, the tail.
+    fn readings_at(side: &SideSamples, period: usize) -> impl Iterator<Item = Option<Reading>> {
+        side.typical.get(period).into_iter().chain(side.tail.get(period)).copied()
+    }
+
+    fn column_names(&self) -> Vec<String> {
+        let median = self.is_latency().then(|| "p50".to_owned());
+        median
+            .into_iter()
+            .chain(self.samples.tail.map(|tail| percentile_label(tail.percentile)))
+            .collect()
+    }
+
+    /// Weighted by the lengths of the periods.
+    fn mean_rate(&self, side: &SideSamples, periods: Range<usize>) -> Option<Reading> {
+        let (mut requests, mut duration_s) = (0.0, 0.0);
+        for period in periods {
+            let [start, end] = self.explorer.periods[period];
+            if let Some(rate) = side.typical[period] {
+                requests += rate.value * (end - start);
+                duration_s += end - start;
+            }
+        }
+        Reading::exact(requests / duration_s)
+    }
+
+    /// `None` unless all files have distributions.
+    fn histograms_of(&self, periods: &Range<usize>) -> Option<Vec<SparseHistogram>> {
+        self.samples.sides.iter().map(|side| side.histogram_of(periods.clone())).collect()
+    }
+
+    fn distributions(&self, periods: &Range<usize>) -> Option<Vec<Distribution>> {
+        let buckets_of = |side: &SideSamples| {
+            if !self.is_latency() {
+                let rates =
+                    values_of(&side.typical[periods.clone()]).filter(|rate| rate.is_finite());
+                return Some(rates.map(|rate| ([rate; 2], 1)).collect());
+            }
+            let histogram = side.histogram_of(periods.clone())?;
+            let buckets = histogram.bucket_counts().iter().map(|(index, count)| {
+                let (start, width) = bucket_start_and_width(*index);
+                ([start, start + (width - 1)].map(|us| us as f64), u64::from(*count))
+            });
+            Some(buckets.collect())
+        };
+        let sides = self.explorer.sides.iter().zip(&self.samples.sides);
+        let list = sides.filter_map(|(side, samples)| {
+            Some(Distribution {
+                label: side.label.clone(),
+                color: side.color,
+                buckets: buckets_of(samples)?,
+            })
+        });
+        Some(Vec::from_iter(list)).filter(|list| !list.is_empty())
+    }
+
+    fn change_panel(&self, periods: &Range<usize>) -> Option<RangePanel> {
+        let bar = |label: String, readings, limits| {
+            let (change, color) = self.change_of(readings, limits)?;
+            Some(ChangeBar { label, change, color })
+        };
+        let band = Some(self.limits.to_band());
+        if !self.is_latency() {
+            let rates =
+                [0, 1].map(|side| self.mean_rate(&self.samples.sides[side], periods.clone()));
+            let bars = Vec::from_iter(bar("mean".into(), rates, self.limits.typical));
+            return Some(RangePanel::Changes { title: "Change", bars, band });
+        }
+        let histograms = self.histograms_of(periods)?;
+        let bars = PANEL_QUANTILES.into_iter().filter_map(|quantile| {
+            let readings = [0, 1].map(|side| Reading::of_histogram(&histograms[side], quantile));
+            let limits = if quantile > 0.5 { self.limits.tail } else { self.limits.typical };
+            bar(percentile_name(quantile), readings, limits)
+        });
+        Some(RangePanel::Changes { title: "By percentile", bars: bars.collect(), band })
+    }
+
+    /// `p50 447 ms, p99 518 ms, 1020 successful requests`, with the highest tail that has enough
+    /// samples.
+    fn describe_histogram(&self, histogram: &SparseHistogram) -> String {
+        let figure = |quantile: f64| {
+            let reading = Reading::of_histogram(histogram, quantile)?;
+            Some(format!("{} {}, ", percentile_name(quantile), self.format(Some(reading))))
+        };
+        let figures = figure(0.5).into_iter().chain([0.99, 0.95, 0.9].into_iter().find_map(figure));
+        String::from_iter(figures)
+            + &format_count_with_noun(histogram.count(), "successful request")
+    }
+}
+
+impl PeriodDetails for Details {
+    fn tooltip(&self, period: usize) -> Tooltip {
+        let mut rows = Vec::new();
+        for (side, samples) in self.explorer.sides.iter().zip(&self.samples.sides) {
+            let cell = |reading| (self.format(reading), ColorName::Text);
+            rows.push(TooltipRow {
+                key: Some((
+                    LegendSymbol::Marker(MarkerShape::for_series(side.line_style)),
+                    side.color,
+                )),
+                label: side.label.clone(),
+                cells: Details::readings_at(samples, period).map(cell).collect(),
+            });
+            for (medians, label) in
+                side.client_medians.iter().flatten().zip(["fast clients", "slow clients"])
+            {
+                let cells = vec![cell(Reading::exact(medians[period]))];
+                rows.push(TooltipRow { key: None, label: label.into(), cells });
+            }
+        }
+        if let ([baseline, candidate], true) = (&self.samples.sides[..], self.explorer.has_change())
+        {
+            let pairs =
+                Details::readings_at(baseline, period).zip(Details::readings_at(candidate, period));
+            let cells = pairs.zip([self.limits.typical, self.limits.tail]);
+            let cells = cells.map(|(readings, limits)| self.change_cell(readings.into(), limits));
+            rows.push(TooltipRow { key: None, label: "change".into(), cells: cells.collect() });
+        }
+        let mut columns = self.column_names();
+        if let (Some(windows), Some(name)) =
+            (self.samples.tail.filter(|tail| tail.length > 1), columns.last_mut())
+        {
+            let periods = &self.explorer.periods;
+            let window = windows.around(period, periods.len());
+            let range = [periods[window.start][0], periods[window.end - 1][1]];
+            *name += &format!(" of {}", self.explorer.x_axis.format_range(range));
+        }
+        Tooltip { heading: String::new(), columns, rows }
+    }
+
+    fn panel(&self, periods: Range<usize>) -> RangePanel {
+        let panel = match self.shows_difference {
+            true => self.change_panel(&periods),
+            false => self.distributions(&periods).map(RangePanel::Distributions),
+        };
+        panel.unwrap_or(RangePanel::Empty(NO_DISTRIBUTION))
+    }
+
+    fn describe(&self, periods: Range<usize>) -> String {
+        let sides = self.explorer.sides.iter().zip(&self.samples.sides).map(|(side, samples)| {
+            let figures = match samples.histogram_of(periods.clone()) {
+                _ if !self.is_latency() => self.format(self.mean_rate(samples, periods.clone())),
+                Some(histogram) => self.describe_histogram(&histogram),
+                None => "has no distribution".into(),
+            };
+            format!("{} {figures}", side.label)
+        });
+        Vec::from_iter(sides).join(" · ")
+    }
+
+    fn data_table(&self) -> ChartTable<'_> {
+        let mut headers = vec!["time".to_owned()];
+        for side in &self.explorer.sides {
+            let names =
+                self.column_names().into_iter().map(|name| format!("{}, {name}", side.label));
+            headers.extend(names.chain((!self.is_latency()).then(|| side.label.clone())));
+        }
+        ChartTable::new(headers, self.explorer.periods.len(), move |period| {
+            let time = self.explorer.x_axis.format_range(self.explorer.periods[period]);
+            let readings =
+                self.samples.sides.iter().flat_map(|side| Details::readings_at(side, period));
+            [time].into_iter().chain(readings.map(|reading| self.format(reading))).collect()
+        })
+    }
+}

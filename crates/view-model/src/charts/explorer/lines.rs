@@ -1,0 +1,196 @@
+//! Builds the enlarged chart that the reader has chosen.
+
+use std::sync::Arc;
+
+use fwit_chart::axis::ChartAxis;
+use fwit_chart::color::ColorName;
+use fwit_chart::figure::{Chart, ChartError, LegendEntry, LegendSymbol};
+use fwit_chart::line::{LineChart, LineSeries};
+use fwit_chart::number::AxisQuantity;
+use fwit_chart::range_chart::RangeChart;
+use fwit_chart::scale::ScaleKind;
+use fwit_chart::scene::DashPattern;
+
+use super::change_limits::ChangeLimits;
+use super::details::Details;
+use super::samples::{Reading, Samples, values_of};
+use super::{ExploredQuantity, TimeExplorer};
+use crate::charts::time_series::{extent_of, latency_axis};
+use crate::page::view_state::{EnlargedView, percentile_label};
+
+#[derive(Clone)]
+pub struct ExploredChart {
+    pub chart: Arc<dyn Chart>,
+    /// Explain its dashes and bands.
+    pub keys: Vec<LegendEntry>,
+    pub offers_difference: bool,
+    pub shows_difference: bool,
+    pub is_log: bool,
+}
+
+impl std::fmt::Debug for ExploredChart {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("ExploredChart").field("keys", &self.keys).finish_non_exhaustive()
+    }
+}
+
+pub fn explore(
+    explorer: &Arc<TimeExplorer>,
+    view: &EnlargedView,
+) -> Result<ExploredChart, ChartError> {
+    let samples = Samples::new(explorer);
+    let limits = ChangeLimits::new(explorer, &samples);
+    let shows_difference = view.shows_difference && explorer.has_change();
+    let is_latency = matches!(explorer.quantity, ExploredQuantity::Latency { .. });
+    let typical_extent = extent_of(samples.sides.iter().flat_map(|side| values_of(&side.typical)));
+    let suggests_log = is_latency && latency_axis(typical_extent).kind == ScaleKind::Log;
+    let is_log = !shows_difference && view.is_log.unwrap_or(suggests_log);
+    let (lines, y_caption) = match shows_difference {
+        true if is_latency => (change_lines(explorer, &samples, limits)?, "slower"),
+        true => (change_lines(explorer, &samples, limits)?, "higher"),
+        false => (value_lines(explorer, &samples, is_log)?, ""),
+    };
+    let keys = list_keys(explorer, &samples, shows_difference.then_some(limits));
+    let details = Details { explorer: explorer.clone(), samples, limits, shows_difference };
+    let chart = RangeChart {
+        lines,
+        periods: explorer.periods.clone(),
+        y_caption,
+        details: Box::new(details),
+    };
+    Ok(ExploredChart {
+        chart: Arc::new(chart),
+        keys,
+        offers_difference: explorer.has_change(),
+        shows_difference,
+        is_log,
+    })
+}
+
+fn empty_chart(
+    explorer: &TimeExplorer,
+    title: &str,
+    y_axis: ChartAxis,
+) -> Result<LineChart, ChartError> {
+    let middles = explorer.periods.iter().map(|[start, end]| start.midpoint(*end)).collect();
+    let [start, end] = explorer.x_domain;
+    let chart = LineChart::new(title, explorer.x_axis.clone(), y_axis, middles)?;
+    Ok(chart.with_x_start(start).with_x_end(end).with_annotations(explorer.annotations.clone()))
+}
+
+fn value_lines(
+    explorer: &TimeExplorer,
+    samples: &Samples,
+    is_log: bool,
+) -> Result<LineChart, ChartError> {
+    let new_axis = if is_log { ChartAxis::log } else { ChartAxis::linear };
+    let y_axis = match explorer.quantity {
+        ExploredQuantity::Latency { .. } => new_axis("latency", AxisQuantity::Micros),
+        _ => new_axis("requests", AxisQuantity::PerSecond),
+    };
+    let mut chart = empty_chart(explorer, explorer.title, y_axis)?;
+    let (mut styles, mut dashed) = (Vec::new(), Vec::new());
+    for (side, values) in explorer.sides.iter().zip(&samples.sides) {
+        let lines: Vec<(String, Arc<[f64]>)> = match &side.client_medians {
+            Some([fast, slow]) => vec![
+                (format!("{}, fast clients", side.label), fast[..].into()),
+                (format!("{}, slow clients", side.label), slow[..].into()),
+            ],
+            None => vec![(side.label.clone(), values_of(&values.typical).collect())],
+        };
+        for (index, (label, y)) in lines.into_iter().enumerate() {
+            let band =
+                (index == 0 && !values.tail.is_empty()).then(|| band_up_to(&y, &values.tail));
+            dashed.extend(
+                (index > 0 || side.is_dashed && side.client_medians.is_none())
+                    .then_some(styles.len()),
+            );
+            styles.push(side.line_style);
+            chart = chart.with_series(LineSeries { label, color: side.color, y, band })?;
+        }
+    }
+    // A log axis would otherwise begin at the lowest median, and cut off half of a distribution.
+    let whole =
+        samples.sides.iter().filter_map(|side| side.histogram_of(0..explorer.periods.len()));
+    let low_ends =
+        whole.filter_map(|histogram| Some(histogram.value_at_quantile(0.01)?.max(1) as f64));
+    let chart = chart.with_y_extent(extent_of(low_ends)).with_y_from_zero(true);
+    Ok(chart.with_style_indices(styles).with_secondary_series(dashed))
+}
+
+/// Both edges have the same gaps. A window's tail may be below the median of one of its periods.
+fn band_up_to(line: &[f64], tail: &[Option<Reading>]) -> [Arc<[f64]>; 2] {
+    let edges = line.iter().zip(values_of(tail)).map(|(low, high)| {
+        if low.is_finite() && high.is_finite() { [*low, high.max(*low)] } else { [f64::NAN; 2] }
+    });
+    [0, 1].map(|edge| edges.clone().map(|both| both[edge]).collect())
+}
+
+fn change_lines(
+    explorer: &TimeExplorer,
+    samples: &Samples,
+    limits: ChangeLimits,
+) -> Result<LineChart, ChartError> {
+    let title = format!("{}: change", explorer.title);
+    let mut chart =
+        empty_chart(explorer, &title, ChartAxis::linear("change", AxisQuantity::Change))?;
+    let [baseline, candidate] = &samples.sides[..] else { return Ok(chart) };
+    let series = |label: String, before: &[Option<Reading>], after: &[Option<Reading>]| {
+        let changes =
+            values_of(before).zip(values_of(after)).map(|(before, after)| after / before - 1.0);
+        let y = changes.map(|change| if change.is_finite() { change } else { f64::NAN }).collect();
+        LineSeries { label, color: ColorName::Muted, y, band: None }
+    };
+    let name = if explorer.quantity == ExploredQuantity::Throughput { "throughput" } else { "p50" };
+    chart = chart.with_series(series(name.into(), &baseline.typical, &candidate.typical))?;
+    if let Some(windows) = samples.tail {
+        chart = chart.with_series(series(
+            percentile_label(windows.percentile),
+            &baseline.tail,
+            &candidate.tail,
+        ))?;
+    }
+    let extent = limits.typical.unwrap_or([-0.05, 0.05]);
+    let chart = chart.with_neutral_band(Some(limits.to_band())).with_y_extent(Some(extent));
+    Ok(chart.with_style_indices(vec![0, 0]).with_secondary_series(vec![1]))
+}
+
+/// `limits` are those of a chart of changes.
+fn list_keys(
+    explorer: &TimeExplorer,
+    samples: &Samples,
+    limits: Option<ChangeLimits>,
+) -> Vec<LegendEntry> {
+    let key = |label: String, symbol| {
+        let color = if symbol == LegendSymbol::Patch { ColorName::Axis } else { ColorName::Muted };
+        LegendEntry { label, color, symbol, series: None }
+    };
+    let is_latency = matches!(explorer.quantity, ExploredQuantity::Latency { .. });
+    let mut keys = Vec::from_iter(
+        is_latency.then(|| key("p50".into(), LegendSymbol::Line(DashPattern::Solid))),
+    );
+    if let Some(windows) = samples.tail {
+        let mut name = percentile_label(windows.percentile);
+        if windows.length > 1 {
+            let [start, end] = explorer.periods[0];
+            name += &format!(
+                " per {}",
+                AxisQuantity::Elapsed.format_value((end - start) * windows.length as f64)
+            );
+        }
+        keys.push(match limits {
+            Some(_) => key(name, LegendSymbol::Line(DashPattern::Dashed)),
+            None => key(format!("up to {name}"), LegendSymbol::Patch),
+        });
+    }
+    if let Some(limits) = limits {
+        keys.push(match limits.typical {
+            Some(_) if explorer.delay_us > 0.0 => {
+                key("within noise or client-side delay".into(), LegendSymbol::Patch)
+            }
+            Some(_) => key("within noise".into(), LegendSymbol::Patch),
+            None => key("not judged".into(), LegendSymbol::Line(DashPattern::Solid)),
+        });
+    }
+    keys
+}

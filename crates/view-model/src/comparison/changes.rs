@@ -1,0 +1,147 @@
+//! The line that says what was changed between two runs or groups: commits, tags and settings.
+
+use std::collections::BTreeMap;
+
+use fwit_analysis::run::view::{RunView, UserLabels};
+
+use super::differences::listed_settings;
+
+const MAX_NAMED_CHANGES: usize = 3;
+const SHORT_HASH_CHARS: usize = 7;
+const COMMIT: &str = "commit";
+const COMMIT_TAG_KEYS: [&str; 5] = [COMMIT, "sha", "rev", "revision", "git"];
+/// They only count or date the runs.
+const IGNORED_TAG_KEYS: [&str; 7] = ["seed", "date", "time", "run", "repeat", "rep", "round"];
+
+/// A run, or the repeats of a group.
+#[derive(Debug)]
+pub struct ChangedSide<'a> {
+    pub name: &'a str,
+    pub runs: Vec<&'a RunView>,
+}
+
+/// A hash has both letters and digits, which tells it from a word and from a date.
+fn is_commit_hash(text: &str) -> bool {
+    (SHORT_HASH_CHARS..=64).contains(&text.len())
+        && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+        && text.contains(|c: char| c.is_ascii_digit())
+        && text.contains(|c: char| c.is_ascii_alphabetic())
+}
+
+/// The values of a run's tags by their keys. Tags without a key have `tag`, or `commit` if they are
+/// hashes.
+fn tags_by_key(labels: &UserLabels) -> BTreeMap<String, String> {
+    let mut tags = BTreeMap::<String, String>::new();
+    for tag in &labels.tags {
+        let plain_key = if is_commit_hash(tag) { COMMIT } else { "tag" };
+        let (key, value) = tag
+            .split_once('=')
+            .map_or((plain_key, &**tag), |(key, value)| (key.trim(), value.trim()));
+        let key = if COMMIT_TAG_KEYS.contains(&&*key.to_lowercase()) { COMMIT } else { key };
+        let value =
+            if key == COMMIT && is_commit_hash(value) { &value[..SHORT_HASH_CHARS] } else { value };
+        tags.entry(key.into())
+            .and_modify(|all| *all += &format!(" {value}"))
+            .or_insert(value.into());
+    }
+    tags.retain(|key, _| !IGNORED_TAG_KEYS.contains(&key.as_str()));
+    tags
+}
+
+/// The commit that a run is tagged with.
+pub fn commit_of(labels: &UserLabels) -> Option<String> {
+    tags_by_key(labels).remove(COMMIT)
+}
+
+/// The value that each side has in all its runs, if the two differ. `values` has one for each run.
+fn values_by_side<'v>(sides: &[ChangedSide; 2], values: &'v [String]) -> Option<[&'v str; 2]> {
+    let (before, after) = values.split_at_checked(sides[0].runs.len())?;
+    let common = |values: &'v [String]| {
+        values.first().filter(|first| values.iter().all(|other| other == *first))
+    };
+    let (before, after) = (common(before)?, common(after)?);
+    (before != after).then_some([before, after])
+}
+
+fn lowercase_first(text: &str) -> String {
+    let mut chars = text.chars();
+    chars.next().into_iter().flat_map(char::to_lowercase).chain(chars).collect()
+}
+
+/// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out.
+pub fn describe_changes(sides: &[ChangedSide; 2]) -> Option<String> {
+    let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
+    let is_in_names = |texts: [&str; 2]| {
+        sides.iter().zip(texts).all(|(side, text)| side.name.split(", ").any(|part| part == text))
+    };
+    let tags = Vec::from_iter(runs.iter().map(|run| tags_by_key(&run.file.labels)));
+    let mut keys = Vec::from_iter(tags.iter().flat_map(BTreeMap::keys));
+    keys.sort_by_key(|key| (*key != COMMIT, *key));
+    keys.dedup();
+    let mut changes = Vec::new();
+    for key in keys {
+        let values =
+            Vec::from_iter(tags.iter().map(|tags| tags.get(key).cloned().unwrap_or("none".into())));
+        if let Some([before, after]) =
+            values_by_side(sides, &values).filter(|values| !is_in_names(*values))
+        {
+            changes.push(format!("{key} {before} → {after}"));
+        }
+    }
+    for setting in listed_settings(&runs).filter(|setting| setting.label != "Seed") {
+        let Some([before, after]) = values_by_side(sides, &setting.values) else { continue };
+        if values_by_side(sides, &setting.phrases).is_some_and(is_in_names) {
+            continue;
+        }
+        let label = setting.label.trim_start_matches("Simulated cluster, ").replace(", ", " ");
+        let is_word = label.chars().nth(1).is_some_and(char::is_lowercase);
+        let label = if is_word { lowercase_first(&label) } else { label };
+        changes.push(if setting.has_short_values() {
+            format!("{label} {before} → {after}")
+        } else {
+            label
+        });
+    }
+    let more = changes.len().saturating_sub(MAX_NAMED_CHANGES);
+    changes.truncate(MAX_NAMED_CHANGES);
+    let rest = if more > 0 { format!(", and {more} more (see Details)") } else { String::new() };
+    (!changes.is_empty()).then(|| format!("Changed: {}{rest}.", changes.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
+
+    fn run(tags: &str, timeout_ms: f64) -> RunView {
+        let mut run = sample_run_view("a", 1.0);
+        run.file.labels = UserLabels::from_user_input(tags, "").unwrap();
+        run.file.plan.load.timeout_ms = timeout_ms;
+        run
+    }
+
+    fn changes(names: [&str; 2], before: &[RunView], after: &[RunView]) -> Option<String> {
+        let side = |name, runs| ChangedSide { name, runs: Vec::from_iter(runs) };
+        describe_changes(&[side(names[0], before), side(names[1], after)])
+    }
+
+    #[test]
+    fn commits_come_first_and_names_are_not_repeated() {
+        let before = [run("pool=20, 4143d3a9c01e2f, nightly, v=1.4, run=1", 500.0)];
+        let after = [run("pool=5, sha=9c01e2f, nightly, v=1.5, run=2", 900.0)];
+        let line = changes(["1.4", "1.5"], &before, &after).unwrap();
+        assert!(
+            line.starts_with("Changed: commit 4143d3a → 9c01e2f, pool 20 → 5, timeout"),
+            "{line}"
+        );
+        assert!(line.contains("500") && !line.contains("more"), "{line}");
+    }
+
+    #[test]
+    fn what_varies_between_repeats_is_no_change() {
+        let before = [run("host=a", 500.0), run("host=b", 500.0)];
+        let after = [run("host=c", 500.0), run("host=c", 500.0)];
+        assert_eq!(changes(["A", "B"], &before, &after), None);
+    }
+}

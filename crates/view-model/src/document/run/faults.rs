@@ -1,0 +1,270 @@
+//! The tiles and the table of a run with faults: its figures before, during and after one of them.
+
+use fwit_analysis::run::fault_phases::{FaultPhases, Phase, PhaseChange, PhaseFigure};
+use fwit_analysis::run::view::{Measure, RunView};
+use fwit_chart::number::format_time_range;
+use fwit_quantities::ratio::{ChangeWording, describe_ratio, format_ratio_short};
+use fwit_quantities::units::format_three_significant_digits;
+
+use super::board::errors_tile;
+use super::{ShownRun, has_reads_and_writes};
+use crate::charts::time_series_measure;
+use crate::document::board::kind_heading;
+use crate::document::{
+    Block, ColumnHeader, DocumentTable, MetricTile, TableCell, number_column, text_column,
+};
+use crate::number_format::format_ms;
+use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::run::event_descriptions::{find_worst_fault, format_elapsed};
+use crate::tone::ColorTone;
+
+/// The index of the chosen fault, or else of the one that the headline is about.
+pub(super) fn shown_fault(whole: &RunView, chosen: Option<usize>) -> usize {
+    let worst = || {
+        let at_s = find_worst_fault(whole)?.at_s;
+        whole.faults.iter().rposition(|fault| fault.at_s <= at_s)
+    };
+    chosen.filter(|index| *index < whole.faults.len()).or_else(worst).unwrap_or_default()
+}
+
+fn name_of(fault: &FaultPhases) -> String {
+    format!("{} at {}", fault.description, format_elapsed(fault.at_s))
+}
+
+/// Empty unless there are several faults.
+pub(super) fn list_choices(shown: &ShownRun) -> Vec<String> {
+    let faults = &shown.selected.faults;
+    faults.iter().filter(|_| faults.len() > 1).map(name_of).collect()
+}
+
+fn named_phases(fault: &FaultPhases) -> Vec<(&'static str, &Phase)> {
+    let phases = [
+        ("before", fault.before.as_ref()),
+        ("during", Some(&fault.during)),
+        ("after", fault.after.as_ref()),
+    ];
+    phases.into_iter().filter_map(|(name, phase)| Some((name, phase?))).collect()
+}
+
+/// Reads and writes, or all operations.
+fn latency_figures(shown: &ShownRun) -> Vec<(&'static str, PhaseFigure)> {
+    let percentile = shown.percentile;
+    if !has_reads_and_writes(shown.whole, shown.measure) {
+        let measure = time_series_measure(shown.measure);
+        return vec![("Latency", PhaseFigure::Latency { measure, kind: None, percentile })];
+    }
+    let figure =
+        |kind| PhaseFigure::Latency { measure: Measure::Cluster, kind: Some(kind), percentile };
+    OPERATION_KINDS.map(|(kind, _)| (kind_heading(kind), figure(kind))).into()
+}
+
+fn format_value(phase: &Phase, figure: PhaseFigure) -> String {
+    match phase.total.value(figure) {
+        None => "–".into(),
+        Some((per_s, _)) if figure == PhaseFigure::Throughput => {
+            format_three_significant_digits(per_s)
+        }
+        Some((us, is_rough)) => format!("{}{}", if is_rough { "≈" } else { "" }, format_ms(us)),
+    }
+}
+
+/// The tiles of the latency and those of the throughput. They have the first and the last phase.
+pub(super) fn phase_tiles(shown: &ShownRun) -> Option<(Vec<MetricTile>, Vec<MetricTile>)> {
+    let fault = shown.selected.faults.get(shown.fault)?;
+    let [(first_name, first), .., (last_name, last)] = named_phases(fault)[..] else { return None };
+    let tile = |name, statistic: &str, figure, unit| MetricTile {
+        before: Some(format_value(first, figure)),
+        ..MetricTile::new(
+            name,
+            &format!("{statistic}{first_name} → {last_name}"),
+            format_value(last, figure),
+            unit,
+        )
+    };
+    let percentile = percentile_label(shown.percentile) + ", ";
+    let latencies = latency_figures(shown)
+        .into_iter()
+        .map(|(name, figure)| tile(name, &percentile, figure, "ms"));
+    let outage = fault.outage.as_ref().map(|outage| {
+        let mark = if outage.is_exact { "" } else { "≥" };
+        let value =
+            format!("{mark}{}", format_three_significant_digits(outage.until_s - outage.from_s));
+        let qualifier = if outage.is_writes_only { "of writes" } else { "" };
+        MetricTile { tone: ColorTone::Bad, ..MetricTile::new("Outage", qualifier, value, "s") }
+    });
+    let throughput = tile("Throughput", "", PhaseFigure::Throughput, "/s");
+    let others = [throughput].into_iter().chain(outage).chain([errors_tile(shown.selected)]);
+    Some((latencies.collect(), others.collect()))
+}
+
+/// From before a fault to after it.
+fn lasting_change(fault: &FaultPhases, figure: PhaseFigure) -> Option<PhaseChange> {
+    fault.after.as_ref()?.change_from(fault.before.as_ref()?, figure)
+}
+
+fn describe_change(ratio: f64, figure: PhaseFigure) -> (String, ColorTone) {
+    let (wording, is_better) = match figure {
+        PhaseFigure::Throughput => (ChangeWording::Magnitude, ratio > 1.0),
+        PhaseFigure::Latency { .. } => (ChangeWording::Latency, ratio < 1.0),
+    };
+    (describe_ratio(ratio, wording), if is_better { ColorTone::Good } else { ColorTone::Bad })
+}
+
+/// The largest clear change of a latency that remains after the headline's fault.
+pub(super) fn describe_lasting_change(shown: &ShownRun) -> Option<String> {
+    let fault = shown.selected.faults.get(shown_fault(shown.whole, None))?;
+    let changes = latency_figures(shown).into_iter().filter_map(|(name, figure)| {
+        let change = lasting_change(fault, figure).filter(|change| change.is_clear)?;
+        Some((name, figure, change.ratio))
+    });
+    let (name, figure, ratio) = changes.max_by(|a, b| a.2.ln().abs().total_cmp(&b.2.ln().abs()))?;
+    let subject = if name == "Latency" { "requests".into() } else { name.to_lowercase() };
+    let (change, _) = describe_change(ratio, figure);
+    Some(format!("Afterwards, {subject} are {change} ({}).", percentile_label(shown.percentile)))
+}
+
+fn change_cell(fault: &FaultPhases, figure: PhaseFigure) -> TableCell {
+    match lasting_change(fault, figure) {
+        None => TableCell::with_tone("–", ColorTone::Faint),
+        Some(PhaseChange { ratio, is_clear: false }) => TableCell {
+            tooltip: Some("This may be noise.".into()),
+            ..TableCell::with_tone(format_ratio_short(ratio), ColorTone::Faint)
+        },
+        Some(PhaseChange { ratio, is_clear: true }) => {
+            let (text, tone) = describe_change(ratio, figure);
+            TableCell::with_tone(text, tone)
+        }
+    }
+}
+
+fn phases_table(shown: &ShownRun, fault: &FaultPhases) -> Block {
+    let phases = named_phases(fault);
+    let percentile = percentile_label(shown.percentile);
+    let latencies = latency_figures(shown)
+        .into_iter()
+        .map(|(name, figure)| (format!("{name} {percentile}, ms"), figure));
+    let figures = latencies.chain([("Throughput, per second".into(), PhaseFigure::Throughput)]);
+    let mut rows = Vec::from_iter(figures.map(|(name, figure)| {
+        let values = phases.iter().map(|(_, phase)| format_value(phase, figure).into());
+        Vec::from_iter([name.into()].into_iter().chain(values).chain([change_cell(fault, figure)]))
+    }));
+    let errors = phases.iter().map(|(_, phase)| TableCell::from_failure_count(phase.total.errors));
+    rows.push(["Errors".into()].into_iter().chain(errors).chain(["".into()]).collect());
+    let mut headers = vec![text_column(&name_of(fault))];
+    headers.extend(phases.iter().map(|(name, phase)| {
+        number_column(&format!(
+            "{name}, {}",
+            format_time_range([phase.from_s, phase.to_s].map(f64::from))
+        ))
+    }));
+    headers.push(ColumnHeader { hide_priority: 1, ..number_column("before → after") });
+    DocumentTable::new(format!("Phases of {}", name_of(fault)), headers, rows)
+        .without_empty_columns()
+        .into_block()
+}
+
+/// The table of the shown fault. With `includes_others`, those of the others follow.
+pub(super) fn phase_blocks(shown: &ShownRun, includes_others: bool) -> Vec<Block> {
+    let faults = &shown.selected.faults;
+    let Some(fault) = faults.get(shown.fault) else { return Vec::new() };
+    let others = faults.iter().filter(|other| includes_others && *other != fault);
+    let others = Block::Collapsible(
+        "Other faults".into(),
+        others.map(|other| phases_table(shown, other)).collect(),
+    );
+    vec![phases_table(shown, fault), others]
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_file;
+    use fwit_analysis::run::select::{RunSelection, build_selection_view};
+    use fwit_analysis::run::summary::build_run_view;
+    use fwit_analysis::run::view::{RunFile, TimelineEvent, TimelineEventKind};
+
+    use crate::document::run::run_document;
+    use crate::document::{Block, Document, RunFilters};
+
+    /// Reads take 10 ms. Writes take 20 ms, 200 ms during a fault from 12 to 16 s, and 40 ms from
+    /// then on. From 30 to 32 s, a second fault halves the rate.
+    fn run_with_faults() -> RunFile {
+        let mut file = sample_run_file("a", 40, |t_s, op| {
+            let ms = match t_s {
+                _ if op == "get" => 10,
+                ..12 => 20,
+                12..16 => 200,
+                16.. => 40,
+            };
+            vec![ms; if (30..32).contains(&t_s) { 10 } else { 20 }]
+        });
+        let fault = |at_s, until_s, description: &str| TimelineEvent {
+            at_s,
+            until_s,
+            kind: TimelineEventKind::Fault,
+            description: description.into(),
+        };
+        file.timeline = vec![
+            fault(12.01, 16.01, "slow n1"),
+            fault(14.0, 15.0, "cut n2"),
+            fault(30.0, 32.0, "pause n2"),
+        ];
+        file
+    }
+
+    fn table_lines(document: &Document) -> Vec<String> {
+        let Block::Table(table) = &document.sections[0].blocks[0] else { panic!("no table") };
+        let headers =
+            Vec::from_iter(table.headers.iter().map(|header| header.text.as_str())).join("|");
+        let rows = table
+            .rows
+            .iter()
+            .map(|row| Vec::from_iter(row.iter().map(|cell| cell.text.as_str())).join("|"));
+        [headers].into_iter().chain(rows).map(|line| line.replace('\u{202f}', " ")).collect()
+    }
+
+    #[test]
+    fn phases_are_never_blended_and_end_at_the_next_fault() {
+        let view = build_run_view(&run_with_faults());
+        let first = run_document(&view, RunFilters { fault: Some(0), ..RunFilters::default() });
+        assert_eq!(
+            first.faults,
+            (vec!["slow n1 and cut n2 at 0:12".into(), "pause n2 at 0:30".into()], 0)
+        );
+        assert_eq!(
+            table_lines(&first),
+            [
+                "slow n1 and cut n2 at 0:12|before, 2–12 s|during, 12–16 s|after, 16–30 s|before → after",
+                "Reads p50, ms|10.0|10.0|10.0|0 %",
+                "Writes p50, ms|20.1|201|40.2|2.0× slower",
+                "Throughput, per second|40.0|40.0|40.0|0 %",
+                "Errors|0|0|0|",
+            ]
+        );
+        assert_eq!(
+            first.board[0].tiles[1].label_and_value(),
+            ("Writes p50, before → after".into(), "20.1 → 40.2 ms".into())
+        );
+        let worst = run_document(&view, RunFilters::default());
+        assert_eq!(worst.faults.1, 1, "{}", worst.headline.text);
+        assert_eq!(table_lines(&worst)[3], "Throughput, per second|40.0|20.0|40.0|0 %");
+    }
+
+    #[test]
+    fn phases_follow_the_filter_of_operations_and_give_way_to_a_time_range() {
+        let file = run_with_faults();
+        let view = build_run_view(&file);
+        let shown = |selection: RunSelection| {
+            let part = build_selection_view(&file, &selection);
+            table_lines(&run_document(
+                &view,
+                RunFilters { selection: Some(&part), ..RunFilters::default() },
+            ))
+        };
+        let of_set = shown(RunSelection { ops: vec!["set".into()], ..RunSelection::default() });
+        assert_eq!(of_set[3], "Throughput, per second|20.0|10.0|20.0|0 %");
+        assert!(
+            shown(RunSelection { seconds: Some((4, 9)), ..RunSelection::default() })[0]
+                .starts_with("Operation|")
+        );
+    }
+}

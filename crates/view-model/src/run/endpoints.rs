@@ -1,0 +1,132 @@
+//! The names under which the operations of an API are shown.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fwit_analysis::run::view::RunView;
+use fwit_plan::protocol::edit::unique_operation_name;
+use fwit_plan::protocol::file::OperationSpec;
+use fwit_plan::secret::redact_path;
+
+const MAX_LABEL_CHARS: usize = 80;
+
+/// Whether its operations are endpoints, which say more than its reads and writes: those of a
+/// user's own protocol without a leader, or another tool's named requests.
+pub fn is_api(run: &RunView) -> bool {
+    match run.file.source {
+        Some(_) => run.ops.len() > 1,
+        None => run.file.plan.cluster.custom.is_some() && !run.file.plan.has_leader(),
+    }
+}
+
+/// `GET /items/{id}` for each operation whose name fwit has generated. Users' own names stay.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EndpointLabels(BTreeMap<String, String>);
+
+impl EndpointLabels {
+    /// An operation that is another request in another run keeps its name.
+    pub fn new(runs: &[&RunView]) -> EndpointLabels {
+        let protocols =
+            runs.iter().filter(|run| is_api(run)).flat_map(|run| &run.file.plan.cluster.custom);
+        let mut found = BTreeMap::<&String, BTreeSet<Option<String>>>::new();
+        for operation in protocols.flat_map(|protocol| &protocol.operations) {
+            found.entry(&operation.name).or_default().insert(label_of(operation));
+        }
+        let unambiguous = found.into_iter().filter(|(_, labels)| labels.len() == 1);
+        let labels = Vec::from_iter(
+            unambiguous.filter_map(|(name, mut labels)| Some((name, labels.pop_first()??))),
+        );
+        let distinct = labels.iter().map(|(name, label)| {
+            let is_shared = labels.iter().filter(|(_, other)| other == label).count() > 1;
+            ((*name).clone(), if is_shared { format!("{label} ({name})") } else { label.clone() })
+        });
+        EndpointLabels(distinct.collect())
+    }
+
+    pub fn of<'a>(&'a self, operation: &'a str) -> &'a str {
+        self.0.get(operation).map_or(operation, String::as_str)
+    }
+
+    /// Replaces the quoted names of operations.
+    pub fn apply_to(&self, text: &str) -> String {
+        let quoted = |name: &str| format!("“{name}”");
+        self.0
+            .iter()
+            .fold(text.into(), |text, (name, label)| text.replace(&quoted(name), &quoted(label)))
+    }
+}
+
+fn label_of(operation: &OperationSpec) -> Option<String> {
+    let generated = unique_operation_name("", &operation.request, &mut BTreeSet::new());
+    let suffix = operation.name.strip_prefix(&generated)?;
+    let is_numbered = suffix.strip_prefix('_').is_some_and(|number| number.parse::<u32>().is_ok());
+    if !suffix.is_empty() && !is_numbered {
+        return None;
+    }
+    let path = simplify_placeholders(&redact_path(&operation.request.path));
+    let label = format!("{} {path}", operation.request.method.name());
+    Some(match label.char_indices().nth(MAX_LABEL_CHARS) {
+        Some((end, _)) => format!("{}…", &label[..end]),
+        None => label,
+    })
+}
+
+/// `${key}` becomes `{id}`, and `${users.name|raw}` becomes `{name}`.
+fn simplify_placeholders(path: &str) -> String {
+    let mut parts = path.split("${");
+    let mut simplified = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (placeholder, rest) = part.split_once('}').unwrap_or((part, ""));
+        let name = placeholder.split(['|', ':', '(']).next().unwrap_or_default();
+        simplified += &match name.rsplit('.').next().unwrap_or_default() {
+            "$" => format!("${rest}"),
+            "key" => format!("{{id}}{rest}"),
+            name => format!("{{{name}}}{rest}"),
+        };
+    }
+    simplified
+}
+
+#[cfg(test)]
+mod tests {
+    use fwit_analysis::run::sample::sample_run_view;
+    use serde_json::json;
+
+    use super::*;
+
+    fn api(operations: &[(&str, &str)]) -> RunView {
+        let operations = Vec::from_iter(operations.iter().map(|(name, path)| {
+            json!({"name": name, "kind": "read", "key": "any", "request": {"method": "GET", "path": path}})
+        }));
+        let mut run = sample_run_view("a", 1.0);
+        let protocol = json!({"title": "API", "operations": operations});
+        run.file.plan.cluster.custom = Some(serde_json::from_value(protocol).unwrap());
+        run
+    }
+
+    #[test]
+    fn generated_names_become_requests_without_secrets() {
+        let run = api(&[
+            ("get_items", "/items/${key}"),
+            ("get_items_2", "/items?limit=10&user=${users.name|raw}"),
+            ("browse", "/items"),
+            ("get_me", "/me?access_token=s3cr3t-value"),
+            ("get_a", "/a"),
+            ("get_a_2", "/a"),
+        ]);
+        let labels = EndpointLabels::new(&[&run]);
+        assert_eq!(labels.of("get_items"), "GET /items/{id}");
+        assert_eq!(labels.of("get_items_2"), "GET /items?limit=10&user={name}");
+        assert_eq!(labels.of("browse"), "browse");
+        assert!(
+            labels.of("get_me").starts_with("GET /me?") && !labels.of("get_me").contains("s3cr3t")
+        );
+        assert_eq!(labels.of("get_a_2"), "GET /a (get_a_2)");
+        assert_eq!(labels.apply_to("“get_items” is slower"), "“GET /items/{id}” is slower");
+    }
+
+    #[test]
+    fn a_name_that_stands_for_different_requests_stays() {
+        let runs = [api(&[("get_items", "/v1/items")]), api(&[("get_items", "/v2/items")])];
+        assert_eq!(EndpointLabels::new(&[&runs[0], &runs[1]]).of("get_items"), "get_items");
+    }
+}
