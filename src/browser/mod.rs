@@ -4,6 +4,7 @@
 //! and run in a real browser.
 
 pub mod canvas;
+pub mod click_guard;
 pub mod clipboard;
 pub mod document;
 pub mod download;
@@ -22,6 +23,8 @@ pub mod permissions;
 pub mod picture;
 pub mod prefs;
 pub mod run_store;
+#[cfg(feature = "split")]
+pub mod static_chart;
 pub mod storage_quota;
 pub mod tab_channel;
 pub mod theme;

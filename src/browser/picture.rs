@@ -2,11 +2,14 @@
 
 use fwit_chart::caption::append_legend;
 use fwit_chart::color::ColorName;
+use fwit_chart::figure::LegendEntry;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::viewport::Viewport;
+use fwit_view_model::charts::explorer::explore;
 use fwit_view_model::document::{
     BoardColumn, ChartSync, Document, Headline, MetricTile, caveats_line,
 };
+use fwit_view_model::page::view_state::EnlargedView;
 use fwit_view_model::tone::ColorTone;
 use wasm_bindgen::{JsCast as _, JsValue};
 use web_sys::{CanvasRenderingContext2d, HtmlCanvasElement};
@@ -95,29 +98,58 @@ fn color_of(tone: ColorTone) -> ColorName {
     }
 }
 
+/// A column of the picture.
+struct Column {
+    board: BoardColumn,
+    /// Those of an enlarged chart.
+    keys: Vec<LegendEntry>,
+    range: Option<[f64; 2]>,
+}
+
+/// All columns of the board, or the enlarged one.
+fn list_columns(document: &Document, enlarged: Option<EnlargedView>) -> Vec<Column> {
+    let Some((view, column)) =
+        enlarged.and_then(|view| Some((view, document.board.get(view.column)?)))
+    else {
+        let plain =
+            |board: &BoardColumn| Column { board: board.clone(), keys: Vec::new(), range: None };
+        return document.board.iter().map(plain).collect();
+    };
+    let explored = column.explorer.as_ref().and_then(|explorer| explore(explorer, &view).ok());
+    vec![Column {
+        board: BoardColumn { chart: column.enlarged_panel(explored.as_ref()), ..column.clone() },
+        keys: explored.map(|explored| explored.keys).unwrap_or_default(),
+        range: view.range.map(|(from, to)| [from, to].map(f64::from)),
+    }]
+}
+
 fn draw_chart(
     document: &Document,
-    column: &BoardColumn,
+    column: &Column,
     width: f64,
     painter: &CanvasPainter,
 ) -> Option<Scene> {
-    let panel = column.chart.as_ref()?;
+    let panel = column.board.chart.as_ref()?;
     let chart = panel.chart.as_ref().ok()?.as_ref()?;
     let view = Viewport {
         x_range: document.time_range.filter(|_| panel.link == ChartSync::Time),
+        range: column.range,
         ..Viewport::default()
     };
     let measure = |text: &str, size| painter.measure_text_width(text, size);
     let mut scene = chart.draw(&view, ChartSize::new(width, panel.height), &measure).scene;
-    if !chart.has_direct_labels() {
-        append_legend(&mut scene, chart.legend(), &measure);
-    }
+    let series = chart.legend().into_iter().filter(|_| !chart.has_direct_labels());
+    append_legend(&mut scene, series.chain(column.keys.clone()).collect(), &measure);
     Some(scene)
 }
 
-pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsValue> {
+pub fn draw_first_screen(
+    document: &Document,
+    enlarged: Option<EnlargedView>,
+) -> Result<HtmlCanvasElement, JsValue> {
     let page = web_sys::window().and_then(|window| window.document()).ok_or("no document")?;
-    let painter = CanvasPainter::new(&page.query_selector(".board")?.ok_or("there is no result")?)?;
+    let painter =
+        CanvasPainter::new(&page.query_selector(".board, .stage")?.ok_or("there is no result")?)?;
     let new_surface = || CanvasSurface::new(&page.create_element("canvas")?.unchecked_into());
     let (sheet, scratch) = (new_surface()?, new_surface()?);
     let pen = Pen { painter: &painter, context: sheet.context() };
@@ -136,9 +168,11 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
             lines.push((font, color, line, y));
         }
     }
-    let width_of = |column: &BoardColumn| column.width_in(&document.board, WIDTH - 2.0 * MARGIN);
-    let scenes = document.board.iter().map(|column| {
-        draw_chart(document, column, width_of(column) - 2.0 * COLUMN_PADDING, &painter)
+    let columns = list_columns(document, enlarged);
+    let board = Vec::from_iter(columns.iter().map(|column| column.board.clone()));
+    let width_of = |column: &BoardColumn| column.width_in(&board, WIDTH - 2.0 * MARGIN);
+    let scenes = columns.iter().map(|column| {
+        draw_chart(document, column, width_of(&column.board) - 2.0 * COLUMN_PADDING, &painter)
     });
     let scenes = Vec::from_iter(scenes);
     let top = y + COLUMN_PADDING;
@@ -158,7 +192,7 @@ pub fn draw_first_screen(document: &Document) -> Result<HtmlCanvasElement, JsVal
     }
     pen.context.set_stroke_style_str(&painter.palette().color(ColorName::Axis).to_css_hex());
     let mut left = MARGIN;
-    for (column, scene) in document.board.iter().zip(scenes) {
+    for (column, scene) in board.iter().zip(scenes) {
         pen.context.stroke_rect(left, top, width_of(column), board_height);
         let x = left + COLUMN_PADDING;
         column

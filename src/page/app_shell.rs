@@ -13,6 +13,7 @@ use super::library::LibraryView;
 use super::live::LiveView;
 use super::notices::NoticeList;
 use super::plan_form::PlanFormView;
+use super::published::{PublishedList, PublishedView};
 use super::result::{LinkEncodedRunView, RunResultView};
 use super::state::{
     CurrentRoute, EngineClient, EngineStatus, ImportQueue, LibraryListState, NoticeQueue,
@@ -35,6 +36,14 @@ pub fn mount_app() {
 #[component]
 fn App() -> impl IntoView {
     let has_token = native_engine::take_token_from_url();
+    let published = PublishedList::load();
+    provide_context(published);
+    if document::location_hash().is_empty()
+        && untrack(|| published.has_results()).is_none()
+        && !has_token
+    {
+        document::replace_hash(&Route::Published.to_string());
+    }
     let (route, engine, library) = (CurrentRoute::new(), EngineClient::new(), RunLibrary::new());
     provide_context(route);
     provide_context(engine);
@@ -72,7 +81,11 @@ fn App() -> impl IntoView {
         handle_shortcut(route, engine, notices, &event);
     });
     // Kept as long as the page exists.
-    StoredValue::new_local((hash_listener, key_listener));
+    StoredValue::new_local((
+        hash_listener,
+        key_listener,
+        crate::browser::click_guard::watch_clicks(),
+    ));
     library.listen_to_other_tabs();
     prepare_workers_when_idle(route, engine);
     leptos::task::spawn_local(async move { library.refresh_cards().await });
@@ -116,6 +129,7 @@ fn App() -> impl IntoView {
         <main id="main" tabindex="-1" aria-label=view_title node_ref=main>
             {move || match view.get() {
                 Route::Plan(prefill) => view! { <PlanFormView prefill /> }.into_any(),
+                Route::Published => view! { <PublishedView /> }.into_any(),
                 Route::Live => view! { <LiveView /> }.into_any(),
                 Route::Watch => view! { <WatchView /> }.into_any(),
                 Route::Library(_) => view! { <LibraryView /> }.into_any(),
@@ -145,7 +159,8 @@ fn prepare_workers_when_idle(route: CurrentRoute, engine: EngineClient) {
         is_loaded.set(worker_module::is_loaded());
     });
     Effect::new(move |_| {
-        let shows_form = matches!(route.get(), Route::Plan(_) | Route::Experiment(None));
+        let shows_form =
+            matches!(route.get(), Route::Plan(_) | Route::Published | Route::Experiment(None));
         if is_loaded.get()
             && shows_form
             && !engine.sends_natively()
@@ -162,6 +177,7 @@ fn current_view_title() -> Memo<String> {
     Memo::new(move |_| match route.get() {
         Route::Plan(_) => "New run".to_string(),
         Route::Live | Route::Watch => "Run in progress".to_string(),
+        Route::Published => "Published results".to_string(),
         Route::Library(_) => "Runs".to_string(),
         Route::Result(id) | Route::Experiment(Some(id)) => library
             .cards
@@ -215,6 +231,7 @@ fn AppHeader() -> impl IntoView {
     let (route, engine) = (expect_context::<CurrentRoute>(), expect_context::<EngineClient>());
     let (library, ThemeSetting(theme)) = (expect_context::<RunLibrary>(), expect_context());
     let actions = expect_context::<PageActions>();
+    let published = expect_context::<PublishedList>();
     let current = move |is: fn(&Route) -> bool| route.matches(is).then_some("page");
     let count = move || library.cards.with(|c| c.as_ref().map(Vec::len)).filter(|n| *n > 0);
     let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
@@ -232,6 +249,9 @@ fn AppHeader() -> impl IntoView {
         <header class="head">
             <a class="head-name" href="#/">"fwit"</a>
             <nav aria-label="Main">
+                {move || (published.has_results() == Some(true)).then(|| view! {
+                    <a href="#/published" aria-current=move || current(|r| *r == Route::Published)>"Published"</a>
+                })}
                 <a href="#/" aria-current=move || current(|r| matches!(r, Route::Plan(_)))>
                     "New run"
                 </a>

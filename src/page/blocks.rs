@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use leptos::prelude::*;
 
-use super::chart::ChartFigure;
+use super::chart::{ChartFigure, SelectedRange};
 use fwit_view_model::document::{
     Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, RowKind, StatusNote,
     html,
@@ -21,6 +21,8 @@ pub struct DocumentInteraction {
     /// Shared by the charts over time.
     pub cursor: Option<RwSignal<Option<f64>>>,
     pub time_range: Option<RwSignal<Option<[f64; 2]>>>,
+    /// Of an enlarged chart.
+    pub range: Option<SelectedRange>,
     /// Called with the index of a run whose point was clicked.
     pub open_run: Option<Callback<usize>>,
 }
@@ -159,22 +161,22 @@ pub fn render_chart_panel(
     interaction: DocumentInteraction,
 ) -> AnyView {
     let chart = memo_without_eq(move || panel.read().as_ref()?.chart.clone().ok().flatten());
-    let shape = Memo::new(move |_| {
-        panel.read().as_ref().map(|panel| (panel.height, panel.link, chart.read().is_some()))
-    });
+    let shape =
+        Memo::new(move |_| panel.read().as_ref().map(|panel| (panel.link, chart.read().is_some())));
+    let height =
+        Memo::new(move |_| panel.read().as_ref().map(ChartPanel::css_height).unwrap_or_default());
     let note = move || {
         panel.read().as_ref().map(|panel| panel.chart.clone().err().unwrap_or(panel.note.clone()))
     };
-    let figure = move |(height, link, _): (f64, ChartSync, bool)| {
+    let figure = move |(link, _): (ChartSync, bool)| {
         let Some(first) = chart.get_untracked() else {
-            return view! { <p class="no-chart" style:height=format!("{height}px")>{note}</p> }
-                .into_any();
+            return view! { <p class="no-chart" style:height=height>{note}</p> }.into_any();
         };
         let chart = Signal::derive(move || chart.get().unwrap_or_else(|| first.clone()));
-        let DocumentInteraction { cursor, time_range, .. } =
+        let DocumentInteraction { cursor, time_range, range, .. } =
             if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
         let on_pick = interaction.open_run.filter(|_| link == ChartSync::Runs);
-        view! { <div><ChartFigure chart height cursor time_range on_pick /> <p class="hint chart-note">{note}</p></div> }.into_any()
+        view! { <div><ChartFigure chart height cursor time_range range on_pick /> <p class="hint chart-note">{note}</p></div> }.into_any()
     };
     (move || shape.get().map(figure)).into_any()
 }

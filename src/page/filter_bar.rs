@@ -5,6 +5,7 @@ use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
 use fwit_quantities::units::capitalize;
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::view_state::percentile_label;
+use fwit_view_model::run::endpoints::EndpointLabels;
 use fwit_view_model::run::selection::{
     MAX_LENGTH_IN_SECONDS, format_second, parse_seconds, round_out_to_seconds,
 };
@@ -21,8 +22,17 @@ pub fn FilterBar(
     #[prop(optional)] is_disabled: bool,
     children: Children,
 ) -> impl IntoView {
-    let FilterOptions { kinds, operations, nodes, measures, length_s, warmup_s, percentiles } =
-        options;
+    let FilterOptions {
+        kinds,
+        operations,
+        endpoints,
+        nodes,
+        measures,
+        length_s,
+        warmup_s,
+        origin_s,
+        percentiles,
+    } = options;
     let buttons = percentiles.clone();
     let folded_count = Memo::new(move |_| {
         let is_set = [
@@ -36,6 +46,11 @@ pub fn FilterBar(
     });
     let count = move || (folded_count.get() > 0).then(|| format!(" ({})", folded_count.get()));
     let summary = view! { <span><span class="wide-only">"More filters"</span><span class="narrow-only">"Filters"</span>{count}</span> };
+    let reset_zoom = move |_| {
+        filters.time_range.set(None);
+        // This button disappears.
+        crate::browser::document::try_focus("main");
+    };
     let reset = move |_| {
         filters.clear_selection();
         filters.percentile.set(Percentile::P50);
@@ -44,15 +59,16 @@ pub fn FilterBar(
     view! {
         <div class="filter-bar" role="group" aria-label="Filter" inert=is_disabled>
             {children()}
-            {operation_menu(filters, kinds, operations)}
+            {operation_menu(filters, kinds, operations, endpoints)}
             {percentile_switch(filters.percentile, percentiles)}
             <Popover class="more-filters" summary=summary.into_any()>
                 {percentile_menu(filters.percentile)}
                 {node_menu(nodes, filters.nodes)}
-                {(length_s > 0).then(|| time_range_fields(filters.time_range, [warmup_s.min(length_s - 1), length_s]))}
+                {(length_s > 0).then(|| time_range_fields(filters.time_range, [warmup_s.min(length_s - 1), length_s], origin_s))}
                 {(!measures.is_empty()).then(|| measure_menu(filters.measure, measures))}
                 <button type="button" class="button" on:click=reset>"Reset"</button>
             </Popover>
+            <button type="button" class="button reset-zoom" hidden=move || filters.time_range.read().is_none() on:click=reset_zoom>"Reset zoom"</button>
         </div>
     }
 }
@@ -110,13 +126,18 @@ fn operation_menu(
     filters: ResultFilters,
     kinds: Vec<(OperationKind, &'static str)>,
     operations: Vec<String>,
+    endpoints: Option<EndpointLabels>,
 ) -> AnyView {
     let kind_value = |kind: OperationKind| {
         if kind == OperationKind::Read { "reads " } else { "writes " }.to_owned()
     };
-    let mut options = vec![(String::new(), "All operations".to_owned())];
+    let mut options = vec![(
+        String::new(),
+        if endpoints.is_some() { "All endpoints" } else { "All operations" }.to_owned(),
+    )];
+    let labels = endpoints.unwrap_or_default();
     options.extend(kinds.iter().map(|(kind, name)| (kind_value(*kind), capitalize(name))));
-    options.extend(operations.into_iter().map(|name| (name.clone(), name)));
+    options.extend(operations.into_iter().map(|name| (name.clone(), labels.of(&name).into())));
     let chosen = Signal::derive(move || match filters.kind.get() {
         Some(kind) if filters.ops.read().is_empty() => kind_value(kind),
         _ => filters.ops.read().join(", "),
@@ -157,15 +178,19 @@ fn node_menu(names: Vec<String>, nodes: RwSignal<Vec<String>>) -> AnyView {
 }
 
 /// The first and the last second. Dragging over a chart sets them too. An earlier start than that
-/// of `measured` shows the warm-up.
-fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, measured: [u32; 2]) -> impl IntoView {
+/// of `measured` shows the warm-up. The fields count from `origin_s`.
+fn time_range_fields(
+    range: RwSignal<Option<[f64; 2]>>,
+    measured: [u32; 2],
+    origin_s: u32,
+) -> impl IntoView {
     let [warmup_s, length_s] = measured;
     let ends =
         Memo::new(move |_| range.get().map(round_out_to_seconds).map_or(measured, Into::into));
     let field = move |end: usize, id: &'static str, label: &'static str| {
         let set = move |text: String| {
             let [mut from, mut to] = ends.get_untracked();
-            let typed = parse_seconds(&text);
+            let typed = parse_seconds(&text).map(|s| s + f64::from(origin_s));
             if end == 0 {
                 from = typed.map_or(warmup_s, |s| s as u32).min(length_s - 1);
                 to = if to > from { to } else { length_s };
@@ -176,7 +201,10 @@ fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, measured: [u32; 2]) -> i
             range.set(([from, to] != measured).then(|| [from, to].map(f64::from)));
         };
         // Tracks the range itself, so that a rejected entry is replaced.
-        let value = move || range.with(|_| format_second(ends.get()[end], length_s));
+        let value = move || {
+            range
+                .with(|_| format_second(i64::from(ends.get()[end]) - i64::from(origin_s), length_s))
+        };
         view! {
             <input type="text" id=id aria-label=label prop:value=value on:change:target=move |event| set(event.target().value()) />
         }

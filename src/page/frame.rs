@@ -3,15 +3,19 @@
 
 use std::sync::Arc;
 
-use fwit_view_model::document::html::render_tiles;
 use fwit_view_model::document::{
     BuiltTabs, Document, Legend, PageControl, Section, SectionLayout, frame_html,
 };
-use fwit_view_model::page::view_state::ResultTab;
+use fwit_view_model::page::view_state::{EnlargedView, ResultTab};
 use leptos::prelude::*;
 
-use super::blocks::{DocumentInteraction, memo_without_eq, render_blocks, render_chart_panel};
+use super::blocks::{DocumentInteraction, memo_without_eq, render_blocks};
+use super::board::{pick_button_id, render_board};
 use super::components::{Popover, StatisticalMethodLink};
+use super::filter_bar::select_menu;
+use super::stage::render_stage;
+use super::state::ResultFilters;
+use crate::browser::document::focus_when_rendered;
 use crate::browser::listener::EventListener;
 
 /// Builds a view's document, and tracks what it depends on.
@@ -29,10 +33,11 @@ pub struct FrameParts {
 /// printing.
 pub fn render_frame(
     source: DocumentSource,
-    tab: RwSignal<ResultTab>,
+    filters: ResultFilters,
     interaction: DocumentInteraction,
     parts: FrameParts,
 ) -> AnyView {
+    let tab = filters.tab;
     let is_printing = RwSignal::new(false);
     StoredValue::new_local(
         [("beforeprint", true), ("afterprint", false)]
@@ -41,19 +46,29 @@ pub fn render_frame(
     let document = memo_without_eq(move || {
         source.run(if is_printing.get() { BuiltTabs::All } else { BuiltTabs::Only(tab.get()) })
     });
+    let is_enlarged = Memo::new(move |_| {
+        filters.enlarged.get().is_some_and(|view| view.column < document.read().board.len())
+    });
+    let enlarge = Callback::new(move |column| {
+        filters.enlarged.set(Some(EnlargedView { column, ..EnlargedView::default() }));
+        focus_when_rendered(&pick_button_id(column));
+    });
     view! {
         {parts.keys.unwrap_or_else(|| render_keys(document))}
         {render_headline(document)}
         <div class="acts">{parts.actions}</div>
-        <div class="filter-row">{parts.filters} {render_caveats(document, interaction)}</div>
-        {render_board(document, interaction)}
-        {render_tabs(document, tab, is_printing, interaction)}
+        <div class="filter-row">{parts.filters} {render_fault_menu(document, filters.fault)} {render_caveats(document, interaction)}</div>
+        {move || match is_enlarged.get() {
+            true => render_stage(document, filters.enlarged, interaction),
+            false => render_board(document, interaction, enlarge),
+        }}
+        {render_tabs(document, filters, is_printing, interaction)}
     }
     .into_any()
 }
 
 /// With the context before it, and the reason after it.
-pub(super) fn render_headline(document: Memo<Document>) -> AnyView {
+fn render_headline(document: Memo<Document>) -> AnyView {
     let headline = Memo::new(move |_| document.read().headline.clone());
     view! {
         <p class="context">{move || document.read().facts.join(" · ")}</p>
@@ -98,27 +113,45 @@ fn render_caveats(document: Memo<Document>, interaction: DocumentInteraction) ->
     (move || has_caveats.get().then(popover)).into_any()
 }
 
-pub(super) fn render_board(document: Memo<Document>, interaction: DocumentInteraction) -> AnyView {
-    let column = move |index: usize| {
-        let column =
-            memo_without_eq(move || document.read().board.get(index).cloned().unwrap_or_default());
-        let panel = memo_without_eq(move || column.read().chart.clone());
-        view! {
-            <div class:is-wide=move || column.read().is_wide class:has-chart=move || panel.read().is_some()>
-                <div inner_html=move || render_tiles(&column.read().tiles).into_string()></div>
-                {render_chart_panel(panel, interaction)}
-            </div>
-        }
+/// Nothing unless the run has several faults.
+fn render_fault_menu(document: Memo<Document>, fault: RwSignal<Option<usize>>) -> AnyView {
+    let faults = Memo::new(move |_| document.read().faults.clone());
+    let has_choice = Memo::new(move |_| !faults.read().0.is_empty());
+    let menu = move || {
+        let options = Signal::derive(move || {
+            faults
+                .get()
+                .0
+                .into_iter()
+                .enumerate()
+                .map(|(index, name)| (index.to_string(), name))
+                .collect()
+        });
+        let chosen = Signal::derive(move || faults.read().1.to_string());
+        let choose = Callback::new(move |index: String| fault.set(index.parse().ok()));
+        view! { <div class="filter-bar fault-menu">{select_menu("filter-fault".into(), "Fault", options, chosen, choose)}</div> }
     };
-    view! { <div class="board"><For each=move || 0..document.read().board.len() key=|index| *index children=column /></div> }.into_any()
+    (move || has_choice.get().then(menu)).into_any()
+}
+
+/// A click on an endpoint's row shows only that endpoint, and the next click shows all again.
+fn select_clicked_operation(event: &leptos::ev::MouseEvent, filters: ResultFilters) -> Option<()> {
+    let row = event_target::<web_sys::Element>(event).closest("tr").ok()??;
+    let operation =
+        row.query_selector(".selects-operation").ok()??.get_attribute("data-operation")?;
+    let was_selected = *filters.ops.read_untracked() == [operation.as_str()];
+    filters.kind.set(None);
+    filters.ops.set(Vec::from_iter((!was_selected).then_some(operation)));
+    Some(())
 }
 
 fn render_tabs(
     document: Memo<Document>,
-    tab: RwSignal<ResultTab>,
+    filters: ResultFilters,
     is_printing: RwSignal<bool>,
     interaction: DocumentInteraction,
 ) -> AnyView {
+    let tab = filters.tab;
     let tabs = Memo::new(move |_| document.read().tabs.clone());
     let open = Memo::new(move |_| tab.get().nearest_of(&tabs.read()));
     let button = move |value: ResultTab| {
@@ -152,7 +185,7 @@ fn render_tabs(
                 "Show intervals"
             </label>
         </nav>
-        <div class="tab-parts" class:hides-intervals=move || !shows_intervals.get()>
+        <div class="tab-parts" class:hides-intervals=move || !shows_intervals.get() on:click=move |event| { select_clicked_operation(&event, filters); }>
             <For each=built key=|tab| tab.label() children=part />
         </div>
     }

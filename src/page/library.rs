@@ -49,14 +49,23 @@ pub fn LibraryView() -> impl IntoView {
     let visible_ids =
         Memo::new(move |_| Vec::from_iter(entries.read().iter().flat_map(ListEntry::ids).cloned()));
     let count = Memo::new(move |_| library.cards.with(|cards| cards.as_ref().map(Vec::len)));
-    // Deselect items that have been deleted.
     Effect::new(move |_| {
+        library.cards.track();
         list.load_groups();
-        library.cards.with(|cards| {
-            if let Some(cards) = cards {
-                let all: Vec<&str> = cards.iter().map(|card| card.id.as_str()).collect();
-                list.selection.update(|choice| choice.retain(&all));
-            }
+    });
+    // Actions apply to the selection, so it has only rows that are shown. A closed group's row
+    // stands for all its runs, or for none.
+    Effect::new(move |_| {
+        let (entries, open_groups) = (entries.read(), list.open_groups.read());
+        list.selection.update(|selection| {
+            let is_shown = |entry: &&ListEntry| {
+                let ids = entry.ids();
+                ids.iter().any(|id| open_groups.contains(id))
+                    || ids.iter().all(|id| selection.contains(id))
+            };
+            let shown = entries.iter().filter(is_shown).flat_map(ListEntry::ids);
+            let shown = Vec::from_iter(shown.map(String::as_str));
+            selection.retain(&shown);
         });
     });
     let labelling = RwSignal::new(None::<String>);

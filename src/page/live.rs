@@ -167,8 +167,8 @@ pub fn render_live_frame(
     let is_alone = expect_context::<PageActions>().sweep.read_untracked().is_none()
         && engine.experiment.read_untracked().is_none();
     let is_cluster = plan.as_ref().is_some_and(|plan| plan.cluster.nodes.len() > 1);
-    let tab =
-        RwSignal::new(if is_alone && is_cluster { ResultTab::Nodes } else { ResultTab::Summary });
+    let view_state = ResultFilters::unset();
+    view_state.tab.set(if is_alone && is_cluster { ResultTab::Nodes } else { ResultTab::Summary });
     let last_two = Memo::new(move |before: Option<&[LiveSnapshot; 2]>| {
         [before.map(|[_, last]| last.clone()).unwrap_or_default(), engine.live.get()]
     });
@@ -207,7 +207,7 @@ pub fn render_live_frame(
     view! {
         <UnresponsiveWorkerWarning engine />
         <ManualSteps engine />
-        <article class="frame live">{render_frame(source, tab, interaction, parts)}</article>
+        <article class="frame live">{render_frame(source, view_state, interaction, parts)}</article>
     }
     .into_any()
 }

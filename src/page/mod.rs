@@ -17,6 +17,7 @@ mod actions;
 mod app_shell;
 mod automation;
 mod blocks;
+mod board;
 mod browser_remedy;
 pub mod chart;
 mod compare;
@@ -39,6 +40,7 @@ mod published;
 mod resource;
 mod result;
 mod share;
+mod stage;
 mod state;
 mod trend;
 mod watch;
@@ -60,9 +62,6 @@ pub fn start() {
         app_shell::mount_app();
     }
 
-    let preview = preview::mount_link_preview();
-    wasm_bindgen_futures::spawn_local(async move {
-        whole_page().await;
-        drop(preview);
-    });
+    preview::show_link_preview();
+    wasm_bindgen_futures::spawn_local(whole_page());
 }

@@ -1,10 +1,11 @@
 //! Previews the first screen of a linked result or comparison while the rest of the WebAssembly
 //! module is still loading.
 //!
-//! Everything it calls becomes part of the first download. So it uses no context, worker or store,
+//! Everything it calls becomes part of the first download. So it uses no Leptos, worker or store,
 //! and shows only the charts of a pair or a filtered run. It reserves the space of the rest,
 //! so that the charts stay in place when the full page replaces it.
 
+use fwit_analysis::run::fault_phases::list_fault_phases;
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::summary::build_first_screen_view;
@@ -16,43 +17,39 @@ use fwit_view_model::document::run::first_screen_document;
 use fwit_view_model::document::{Document, Headline, MetricTile, RunFilters, frame_html};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;
-use leptos::prelude::*;
 
-use super::blocks::{DocumentInteraction, memo_without_eq};
-use super::frame::{render_board, render_headline};
 use crate::browser::document;
+use crate::browser::static_chart::{paint_chart_once, set_height};
+use fwit_chart::viewport::Viewport;
+use fwit_view_model::document::ChartSync;
 
 const LOADING_HEADLINE: &str = "Loading…";
 
-/// Shows the runs that are encoded in the URL until the returned value is dropped. Errors are left
+/// Shows the runs that are encoded in the URL, until the full page replaces them. Errors are left
 /// to the full page.
-pub fn mount_link_preview() -> Option<impl Sized> {
+pub fn show_link_preview() -> Option<()> {
     let hash = document::location_hash();
     let state = ResultViewState::from_fragment(&hash);
     let preview = match Route::parse(&hash) {
+        // The code of an enlarged chart is in the second download.
+        _ if state.enlarged.is_some() => return None,
         Route::Linked(link) => run_preview(&link, &state)?,
         Route::Compare(runs) => comparison_preview(&runs, &state)?,
         _ => return None,
     };
     let main = document::clear_element("#start main")?;
-    Some(leptos::mount::mount_to(main, move || {
-        let range = state.selection.seconds.map(|(from, to)| [from, to].map(f64::from));
-        let interaction = DocumentInteraction {
-            time_range: Some(RwSignal::new(range)),
-            ..DocumentInteraction::default()
-        };
-        let keys = frame_html::render_keys(&preview.keys).into_string();
-        let document = memo_without_eq(move || preview.clone());
-        view! {
-            <article class="frame preview">
-                <p class="keys" inner_html=keys></p>
-                {render_headline(document)}
-                <div class="acts"></div>
-                <div class="filter-row"></div>
-                {render_board(document, interaction)}
-            </article>
+    main.set_inner_html(&frame_html::render_preview(&preview).into_string());
+    let time_range = state.selection.seconds.map(|(from, to)| [from, to].map(f64::from));
+    for (index, column) in preview.board.iter().enumerate() {
+        let Some(panel) = &column.chart else { continue };
+        let selector = format!(".board > :nth-child({}) :is(.chart-plot, .no-chart)", index + 1);
+        let host = set_height(&main, &selector, &panel.css_height())?;
+        if let Ok(Some(chart)) = &panel.chart {
+            let x_range = time_range.filter(|_| panel.link == ChartSync::Time);
+            paint_chart_once(&host, &**chart, &Viewport { x_range, ..Viewport::default() })?;
         }
-    }))
+    }
+    Some(())
 }
 
 /// The views of whole runs, with the time buckets of the selection.
@@ -66,6 +63,7 @@ fn views_with_selected_buckets(files: &[RunFile], state: &ResultViewState) -> Ve
     for (view, file) in views.iter_mut().zip(files) {
         if !state.selection.is_whole_run() || view.buckets.width_s != width_s {
             view.buckets = build_time_buckets(file, &selection(file), width_s);
+            view.faults = list_fault_phases(file, &selection(file));
         }
     }
     views
@@ -82,7 +80,13 @@ fn run_preview(link: &str, state: &ResultViewState) -> Option<Document> {
         .then(|| SelectionView { selection: state.selection.clone(), run: view.clone() });
     let mut document = first_screen_document(
         &view,
-        RunFilters { measure, percentile, selection: part.as_ref(), ..RunFilters::default() },
+        RunFilters {
+            measure,
+            percentile,
+            selection: part.as_ref(),
+            fault: state.fault,
+            ..RunFilters::default()
+        },
     );
     if is_filtered {
         // Only the charts follow the filter.

@@ -186,7 +186,12 @@ pub fn ShareButton(
         copy_text("Markdown", fwit_export::render_markdown_summary(&whole_document(source)));
     };
     let copy_picture = move |_| {
-        let copied = clipboard::copy_canvas(picture::draw_first_screen(&whole_document(source)));
+        let enlarged = match linked.get_value() {
+            Some(link) => link.filters.enlarged.get_untracked(),
+            None => ResultViewState::from_fragment(&document::location_hash()).enlarged,
+        };
+        let copied =
+            clipboard::copy_canvas(picture::draw_first_screen(&whole_document(source), enlarged));
         leptos::task::spawn_local(async move { report_copy("picture", copied.await) });
     };
     let save = move |_| {

@@ -94,5 +94,5 @@ fn TrendFrame(trend: Memo<RunTrend>, query: Memo<TrendQuery>) -> impl IntoView {
     let parts = FrameParts { keys: None, actions, filters: switches.into_any() };
     let interaction =
         DocumentInteraction { open_run: Some(open_run), ..DocumentInteraction::default() };
-    view! { <article class="frame trend">{render_frame(source, filters.tab, interaction, parts)}</article> }
+    view! { <article class="frame trend">{render_frame(source, filters, interaction, parts)}</article> }
 }

@@ -9,7 +9,6 @@ use super::frame::{FrameParts, render_frame};
 use crate::browser::fetch::fetch_text;
 use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
 use fwit_view_model::document::watch::watch_document;
-use fwit_view_model::page::view_state::ResultTab;
 
 /// The URL of the run's state, and the interval between requests for it.
 const STATE_URL: &str = "watch.json";
@@ -87,7 +86,7 @@ fn WatchedRunView(watched: Signal<RemoteProgressWithHistory>, is_over: bool) -> 
     let parts = FrameParts { keys: None, actions: actions.into_any(), filters: ().into_any() };
     let frame = render_frame(
         source,
-        RwSignal::new(ResultTab::Summary),
+        super::state::ResultFilters::unset(),
         DocumentInteraction::default(),
         parts,
     );

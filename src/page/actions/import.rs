@@ -9,7 +9,7 @@ use fwit_import::error::{describe_errors, describe_skipped_files};
 use fwit_import::{ImportError, MAX_RESULT_FILES, MAX_SCANNED_FILES};
 use fwit_page_forms::target::has_requests;
 use fwit_plan::text_encoding::decode_text_file;
-use fwit_view_model::library::groups::{add_group, group_by_folder};
+use fwit_view_model::library::groups::{add_group, group_by_folder, group_sweep_files};
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};
@@ -50,6 +50,8 @@ pub struct ImportOutcome {
     pub cancelled: bool,
     /// The folder of each imported run, by its route.
     folders: BTreeMap<String, String>,
+    /// The ID and the file's name of each run that is in no folder.
+    loose_files: Vec<(String, String)>,
 }
 
 fn run_ids_of(route: &Route) -> Vec<String> {
@@ -252,6 +254,7 @@ impl PageActions {
             outcome.errors.extend(imported.errors);
             outcome.routes.extend(imported.routes);
             outcome.folders.extend(imported.folders);
+            outcome.loose_files.extend(imported.loose_files);
             if imported.cancelled {
                 return ImportOutcome { cancelled: true, ..outcome };
             }
@@ -323,6 +326,7 @@ impl PageActions {
                             remember_file_path(&run.view.file, &path);
                             let folder = path.rsplit_once('/').unwrap_or_default().0;
                             opened.folders.insert(route.to_string(), folder.into());
+opened.loose_files.extend(folder.is_empty().then(|| (id.clone(), path.clone())));
                         }
                         opened.routes.push(route);
                     }
@@ -345,7 +349,7 @@ impl PageActions {
 
     /// Reports the errors, and returns the view that shows the imported items.
     fn report_import_outcome(self, outcome: ImportOutcome) -> Option<Route> {
-        let ImportOutcome { routes, errors, cancelled, folders } = outcome;
+        let ImportOutcome { routes, errors, cancelled, folders, loose_files } = outcome;
         let is_library_export = routes.len() > MAX_COMPARED_RUNS
             && folders.values().all(|folder| folder.starts_with(EXPORT_FOLDER));
         if cancelled {
@@ -365,6 +369,11 @@ impl PageActions {
         let mut distinct: Vec<Route> =
             routes.into_iter().filter(|route| seen.insert(route.to_string())).collect();
         self.remember_folders(&distinct, &folders);
+        for group in
+            group_sweep_files(loose_files.iter().map(|(id, name)| (id.clone(), name.as_str())))
+        {
+            self.list.edit_groups(|groups| add_group(groups, group));
+        }
         let id =
             |route: &Route| if let Route::Result(id) = route { Some(id.clone()) } else { None };
         match distinct.iter().map(id).collect::<Option<Vec<String>>>() {

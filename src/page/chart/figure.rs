@@ -13,6 +13,7 @@ use super::hidden_series::HiddenSeries;
 use super::legend::ChartLegend;
 use super::plot::{CanvasPlot, FigureSignals, MountedPlotHolder};
 use super::table::PaginatedTable;
+use super::tooltip::render_cursor_tooltip;
 use crate::browser::describe_js_error;
 use crate::page::components::{DropdownMenu, MenuItem};
 use fwit_chart::figure::{Chart, CursorReadout};
@@ -22,9 +23,6 @@ use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// How long the cursor must rest before its values are announced to screen readers.
 const ANNOUNCE_DELAY_MS: u32 = 600;
-
-/// Maximum number of values in a tooltip.
-const MAX_TOOLTIP_LINES: usize = 12;
 
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 
@@ -38,16 +36,24 @@ fn is_click(down: PixelPoint, up: PixelPoint) -> bool {
     (down.x - up.x).hypot(down.y - up.y) < 4.0
 }
 
-/// A figure with any chart. `height` is the height of the plot in CSS pixels. Charts with the same
+/// The range that a chart keeps selected, and how to change it.
+#[derive(Clone, Copy)]
+pub struct SelectedRange {
+    pub value: Signal<Option<[f64; 2]>>,
+    pub set: Callback<Option<[f64; 2]>>,
+}
+
+/// A figure with any chart. `height` is the CSS height of the plot. Charts with the same
 /// `cursor` signal share their cursor on the x axis.
 #[component]
 pub fn ChartFigure(
     #[prop(into)] chart: Signal<Arc<dyn Chart>>,
-    #[prop(default = 280.0)] height: f64,
+    #[prop(into)] height: Signal<String>,
     #[prop(optional_no_strip)] cursor: Option<RwSignal<Option<f64>>>,
     /// Charts with the same signal show the same part of the x axis.
     #[prop(optional_no_strip)]
     time_range: Option<RwSignal<Option<[f64; 2]>>>,
+    #[prop(optional_no_strip)] range: Option<SelectedRange>,
     /// Called with the index of the element that the user clicked or pressed Enter on.
     #[prop(optional_no_strip)]
     on_pick: Option<Callback<usize>>,
@@ -68,6 +74,7 @@ pub fn ChartFigure(
         if let Some(shared) = time_range {
             v.x_range = shared.get();
         }
+        v.range = range.and_then(|range| range.value.get());
         v
     });
     let signals = FigureSignals {
@@ -87,7 +94,7 @@ pub fn ChartFigure(
         NodeRef::<html::Canvas>::new(),
     );
 
-    let readout = Memo::new(move |_| match signals.frame.get() {
+    let readout = Signal::derive(move || match signals.frame.get() {
         Some(frame) => chart.with(|c| view.with(|v| c.readout(v, &frame))),
         None => CursorReadout::default(),
     });
@@ -157,6 +164,9 @@ pub fn ChartFigure(
                     &next.hidden_series,
                 );
             }
+            if let Some(range) = range.filter(|_| next.range != before.range) {
+                range.set.run(next.range);
+            }
             viewport.set(next);
         }
     };
@@ -222,33 +232,22 @@ pub fn ChartFigure(
         !chart.read().has_direct_labels() || !view.read().hidden_series.is_empty()
     });
     let shows_data = RwSignal::new(false);
-    let zoomed = Memo::new(move |_| view.with(|v| v.x_range.is_some()));
-    // A box beside the cursor, on the side with more space. Charts that only follow another chart's
-    // cursor have none.
-    let tooltip = move || {
-        let (frame, cursor) = (signals.frame.get()?, viewport.read().cursor?);
-        let (width, _) = signals.size.get()?;
-        let CursorReadout { position_label: at, values } = readout.get();
-        let lines =
-            values.iter().take(MAX_TOOLTIP_LINES).map(|v| format!("\n{}: {}", v.label, v.value));
-        let text = at + &lines.collect::<String>();
-        let (x, y) = (frame.x.to_px(cursor.x), cursor.y.map_or(frame.plot.y, |y| frame.y.to_px(y)));
-        let side = if x > width / 2.0 { "calc(-100% - 12px)" } else { "12px" };
-        (!text.is_empty()).then(|| {
-            view! {
-                <p
-                    class="chart-place"
-                    aria-hidden="true"
-                    style:left=format!("{x:.0}px")
-                    style:top=format!("{y:.0}px")
-                    style:translate=format!("{side} {:.0}%", -100.0 * y / height)
-                >
-                    {text}
-                </p>
-            }
+    // The filter bar resets a shared zoom.
+    let zoomed = Memo::new(move |_| time_range.is_none() && view.with(|v| v.x_range.is_some()));
+    let shown_range = Memo::new(move |_| {
+        view.with(|view| Viewport {
+            x_range: view.x_range,
+            range: view.range,
+            ..Viewport::default()
         })
+    });
+    let range_figures = Memo::new(move |_| chart.read().describe_range(&shown_range.read()));
+    // A finger leaves the chart when it is lifted, but its tooltip is still to be read.
+    let on_leave = move |ev: PointerEvent| {
+        if ev.pointer_type() != "touch" {
+            apply(ChartInput::PointerLeave);
+        }
     };
-
     view! {
         <figure
             class="chart"
@@ -283,7 +282,7 @@ pub fn ChartFigure(
             <p class="chart-sentence" id=format!("chart-{id}-text")>{description}</p>
             <div
                 class="chart-plot"
-                style:height=format!("{height}px")
+                style:height=height
                 node_ref=host
                 tabindex="0"
                 role="application"
@@ -295,14 +294,16 @@ pub fn ChartFigure(
                 on:pointermove=move |ev| apply(ChartInput::PointerMove(pointer_position(&ev)))
                 on:pointerdown=on_down
                 on:pointerup=on_up
-                on:pointerleave=move |_| apply(ChartInput::PointerLeave)
+                on:pointerleave=on_leave
+                on:blur=move |_| apply(ChartInput::PointerLeave)
                 on:pointercancel=move |_| apply(ChartInput::PointerLeave)
                 on:dblclick=move |_| apply(ChartInput::DoubleClick)
             >
                 <canvas class="chart-data-canvas" node_ref=data aria-hidden="true"></canvas>
                 <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>
-                {tooltip}
+                {move || render_cursor_tooltip(signals, viewport)}
             </div>
+            <p class="hint range-figures" aria-live="polite" hidden=move || range_figures.read().is_empty()>{range_figures}</p>
             <Show when=move || needs_legend.get()>
                 <ChartLegend entries view on_input=Callback::new(apply) />
             </Show>

@@ -12,6 +12,7 @@ mod hidden_series;
 mod legend;
 mod plot;
 mod table;
+mod tooltip;
 
-pub use figure::ChartFigure;
+pub use figure::{ChartFigure, SelectedRange};
 pub use hidden_series::HiddenSeries;

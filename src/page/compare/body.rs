@@ -132,7 +132,7 @@ pub(super) fn ComparisonBody(
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
         time_range: Some(filters.time_range),
-        open_run: None,
+        ..DocumentInteraction::default()
     };
     let open_row = move |event: &web_sys::Event| {
         untrack(|| open_row(event, &route.compared_runs(), &grouping.read()));
@@ -174,7 +174,7 @@ pub(super) fn ComparisonBody(
             on:click=move |event| open_row(&event)
             on:keydown=move |event| if event.key() == "Enter" { open_row(&event) }
         >
-            {render_frame(source, filters.tab, interaction, parts)}
+            {render_frame(source, filters, interaction, parts)}
         </div>
     }
 }

@@ -10,6 +10,8 @@ pub fn Icon(name: &'static str) -> impl IntoView {
         "add" => "M8 3v10M3 8h10",
         "close" => "M4 4l8 8M12 4l-8 8",
         "down" => "M8 3v7M5 7.5 8 10.5 11 7.5M3 13h10",
+        "enlarge" => "M9.5 2.5h4v4M13.5 2.5 9.5 6.5M6.5 13.5h-4v-4M2.5 13.5l4-4",
+        "shrink" => "M13.5 6.5h-4v-4M9.5 6.5l4-4M2.5 9.5h4v4M6.5 9.5l-4 4",
         "play" => "M5 3.5v9l7-4.5z",
         "stop" => "M4 4h8v8H4z",
         "link" => {

@@ -64,7 +64,7 @@ fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let switch = percentile_switch(filters.percentile, tested_percentiles(&opened.view));
     let actions = view! { <ExperimentActions opened source /> }.into_any();
     let parts = FrameParts { keys: None, actions, filters: switch.into_any() };
-    view! { <article class="frame result experiment">{render_frame(source, filters.tab, interaction, parts)}</article> }
+    view! { <article class="frame result experiment">{render_frame(source, filters, interaction, parts)}</article> }
 }
 
 #[component]

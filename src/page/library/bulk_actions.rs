@@ -97,11 +97,7 @@ pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
     let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
     let actions = expect_context::<PageActions>();
     let count = Memo::new(move |_| list.selection.with(|choice| choice.len()));
-    let selection_text = move || {
-        let hidden = visible_ids
-            .with(|visible_ids| list.selection.with(|choice| choice.hidden_count(visible_ids)));
-        labels::selected_count_label(count.get(), hidden)
-    };
+    let selection_text = move || labels::selected_count_label(count.get());
     let clear_selection = move |_| {
         list.selection.update(|choice| choice.clear());
         document::try_focus(SEARCH_FIELD_ID);

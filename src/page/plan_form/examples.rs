@@ -9,7 +9,7 @@ use fwit_quantities::units::Micros;
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
-use crate::page::components::FilePicker;
+use crate::page::components::{DropdownMenu, FilePicker, MenuItem};
 
 struct Example {
     question: &'static str,
@@ -17,6 +17,14 @@ struct Example {
     start: fn(PageActions, Plan) -> Result<(), String>,
     /// A sketch of its chart: the CSS class and the points of each line, within 100 × 40.
     lines: [(&'static str, &'static str); 2],
+}
+
+impl Example {
+    fn run(&self, actions: PageActions) {
+        if let Some(plan) = preset_plan(self.cluster) {
+            actions.notices.ok_or_show_error((self.start)(actions, plan));
+        }
+    }
 }
 
 static EXAMPLES: [Example; 3] = [
@@ -74,14 +82,19 @@ fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), Strin
 }
 
 #[component]
+pub fn ExampleMenu() -> impl IntoView {
+    let actions = expect_context::<PageActions>();
+    let item = move |example: &'static Example| {
+        view! { <MenuItem label=example.question about="Simulated, nothing is sent" on_click=move |_| example.run(actions) /> }
+    };
+    view! { <DropdownMenu label="Examples">{EXAMPLES.each_ref().map(item)}</DropdownMenu> }
+}
+
+#[component]
 pub fn Examples() -> impl IntoView {
     let actions = expect_context::<PageActions>();
     let card = move |example: &'static Example| {
-        let start = move |_| {
-            if let Some(plan) = preset_plan(example.cluster) {
-                actions.notices.ok_or_show_error((example.start)(actions, plan));
-            }
-        };
+        let start = move |_| example.run(actions);
         view! {
             <button type="button" class="example" on:click=start>
                 <svg viewBox="0 0 100 40" preserveAspectRatio="none" aria-hidden="true">

@@ -3,6 +3,7 @@
 use fwit_view_model::page::plan_form::control_id;
 use leptos::prelude::*;
 
+use crate::browser::click_guard::after_click;
 use crate::page::state::FormValidation;
 
 /// A field's DOM id and validation messages.
@@ -51,7 +52,7 @@ fn FieldErrors(parts: FieldIdAndErrors) -> impl IntoView {
 /// event when the page removes a focused field; the signal is gone then, and nothing happens.
 fn mark_field_touched(form: FormValidation, field: Signal<String>) {
     if let Some(field) = field.try_get_untracked() {
-        form.mark_touched(&field);
+        after_click(move || form.mark_touched(&field));
     }
 }
 

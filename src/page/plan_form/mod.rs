@@ -25,6 +25,7 @@ mod trial;
 
 pub use api_key::ApiKeyField;
 pub use engine_switch::EngineSwitch;
+pub use examples::ExampleMenu;
 pub use extra_addresses::find_addresses_on_user_request;
 pub use http_api_inputs::HttpApiInputs;
 pub use start::check_nodes_then;
@@ -36,7 +37,6 @@ use leptos::prelude::*;
 
 use self::start::{RunStarter, StartBar};
 use super::actions::PageActions;
-use super::published::PublishedRunsSection;
 use super::state::{BOX_FIELD, BoxStatus, EngineClient, NoticeQueue, PlanFormState};
 use crate::browser::document;
 
@@ -58,8 +58,6 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     });
     on_cleanup(move || key_listener.remove());
     let pending = expect_context::<PageActions>().pending_baseline;
-    // A link to a plan, or “Run again”, is about the form.
-    let shows_results = prefill.is_empty() && pending.get_untracked().is_none();
     let is_demo = move || {
         let slow = form.slow_demo_node.get();
         let draft = form.draft.read();
@@ -83,7 +81,6 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     };
     view! {
         <div class="start">
-            {shows_results.then(|| view! { <PublishedRunsSection /> })}
             <h1>"What do you want to test?"</h1>
             <p class="lead">{lead}</p>
             <form class="plan" novalidate autocomplete="off" on:submit=submit>

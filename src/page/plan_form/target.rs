@@ -13,6 +13,7 @@ use super::operation_chooser::OperationChooser;
 use super::protocol::ProtocolMenu;
 use super::request_rows::RequestRows;
 use super::{ApiKeyField, HttpApiInputs, own_drafts};
+use crate::browser::click_guard::after_click;
 use crate::browser::document;
 use crate::page::state::{BOX_FIELD, BoxStatus, PlanFormState};
 
@@ -96,8 +97,23 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
         let has_left = !document::has_focus(&control_id(BOX_FIELD));
         // The native engine contacts only addresses that the user has entered.
         if has_left && (target.is_typing.get_untracked() || !untrack(|| form.is_native())) {
-            form.finish_text();
+            after_click(move || form.finish_text());
         }
+    };
+    // Hiding secrets shortens the text. The box keeps its height until the user edits it again.
+    let text_box = NodeRef::<leptos::html::Textarea>::new();
+    let min_height = RwSignal::new(String::new());
+    let keep_height = move || {
+        let height = text_box.try_get_untracked().flatten().map(|element| element.offset_height());
+        min_height.try_set(height.map(|height| format!("{height}px")).unwrap_or_default());
+    };
+    let on_input = move |text: String| {
+        min_height.set(String::new());
+        form.type_text(text);
+    };
+    let on_paste = move || {
+        keep_height();
+        form.finish_text();
     };
     view! {
         <div class="field" class:field-wrong=move || !problems.read().is_empty()>
@@ -105,17 +121,22 @@ fn TextBox(form: PlanFormState) -> impl IntoView {
             <textarea
                 id=id
                 class="target-box"
+                node_ref=text_box
+                style:min-height=min_height
                 rows=move || target.text.read().lines().count().max(1)
                 spellcheck="false"
                 autocapitalize="off"
                 placeholder="https://api.example/items, or drop a HAR, OpenAPI or plan file"
                 aria-describedby="box-problems"
                 prop:value=target.text
-                on:input:target=move |event| form.type_text(event.target().value())
+                on:input:target=move |event| on_input(event.target().value())
                 // Pasted text is in the box only after the next frame.
-                on:paste=move |_| request_animation_frame(move || form.finish_text())
+                on:paste=move |_| request_animation_frame(on_paste)
                 on:change=move |_| leave()
-                on:blur=move |_| leave()
+                on:blur=move |_| {
+                    keep_height();
+                    leave();
+                }
             />
             <div class="problems" id="box-problems" role="alert">
                 {move || problems.get().into_iter().map(|text| view! { <p>{text}</p> }).collect_view()}

@@ -105,6 +105,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
             selection: part.as_deref(),
             percentile: Some(filters.percentile.get()),
             trace_viewer: &viewer,
+            fault: filters.fault.get(),
             tabs,
         };
         run.with_value(|run| run_document(&run.view, run_filters))
@@ -115,7 +116,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
         control: Some(Callback::new(control)),
         cursor: Some(filters.cursor),
         time_range: Some(filters.time_range),
-        open_run: None,
+        ..DocumentInteraction::default()
     };
     let options = FilterOptions::for_run(&run.read_value().view);
     let parts = FrameParts {
@@ -130,7 +131,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
             class:is-part=move || filters.selection_metrics.with(Option::is_some)
             aria-busy=move || is_outdated.get().to_string()
         >
-            {render_frame(source, filters.tab, interaction, parts)}
+            {render_frame(source, filters, interaction, parts)}
         </article>
     }
 }

@@ -11,7 +11,7 @@ use crate::browser::document;
 use crate::browser::listener::EventListener;
 use fwit_analysis::run::select::{RunSelection, SelectionView};
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
-use fwit_view_model::page::view_state::{ResultTab, ResultViewState};
+use fwit_view_model::page::view_state::{EnlargedView, ResultTab, ResultViewState};
 use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// Debounce delay for URL updates. Browsers reject hundreds of updates in a row, which a drag would
@@ -40,6 +40,9 @@ pub struct ResultFilters {
     pub nodes: RwSignal<Vec<String>>,
     /// Hidden series: their names, by the title of their chart.
     pub hidden: RwSignal<BTreeMap<String, Vec<String>>>,
+    pub enlarged: RwSignal<Option<EnlargedView>>,
+    /// The index of the chosen fault.
+    pub fault: RwSignal<Option<usize>>,
 }
 
 /// The part of a URL fragment that identifies a view. A comparison stays while its runs change.
@@ -66,6 +69,8 @@ impl ResultFilters {
             nodes: RwSignal::new(Vec::new()),
 
             hidden: RwSignal::new(BTreeMap::new()),
+            enlarged: RwSignal::new(None),
+            fault: RwSignal::new(None),
         }
     }
 
@@ -109,6 +114,8 @@ impl ResultFilters {
             percentile,
             selection: RunSelection { seconds, kind, ops, nodes },
             hidden,
+            enlarged,
+            fault,
         } = state;
         self.tab.set(tab);
         self.measure.set(measure);
@@ -118,6 +125,8 @@ impl ResultFilters {
         self.ops.set(ops);
         self.nodes.set(nodes);
         self.hidden.set(hidden);
+        self.enlarged.set(enlarged);
+        self.fault.set(fault);
     }
 
     /// Returns the state to store in the URL, and tracks it.
@@ -128,6 +137,8 @@ impl ResultFilters {
             percentile: self.percentile.get(),
             selection: self.selection(),
             hidden: self.hidden.get(),
+            enlarged: self.enlarged.get(),
+            fault: self.fault.get(),
         }
     }
 
