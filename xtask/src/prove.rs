@@ -56,7 +56,7 @@ type StudyInvocation = (&'static str, &'static [&'static str]);
 const CI_STUDIES: [StudyInvocation; 3] =
     [("verdicts", &["1"]), ("single_run_coverage", &["12"]), ("latency_group_rates", &["4", "4"])];
 
-pub const ALL_PROOFS: [ValidationProof; 28] = [
+pub const ALL_PROOFS: [ValidationProof; 30] = [
     ValidationProof {
         name: "slow",
         description: "the tests whose name starts with `slow_`: long simulations, most accessibility \
@@ -217,6 +217,20 @@ pub const ALL_PROOFS: [ValidationProof; 28] = [
         description: "that the k6 script of a plan sends what the nodes count (docs/dev/evidence.md)",
         duration: "3 min",
         method: ProofMethod::BrowserStudy("k6_agreement", "30"),
+    },
+    ValidationProof {
+        name: "load-time",
+        description: "how long the page and a link's first chart take to load, beside the build in \
+                FWIT_BEFORE (docs/performance.md)",
+        duration: "5 min",
+        method: ProofMethod::BrowserStudy("load_time", "7"),
+    },
+    ValidationProof {
+        name: "chart-speed",
+        description: "how fast the enlarged chart of two one-hour runs follows the pointer \
+                (docs/performance.md)",
+        duration: "3 min",
+        method: ProofMethod::BrowserStudy("chart_speed", "60"),
     },
     ValidationProof {
         name: "newcomer",
