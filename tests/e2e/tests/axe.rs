@@ -91,6 +91,13 @@ fn every_state_is_reached_in_firefox() {
     println!("{} states", visit_states(browser, |_| true, &mut visitor).unwrap());
 }
 
+/// Audits what the browser shows now, wide and light, and narrow and dark.
+pub fn assert_accessible(browser: &Browser) {
+    let Some(axe) = AxeAuditor::install().unwrap() else { return };
+    let found = axe.find_serious_violations_across_layouts(browser, &AUDITED_LAYOUTS[..2]).unwrap();
+    assert_eq!(found, Vec::<String>::new());
+}
+
 /// Audits the states of these groups, and fails on any serious violation.
 fn assert_state_groups_accessible(groups: &[&str]) {
     let Some(axe) = AxeAuditor::install().unwrap() else { return };

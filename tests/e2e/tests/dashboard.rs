@@ -92,7 +92,7 @@ fn comparison_and_run_fit_the_first_screen() {
         json!(["Reads p50", "Writes p50", "Throughput", "Errors"])
     );
     let content = content_with(&browser, "");
-    assert!(content[1..4].iter().all(|chart| chart.contains("outage")), "{content:?}");
+    assert!(content[1..4].iter().all(|chart| chart.contains("Outage")), "{content:?}");
     let primary = "return [...document.querySelectorAll('.button-main')].filter((b) => b.checkVisibility()).length;";
     assert_eq!(browser.eval(primary, &[]).unwrap(), 1);
     open_detail(&browser, "plans");
@@ -184,7 +184,7 @@ fn four_clicks_lead_from_a_result_to_a_comparison_in_another_browser() {
     assert!(expected.iter().any(|start| headline.starts_with(start)), "{headline}");
     fill_field(&browser, "filter-op", "reads ");
     fill_field(&browser, "filter-to", "4");
-    content_with(&browser, "at=2-4");
+    content_with(&browser, "at=2-6");
     let link = shared_link(&browser);
 
     let other = Browser::from_pool().unwrap();
@@ -218,8 +218,8 @@ fn slow_long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
     // Buckets of 30 s, without the warm-up.
     assert_eq!(text_of(&browser, ".chart-pages span"), "Rows 1 to 50 of 180");
     fill_field(&browser, "filter-to", "120");
-    wait(&browser, "document.querySelector('.chart-pages span').innerText.endsWith('of 110')");
-    let before = content_with(&browser, "at=10-120");
+    wait(&browser, "document.querySelector('.chart-pages span').innerText.endsWith('of 120')");
+    let before = content_with(&browser, "at=10-130");
 
     let catch = "const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { window.saved = blob; return make.call(URL, blob); };";
@@ -237,7 +237,7 @@ fn slow_long_runs_are_bucketed_and_shared_as_one_file_that_opens_again() {
         dataTransfer.items.add(new File([args[0]], 'comparison.html'));
         dispatchEvent(new DragEvent('drop', { dataTransfer, cancelable: true }));";
     other.eval(drop, &[report]).unwrap();
-    assert_eq!(content_with(&other, "at=10-120"), before);
+    assert_eq!(content_with(&other, "at=10-130"), before);
 }
 
 #[test]

@@ -111,7 +111,7 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     go("#/experiment", "document.querySelector('main form')");
     go("#/runs", "document.querySelector('.table-runs tbody tr')");
     browser
-        .wait_for("document.querySelectorAll('.published .cards a').length === 4", RUN_TIMEOUT)
+        .wait_for("document.querySelectorAll('.published li a').length === 4", RUN_TIMEOUT)
         .unwrap();
     assert_no_console_errors();
 
@@ -126,9 +126,9 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     browser.wait_for("navigator.serviceWorker.ready.then(() => true)", RUN_TIMEOUT).unwrap();
     browser.eval("location.reload();", &[]).unwrap();
     browser
-        .wait_for("window.fwit && document.querySelector('.published .cards a')", RUN_TIMEOUT)
+        .wait_for("window.fwit && document.querySelector('.published li a')", RUN_TIMEOUT)
         .unwrap();
-    browser.eval("document.querySelector('.published .cards a').click();", &[]).unwrap();
+    browser.eval("document.querySelector('.published li a').click();", &[]).unwrap();
     browser.wait_for(&format!("location.hash.startsWith('#/run/{id}')"), RUN_TIMEOUT).unwrap();
     assert_no_console_errors();
 
@@ -213,16 +213,19 @@ fn slow_sample_runs_open_in_firefox_without_isolation() {
     }
 }
 
-/// Simulated examples are offered, and sample runs can be opened with one click.
+/// The page leads with the published comparison, which opens with one click.
 fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     let (folder, build) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
     let host =
         StaticHost::serve(StaticSite { isolated, ..strict_csp_site(&folder, &build) }, 0).unwrap();
     browser.open(&host.url("/tools/fwit/")).unwrap();
-    let ready = "window.fwit && document.querySelector('.examples button')";
+    let ready = "window.fwit && document.querySelector('.intro') && document.querySelector('.lead-result .chart-plot')";
     browser.wait_for(ready, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
-    let link = "document.querySelector('.published .cards a')";
+    if browser.can_read_console() {
+        crate::axe::assert_accessible(browser);
+    }
+    let link = "document.querySelector('.lead-result .button-main')";
     browser.wait_for(link, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("({link}).click();"), &[]).unwrap();
     browser.wait_for("location.hash.startsWith('#/compare/')", RUN_TIMEOUT).unwrap();
@@ -248,9 +251,9 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
             RUN_TIMEOUT,
         )
         .unwrap();
-    // The published results stay on the start screen, and the experiment can be opened too.
-    browser.eval("location.hash = '#/';", &[]).unwrap();
-    let experiment = "[...document.querySelectorAll('.published .cards a')]
+    // The experiment can be opened too.
+    browser.eval("location.hash = '#/published';", &[]).unwrap();
+    let experiment = "[...document.querySelectorAll('.published li a')]
                 .find((card) => card.innerText.includes('Experiment'))";
     browser.wait_for(experiment, RUN_TIMEOUT).unwrap();
     browser.eval(&format!("({experiment}).click();"), &[]).unwrap();

@@ -25,6 +25,7 @@ mod dist;
 mod drive;
 mod engine;
 mod experiment_setup;
+mod explore;
 mod extend;
 mod faults;
 mod gate;

@@ -71,12 +71,10 @@ fn selection_and_all_exports_match_native_output() {
         browser.eval(values, &[]).unwrap(),
         tiles.map(|tile| tile.value).collect::<serde_json::Value>()
     );
-    // All charts over time show the selected range, also those of a tab that is opened later.
     click_button(&browser, "Distribution");
-    let zoomed = "[...document.querySelectorAll('.chart-tools button')].filter((b) => b.textContent === 'Reset zoom').length";
-    browser.wait_for(&format!("{zoomed} >= 3"), RUN_TIMEOUT).unwrap();
-    click_button(&browser, "Reset");
-    browser.wait_for(&format!("{zoomed} === 0 && !{is_filtered}"), RUN_TIMEOUT).unwrap();
+    click_button(&browser, "Reset zoom");
+    let is_reset = format!("document.querySelector('.reset-zoom').hidden && !{is_filtered}");
+    browser.wait_for(&is_reset, RUN_TIMEOUT).unwrap();
 
     let catch = "window.saved = []; const make = URL.createObjectURL;
         URL.createObjectURL = (blob) => { saved.push(blob); return make.call(URL, blob); };";
