@@ -171,10 +171,11 @@ async fn track_leadership(
         }
         let before = *sender.borrow();
         if before != view {
-            sender.send_replace(view);
+            // First, so that no write is acknowledged before the recorded time of the election.
             if before.leader != view.leader {
                 on_leader_change(view);
             }
+            sender.send_replace(view);
         }
         if ended {
             return;
