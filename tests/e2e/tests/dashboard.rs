@@ -99,12 +99,13 @@ fn comparison_and_run_fit_the_first_screen() {
     wait(&browser, "/Leader-sticky\\s+yes → no/.test(document.getElementById('plans').innerText)");
     click_button(&browser, "Summary");
 
-    // Narrow windows have a chart on the first screen too, also for a single result.
+    // Narrow windows have all figures on the first screen, also for a single result.
     browser.resize_viewport(400, 800).unwrap();
-    assert_eq!(is_on_first_screen(&browser, &[".chart-plot"]), json!([true]));
+    let last_tile = ".board > :last-child .tile:last-child";
+    assert_eq!(is_on_first_screen(&browser, &[last_tile]), json!([true]));
     browser.eval("location.hash = '#/run/' + location.hash.split(',')[1];", &[]).unwrap();
     wait(&browser, "document.querySelector('.result .chart-plot')");
-    assert_eq!(is_on_first_screen(&browser, &[".chart-plot"]), json!([true]));
+    assert_eq!(is_on_first_screen(&browser, &[last_tile]), json!([true]));
     browser.resize_viewport(1280, 800).unwrap();
     assert_eq!(is_on_first_screen(&browser, &parts), json!([true; 4].to_vec()));
     let layout = layout_of(&browser);
