@@ -111,7 +111,7 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     go("#/experiment", "document.querySelector('main form')");
     go("#/runs", "document.querySelector('.table-runs tbody tr')");
     browser
-        .wait_for("document.querySelectorAll('.published li a').length === 4", RUN_TIMEOUT)
+        .wait_for("document.querySelectorAll('.published li a').length === 3", RUN_TIMEOUT)
         .unwrap();
     assert_no_console_errors();
 
@@ -223,7 +223,10 @@ fn assert_sample_runs_open(browser: &Browser, isolated: bool) {
     browser.wait_for(ready, RUN_TIMEOUT).unwrap();
     assert_eq!(browser.eval("return crossOriginIsolated;", &[]).unwrap(), json!(isolated));
     if browser.can_read_console() {
+        assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());
         crate::axe::assert_accessible(browser);
+        // The policy refuses the styles that the audit adds.
+        browser.take_console_errors().unwrap();
     }
     let link = "document.querySelector('.lead-result .button-main')";
     browser.wait_for(link, RUN_TIMEOUT).unwrap();

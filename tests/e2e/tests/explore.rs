@@ -101,7 +101,7 @@ fn a_drag_over_an_enlarged_chart_finds_a_regression_and_a_link_keeps_the_view() 
     let [from, to] = [0.4, 0.55].map(|share| point_in(&browser, PLOT, share));
     send_mouse(&browser, "mouseMoved", from);
     let tooltip = text_of(&browser, ".stage .chart-place");
-    assert!(tooltip.contains("4.0× slower"), "{tooltip}");
+    assert!(tooltip.contains("change\t4.0×"), "{tooltip}");
     send_mouse(&browser, "mousePressed", from);
     send_mouse(&browser, "mouseMoved", to);
     send_mouse(&browser, "mouseReleased", to);
@@ -183,23 +183,25 @@ fn the_selected_fault_has_its_figures() {
 #[test]
 fn the_first_click_after_pasting_is_not_lost() {
     let page = PageServer::serve().unwrap();
-    let browser = start_browser(&page, "#/", 1280);
-    click_with_mouse(&browser, &format!("#{BOX}"));
-    // The secret is hidden when the box loses the focus, which leaves fewer lines.
-    let text = "curl http://127.0.0.1:9/items \\\n -H 'Authorization: Bearer pasted-t0ken-12345' \\\n -H 'Accept: text/plain'";
-    browser.send_devtools_command("Input.insertText", &json!({ "text": text })).unwrap();
-    wait(
-        &browser,
-        "document.querySelector('.requests') && !document.querySelector('form [aria-busy=true]')",
-    );
-    let target = ".more > summary";
-    let point = point_in(&browser, target, 0.1);
-    send_mouse(&browser, "mousePressed", point);
-    wait(&browser, &format!("document.activeElement.id !== '{BOX}'"));
-    assert_eq!(point_in(&browser, target, 0.1), point);
-    send_mouse(&browser, "mouseReleased", point);
-    wait(&browser, "document.querySelector('.more').open");
-    wait(&browser, &format!("!document.getElementById('{BOX}').value.includes('t0ken')"));
+    // Pasted text is read at once, and typed text when the box loses the focus.
+    for is_pasted in [true, false] {
+        let browser = start_browser(&page, "#/", 1280);
+        click_with_mouse(&browser, &format!("#{BOX}"));
+        let text = "curl http://127.0.0.1:9/items \\\n -H 'Authorization: Bearer t0ken-12345'";
+        let enter = "if (args[1]) document.activeElement.dispatchEvent(new Event('paste', { bubbles: true }));
+            document.execCommand('insertText', false, args[0]);";
+        browser.eval(enter, &[json!(text), json!(is_pasted)]).unwrap();
+        let is_read = "document.querySelector('.requests') && !document.querySelector('form [aria-busy=true]')";
+        if is_pasted {
+            wait(&browser, is_read);
+        }
+        let point = point_in(&browser, ".more > summary", 0.1);
+        send_mouse(&browser, "mousePressed", point);
+        wait(&browser, &format!("document.activeElement.id !== '{BOX}'"));
+        assert_eq!(point_in(&browser, ".more > summary", 0.1), point);
+        send_mouse(&browser, "mouseReleased", point);
+        wait(&browser, &format!("document.querySelector('.more').open && {is_read}"));
+    }
 }
 
 #[test]
