@@ -174,6 +174,29 @@ pub fn truncate_middle(
     candidates.find(|text| measure(text, size) <= max_width).unwrap_or_default()
 }
 
+/// Like [`truncate_middle`]. If that would make it look like one of the others, it begins with the
+/// first word in which they differ.
+pub fn truncate_distinctly<'a>(
+    text: &str,
+    others: impl IntoIterator<Item = &'a str>,
+    (size, max_width): (TextSize, f64),
+    measure: MeasureText<'_>,
+) -> String {
+    let truncate = |text: &str| truncate_middle(text, size, max_width, measure);
+    let short = truncate(text);
+    let is_lookalike = |other: &&str| short != text && *other != text && truncate(other) == short;
+    let Some(other) = others.into_iter().find(is_lookalike) else { return short };
+    let pairs = text.char_indices().zip(other.chars());
+    let common = pairs.take_while(|((_, own), other)| own == other);
+    let separators = common.filter(|(_, c)| c.is_ascii() && !c.is_alphanumeric());
+    match separators.last() {
+        Some(((at, _), _)) => {
+            truncate_to_width(&format!("…{}", &text[at + 1..]), size, max_width, measure)
+        }
+        None => truncate_to_width(text, size, max_width, measure),
+    }
+}
+
 /// The room around a plot, besides that of its axes, px.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct PlotMargins {
@@ -583,5 +606,14 @@ mod tests {
         assert_eq!(suffix(AxisQuantity::Micros, "ms"), " ms");
         assert_eq!(suffix(AxisQuantity::PerSecond, "/s"), "/s");
         assert_eq!(suffix(AxisQuantity::Plain, ""), " clients");
+    }
+
+    #[test]
+    fn truncated_names_stay_distinct() {
+        let names = ["release 10 with the new pool", "release 40 with the new pool"];
+        let measure = |text: &str, _| text.chars().count() as f64 * 6.0;
+        let short = |name| truncate_distinctly(name, names, (TextSize::Small, 60.0), &measure);
+        assert!(short(names[0]).starts_with("…10 with") && short(names[1]).starts_with("…40 with"));
+        assert_eq!(short("another long name"), "anot… name");
     }
 }

@@ -1,6 +1,6 @@
 //! The names of a few lines, in the margin right of the plot, each near the end of its line.
 
-use super::axis::truncate_middle;
+use super::axis::{truncate_distinctly, truncate_middle};
 use super::color::ColorName;
 use super::scene::{
     MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextBaseline, TextLabel, TextSize,
@@ -29,13 +29,17 @@ impl DrawnLine {
 }
 
 /// A name in one row, or in two if it is too wide and has a comma.
-fn rows_of(name: &str, max_width: f64, may_wrap: bool, measure: MeasureText<'_>) -> Vec<String> {
+fn wrap<'a>(
+    name: &'a str,
+    max_width: f64,
+    may_wrap: bool,
+    measure: MeasureText<'_>,
+) -> Vec<&'a str> {
     let is_too_wide = may_wrap && measure(name, TextSize::Strong) > max_width;
-    let rows = match name.rfind(", ").filter(|_| is_too_wide) {
+    match name.rfind(", ").filter(|_| is_too_wide) {
         Some(comma) => vec![&name[..=comma], &name[comma + 2..]],
         None => vec![name],
-    };
-    rows.into_iter().map(|row| truncate_middle(row, TextSize::Strong, max_width, measure)).collect()
+    }
 }
 
 /// The margin that these names need in a chart of this width.
@@ -45,7 +49,8 @@ pub(super) fn margin_for_names<'a>(
     measure: MeasureText<'_>,
 ) -> f64 {
     let max_width = (MAX_WIDTH_SHARE * chart_width).min(MAX_WIDTH_PX);
-    let rows = names.flat_map(|name| rows_of(name, max_width, true, measure));
+    let rows = names.flat_map(|name| wrap(name, max_width, true, measure));
+    let rows = rows.map(|row| truncate_middle(row, TextSize::Strong, max_width, measure));
     GAP_PX + rows.map(|row| measure(&row, TextSize::Strong)).fold(0.0, f64::max).ceil()
 }
 
@@ -76,10 +81,23 @@ pub(super) fn draw_line_names(
             .filter_map(|line| Some((line.end_y(plot)?, line))),
     );
     ends.sort_by(|a, b| a.0.total_cmp(&b.0));
+    let max_width = margin - GAP_PX;
+    let all_rows = Vec::from_iter(
+        lines.iter().flat_map(|line| wrap(&line.label, max_width, may_wrap, measure)),
+    );
     let mut names = Vec::new();
     let mut free_from = plot.y - ROW_HEIGHT_PX / 2.0;
     for (end_y, line) in ends {
-        let rows = rows_of(&line.label, margin - GAP_PX, may_wrap, measure);
+        let truncate = |row| {
+            truncate_distinctly(
+                row,
+                all_rows.iter().copied(),
+                (TextSize::Strong, max_width),
+                measure,
+            )
+        };
+        let rows =
+            wrap(&line.label, max_width, may_wrap, measure).into_iter().map(truncate).collect();
         let mut name = PlacedName { top: 0.0, rows, color: line.color };
         name.top = (end_y - name.height() / 2.0).max(free_from);
         free_from = name.top + name.height();

@@ -281,9 +281,15 @@ pub fn fit_named_ticks(
     measure: MeasureText<'_>,
 ) -> Vec<Tick> {
     const MAX_NAME_WIDTH_PX: f64 = 90.0;
+    let outermost = || names.first().into_iter().chain(names.last()).map(String::as_str);
     let tick = |(value, name): (&f64, &String)| {
         let max_width = MAX_NAME_WIDTH_PX.min(chart_width / 2.0);
-        let label = crate::axis::truncate_middle(name, TextSize::Small, max_width, measure);
+        let label = crate::axis::truncate_distinctly(
+            name,
+            outermost(),
+            (TextSize::Small, max_width),
+            measure,
+        );
         let half_width = measure(&label, TextSize::Small) / 2.0;
         let px = scale.to_px(*value);
         let label_px = px.min(chart_width - half_width).max(half_width);
