@@ -771,9 +771,12 @@ impl ErrorGroup {
     /// The label of its outcome. Failures for which another tool gives no reason are stored as
     /// network errors, but may be anything.
     pub fn kind_label(&self) -> &'static str {
-        let is_unexplained =
-            self.text.ends_with("does not say why") || self.text == "failed, says Locust";
-        if is_unexplained { "failed" } else { self.outcome.label() }
+        if self.is_unexplained() { "failed" } else { self.outcome.label() }
+    }
+
+    /// Whether its text only says that another tool gave no reason.
+    pub fn is_unexplained(&self) -> bool {
+        self.text.ends_with("does not say why") || self.text == "failed, says Locust"
     }
 
     /// The node at which the requests failed.

@@ -40,9 +40,14 @@ fn sum_counts<'a>(counts: impl Iterator<Item = &'a OutcomeCounts>) -> OutcomeCou
 fn describe_most_frequent_error(file: &RunFile, is_included: impl Fn(&str) -> bool) -> String {
     let groups = file.errors.iter().filter(|group| is_included(&group.op));
     let most_frequent = groups.max_by_key(|group| group.count);
-    most_frequent
-        .map(|group| format!(", most often “{}” at {}", group.text, group.failing_node()))
-        .unwrap_or_default()
+    let Some(group) = most_frequent.filter(|group| !group.is_unexplained()) else {
+        return String::new();
+    };
+    match group.failing_node().as_str() {
+        // Another tool's file names no node.
+        "unknown" => format!(", most often “{}”", group.text),
+        node => format!(", most often “{}” at {node}", group.text),
+    }
 }
 
 fn describe_failure_count(counts: &OutcomeCounts) -> String {
