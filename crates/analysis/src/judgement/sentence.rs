@@ -186,7 +186,7 @@ pub fn describe_conclusion(conclusion: Conclusion, names: [&str; 2], place: &str
         Conclusion::Equivalent => format!("No relevant difference between {baseline} and {name}."),
         Conclusion::Undecided => format!("No clear difference between {baseline} and {name}."),
         Conclusion::NoValues => {
-            format!("{} and {name} have no values to compare.", capitalize_generated(baseline))
+            format!("{} and {name} have no figure in common.", capitalize_generated(baseline))
         }
     }
 }

@@ -112,8 +112,10 @@ pub fn saturated_leader_rate(runs: [&RunView; 2]) -> Option<f64> {
     let (second_in_flight, second_rate) = load_of(runs[1])?;
     let load_rise = libm::log(first_in_flight / second_in_flight).abs();
     let rate_rise = libm::log(first_rate / second_rate).abs();
-    let is_closed = runs.iter().all(|run| !run.file.plan.load.is_open());
+    // The mean rate of several stages is none that the leader has served.
+    let loads = runs.map(|run| &run.file.plan.load);
+    let is_constant = loads.iter().all(|load| !load.is_open() && load.stages.is_empty());
     let is_saturated =
         load_rise > libm::log(MIN_IN_FLIGHT_RATIO) && rate_rise < MAX_SHARE_OF_RISE * load_rise;
-    (is_closed && is_saturated).then_some(first_rate.max(second_rate))
+    (is_constant && is_saturated).then_some(first_rate.max(second_rate))
 }

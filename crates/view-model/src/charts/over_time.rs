@@ -78,7 +78,9 @@ fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
     };
     let is_selected =
         run.selected.buckets.list.iter().any(|bucket| bucket.group_medians_us != [None; 2]);
+    // With stages, the clients ran at different times.
     (is_selected
+        && run.whole.file.plan.load.stages.is_empty()
         && dividing_kind(run.whole)? == kind
         && (mean_of_kind_us(fast, kind)?..mean_of_kind_us(slow, kind)?).contains(&(cut_us as f64)))
     .then_some(kind)

@@ -96,10 +96,14 @@ pub fn describe_changes(sides: &[ChangedSide; 2]) -> Option<String> {
         let label = setting.label.trim_start_matches("Simulated cluster, ").replace(", ", " ");
         let is_word = label.chars().nth(1).is_some_and(char::is_lowercase);
         let label = if is_word { lowercase_first(&label) } else { label };
-        changes.push(if setting.has_short_values() {
-            format!("{label} {before} → {after}")
-        } else {
-            label
+        // A plan omits operations that it lacks, and switches that are off.
+        changes.push(match (label.strip_prefix("weight of "), before, after) {
+            (Some(operation), "–", _) => format!("“{operation}” added"),
+            (Some(operation), _, "–") => format!("“{operation}” removed"),
+            (_, "–", "yes") => format!("{label} no → yes"),
+            (_, "yes", "–") => format!("{label} yes → no"),
+            _ if setting.has_short_values() => format!("{label} {before} → {after}"),
+            _ => label,
         });
     }
     let more = changes.len().saturating_sub(MAX_NAMED_CHANGES);

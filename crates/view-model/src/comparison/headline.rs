@@ -307,14 +307,24 @@ fn describe_empty_run(HeadlineInput { table, runs, names, .. }: HeadlineInput) -
 }
 
 fn describe_failed_check(input: HeadlineInput, findings: &[JudgedMetric]) -> Option<String> {
-    // A finding about errors says more than the checks that they have failed.
-    let names_errors = findings.iter().any(|finding| finding.estimate.metric.counts_failures());
-    let is_news = |check: &&Check| {
-        check.status == CheckStatus::Failed
-            && !(names_errors && matches!(check.kind, CheckKind::Requests | CheckKind::Operations))
+    // A finding about errors says more than the checks that they have failed, unless only the check
+    // names the operation.
+    let of_errors = || {
+        findings
+            .iter()
+            .map(|finding| &finding.estimate.metric)
+            .filter(|metric| metric.counts_failures())
+    };
+    let names_errors = of_errors().next().is_some();
+    let names_operation = of_errors().any(|metric| metric.operation().is_some());
+    let is_news = |run: &RunView, check: &Check| match check.kind {
+        _ if check.status != CheckStatus::Failed => false,
+        CheckKind::Requests => !names_errors,
+        CheckKind::Operations => !(names_operation || names_errors && run.total.successes() == 0),
+        _ => true,
     };
     let failed = input.whole_runs.iter().zip(input.names).flat_map(|(run, name)| {
-        let checks = run.file.checks.iter().filter(is_news);
+        let checks = run.file.checks.iter().filter(move |check| is_news(run, check));
         checks.map(|check| Check { variant: Some(name.clone()), ..check.clone() })
     });
     check_headline(&Vec::from_iter(failed))

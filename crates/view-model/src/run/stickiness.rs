@@ -22,6 +22,7 @@ fn is_steady(run: &RunView) -> bool {
     run.outages.is_empty()
         && run.total.error_share() < 0.01
         && run.file.capacity.is_none()
+        && run.file.plan.load.stages.is_empty()
         && run.file.leadership.iter().all(|history| history.elections().is_empty())
 }
 

@@ -205,12 +205,20 @@ impl PeriodDetails for Details {
 
     fn describe(&self, periods: Range<usize>) -> String {
         let sides = self.explorer.sides.iter().zip(&self.samples.sides).map(|(side, samples)| {
+            let Some(covered) = side.covered_part(periods.clone()) else {
+                return format!("{} has no data in this range", side.label);
+            };
             let figures = match samples.histogram_of(periods.clone()) {
                 _ if !self.is_latency() => self.format(self.mean_rate(samples, periods.clone())),
                 Some(histogram) => self.describe_histogram(&histogram),
                 None => "has no distribution".into(),
             };
-            format!("{} {figures}", side.label)
+            if covered == periods {
+                return format!("{} {figures}", side.label);
+            }
+            let bounds = &self.explorer.periods;
+            let range = [bounds[covered.start][0], bounds[covered.end - 1][1]];
+            format!("{}, only {}: {figures}", side.label, self.explorer.x_axis.format_range(range))
         });
         Vec::from_iter(sides).join(" · ")
     }

@@ -10,6 +10,7 @@ mod samples;
 #[cfg(test)]
 mod tests;
 
+use std::ops::Range;
 use std::sync::Arc;
 
 use fwit_analysis::judgement::{JudgedMetric, Reason};
@@ -76,6 +77,20 @@ pub struct TimeExplorer {
     pub(crate) delay_us: f64,
     /// Whether the histograms are the coarse ones of a link.
     pub(crate) is_approximate: bool,
+}
+
+impl ExploredSide {
+    /// Without the periods before the start and after the end of its runs.
+    fn covered_part(&self, periods: Range<usize>) -> Option<Range<usize>> {
+        let has_data = |period: &usize| match &self.data {
+            SideData::Histograms { periods, .. } => !periods[*period].is_empty(),
+            SideData::Reported { medians: values, .. } | SideData::Rates(values) => {
+                !values[*period].is_nan()
+            }
+        };
+        let first = periods.clone().find(has_data)?;
+        Some(first..periods.rev().find(has_data)? + 1)
+    }
 }
 
 impl TimeExplorer {

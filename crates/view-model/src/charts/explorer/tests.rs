@@ -215,3 +215,18 @@ fn a_range_is_selected_resized_and_zoomed_by_keys_and_handles() {
     let zoomed = after_inputs(chart, &frame, &selected, &[key(Enter)]);
     assert_eq!((zoomed.x_range, zoomed.range), (Some([3.0, 6.0]), None));
 }
+
+#[test]
+fn a_run_that_has_ended_is_not_called_idle() {
+    let files = [run(0, 40, 10, |_| 1), run(1, 20, 10, |_| 1)];
+    let (explored, _) = enlarged(&files, EnlargedView::default());
+    let describe = |range| {
+        explored.chart.describe_range(&Viewport { range: Some(range), ..Viewport::default() })
+    };
+    assert!(describe([30.0, 40.0]).ends_with("has no data in this range"));
+    let partly = describe([17.0, 27.0]);
+    assert!(
+        partly.contains(", only 15–20") && partly.ends_with("50 successful requests"),
+        "{partly}"
+    );
+}

@@ -163,11 +163,28 @@ impl<'a> PairColumns<'a> {
         let cells = self
             .metrics(scope)
             .flat_map(|metric| side_by_side_cells(&self.compared.figures, 0, &metric));
-        [heading].into_iter().chain(cells).collect()
+        let errors = Metric::new(error_metric().statistic, scope.clone());
+        let errors = self.groups_with_error_column().map(|group| {
+            let cell = self.compared.figures.value_cell(0, group, &errors);
+            let has_errors = cell.value.is_some_and(|share| share > 0.0);
+            TableCell { tone: if has_errors { ColorTone::Bad } else { ColorTone::Faint }, ..cell }
+        });
+        [heading].into_iter().chain(cells).chain(errors).collect()
+    }
+
+    /// All groups, if the runs are of an API and any has errors.
+    fn groups_with_error_column(&self) -> std::ops::Range<usize> {
+        let input = &self.compared.input;
+        let is_shown = input.whole_runs.iter().all(|run| is_api(run))
+            && input.runs.iter().any(|run| run.total.errors() > 0);
+        0..if is_shown { self.compared.figures.styles.len() } else { 0 }
     }
 
     fn headers(&self) -> impl Iterator<Item = ColumnHeader> {
-        self.metrics(&Scope::All).enumerate().flat_map(|(index, metric)| {
+        let errors =
+            side_by_side_headers(&self.compared.figures, ("errors".into(), "%".into()), false);
+        let errors = errors.into_iter().take(self.groups_with_error_column().len());
+        let latencies = self.metrics(&Scope::All).enumerate().flat_map(|(index, metric)| {
             let is_named =
                 named_metrics(self.compared).any(|named| named.statistic == metric.statistic);
             let is_wide_only = self.wide_only == Some(metric.statistic);
@@ -177,7 +194,8 @@ impl<'a> PairColumns<'a> {
                 index > 0 && !is_named,
             );
             headers.into_iter().map(move |header| ColumnHeader { is_wide_only, ..header })
-        })
+        });
+        latencies.chain(errors)
     }
 
     /// Reads and writes, with their single operations below them.

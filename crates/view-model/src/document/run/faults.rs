@@ -93,8 +93,8 @@ pub(super) fn phase_tiles(shown: &ShownRun) -> Option<(Vec<MetricTile>, Vec<Metr
         MetricTile { tone: ColorTone::Bad, ..MetricTile::new("Outage", qualifier, value, "s") }
     });
     let throughput = tile("Throughput", "", PhaseFigure::Throughput, "/s");
-    let others = [throughput].into_iter().chain(outage).chain([errors_tile(shown.selected)]);
-    Some((latencies.collect(), others.collect()))
+    let errors = MetricTile { qualifier: "whole run".into(), ..errors_tile(shown.selected) };
+    Some((latencies.chain(outage).collect(), vec![throughput, errors]))
 }
 
 /// From before a fault to after it.
