@@ -211,7 +211,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 // its own due time.
                 due = due.max(shared.clock.now()) + HEARTBEAT_INTERVAL;
                 shared.clock.sleep_until(due).await;
-                shared.disturbances.borrow_mut().record_heartbeat(due, shared.clock.now());
+                shared
+                    .recording
+                    .disturbances
+                    .borrow_mut()
+                    .record_heartbeat(due, shared.clock.now());
             }
         };
         let subscribers = (0..shared.plan.subscribers as usize)
@@ -286,12 +290,12 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         let start = async {
             let leader = shared.find_initial_leader().await?;
-            shared.leader_cache.last_result.set(Some((shared.clock.now(), leader)));
+            shared.routing.leader_cache.last_result.set(Some((shared.clock.now(), leader)));
             Box::pin(shared.run_setup()).await.map_err(RunStartError::Preparation)?;
             Box::pin(shared.preload_keys()).await.map_err(RunStartError::Preparation)?;
             let open = || {
                 (0..shared.plan.subscribers as usize)
-                    .all(|s| shared.ledger.borrow().stream_status(s).was_opened)
+                    .all(|s| shared.recording.ledger.borrow().stream_status(s).was_opened)
             };
             self.wait_until(SUBSCRIBE_TIMEOUT, open).await;
             shared.read_initial_counters().await;
@@ -338,9 +342,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         shared.start_load();
         if self.stop.is_stop_requested() && shared.protocol.is_dynamic() {
             // Requests may need values of a setup that has not finished.
-            shared.permits.close_to_new_requests();
+            shared.routing.permits.close_to_new_requests();
         }
-        let RunWindows { measured_from, measured_to, .. } = shared.windows.get();
+        let RunWindows { measured_from, measured_to, .. } = shared.recording.windows.get();
         self.phase.set(if measured_from > shared.clock.now() {
             LiveRunPhase::Warmup
         } else {
@@ -351,7 +355,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             self.phase.set(LiveRunPhase::Measuring);
             select(
                 pin!(shared.clock.sleep_until(measured_to)),
-                pin!(shared.request_limit.reached.wait()),
+                pin!(shared.workload.request_limit.reached.wait()),
             )
             .await;
         };
@@ -373,12 +377,12 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 Either::Right((Some(true), _)) => RunEndReason::Stopped,
                 _ => RunEndReason::Completed,
             };
-            shared.recorder.borrow_mut().end_measured_window(shared.clock.now());
-            shared.leadership.borrow_mut().record_load_end(shared.clock.now());
-            shared.write_outages.borrow_mut().end_at(shared.clock.now());
+            shared.recording.recorder.borrow_mut().end_measured_window(shared.clock.now());
+            shared.recording.leadership.borrow_mut().record_load_end(shared.clock.now());
+            shared.recording.write_outages.borrow_mut().end_at(shared.clock.now());
             self.phase.set(LiveRunPhase::Draining);
             if ended == RunEndReason::Completed {
-                shared.permits.close_to_new_requests();
+                shared.routing.permits.close_to_new_requests();
                 let finished = async {
                     FaultController::new(shared).undo_all_faults(false).await;
                     let empty = || shared.is_drained();
@@ -389,7 +393,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 };
                 select(load, pin!(over)).await;
             } else if shared.plan.cleanup {
-                shared.permits.close_to_new_requests();
+                shared.routing.permits.close_to_new_requests();
                 let is_empty = || shared.is_drained();
                 select(load, pin!(self.wait_until(STOP_DRAIN_TIMEOUT, is_empty))).await;
             }
@@ -399,15 +403,15 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         // failed.
         FaultController::new(shared).undo_all_faults(true).await;
         self.wait_until(DRAIN_TIMEOUT, || {
-            shared.recorder.borrow().pending_timing_count() == 0
-                && shared.ledger.borrow().is_delivery_complete()
+            shared.recording.recorder.borrow().pending_timing_count() == 0
+                && shared.recording.ledger.borrow().is_delivery_complete()
         })
         .await;
         if shared.plan.verify {
             self.wait_for_outstanding_events().await;
         }
         shared.run_periodic_tasks();
-        shared.recorder.borrow_mut().expire_pending_timings(Micros::MAX);
+        shared.recording.recorder.borrow_mut().expire_pending_timings(Micros::MAX);
         with_timeout(&shared.clock, Micros(1_500_000), shared.find_leader_from_statuses(false))
             .await;
         // Stop also ends the check, after a short time. Keys that were not read by then are
@@ -426,7 +430,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     async fn wait_for_outstanding_events(&self) {
         let shared = &self.shared;
         let end = shared.clock.now() + shared.plan.load.timeout;
-        while shared.ledger.borrow().has_unexcused_missing_events() {
+        while shared.recording.ledger.borrow().has_unexcused_missing_events() {
             if shared.clock.now() >= end || self.stop.is_stop_requested() {
                 return shared.excuse_losses_at_unreachable_nodes().await;
             }
@@ -470,7 +474,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     /// send them in turn. If the queue is full, a request is dropped, which limits the memory.
     async fn run_open_load(&self, schedule: ArrivalSchedule) {
         let shared = &self.shared;
-        let RunWindows { start, measured_from, measured_to } = shared.windows.get();
+        let RunWindows { start, measured_from, measured_to } = shared.recording.windows.get();
         let mut in_flight: FuturesUnordered<BoxedTask> = FuturesUnordered::new();
         let Plan { seed, load, .. } = &shared.plan;
         let (mut schedule, mut base, mut level) = (schedule, start, None);
@@ -480,9 +484,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             // The next arrival. Its time changes if the user changes the rate in the meantime.
             let due = loop {
                 let now = shared.clock.now();
-                if shared.load_override.get() != level
+                if shared.workload.load_override.get() != level
                     && let (Some(rate), LoadModel::Open { arrivals, .. }) =
-                        (shared.load_override.get(), load.model)
+                        (shared.workload.load_override.get(), load.model)
                 {
                     level = Some(rate);
                     base = now;
@@ -502,8 +506,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                     }
                 }
             };
-            let Some(client) =
-                clients.next().filter(|_| due < measured_to && shared.request_limit.allows_more())
+            let Some(client) = clients
+                .next()
+                .filter(|_| due < measured_to && shared.workload.request_limit.allows_more())
             else {
                 break;
             };
@@ -511,13 +516,14 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             let measured = u64::from(due >= measured_from);
             self.due.set(self.due.get() + 1);
             self.due_measured.set(self.due_measured.get() + measured);
-            let waiting = in_flight.len().saturating_sub(shared.permits.permits_in_use() as usize);
+            let waiting =
+                in_flight.len().saturating_sub(shared.routing.permits.permits_in_use() as usize);
             if waiting >= shared.plan.load.queue_max as usize {
                 self.dropped.set(self.dropped.get() + 1);
                 self.dropped_measured.set(self.dropped_measured.get() + measured);
                 continue;
             }
-            shared.request_limit.record_begin();
+            shared.workload.request_limit.record_begin();
             in_flight.push(Box::pin(client.execute_request(due, shared.clock.now())));
         }
         while in_flight.next().await.is_some() {}
@@ -542,7 +548,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// If a leader is only known at an origin to which no requests may go.
     pub async fn find_initial_leader(&self) -> Result<Option<u16>, RunStartError> {
         let leader = self.find_leader_from_statuses(false).await;
-        let untrusted_leaders = self.trust.borrow().untrusted_leaders().to_vec();
+        let untrusted_leaders = self.routing.trust.borrow().untrusted_leaders().to_vec();
         if leader.is_none() && !untrusted_leaders.is_empty() {
             return Err(RunStartError::Untrusted(untrusted_leaders));
         }
@@ -551,24 +557,25 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Whether no node responds on any of its addresses within the plan's timeout.
     async fn probe_if_all_nodes_unreachable(&self) -> bool {
-        if self.any_node_responded.get() {
+        if self.routing.any_node_responded.get() {
             return false;
         }
         let request = self.protocol.status_request();
-        let bases = self.topology.borrow().indexed_base_urls();
+        let bases = self.routing.topology.borrow().indexed_base_urls();
         let mut probes: FuturesUnordered<_> = bases
             .iter()
             .map(|(address, base)| async {
                 if !self.protocol.sends_status_requests() {
                     let version = self.transport.check_connection(base).await;
                     let node = self
+                        .routing
                         .topology
                         .borrow()
                         .nodes
                         .iter()
                         .position(|node| node.addresses.contains(address));
                     if let (Ok(version), Some(node)) = (&version, node) {
-                        self.recorder.borrow_mut().record_http_version(node, *version);
+                        self.recording.recorder.borrow_mut().record_http_version(node, *version);
                     }
                     return version.is_ok();
                 }

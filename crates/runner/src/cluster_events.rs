@@ -17,8 +17,8 @@ pub(crate) fn collect_leadership<T: Transport, C: Clock>(
     to: Micros,
 ) -> Option<LeadershipHistory> {
     let shared = &run.shared;
-    let start = shared.windows.get().start;
-    let roles = shared.leadership.borrow();
+    let start = shared.recording.windows.get().start;
+    let roles = shared.recording.leadership.borrow();
     let end = shared.clock.now().min(to);
     let seconds = |at: Micros| round_to_three_decimals(at.min(end).since(start).as_secs());
     let until = roles.leader_spans().iter().skip(1).map(|span| span.from).chain([end]);
@@ -35,13 +35,14 @@ pub(crate) fn collect_leadership<T: Transport, C: Clock>(
         })
         .collect();
     // If the load itself changes, a pause in writes does not mean an outage.
-    let load_varies = !shared.plan.load.stages.is_empty() || shared.load_override.get().is_some();
+    let load_varies =
+        !shared.plan.load.stages.is_empty() || shared.workload.load_override.get().is_some();
     let gaps =
         if load_varies { Vec::new() } else { roles.significant_write_gaps(end.since(start)) };
     let gaps: Vec<WriteGap> = gaps
         .into_iter()
         .map(|(from, to)| {
-            let paused = shared.disturbances.borrow().paused_between(from, to.min(end));
+            let paused = shared.recording.disturbances.borrow().paused_between(from, to.min(end));
             WriteGap {
                 paused_s: Some(round_to_three_decimals(paused.as_secs())),
                 ..WriteGap::new(seconds(from), seconds(to))
@@ -65,10 +66,10 @@ pub(crate) fn collect_timeline<T: Transport, C: Clock>(
     to: Micros,
 ) -> Vec<TimelineEvent> {
     let shared = &run.shared;
-    let start = shared.windows.get().start;
+    let start = shared.recording.windows.get().start;
     let end = shared.clock.now().min(to);
     let seconds = |at: Micros| round_to_three_decimals(at.since(start).as_secs());
-    let timeline = shared.timeline.borrow();
+    let timeline = shared.recording.timeline.borrow();
     let event = |happening: &RunTimelineEntry| TimelineEvent {
         at_s: seconds(happening.at),
         until_s: seconds(happening.until.unwrap_or(end).max(happening.at)),
@@ -95,8 +96,8 @@ pub(crate) fn collect_server_metrics<T: Transport, C: Clock>(
     to: Micros,
 ) -> Option<ServerMetrics> {
     let shared = &run.shared;
-    let start = shared.windows.get().start;
-    let vitals = shared.server_metrics.borrow();
+    let start = shared.recording.windows.get().start;
+    let vitals = shared.recording.server_metrics.borrow();
     let rounds = vitals.round_start_times();
     let count = rounds.iter().take_while(|at| **at <= to).count();
     let rounds = rounds.get(..count)?;

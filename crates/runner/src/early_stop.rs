@@ -40,7 +40,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// of the measured window, however often it is called.
     pub fn enforce_abort_thresholds(&self, live: &LiveSnapshot, state: &mut ThresholdCheckHistory) {
         let run: &LiveRun<T, C> = self.run;
-        let recorder = run.shared.recorder.borrow();
+        let recorder = run.shared.recording.recorder.borrow();
         let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
         let measured = Micros(live.elapsed_us).since(from.since(start));
         let seconds = measured.0 / CHECK_INTERVAL.0;

@@ -183,18 +183,18 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
     for _ in 0..LEADER_DISCOVERY_ATTEMPTS {
         let leader = shared.find_initial_leader().await?;
         // If no node responds, the first period reports the cause.
-        if !shared.any_node_responded.get() || env.stop.is_stop_requested() {
+        if !shared.routing.any_node_responded.get() || env.stop.is_stop_requested() {
             return Ok(());
         }
         match leader {
-            Some(_) if shared.topology.borrow().nodes.len() == 1 => {
+            Some(_) if shared.routing.topology.borrow().nodes.len() == 1 => {
                 return same_variants_error("the plan has one node, and that is the leader");
             }
             Some(_) => return Ok(()),
             None => env.clock.sleep_until(env.clock.now() + LEADER_RETRY_INTERVAL).await,
         }
     }
-    if shared.leader_cache.is_unidentified.get() {
+    if shared.routing.leader_cache.is_unidentified.get() {
         return Err(RunStartError::UnidentifiedLeader);
     }
     same_variants_error("no node names the leader")

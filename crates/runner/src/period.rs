@@ -70,7 +70,11 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
     );
     run.calibration.replace(environment.calibration);
     run.cleans_up.set(false);
-    run.shared.history.borrow_mut().inherit_unresolved_writes(environment.pending_writes.take());
+    run.shared
+        .recording
+        .history
+        .borrow_mut()
+        .inherit_unresolved_writes(environment.pending_writes.take());
     let first = RefCell::new(None);
     let ended = run
         .execute(|run| {
@@ -79,7 +83,7 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
                 *first = Some(sole_reported_leader(run));
             }
             (environment.on_tick)(
-                &mut run.shared.disturbances.borrow_mut(),
+                &mut run.shared.recording.disturbances.borrow_mut(),
                 run.shared.clock.now(),
             );
             on_snapshot(&|from| RunReporter::new(run).live_snapshot(from));
@@ -88,7 +92,7 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
     if ended != RunEndReason::Completed {
         return Ok(None);
     }
-    environment.pending_writes.replace(run.shared.history.borrow().unresolved_writes());
+    environment.pending_writes.replace(run.shared.recording.history.borrow().unresolved_writes());
     let last = sole_reported_leader(&run);
     let leader = [first.into_inner().unwrap_or_else(|| last.clone()), last];
     let run = RunReporter::new(&run).to_run_file(ended, &RunMetadata::default());
@@ -97,7 +101,8 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
 
 /// The node that most recently reported itself as leader; `None` unless there is exactly one.
 fn sole_reported_leader<T: Transport, C: Clock>(run: &LiveRun<T, C>) -> Option<String> {
-    let (leads, topology) = (run.shared.leader_claims.borrow(), run.shared.topology.borrow());
+    let (leads, topology) =
+        (run.shared.routing.leader_claims.borrow(), run.shared.routing.topology.borrow());
     let mut leaders = leads.iter().zip(&topology.nodes).filter(|(l, _)| **l == Some(true));
     let first = leaders.next()?.1.name.clone();
     leaders.next().is_none().then_some(first)

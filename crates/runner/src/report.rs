@@ -63,7 +63,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// The file of a finished run.
     pub fn to_run_file(&self, ended: RunEndReason, metadata: &RunMetadata) -> RunFile {
         let RunWindows { start, measured_from: from, measured_to: to } =
-            self.run.shared.recorder.borrow().window_bounds();
+            self.run.shared.recording.recorder.borrow().window_bounds();
         let mut file = self.assemble_run_file(ended, metadata, to, 0);
         // If the rate changes, the latencies change too, so the hint would be wrong.
         if self.run.shared.plan.load.stages.is_empty() && file.capacity.is_none() {
@@ -84,7 +84,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// the run is interrupted. `recovery::recovered` handles the requests that have not ended.
     pub fn to_recovery_file(&self, metadata: &RunMetadata, from_second: usize) -> RunFile {
         let RunWindows { measured_from: from, measured_to: to, .. } =
-            self.run.shared.recorder.borrow().window_bounds();
+            self.run.shared.recording.recorder.borrow().window_bounds();
         let now = self.run.shared.clock.now().min(to).max(from);
         self.assemble_run_file(RunEndReason::Recovered, metadata, now, from_second)
     }
@@ -100,7 +100,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let shared = &self.run.shared;
         let RunView { file: mut run, total, by_op, .. } =
             self.view_without_time_series(to, self.subscriber_stats());
-        let recorder = shared.recorder.borrow();
+        let recorder = shared.recording.recorder.borrow();
         recorder.measurements().write_to_run(&mut run);
         // Files list the counts by node first.
         let node_index = |node: &str| run.nodes.iter().position(|known| known.name == node);
@@ -108,7 +108,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let seconds = from_second..recorder.second_tallies().len();
         run.series.seconds =
             seconds.map(|second| self.record_for_second(&recorder, second)).collect();
-        let ledger = shared.ledger.borrow();
+        let ledger = shared.recording.ledger.borrow();
         let delivery = ledger.delivery_latency();
         let mut file = RunFile {
             checks: self.planned_checks(),
@@ -169,7 +169,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// operation also those that a threshold needs.
     fn view_without_time_series(&self, to: Micros, subscribers: SubscriberResults) -> RunView {
         let shared = &self.run.shared;
-        let recorder = shared.recorder.borrow();
+        let recorder = shared.recording.recorder.borrow();
         let operations = shared.protocol.operations();
         let RunWindows { start, measured_from: from, measured_to: end } = recorder.window_bounds();
         let (window, length) = if to < from {
@@ -238,7 +238,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let mut view = self.view_without_time_series(now, SubscriberResults::default());
         view.file.thresholds = self.evaluate_thresholds(&view.total, &view.by_op, &view.file, now);
         view.file.checks = view.file.thresholds.iter().map(checks::threshold_check).collect();
-        let recorder = shared.recorder.borrow();
+        let recorder = shared.recording.recorder.borrow();
         view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
         view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
         let start_warning = self.run.start_warning.borrow().clone();
@@ -247,7 +247,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let new = new.map(|second| self.record_for_second(&recorder, second));
         view.seconds = new.map(|cell| summary::build_live_second_view(&cell, &view.file)).collect();
         // The leader found by polling is more recent than what the nodes reported before the start.
-        if let Some(leader) = shared.leadership.borrow().current_leader() {
+        if let Some(leader) = shared.recording.leadership.borrow().current_leader() {
             let nodes = view.file.nodes.iter_mut().enumerate();
             nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));
         }
@@ -267,8 +267,11 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let is_starting = self.run.phase.get() == fwit_engine::live_run::LiveRunPhase::Starting;
         let elapsed_us = if is_starting { 0 } else { now.since(recorder.window_bounds().start).0 };
         let planned_us = shared.plan.load.total_duration().0;
-        let estimated_us =
-            shared.request_limit.progress().map(|share| elapsed_us as f64 / share.max(1e-3));
+        let estimated_us = shared
+            .workload
+            .request_limit
+            .progress()
+            .map(|share| elapsed_us as f64 / share.max(1e-3));
         LiveSnapshot {
             clients_by_node: (0..)
                 .zip(&view.file.nodes)
@@ -280,7 +283,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             total_us: estimated_us.map_or(planned_us, |us| planned_us.min(us as u64)),
             in_flight: recorder.in_flight_and_waiting_gauges().0.value(),
             waiting: recorder.in_flight_and_waiting_gauges().1.value(),
-            events_received: shared.ledger.borrow().total_received(),
+            events_received: shared.recording.ledger.borrow().total_received(),
             pending_user_actions: cluster_events::pending_user_prompts(self.run),
             target_load: shared.target_load(),
             lacks_faults: shared.faults.is_unsupported.get(),
@@ -307,7 +310,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let operation = shared.protocol.operations().get(usize::from(sample.op));
         SlowRequest {
             op: operation.map(|op| op.name.clone()).unwrap_or_default(),
-            at_us: sample.issued.since(shared.windows.get().start).0,
+            at_us: sample.issued.since(shared.recording.windows.get().start).0,
             took_us: slow.latency().0,
             client: Some(sample.client),
             node: shared.node_name(sample.first_node),
@@ -345,7 +348,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     }
 
     fn error_groups(&self, recorder: &Recorder) -> Vec<ErrorGroup> {
-        let topology = self.run.shared.topology.borrow();
+        let topology = self.run.shared.routing.topology.borrow();
         let operations = self.run.shared.protocol.operations();
         let list = recorder.errors.groups_by_frequency().into_iter();
         list.map(|(key, tally)| ErrorGroup {
@@ -366,8 +369,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     }
 
     fn subscriber_stats(&self) -> SubscriberResults {
-        let ledger = self.run.shared.ledger.borrow();
-        let topology = self.run.shared.topology.borrow();
+        let ledger = self.run.shared.recording.ledger.borrow();
+        let topology = self.run.shared.routing.topology.borrow();
         let subscriber = |s: usize| {
             let counts = ledger.counts_for_subscriber(s, self.run.shared.clock.now());
             let EventStreamStatus { disconnects, last_error, was_opened: connected } =
@@ -399,8 +402,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     }
 
     fn node_records(&self, recorder: &Recorder, to: Micros) -> Vec<NodeRecord> {
-        let topology = self.run.shared.topology.borrow();
-        let leads = self.run.shared.leader_claims.borrow();
+        let topology = self.run.shared.routing.topology.borrow();
+        let leads = self.run.shared.routing.leader_claims.borrow();
         let list = topology.nodes.iter().enumerate();
         list.map(|(i, node)| {
             let tally = recorder.node_tallies().get(i);
@@ -422,7 +425,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 slots: node
                     .addresses
                     .iter()
-                    .map(|l| self.run.shared.permits.address_limit(*l))
+                    .map(|l| self.run.shared.routing.permits.address_limit(*l))
                     .sum(),
                 new_connections: tally.map_or(0, |t| t.new_connections),
                 hops: tally.map_or(0, |t| t.hops),

@@ -33,7 +33,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         health::evaluate_health(&HealthInput {
             plan: &self.run.shared.plan,
             recorder,
-            instrument: &self.run.shared.disturbances.borrow(),
+            instrument: &self.run.shared.recording.disturbances.borrow(),
             now,
             due: self.run.due_measured.get(),
             dropped: self.run.dropped_measured.get(),
@@ -48,13 +48,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 0
             },
             calibration: self.run.calibration.borrow().as_ref(),
-            trust: &self.run.shared.trust.borrow(),
+            trust: &self.run.shared.routing.trust.borrow(),
             is_finished: self.is_drained_and_recorded(),
             concurrency_limits: self.run.shared.transport.concurrency_limits(),
             in_browser: self.run.shared.transport.may_resend_writes(),
             includes_connect_time: self.run.shared.transport.includes_connect_time(),
-            connections_needed: self.run.shared.permits.sum_of_peak_connections(),
-            resource_shortages: &self.run.shared.resource_errors.borrow(),
+            connections_needed: self.run.shared.routing.permits.sum_of_peak_connections(),
+            resource_shortages: &self.run.shared.recording.resource_errors.borrow(),
             paused: self.mean_client_pauses(recorder, now),
         })
     }
@@ -63,7 +63,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     pub(crate) fn traffic_counts(&self, now: Micros) -> TrafficCounts {
         let shared = &self.run.shared;
         let mut traffic = shared.traffic_counts();
-        let recorder = shared.recorder.borrow();
+        let recorder = shared.recording.recorder.borrow();
         // A closed load has no schedule, but may also fail to send its requests.
         let is_closed = matches!(shared.plan.load.model, LoadModel::Closed { .. });
         traffic.scheduled = if is_closed && traffic.unsent > 0 {
@@ -79,7 +79,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         }
         let (_, waiting) = recorder.mean_in_flight_and_waiting(now);
         traffic.unsent_cause =
-            match shared.resource_errors.borrow().iter().max_by_key(|(_, count)| **count) {
+            match shared.recording.resource_errors.borrow().iter().max_by_key(|(_, count)| **count)
+            {
                 Some((reason, _)) if without_resources >= never_issued => reason.clone(),
                 _ if waiting > 0.0 => {
                     let (limit, remedy) = health::limit_and_remedy(
@@ -141,7 +142,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
     /// Whether every request has ended and is recorded.
     pub(crate) fn is_drained_and_recorded(&self) -> bool {
-        let recorder = self.run.shared.recorder.borrow();
+        let recorder = self.run.shared.recording.recorder.borrow();
         self.run.phase.get() == LiveRunPhase::Draining
             && recorder.requests_in_system() == 0
             && recorder.pending_timing_count() == 0
@@ -169,7 +170,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         now: Micros,
     ) -> Vec<ThresholdResult> {
         let RunWindows { measured_from: from, measured_to: to, .. } =
-            self.run.shared.recorder.borrow().window_bounds();
+            self.run.shared.recording.recorder.borrow().window_bounds();
         let measured_s = now.min(to).since(from).as_secs();
         let (empty, none) = (StatsRow::default(), Vec::new());
         // The warm-up is not part of the measurement.

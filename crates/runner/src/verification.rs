@@ -22,7 +22,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
     run: &LiveRun<T, C>,
     ended: RunEndReason,
 ) -> Option<VerificationResult> {
-    let history = run.shared.history.borrow();
+    let history = run.shared.recording.history.borrow();
     let read_back = run.read_back.borrow();
     let interrupted;
     let found = match read_back.as_ref() {
@@ -48,7 +48,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
         }
         None => return None,
     };
-    let topology = run.shared.topology.borrow();
+    let topology = run.shared.routing.topology.borrow();
     let operations = run.shared.protocol.operations();
     let op_name = |op: u8| {
         operations.get(usize::from(op)).map_or_else(|| format!("#{op}"), |o| o.name.clone())
@@ -70,7 +70,7 @@ pub(crate) fn collect_verification<T: Transport, C: Clock>(
             run.shared.plan.stores_in_pool(pool) && protocol.has_comparable_values(pool);
         run.shared.read_back_operation(pool).filter(|_| is_written)
     });
-    let start = run.shared.windows.get().start;
+    let start = run.shared.recording.windows.get().start;
     let mean = |sum: u64, count: u64| if count == 0 { 0.0 } else { sum as f64 / count as f64 };
     Some(VerificationResult {
         present: found.present,
@@ -140,7 +140,7 @@ fn linearizability_result<T: Transport, C: Clock>(
     op_name: &impl Fn(u8) -> String,
     node_name: &impl Fn(u16) -> String,
 ) -> Option<LinearizabilityResult> {
-    let history = run.shared.history.borrow();
+    let history = run.shared.recording.history.borrow();
     let orders = &history.linearizability;
     if orders.checked == 0 {
         return None;
@@ -156,7 +156,7 @@ fn linearizability_result<T: Transport, C: Clock>(
     } else {
         None
     };
-    let start = run.shared.windows.get().start;
+    let start = run.shared.recording.windows.get().start;
     let operation = |(value, event): &(usize, TimedOperation)| HistoryOperation {
         op: op_name(event.op),
         writes: event.is_write,

@@ -81,7 +81,10 @@ impl RunTask {
         };
         let thresholds = RefCell::default();
         let on_snapshot = |run: &HostRun<H>| {
-            host.report_disturbances(&mut run.shared.disturbances.borrow_mut(), clock.now());
+            host.report_disturbances(
+                &mut run.shared.recording.disturbances.borrow_mut(),
+                clock.now(),
+            );
             send_snapshot_and_enforce_thresholds(host, run, handle, &mut thresholds.borrow_mut());
             checkpoints.send_if_due(host, run, handle);
         };
@@ -126,7 +129,7 @@ impl CheckpointSender {
         let now = run.shared.clock.now();
         if has_started && !self.has_load_started.replace(true) {
             // The start of the run's second 0, so that a node's log can be compared with the run.
-            let start = run.shared.windows.get().start;
+            let start = run.shared.recording.windows.get().start;
             self.metadata.borrow_mut().started_at = host.timestamp(now.since(start));
         }
         let run_so_far = |from| RunReporter::new(run).to_recovery_file(&self.metadata(host), from);

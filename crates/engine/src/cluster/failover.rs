@@ -109,11 +109,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The HTTP status of a status request. `None` without a response.
     pub(crate) async fn probe_status_code(&self, node: u16) -> Option<u16> {
-        let (address, base) = self.topology.borrow().first_address(node)?;
+        let (address, base) = self.routing.topology.borrow().first_address(node)?;
         let request = self.protocol.status_request();
         let probe = async {
-            let _permit = self.permits.acquire_with_priority(address).await;
-            self.recorder.borrow_mut().record_status_request(node);
+            let _permit = self.routing.permits.acquire_with_priority(address).await;
+            self.recording.recorder.borrow_mut().record_status_request(node);
             let call = TransportRequest::new(address, &base, &request);
             self.auth().send(&call).await.ok().map(|response| response.status)
         };
@@ -124,10 +124,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) async fn probe_unreachable_nodes(&self) {
         loop {
             self.clock.sleep_until(self.clock.now() + PROBE_INTERVAL).await;
-            let absent = self.unreachable_nodes.unresponsive_nodes();
+            let absent = self.routing.unreachable_nodes.unresponsive_nodes();
             join_all(absent.into_iter().map(|node| async move {
                 if self.is_node_reachable(node).await {
-                    self.unreachable_nodes.mark_recovered(node, self.clock.now());
+                    self.routing.unreachable_nodes.mark_recovered(node, self.clock.now());
                 }
             }))
             .await;

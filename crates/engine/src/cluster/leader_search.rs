@@ -59,9 +59,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         sent: Micros,
     ) -> Option<u16> {
         if first_hop
-            && let Some(known) = self.leader_cache.cached_leader().filter(|known| *known != from)
+            && let Some(known) =
+                self.routing.leader_cache.cached_leader().filter(|known| *known != from)
         {
-            self.leader_cache.redirected_by.set(Some(from));
+            self.routing.leader_cache.redirected_by.set(Some(from));
             return Some(known);
         }
         self.run_or_join_leader_search(sent, Some(from)).await
@@ -77,7 +78,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub async fn refresh_leader_periodically(&self) {
         loop {
             self.clock.sleep_until(self.clock.now() + LEADER_REFRESH_INTERVAL).await;
-            if let Some(node) = self.leader_cache.redirected_by.take() {
+            if let Some(node) = self.routing.leader_cache.redirected_by.take() {
                 self.run_or_join_leader_search(self.clock.now(), Some(node)).await;
             }
         }
@@ -95,7 +96,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 with_timeout(&self.clock, ROLE_POLL_TIMEOUT, self.fetch_node_status(node)).await;
             // The request may only have waited for a permit, because the node is busy.
             let responded_recently =
-                self.leadership.borrow().has_responded_recently(node, self.clock.now());
+                self.recording.leadership.borrow().has_responded_recently(node, self.clock.now());
             if response.is_none() && !responded_recently {
                 self.record_node_downtime(node, sent);
                 self.record_missing_status(node);
@@ -108,9 +109,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut requests = FuturesUnordered::new();
         let mut busy = BTreeSet::new();
         loop {
-            self.leadership.borrow_mut().polls += 1;
+            self.recording.leadership.borrow_mut().polls += 1;
             // An unresponsive node does not delay the others.
-            let nodes = self.topology.borrow().nodes.len() as u16;
+            let nodes = self.routing.topology.borrow().nodes.len() as u16;
             for node in (0..nodes).filter(|node| busy.insert(*node)).collect::<Vec<_>>() {
                 requests.push(poll_node(node));
             }
@@ -131,7 +132,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     fn record_missing_status(&self, node: u16) {
-        self.leadership.borrow_mut().record_leader_report(node, None, None, self.clock.now());
+        self.recording.leadership.borrow_mut().record_leader_report(
+            node,
+            None,
+            None,
+            self.clock.now(),
+        );
     }
 
     /// Searches for the leader, or waits for the search in progress. A node that redirected is
@@ -141,7 +147,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         since: Micros,
         redirected: Option<u16>,
     ) -> Option<u16> {
-        let cache = &self.leader_cache;
+        let cache = &self.routing.leader_cache;
         loop {
             if let Some((at, found)) = cache.last_result.get()
                 && at >= since
@@ -150,7 +156,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             if !cache.searching.replace(true) {
                 let search = LeaderSearchGuard { cache };
-                self.trust.borrow_mut().begin_leader_search();
+                self.routing.trust.borrow_mut().begin_leader_search();
                 let mut found = None;
                 if let Some(node) = redirected {
                     found = self.fetch_leader_from_node(node).await;
@@ -159,12 +165,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     found = self.find_leader_from_statuses(true).await;
                 }
                 // If a status names an untrusted leader, a redirect would lead there too.
-                let saw_untrusted_leader = self.trust.borrow().current_search_found_untrusted();
+                let saw_untrusted_leader =
+                    self.routing.trust.borrow().current_search_found_untrusted();
                 if let (None, Some(node), false) = (found, redirected, saw_untrusted_leader) {
                     found = self.find_leader_by_following_redirect(node).await;
                 }
                 cache.last_result.set(Some((self.clock.now(), found)));
-                self.trust.borrow_mut().end_leader_search(found.is_some() || redirected.is_some());
+                self.routing
+                    .trust
+                    .borrow_mut()
+                    .end_leader_search(found.is_some() || redirected.is_some());
                 drop(search);
                 return found;
             }
@@ -189,16 +199,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if status.is_leader == Some(true) {
             return Some(node);
         }
-        self.topology.borrow().leader_named_in_status(&status).filter(|leader| *leader != node)
+        self.routing
+            .topology
+            .borrow()
+            .leader_named_in_status(&status)
+            .filter(|leader| *leader != node)
     }
 
     /// Finds the leader that a node redirects to. It sends a harmless request that follows
     /// redirects.
     async fn find_leader_by_following_redirect(&self, node: u16) -> Option<u16> {
         let request = self.protocol.leader_probe_request()?;
-        let (address, base) = self.topology.borrow().first_address(node)?;
-        let _permit = self.permits.acquire_with_priority(address).await;
-        self.recorder.borrow_mut().record_status_request(node);
+        let (address, base) = self.routing.topology.borrow().first_address(node)?;
+        let _permit = self.routing.permits.acquire_with_priority(address).await;
+        self.recording.recorder.borrow_mut().record_status_request(node);
         let call =
             TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Any);
         let sent = self.auth().send(&call);
@@ -217,7 +231,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if !self.protocol.sends_status_requests() {
             return None;
         }
-        let nodes = self.topology.borrow().nodes.len() as u16;
+        let nodes = self.routing.topology.borrow().nodes.len() as u16;
         let mut requests: FuturesUnordered<_> = (0..nodes)
             .map(|node| async move { (node, self.fetch_node_status(node).await) })
             .collect();
@@ -231,7 +245,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Either::Left((None, _)) | Either::Right(_) => break,
             };
             let leads = status.as_ref().and_then(|s| s.is_leader);
-            if let Some(entry) = self.leader_claims.borrow_mut().get_mut(usize::from(node)) {
+            if let Some(entry) = self.routing.leader_claims.borrow_mut().get_mut(usize::from(node))
+            {
                 *entry = leads;
             }
             let Some(status) = status else { continue };
@@ -253,10 +268,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             hosts.iter().max_by_key(|host| hosts.iter().filter(|other| other == host).count());
         if let (None, Some(named)) = (
             leader,
-            most_named.and_then(|host| self.topology.borrow().node_with_raft_address(host)),
+            most_named.and_then(|host| self.routing.topology.borrow().node_with_raft_address(host)),
         ) {
             (0..)
-                .zip(self.leader_claims.borrow_mut().iter_mut())
+                .zip(self.routing.leader_claims.borrow_mut().iter_mut())
                 .for_each(|(node, leads)| *leads = leads.or(Some(node == named)));
             leader = Some(named);
         }
@@ -270,14 +285,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub async fn fetch_node_status(&self, node: u16) -> Option<NodeStatus> {
         let status = self.request_status(node).await?;
         let is_unknown = status.is_leader.is_none()
-            && self.topology.borrow().leader_named_in_status(&status).is_none();
+            && self.routing.topology.borrow().leader_named_in_status(&status).is_none();
         if let Some(host) = status.leader_host.as_ref().filter(|_| is_unknown)
             && let Some(leader) = Box::pin(self.probe_redirect_target(node, host)).await
         {
             // An election in between would link the address to the wrong node.
             let again = self.request_status(node).await?;
             if again.leader_host == status.leader_host {
-                self.topology.borrow_mut().set_raft_address(leader, host);
+                self.routing.topology.borrow_mut().set_raft_address(leader, host);
                 self.record_status(node, Some(&again));
             }
             return Some(again);
@@ -288,19 +303,19 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The probe is a write without effect, so a plan that only reads does not send it.
     async fn probe_redirect_target(&self, node: u16, named: &str) -> Option<u16> {
         let (key, not_redirecting) =
-            ((node, named.to_string()), &self.leader_cache.not_redirecting);
+            ((node, named.to_string()), &self.routing.leader_cache.not_redirecting);
         let is_needed = self.plan.operations_in_mix().any(|op| op.kind != OperationKind::Read)
             && !not_redirecting.borrow().contains(&key);
         let request = self.protocol.leader_probe_request().filter(|_| is_needed)?;
-        let (address, base) = self.topology.borrow().first_address(node)?;
-        let _permit = self.permits.acquire_with_priority(address).await;
-        self.recorder.borrow_mut().record_status_request(node);
+        let (address, base) = self.routing.topology.borrow().first_address(node)?;
+        let _permit = self.routing.permits.acquire_with_priority(address).await;
+        self.recording.recorder.borrow_mut().record_status_request(node);
         let call =
             TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Manual);
         let reply = self.auth().send(&call).await.ok()?;
-        let target = reply
-            .leader
-            .and_then(|url| self.topology.borrow().find_node(&BaseUrl::parse(&url).ok()?, None));
+        let target = reply.leader.and_then(|url| {
+            self.routing.topology.borrow().find_node(&BaseUrl::parse(&url).ok()?, None)
+        });
         not_redirecting
             .borrow_mut()
             .extend((target.is_none() && reply.status < 429).then_some(key));
@@ -310,9 +325,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The request gets the next free permit, ahead of all waiting requests, because they may
     /// depend on the result.
     async fn request_status(&self, node: u16) -> Option<NodeStatus> {
-        let (address, base) = self.topology.borrow().first_address(node)?;
-        let permit = self.permits.acquire_with_priority(address).await;
-        self.recorder.borrow_mut().record_status_request(node);
+        let (address, base) = self.routing.topology.borrow().first_address(node)?;
+        let permit = self.routing.permits.acquire_with_priority(address).await;
+        self.recording.recorder.borrow_mut().record_status_request(node);
         let request = self.protocol.status_request();
         let call = TransportRequest::with_text(address, &base, &request);
         let sent = self.clock.now();
@@ -323,26 +338,26 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         drop(permit);
         let elapsed = self.clock.now().since(sent);
-        self.max_rtt.set(self.max_rtt.get().max(elapsed));
-        self.recorder.borrow_mut().record_status_response(node, elapsed);
-        self.any_node_responded.set(true);
+        self.routing.max_rtt.set(self.routing.max_rtt.get().max(elapsed));
+        self.recording.recorder.borrow_mut().record_status_response(node, elapsed);
+        self.routing.any_node_responded.set(true);
         match reply.network_timing {
             TimingAvailability::Pending(ticket) => {
-                self.status_tickets.borrow_mut().insert(ticket, node);
+                self.recording.status_tickets.borrow_mut().insert(ticket, node);
             }
             TimingAvailability::Known(timing) => {
-                self.recorder.borrow_mut().record_connection_info(node, &timing);
+                self.recording.recorder.borrow_mut().record_connection_info(node, &timing);
             }
             TimingAvailability::Absent => {}
         }
         let status = reply.text.as_deref().and_then(|text| self.protocol.parse_node_status(text));
         if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
-            self.leader_cache.leader_ever_reported.set(true);
+            self.routing.leader_cache.leader_ever_reported.set(true);
         }
-        self.topology.borrow_mut().mark_responded(node);
+        self.routing.topology.borrow_mut().mark_responded(node);
         // The node is alive, and its last status still applies.
         if reply.status == TOO_MANY_REQUESTS {
-            self.leader_cache.rate_limited_at.borrow_mut().insert(node, self.clock.now());
+            self.routing.leader_cache.rate_limited_at.borrow_mut().insert(node, self.clock.now());
             return None;
         }
         self.record_status(node, status.as_ref());
@@ -351,7 +366,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     fn record_status(&self, node: u16, status: Option<&NodeStatus>) {
         let Some(status) = status else { return self.record_missing_status(node) };
-        let (topology, mut leadership) = (self.topology.borrow(), self.leadership.borrow_mut());
+        let (topology, mut leadership) =
+            (self.routing.topology.borrow(), self.recording.leadership.borrow_mut());
         let leader = status
             .is_leader
             .map_or_else(|| topology.leader_named_in_status(status), |leads| leads.then_some(node));
@@ -360,9 +376,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             && (leader.is_some() || status.leader_host.is_some())
         {
             leadership.required_votes = topology.nodes.len().div_ceil(2);
-            self.leader_cache.is_unidentified.set(leader.is_none());
+            self.routing.leader_cache.is_unidentified.set(leader.is_none());
         }
-        let mut non_members = self.leader_cache.non_members.borrow_mut();
+        let mut non_members = self.routing.leader_cache.non_members.borrow_mut();
         match status.is_non_member {
             true => non_members.insert(node),
             false => non_members.remove(&node),

@@ -12,7 +12,7 @@ use fwit_quantities::sample::{RequestOutcome, RequestSample};
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Whether the check needs the texts of an operation's responses, because they have the value.
     pub(crate) fn needs_response_value(&self, op: usize) -> bool {
-        let history = self.history.borrow();
+        let history = self.recording.history.borrow();
         let is_searching = || {
             self.must_discover_value_location(op) && history.value_locations.needs_response_text(op)
         };
@@ -41,7 +41,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The value in a successful response to a read of a key.
     pub(crate) fn extract_value(&self, op: usize, key: &str, text: &str) -> Option<String> {
         if self.must_discover_value_location(op) {
-            return self.history.borrow_mut().value_locations.extract_value(op, key, text);
+            return self
+                .recording
+                .history
+                .borrow_mut()
+                .value_locations
+                .extract_value(op, key, text);
         }
         self.protocol.extract_value(op, text).filter(|_| self.has_comparable_value(op))
     }
@@ -57,14 +62,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let (reply, outcome, node) = (exchange.reply(), exchange.proven_outcome(), exchange.node);
         let Some(operation) = self.protocol.operations().get(request.op) else { return };
         // Keys from responses are recorded when they are captured.
-        if !self.history.borrow().is_enabled() || operation.key_source().is_some() {
+        if !self.recording.history.borrow().is_enabled() || operation.key_source().is_some() {
             return;
         }
         let value = exchange
             .success_text()
             .filter(|_| !exchange.is_unproven)
             .and_then(|text| self.extract_value(request.op, &request.key, text));
-        let mut history = self.history.borrow_mut();
+        let mut history = self.recording.history.borrow_mut();
         if operation.kind == OperationKind::Write && operation.key != KeySelection::Counter {
             match outcome {
                 RequestOutcome::Ok => {
@@ -77,7 +82,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let is_outcome_unknown = reply.is_some_and(|r| r.too_long || matches!(r.status, 408 | 499));
         // Only one client knows such a key. So if its delete finds nothing, the item was lost,
         // unless a browser has sent the delete twice.
-        let may_be_resent = self.transport.may_resend_writes() && self.has_connection_failed.get();
+        let may_be_resent =
+            self.transport.may_resend_writes() && self.routing.has_connection_failed.get();
         let ended = match outcome {
             _ if is_outcome_unknown => RequestOutcome::Timeout,
             RequestOutcome::NotFound if operation.named_pool().is_some() && !may_be_resent => {
@@ -87,12 +93,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         history.record_write_end(operation, &request.key, started_write, ended, node, sample.done);
         let found = reply.and_then(|_| observed_value_from_outcome(outcome, value.as_deref()));
-        let start = self.windows.get().start;
-        let leader = self.leadership.borrow().leader_and_catch_up_deadline();
+        let start = self.recording.windows.get().start;
+        let leader = self.recording.leadership.borrow().leader_and_catch_up_deadline();
         let read = ReadContext {
             op: sample.op,
             node,
-            is_leader: self.leadership.borrow().current_leader() == Some(node),
+            is_leader: self.recording.leadership.borrow().current_leader() == Some(node),
             is_new_leader: leader.is_some_and(|(_, established)| sample.issued < established),
             client: sample.client,
             key: &request.key,

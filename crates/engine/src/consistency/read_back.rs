@@ -111,16 +111,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return;
         }
         let node = if self.protocol.supports_leader_discovery()
-            && !self.leader_cache.is_unidentified.get()
+            && !self.routing.leader_cache.is_unidentified.get()
         {
-            let non_member = self.leader_cache.non_members.borrow().first().copied();
-            self.leader_cache.cached_leader().or(non_member)
+            let non_member = self.routing.leader_cache.non_members.borrow().first().copied();
+            self.routing.leader_cache.cached_leader().or(non_member)
         } else {
             self.find_reachable_nodes().await.first().copied()
         };
         // Any node can show that a counter exists, but only the leader has its newest value.
         let (node, is_verified) = (node.unwrap_or_default(), node.is_some() && self.plan.verify);
-        if !self.any_node_responded.get() && self.protocol.supports_leader_discovery()
+        if !self.routing.any_node_responded.get() && self.protocol.supports_leader_discovery()
             || !is_verified && !self.plan.cleanup
         {
             return;
@@ -144,7 +144,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     Ok(value) => {
                         last_response = self.clock.now();
                         if let Some(value) = value.filter(|_| is_verified) {
-                            self.history.borrow_mut().set_initial_counter_value(&key, value);
+                            self.recording
+                                .history
+                                .borrow_mut()
+                                .set_initial_counter_value(&key, value);
                         }
                     }
                     Err(_) if self.clock.now().since(last_response) >= self.plan.load.timeout => {
@@ -179,7 +182,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Reads back what the run wrote, at most until `stop` resolves. `None` if the plan does not
     /// request the check.
     pub async fn verify_writes(&self, stop: impl Future<Output = ()>) -> Option<ReadBackResult> {
-        if !self.history.borrow().is_enabled() {
+        if !self.recording.history.borrow().is_enabled() {
             return None;
         }
         let limit = async {
@@ -204,10 +207,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut progress = ReadBackProgress::default();
         let items = self.collect_read_back_items(&mut progress.result);
         progress.states = vec![ReadBackItemState::Unread; items.len()];
-        self.history
+        self.recording
+            .history
             .borrow_mut()
             .linearizability
-            .check_all_keys(self.leadership.borrow().leader_and_start_time());
+            .check_all_keys(self.recording.leadership.borrow().leader_and_start_time());
         let end = match nodes {
             Ok(nodes) => {
                 let rounds = async {
@@ -239,8 +243,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> UncheckedReason {
         let settle_time = if nodes.len() > 1 { SETTLE_TIME_WITHOUT_LEADER } else { SETTLE_TIME };
         let settled_at = self.clock.now() + settle_time;
-        let load_end = self.recorder.borrow().window_bounds().measured_to;
-        let (in_flight, _) = self.recorder.borrow().mean_in_flight_and_waiting(load_end);
+        let load_end = self.recording.recorder.borrow().window_bounds().measured_to;
+        let (in_flight, _) = self.recording.recorder.borrow().mean_in_flight_and_waiting(load_end);
         let mut concurrency = (in_flight.ceil() as usize).clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
         let mut silent_rounds = 0;
         while !nodes.is_empty() {
@@ -312,7 +316,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The items to read back. Adds those that can't be checked to the result.
     fn collect_read_back_items(&self, result: &mut ReadBackResult) -> Vec<ReadBackItem> {
-        let history = self.history.borrow();
+        let history = self.recording.history.borrow();
         UncheckedCount::new(UncheckedReason::KeyLimit, history.untracked_writes)
             .merge_into(&mut result.unchecked);
         UncheckedCount::new(UncheckedReason::DuplicateId, history.duplicate_keys)
@@ -353,7 +357,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if let Some(leader) = self.find_leader(self.clock.now()).await {
                 return vec![leader];
             }
-            if self.leader_cache.is_leader_hidden() {
+            if self.routing.leader_cache.is_leader_hidden() {
                 return self.find_reachable_nodes().await;
             }
             self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
@@ -363,7 +367,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The nodes that respond to a status request.
     pub(crate) async fn find_reachable_nodes(&self) -> Vec<u16> {
-        let nodes = 0..self.topology.borrow().nodes.len() as u16;
+        let nodes = 0..self.routing.topology.borrow().nodes.len() as u16;
         let reachable =
             join_all(nodes.map(|node| async move { (node, self.is_node_reachable(node).await) }));
         reachable
@@ -377,7 +381,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The read for the keys of a pool. One that chooses any key might ignore it, or read other
     /// data, so it must have returned a written value.
     pub fn read_back_operation(&self, pool: KeyPool) -> Option<usize> {
-        let is_proven = |op: &usize| self.history.borrow().proven_reads.contains(op);
+        let is_proven = |op: &usize| self.recording.history.borrow().proven_reads.contains(op);
         let known = self.protocol.read_back_operation_index(pool);
         known.or_else(|| self.protocol.any_key_reads(pool).find(is_proven))
     }
@@ -391,7 +395,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Some(op) => {
                     pool != KeyPool::Values
                         || !self.must_discover_value_location(op)
-                        || self.history.borrow().value_locations.has_location(op)
+                        || self.recording.history.borrow().value_locations.has_location(op)
                 }
                 None => self.read_back_operation(pool).is_some(),
             };
@@ -405,7 +409,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     let Ok((_, found, _)) = self.read_key_with(op, node, pool, &key).await else {
                         break;
                     };
-                    let mut history = self.history.borrow_mut();
+                    let mut history = self.recording.history.borrow_mut();
                     if matches!(found, ObservedValue::Value(_))
                         && history.classify_final_value(pool, &key, found) == ReadVerdict::Allowed
                     {
@@ -418,7 +422,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Keys whose last value is known.
     fn keys_to_probe(&self, pool: KeyPool) -> Vec<String> {
-        let history = self.history.borrow();
+        let history = self.recording.history.borrow();
         let known =
             history.value_locations.known_keys().filter(|_| pool == KeyPool::Values).cloned();
         let stored = std::iter::once_with(|| history.ever_stored_keys()).flatten();
@@ -502,7 +506,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         found: ObservedValue,
     ) -> ItemVerdict {
         let (violation, description) =
-            match (self.history.borrow().classify_final_value(pool, key, found), found) {
+            match (self.recording.history.borrow().classify_final_value(pool, key, found), found) {
                 (ReadVerdict::Allowed, _) => return ItemVerdict::Correct(found),
                 (ReadVerdict::Forgotten, _) => {
                     return ItemVerdict::Unknown(UncheckedReason::HistoryLimit);
@@ -568,10 +572,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 (node, ViolationKind::CounterHigh, description)
             }
         };
-        let start = self.windows.get().start;
+        let start = self.recording.windows.get().start;
         let (pool, key) = item.pool_and_key();
         let op = self.read_back_operation(pool);
-        let mut history = self.history.borrow_mut();
+        let mut history = self.recording.history.borrow_mut();
         let acknowledged = match violation {
             ViolationKind::Refused => None,
             _ => history.last_acknowledged_write(pool, key),
@@ -608,7 +612,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         pool: KeyPool,
         key: &str,
     ) -> Result<KeyReadResult, String> {
-        let item = self.written_items.borrow().get(&(pool, key.into())).cloned();
+        let item = self.workload.written_items.borrow().get(&(pool, key.into())).cloned();
         let args = OperationArgs { key, ..OperationArgs::default() };
         let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
         request.needs_text = self.needs_response_value(op);

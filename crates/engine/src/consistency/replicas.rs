@@ -46,7 +46,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .map(|node| self.node_name(node)),
         );
         // They have no copy of their own.
-        nodes.retain(|node| !self.leader_cache.non_members.borrow().contains(node));
+        nodes.retain(|node| !self.routing.leader_cache.non_members.borrow().contains(node));
         let settled_at = self.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
         while nodes.len() > 1 {
             let (is_final, failures) = (
@@ -133,13 +133,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     .map(|count| format!(" ({count})"))
                     .unwrap_or_default()
         });
-        self.history.borrow_mut().findings.add_finding(ConsistencyFinding {
+        self.recording.history.borrow_mut().findings.add_finding(ConsistencyFinding {
             violation: ViolationKind::Differs,
             key: key.into(),
             op: op as u8,
             node: outlier.0,
             client: None,
-            at_us: self.clock.now().since(self.windows.get().start).0,
+            at_us: self.clock.now().since(self.recording.windows.get().start).0,
             stale_us: None,
             description: format!("{a} and {b} still have different values"),
             acknowledged: None,

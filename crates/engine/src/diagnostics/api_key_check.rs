@@ -20,11 +20,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let (op, _) = weighted.find(|(_, ((_, weight), op))| {
             *weight > 0 && op.kind == OperationKind::Read && !op.is_dynamic()
         })?;
-        let node = self.leader_cache.cached_leader().unwrap_or(0);
+        let node = self.routing.leader_cache.cached_leader().unwrap_or(0);
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
         let mut generator = RequestGenerator::new(&self.plan, 0, &self.run_id);
-        generator.fill_key_and_value(operations, &self.topic, || self.clock.now(), &mut chosen);
+        generator.fill_key_and_value(
+            operations,
+            &self.workload.topic,
+            || self.clock.now(),
+            &mut chosen,
+        );
         let request = self.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
         let exchange = self.send_unmeasured_attempt(&request, node).await;
         let text = exchange.reply()?.text.as_deref().unwrap_or_default();

@@ -207,7 +207,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     async fn connect_to_other_nodes(&mut self) {
         let shared = self.shared;
         let checks = self.other_nodes(self.node).map(|node| async move {
-            let (_, base) = shared.topology.borrow().first_address(node)?;
+            let (_, base) = shared.routing.topology.borrow().first_address(node)?;
             let error = match with_timeout(
                 &shared.clock,
                 STATUS_TIMEOUT,
@@ -386,7 +386,12 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let (protocol, operations) = (&shared.protocol, shared.protocol.operations());
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        generator.fill_key_and_value(operations, &shared.topic, || shared.clock.now(), &mut chosen);
+        generator.fill_key_and_value(
+            operations,
+            &shared.workload.topic,
+            || shared.clock.now(),
+            &mut chosen,
+        );
         if shared.plan.cleanup && operations[op].key == KeySelection::Counter {
             // If the read fails, cleanup keeps the counter.
             let _ = shared.read_initial_counter(self.node, &chosen.key).await;
@@ -478,6 +483,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let (shared, request) = (self.shared, &sent.http);
         let mask = |text: &str| self.mask(text);
         let base = shared
+            .routing
             .topology
             .borrow()
             .first_address(result.node)

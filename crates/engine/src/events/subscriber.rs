@@ -30,7 +30,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn excuse_event_losses_at_node(&self, node: u16, from: Micros, until: Micros) {
         for subscriber in 0..self.plan.subscribers as usize {
             if self.subscriber_node(subscriber) == usize::from(node) {
-                self.ledger.borrow_mut().excuse_losses(subscriber, from, until);
+                self.recording.ledger.borrow_mut().excuse_losses(subscriber, from, until);
             }
         }
     }
@@ -51,14 +51,18 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
     subscriber: usize,
 ) {
     shared.auth().wait_for_first_token().await;
-    let subscription =
-        || shared.protocol.subscription(&shared.topic, shared.auth().subscription_key().as_deref());
+    let subscription = || {
+        shared
+            .protocol
+            .subscription(&shared.workload.topic, shared.auth().subscription_key().as_deref())
+    };
     let Some(stream) = subscription() else { return };
     // The stream's URL can contain the API key, so only the plan's own nodes are used.
     let nodes = &shared.plan.cluster.nodes;
     let node_index = shared.subscriber_node(subscriber);
     let Some(node) = nodes.get(node_index) else { return };
-    let addresses = shared.topology.borrow().nodes.get(node_index).map(|n| n.addresses.clone());
+    let addresses =
+        shared.routing.topology.borrow().nodes.get(node_index).map(|n| n.addresses.clone());
     let address = addresses.filter(|_| {
         shared.protocol.stream_occupies_connection() || shared.auth().stream_needs_http()
     });
@@ -69,8 +73,8 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
         let mut url = node.url.clone();
         let mut permit = None;
         if let Some(address) = address {
-            permit = Some(shared.permits.acquire_with_priority(address).await);
-            url.clone_from(&shared.topology.borrow().addresses[address].url);
+            permit = Some(shared.routing.permits.acquire_with_priority(address).await);
+            url.clone_from(&shared.routing.topology.borrow().addresses[address].url);
         }
         let is_long_poll = stream.kind == EventStreamKind::Poll;
         let mut reader = SubscriptionReader {
@@ -86,7 +90,7 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
         let reason = loop {
             let after = reader.position.as_ref().and_then(|p| {
                 shared.protocol.resumed_subscription(
-                    &shared.topic,
+                    &shared.workload.topic,
                     shared.auth().subscription_key().as_deref(),
                     p,
                 )
@@ -110,14 +114,18 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
         if reader.is_position_expired && position.take().is_some() {
             // The node no longer has the events since then, including those that were in flight.
             let from = position_time - shared.plan.load.timeout;
-            shared.ledger.borrow_mut().excuse_losses(
+            shared.recording.ledger.borrow_mut().excuse_losses(
                 subscriber,
                 from,
                 shared.clock.now() + RECONNECT_DELAY,
             );
         }
         drop(permit);
-        shared.ledger.borrow_mut().record_stream_error(subscriber, reason, shared.clock.now());
+        shared.recording.ledger.borrow_mut().record_stream_error(
+            subscriber,
+            reason,
+            shared.clock.now(),
+        );
         shared.clock.sleep_until(shared.clock.now() + RECONNECT_DELAY).await;
     }
 }
@@ -158,7 +166,7 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                     // A poll listens from the time at which it was sent, because its response only
                     // comes with new events.
                     let up = if self.is_long_poll { requested_at } else { now };
-                    shared.ledger.borrow_mut().record_stream_opened(
+                    shared.recording.ledger.borrow_mut().record_stream_opened(
                         self.subscriber,
                         up,
                         now,
@@ -186,7 +194,7 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                         // The next poll can't ask for the events since this one.
                         let now = shared.clock.now();
                         let until = now + MIN_IDLE_POLL_INTERVAL + shared.plan.load.timeout;
-                        shared.ledger.borrow_mut().excuse_losses(
+                        shared.recording.ledger.borrow_mut().excuse_losses(
                             self.subscriber,
                             requested_at,
                             until,
@@ -219,7 +227,7 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
         };
         for event in events.iter().filter(|e| e.run == shared.run_id) {
             let sent = Micros(event.sent_us);
-            let mut ledger = shared.ledger.borrow_mut();
+            let mut ledger = shared.recording.ledger.borrow_mut();
             // A duplicate is not progress. A node that repeats events responds to polls
             // immediately.
             self.has_progress |=

@@ -106,9 +106,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     /// future is dropped.
     pub async fn run_closed_loop(&self) {
         let shared = &*self.shared;
-        shared.parking.wait_until_active(self.number).await;
+        shared.workload.parking.wait_until_active(self.number).await;
         let mut active_guard = ActiveClientGuard::new(shared);
-        let round_trip = shared.max_rtt.get().min(shared.plan.load.warmup);
+        let round_trip = shared.routing.max_rtt.get().min(shared.plan.load.warmup);
         let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
         shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
         let mut due = shared.clock.now();
@@ -117,26 +117,27 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 Box::pin(shared.auth().wait_for_token()).await;
                 due = shared.clock.now();
             }
-            if !shared.request_limit.allows_more() {
+            if !shared.workload.request_limit.allows_more() {
                 return;
             }
-            shared.request_limit.record_begin();
+            shared.workload.request_limit.record_begin();
             // `due` is the latest reading of the clock.
             self.execute_request(due, due).await;
-            if shared.permits.is_closed_to_new_requests() {
+            if shared.routing.permits.is_closed_to_new_requests() {
                 return;
             }
             let mut think_start = shared.clock.now();
-            if !shared.parking.is_active(self.number) {
+            if !shared.workload.parking.is_active(self.number) {
                 drop(active_guard);
-                shared.parking.wait_until_active(self.number).await;
+                shared.workload.parking.wait_until_active(self.number).await;
                 active_guard = ActiveClientGuard::new(shared);
                 think_start = shared.clock.now();
             }
             let next = think_start + self.generator.borrow_mut().next_think_time();
             let (until, cause) = self.not_before.get();
             if until > next {
-                let RunWindows { measured_from: from, measured_to: to, .. } = shared.windows.get();
+                let RunWindows { measured_from: from, measured_to: to, .. } =
+                    shared.recording.windows.get();
                 self.pauses.record_pause(next, until, cause, (from, to));
             }
             // Without a pause, one reading of the clock is enough.
@@ -154,15 +155,16 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let shared = &*self.shared;
         if !self.abandoned_nodes.borrow().is_empty() {
             let mut abandoned = self.abandoned_nodes.borrow_mut();
-            abandoned
-                .retain(|node, since| !shared.unreachable_nodes.has_recovered_since(*node, *since));
+            abandoned.retain(|node, since| {
+                !shared.routing.unreachable_nodes.has_recovered_since(*node, *since)
+            });
             let nodes = shared.plan.cluster.nodes.len() as u16;
             let node = failover_node(self.home, self.number, nodes, &abandoned);
             self.sticky_node.set(Some(node).filter(|node| *node != self.home));
         }
         let sticks = !shared.plan.disable_leader_stickiness;
         if shared.plan.send_to_leader && sticks && self.leader_loss.get().is_none() {
-            let leader = shared.leadership.borrow().current_leader();
+            let leader = shared.recording.leadership.borrow().current_leader();
             self.sticky_node.set(leader.or(self.sticky_node.get()));
         }
     }
@@ -197,7 +199,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             && shared.protocol.sends_status_requests()
         {
             self.abandoned_nodes.borrow_mut().insert(node, now);
-            shared.unreachable_nodes.mark_unreachable(node);
+            shared.routing.unreachable_nodes.mark_unreachable(node);
         }
     }
 
@@ -214,7 +216,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let pick = || self.generator.borrow_mut().pick_operation(operations);
         let reserved = self.keys.as_deref().map(|keys| (keys, keys.reserve(shared, pick)));
         let op = reserved.as_ref().map_or_else(pick, |(_, reserved)| reserved.op);
-        shared.recorder.borrow_mut().record_request_arrival(due, now);
+        shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
         let mut pending = PendingRequest::new(
             shared,
             &self.addresses,
@@ -237,7 +239,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         chosen.op = op;
         self.generator.borrow_mut().fill_key_and_value(
             operations,
-            &shared.topic,
+            &shared.workload.topic,
             || shared.clock.now(),
             &mut chosen,
         );
@@ -256,15 +258,19 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let issued = pending.sample.issued;
         if request.operation.kind != OperationKind::Read {
             shared.observe_write_attempt(pending.sample.due);
-            if issued >= shared.windows.get().measured_from {
-                shared.leadership.borrow_mut().record_write_issued(pending.sample.first_node);
+            if issued >= shared.recording.windows.get().measured_from {
+                shared
+                    .recording
+                    .leadership
+                    .borrow_mut()
+                    .record_write_issued(pending.sample.first_node);
             }
         }
         let write =
             TimedOperation::new(true, op as u8, pending.sample.first_node, self.number, issued);
         let history_entry = shared.record_operation_start(&chosen, &request, write);
         if let Some(seq) = chosen.event {
-            shared.ledger.borrow_mut().record_published(self.number, seq);
+            shared.recording.ledger.borrow_mut().record_published(self.number, seq);
         }
         let hop = Hop { node, permit, sent: issued };
         let Some(mut exchange) = shared.exchange(&request, hop, &mut pending).await else { return };
@@ -299,11 +305,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let now = shared.clock.now();
         if response.is_some() {
             let latency = now.since(pending.sample.issued);
-            shared.leadership.borrow_mut().record_response(exchange.node, latency, now);
-            shared.topology.borrow_mut().mark_responded(exchange.node);
+            shared.recording.leadership.borrow_mut().record_response(exchange.node, latency, now);
+            shared.routing.topology.borrow_mut().mark_responded(exchange.node);
         } else if matches!(exchange.outcome, RequestOutcome::Network | RequestOutcome::Timeout) {
-            shared.topology.borrow_mut().mark_no_response(exchange.node);
-            shared.has_connection_failed.set(true);
+            shared.routing.topology.borrow_mut().mark_no_response(exchange.node);
+            shared.routing.has_connection_failed.set(true);
             shared.record_node_downtime(exchange.node, pending.sample.sent);
         }
         pending.record_outcome(
@@ -330,7 +336,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             let operations = shared.protocol.operations();
             if operations[chosen.op].kind != OperationKind::Read {
                 let latency = sample.done.since(sample.issued);
-                shared.leadership.borrow_mut().record_write_acknowledged(sample.done, latency);
+                shared
+                    .recording
+                    .leadership
+                    .borrow_mut()
+                    .record_write_acknowledged(sample.done, latency);
             }
             let version = shared
                 .protocol
@@ -346,7 +356,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             }
             self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
             if let Some(seq) = chosen.event {
-                shared.ledger.borrow_mut().record_acknowledged(self.number, seq, sample.issued);
+                shared.recording.ledger.borrow_mut().record_acknowledged(
+                    self.number,
+                    seq,
+                    sample.issued,
+                );
             }
         }
         if outcome == RequestOutcome::Conflict {
@@ -371,12 +385,14 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
             )
         {
-            shared.leader_cache.invalidate_if_leader_is(exchange.node);
+            shared.routing.leader_cache.invalidate_if_leader_is(exchange.node);
         }
         // A node that accepts writes is as good as the leader. If no node has ever reported that it
         // is the leader, so is any node that responds.
         let writes = operation.kind != OperationKind::Read;
-        if outcome.is_success() && (writes || !shared.leader_cache.leader_ever_reported.get()) {
+        if outcome.is_success()
+            && (writes || !shared.routing.leader_cache.leader_ever_reported.get())
+        {
             self.leader_loss.set(None);
         }
         if shared.plan.disable_leader_stickiness || !shared.protocol.supports_leader_discovery() {
@@ -388,7 +404,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 // node in the meantime stays there.
                 if self.target_node() == exchange.node => {
                     self.sticky_node.set(None);
-                    let leader = shared.leadership.borrow().current_leader();
+                    let leader = shared.recording.leadership.borrow().current_leader();
                     self.leader_loss.set(Some(LeaderLoss { at: now, had_response: response.is_some(), leader }));
                 }
             _ if sample.redirected && response.is_some() && exchange.node != self.target_node() => {
@@ -407,7 +423,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let found = shared.find_leader(loss.at).await;
         let is_leader_well = match found {
             Some(_) => found == loss.leader,
-            None => shared.leader_cache.is_leader_hidden(),
+            None => shared.routing.leader_cache.is_leader_hidden(),
         };
         if found.is_some() {
             self.sticky_node.set(found);

@@ -28,8 +28,8 @@ pub(super) struct CompletedRequest<'a, 'r, T, C> {
 impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     pub fn record(&self) {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
-        if sample.issued >= shared.windows.get().measured_from {
-            shared.recorder.borrow_mut().record_status(exchange.status());
+        if sample.issued >= shared.recording.windows.get().measured_from {
+            shared.recording.recorder.borrow_mut().record_status(exchange.status());
             self.record_redirects();
             self.record_if_slow();
         }
@@ -56,7 +56,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         else {
             return;
         };
-        let traffic = &mut self.shared.recorder.borrow_mut().traffic;
+        let traffic = &mut self.shared.recording.recorder.borrow_mut().traffic;
         // A page with the record's own key is about that record.
         if self.exchange.other_page().is_some() && !chain.target.contains(KEY_PLACEHOLDER) {
             traffic.other_pages.add(OtherPageCount {
@@ -84,7 +84,7 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     }
 
     fn record_if_slow(&self) {
-        let slowest = &mut self.shared.recorder.borrow_mut().slowest;
+        let slowest = &mut self.shared.recording.recorder.borrow_mut().slowest;
         if !slowest.should_retain(self.sample) {
             return;
         }
@@ -101,7 +101,8 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
         let message = shared.error_message(self.request, exchange);
         if sample.outcome == RequestOutcome::Aborted {
-            shared.recorder.borrow_mut().traffic.unsent += u64::from(exchange.reply().is_none());
+            shared.recording.recorder.borrow_mut().traffic.unsent +=
+                u64::from(exchange.reply().is_none());
             shared.record_local_resource_error(message.clone(), sample.issued);
             return message;
         }

@@ -93,7 +93,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Adds an event to the timeline.
     pub fn add_timeline_event(&self, kind: TimelineEventKind, message: &str) {
         if !message.trim().is_empty() {
-            self.timeline.borrow_mut().add_instant_entry(kind, message, self.clock.now());
+            self.recording.timeline.borrow_mut().add_instant_entry(kind, message, self.clock.now());
         }
     }
 
@@ -111,7 +111,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 (level, format!("{level} requests/s"))
             }
         };
-        self.load_override.set(Some(level));
+        self.workload.load_override.set(Some(level));
         self.faults.removed_clients.set(0);
         self.update_active_clients();
         self.add_timeline_event(TimelineEventKind::Level, &message);
@@ -119,8 +119,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The current target load, from the plan or the user: clients, or requests per second.
     pub fn target_load(&self) -> f64 {
-        let start = self.windows.get().start;
+        let start = self.recording.windows.get().start;
         let planned = || self.plan.load.target_load_at(self.clock.now().since(start));
-        self.load_override.get().unwrap_or_else(planned)
+        self.workload.load_override.get().unwrap_or_else(planned)
     }
 }

@@ -8,14 +8,14 @@ pub(super) struct WaitingClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunSt
 
 impl<'a, T: Transport, C: Clock> WaitingClientGuard<'a, T, C> {
     pub(super) fn new(shared: &'a SharedRunState<T, C>) -> Self {
-        shared.recorder.borrow_mut().record_connection_wait_start(shared.clock.now());
+        shared.recording.recorder.borrow_mut().record_connection_wait_start(shared.clock.now());
         WaitingClientGuard(shared)
     }
 }
 
 impl<T: Transport, C: Clock> Drop for WaitingClientGuard<'_, T, C> {
     fn drop(&mut self) {
-        self.0.recorder.borrow_mut().record_connection_wait_end(self.0.clock.now());
+        self.0.recording.recorder.borrow_mut().record_connection_wait_end(self.0.clock.now());
     }
 }
 
@@ -24,13 +24,13 @@ pub(super) struct ActiveClientGuard<'a, T: Transport, C: Clock>(&'a SharedRunSta
 
 impl<'a, T: Transport, C: Clock> ActiveClientGuard<'a, T, C> {
     pub(super) fn new(shared: &'a SharedRunState<T, C>) -> Self {
-        shared.recorder.borrow_mut().record_client_active(shared.clock.now());
+        shared.recording.recorder.borrow_mut().record_client_active(shared.clock.now());
         ActiveClientGuard(shared)
     }
 }
 
 impl<T: Transport, C: Clock> Drop for ActiveClientGuard<'_, T, C> {
     fn drop(&mut self) {
-        self.0.recorder.borrow_mut().record_client_inactive(self.0.clock.now());
+        self.0.recording.recorder.borrow_mut().record_client_inactive(self.0.clock.now());
     }
 }

@@ -68,7 +68,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
     /// Waits for a connection permit for the client's address at a node. `is_next_hop` is set for
     /// every hop after a request's first. `None` if no new requests may be issued.
     pub async fn acquire_permit(&self, node: u16, is_next_hop: bool) -> Option<ConnectionPermit> {
-        let (address, permits) = (self.address_for_node(node)?, &self.shared.permits);
+        let (address, permits) = (self.address_for_node(node)?, &self.shared.routing.permits);
         let acquire = if is_next_hop {
             permits.acquire_for_next_hop(address)
         } else {
@@ -86,7 +86,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
             addresses.resize(index + 1, None);
         }
         if addresses[index].is_none() {
-            addresses[index] = self.shared.topology.borrow_mut().assign_next_address(node);
+            addresses[index] = self.shared.routing.topology.borrow_mut().assign_next_address(node);
         }
         addresses[index]
     }
@@ -98,7 +98,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         (self.sample.issued, self.sample.sent, self.current_node) =
             (now, now, Some(self.sample.first_node));
         self.issued = true;
-        shared.recorder.borrow_mut().record_request_issued(
+        shared.recording.recorder.borrow_mut().record_request_issued(
             self.sample.op,
             self.sample.first_node,
             now,
@@ -114,7 +114,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         self.sample.redirected = true;
         self.sample.redirect += redirect;
         self.sample.sent = now;
-        shared.recorder.borrow_mut().record_next_hop(node, now);
+        shared.recording.recorder.borrow_mut().record_next_hop(node, now);
     }
 
     pub fn record_outcome(
@@ -132,7 +132,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         };
         self.sample.redirect_overhead =
             self.hop_overhead.as_ref().map_or(Micros::ZERO, |time| time.get());
-        let mut recorder = self.shared.recorder.borrow_mut();
+        let mut recorder = self.shared.recording.recorder.borrow_mut();
         recorder.record_request_departure(self.sample.done);
         recorder.record_request_outcome(self.sample, self.current_node, known, pending_ticket);
         if let (Some(ticket), Some(overhead)) = (pending_ticket, self.hop_overhead.take()) {
@@ -144,7 +144,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
     fn record_never_issued(&mut self) {
         self.is_pending = false;
         self.sample.done = self.shared.clock.now();
-        let mut recorder = self.shared.recorder.borrow_mut();
+        let mut recorder = self.shared.recording.recorder.borrow_mut();
         recorder.record_request_departure(self.sample.done);
         recorder.record_never_issued(&self.sample);
     }
@@ -152,7 +152,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
 
 impl<T: Transport, C: Clock> Drop for PendingRequest<'_, T, C> {
     fn drop(&mut self) {
-        self.shared.request_limit.record_end();
+        self.shared.workload.request_limit.record_end();
         match (self.is_pending, self.issued) {
             (false, _) => {}
             (true, true) => {
@@ -177,7 +177,7 @@ impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
         });
         sample.redirected |= reply.final_url.is_some();
         if reply.preflight {
-            self.shared.recorder.borrow_mut().record_preflight(
+            self.shared.recording.recorder.borrow_mut().record_preflight(
                 sample.op,
                 sample.first_node,
                 sample.issued,
@@ -187,7 +187,7 @@ impl<T: Transport, C: Clock> HopObserver for PendingRequest<'_, T, C> {
 
     fn record_redirect(&mut self, timing: TimingAvailability) {
         let Some(node) = self.current_node.take() else { return };
-        let mut recorder = self.shared.recorder.borrow_mut();
+        let mut recorder = self.shared.recording.recorder.borrow_mut();
         let now = self.shared.clock.now();
         recorder.record_hop_end(node, now);
         let overhead = self.hop_overhead.get_or_insert_default();

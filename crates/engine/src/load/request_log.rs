@@ -50,13 +50,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         response: ResponseDetails<'_>,
     ) {
         let Some(log) = self.transport.request_log() else { return };
-        let topology = self.topology.borrow();
+        let topology = self.routing.topology.borrow();
         let name_of =
             |node: u16| topology.nodes.get(usize::from(node)).map(|node| node.name.as_str());
         log.record(&LoggedRequest {
             run_id: &self.run_id,
             issued: sample.issued,
-            is_warmup: sample.issued < self.windows.get().measured_from,
+            is_warmup: sample.issued < self.recording.windows.get().measured_from,
             client: sample.client,
             operation: &self.protocol.operations()[usize::from(sample.op)].name,
             node: name_of(sample.first_node).unwrap_or_default(),

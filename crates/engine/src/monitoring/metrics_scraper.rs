@@ -32,7 +32,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let at = self.clock.now();
             let request = &request;
             let mut requests: FuturesUnordered<_> = (0..nodes)
-                .filter(|node| self.server_metrics.borrow().should_scrape(*node))
+                .filter(|node| self.recording.server_metrics.borrow().should_scrape(*node))
                 .map(|node| async move {
                     let found = with_timeout(
                         &self.clock,
@@ -58,7 +58,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 readings.push((node, reading));
             }
             drop(requests);
-            self.server_metrics.borrow_mut().add_scrape_round(at, &readings);
+            self.recording.server_metrics.borrow_mut().add_scrape_round(at, &readings);
             let pause = if longest > LARGE_RESPONSE_BYTES {
                 LARGE_SCRAPE_INTERVAL
             } else {
@@ -73,9 +73,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         node: u16,
         request: &fwit_plan::protocol::ProtocolRequest<'_>,
     ) -> Option<String> {
-        let (address, base) = self.topology.borrow().first_address(node)?;
-        let _permit = self.permits.acquire_with_priority(address).await;
-        self.recorder.borrow_mut().record_status_request(node);
+        let (address, base) = self.routing.topology.borrow().first_address(node)?;
+        let _permit = self.routing.permits.acquire_with_priority(address).await;
+        self.recording.recorder.borrow_mut().record_status_request(node);
         let call = TransportRequest::with_text(address, &base, request);
         let reply = self.auth().send(&call).await.ok()?;
         reply.text.filter(|_| reply.status == 200)

@@ -223,7 +223,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut moved: Option<Box<MovedRequest>> = None;
         for redirects in 0.. {
             let address = hop.permit.address_index();
-            let base = self.topology.borrow().addresses[address].base.clone();
+            let base = self.routing.topology.borrow().addresses[address].base.clone();
             let (base, http) = moved
                 .as_ref()
                 .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));

@@ -39,7 +39,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         match self.find_leader_after_redirect(node, hop == 0, exchange.sent).await {
             Some(leader) if leader != node => Ok(leader),
             Some(_) if redirected => {
-                let leads = self.leader_claims.borrow().get(usize::from(node)).copied().flatten();
+                let leads =
+                    self.routing.leader_claims.borrow().get(usize::from(node)).copied().flatten();
                 Err(Some(if leads == Some(false) {
                     self.unknown_redirect_message(&name, reply, "")
                 } else {
@@ -68,7 +69,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             );
         };
         let (base, to) = (BaseUrl::parse(to), self.session.mask(to));
-        if base.is_ok_and(|base| self.trust.borrow().is_allowed(&base)) {
+        if base.is_ok_and(|base| self.routing.trust.borrow().is_allowed(&base)) {
             return format!("{node_name} redirects to {to}{suffix}");
         }
         format!(

@@ -126,7 +126,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// An untrusted origin is no leader here, so it is not reported as one.
     fn node_at_trusted_origin(&self, origin: &str, from: u16) -> Option<u16> {
-        let is_trusted = self.trust.borrow().is_allowed(&BaseUrl::parse(origin).ok()?);
+        let is_trusted = self.routing.trust.borrow().is_allowed(&BaseUrl::parse(origin).ok()?);
         is_trusted.then(|| self.leader_node_from_url(origin, from))?
     }
 
@@ -228,7 +228,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let location = reply.location.as_deref().map_or("an unknown location", without_query);
         let origin =
             split_origin_and_path(location).and_then(|(origin, _)| BaseUrl::parse(origin).ok());
-        let is_untrusted = origin.is_some_and(|origin| !self.trust.borrow().is_allowed(&origin));
+        let is_untrusted =
+            origin.is_some_and(|origin| !self.routing.trust.borrow().is_allowed(&origin));
         let advice = if is_untrusted { ". To follow it, trust its origin (--trust)" } else { "" };
         let location = self.mask_for_request(request, location);
         format!("HTTP {} to {location} was not followed{advice}", reply.status)

@@ -33,8 +33,8 @@ struct UnmeasuredHops<'a, T, C>(&'a SharedRunState<T, C>);
 
 impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
     async fn begin_next_hop(&mut self, node: u16) -> Option<Hop> {
-        let address = self.0.topology.borrow_mut().assign_next_address(node)?;
-        let permit = self.0.permits.acquire_for_next_hop(address).await?;
+        let address = self.0.routing.topology.borrow_mut().assign_next_address(node)?;
+        let permit = self.0.routing.permits.acquire_for_next_hop(address).await?;
         self.0.auth().wait_for_token().await;
         Some(Hop { node, permit, sent: self.0.clock.now() })
     }
@@ -50,7 +50,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let values = RequestValues::new(
             &self.plan,
             &self.session,
-            &self.unmeasured_rng,
+            &self.workload.unmeasured_rng,
             self.clock.unix_time_ms(),
             item,
         );
@@ -93,7 +93,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             while self.clock.now() < rate_limit.paused_until() {
                 self.clock.sleep_until(rate_limit.paused_until()).await;
             }
-            node = self.leader_cache.cached_leader().filter(|_| follows_leader).unwrap_or(node);
+            node = self
+                .routing
+                .leader_cache
+                .cached_leader()
+                .filter(|_| follows_leader)
+                .unwrap_or(node);
             let exchange = self.send_unmeasured_attempt(request, node).await;
             let outcome = exchange.outcome;
             if outcome != RequestOutcome::RateLimited {

@@ -43,11 +43,11 @@ enum DeleteResult {
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Prevents the cleanup if the verification has found a violation.
     pub(crate) fn keep_evidence_of_violations(&self) {
-        let history = self.history.borrow();
+        let history = self.recording.history.borrow();
         let is_violated = history.findings.as_slice().iter().any(|finding| !finding.is_allowed)
             || self.plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES
                 && history.linearizability.violating_key_count() > 0
-            || self.plan.verify && self.ledger.borrow().has_unexcused_missing_events();
+            || self.plan.verify && self.recording.ledger.borrow().has_unexcused_missing_events();
         self.session.keeps_evidence.set(self.session.keeps_evidence.get() || is_violated);
     }
 

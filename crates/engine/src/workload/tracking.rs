@@ -40,7 +40,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             );
         }
         match operation.key_source() {
-            None => self.history.borrow_mut().record_write_start(
+            None => self.recording.history.borrow_mut().record_write_start(
                 operation,
                 &chosen.key,
                 &chosen.value,
@@ -127,7 +127,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         {
             self.remember_for_read_back(operation, item);
             if operation.key_source().is_some() {
-                self.history.borrow_mut().record_created_key(
+                self.recording.history.borrow_mut().record_created_key(
                     operation,
                     (&item.borrow().key, &chosen.value),
                     write,
@@ -141,12 +141,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// A key and a value for an operation outside the load. No other request has that value.
     pub(crate) fn generate_unmeasured(&self, op: usize) -> GeneratedRequest {
         // A number above those of the clients.
-        let client = self.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
+        let client = self.workload.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
         RequestGenerator::new(&self.plan, client, &self.run_id).fill_key_and_value(
             self.protocol.operations(),
-            &self.topic,
+            &self.workload.topic,
             || self.clock.now(),
             &mut chosen,
         );
@@ -167,7 +167,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let items = self.record_operation_end(chosen, request, write, &mut exchange);
         self.record_in_journal(request, &chosen.key, &exchange, &items);
         if started.is_some() {
-            let (mut history, outcome) = (self.history.borrow_mut(), write_outcome(&exchange));
+            let (mut history, outcome) =
+                (self.recording.history.borrow_mut(), write_outcome(&exchange));
             history.record_write_end(
                 request.operation,
                 &chosen.key,
@@ -185,7 +186,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// A verified key as results show it.
     pub fn label_for_key(&self, key: &str) -> String {
-        let items = self.written_items.borrow();
+        let items = self.workload.written_items.borrow();
         let item = self.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into())));
         item.map_or_else(|| key.into(), |item| self.label_for_item(&item.borrow()))
     }
@@ -243,7 +244,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The verification needs the captured values of each key that was written.
     fn remember_for_read_back(&self, operation: &Operation, item: &SharedPoolItem) {
-        let mut items = self.written_items.borrow_mut();
+        let mut items = self.workload.written_items.borrow_mut();
         let is_needed = self.plan.verify
             && operation.kind == OperationKind::Write
             && items.len() < 2 * MAX_TRACKED_KEYS;

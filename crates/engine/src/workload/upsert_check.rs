@@ -66,7 +66,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             request.values.as_ref().map(|values| values.unique_values.borrow_mut());
         let (http, suffix) = (
             &mut request.http,
-            format!("{:06x}", self.unmeasured_rng.borrow_mut().next_u64() >> 40),
+            format!("{:06x}", self.workload.unmeasured_rng.borrow_mut().next_u64() >> 40),
         );
         for value in unique_values.iter_mut().flat_map(|values| values.iter_mut()).chain([key]) {
             let new = format!(

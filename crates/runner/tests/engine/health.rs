@@ -89,7 +89,7 @@ fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
     let ended = clock
         .block_on(run.execute(|run| {
             ticks.set(ticks.get() + 1);
-            let mut instrument = run.shared.disturbances.borrow_mut();
+            let mut instrument = run.shared.recording.disturbances.borrow_mut();
             let s = clock.now().0 / 1_000_000;
             instrument.set_disturbance_active(
                 DisturbanceKind::Hidden,

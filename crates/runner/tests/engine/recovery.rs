@@ -14,7 +14,7 @@ fn run_saving_checkpoints_until(
     let (last, parts) = (RefCell::new(None), RefCell::new(Vec::new()));
     let known = Cell::new(0_usize);
     let ended = cluster.clock.block_on(run.execute(|run| {
-        let start = run.shared.windows.get().start;
+        let start = run.shared.recording.windows.get().start;
         let passed = run.shared.clock.now().since(start).as_secs();
         let due = passed >= known.get() as f64 + 5.0 && passed <= cut_s;
         if due && run.phase.get() != fwit_analysis::run::view::LiveRunPhase::Starting {

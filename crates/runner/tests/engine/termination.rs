@@ -112,7 +112,7 @@ fn load_waits_for_scheduled_start() {
     let at = Micros::from_secs(7.0);
     run.begin_at.set(Some(at));
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
-    assert_eq!((ended, run.shared.windows.get().start), (RunEndReason::Completed, at));
+    assert_eq!((ended, run.shared.recording.windows.get().start), (RunEndReason::Completed, at));
 }
 
 /// Runs in which every response is a 500, a 429, a reset or an empty 200.

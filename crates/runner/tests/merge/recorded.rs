@@ -108,7 +108,11 @@ fn replay_into_run_file(
         StopHandle::default(),
     );
     let (from, to) = (Micros(WARMUP_AND_TOTAL_US.0), Micros(WARMUP_AND_TOTAL_US.1));
-    run.shared.windows.set(RunWindows { start: Micros(0), measured_from: from, measured_to: to });
+    run.shared.recording.windows.set(RunWindows {
+        start: Micros(0),
+        measured_from: from,
+        measured_to: to,
+    });
     let ops = plan.mix.iter().map(|(op, _)| op.clone()).collect();
     let nodes = plan.cluster.nodes.iter().map(|node| node.name.clone()).collect();
     let mut r = Recorder::new(ops, nodes, run.clients.len(), Micros(0), (from, to));
@@ -145,7 +149,7 @@ fn replay_into_run_file(
         }
     }
     r.advance_gauges(Micros(WARMUP_AND_TOTAL_US.1 + 60 * SECOND_US));
-    *run.shared.recorder.borrow_mut() = r;
+    *run.shared.recording.recorder.borrow_mut() = r;
     run.phase.set(LiveRunPhase::Draining);
     transport
         .clock()

@@ -76,7 +76,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     async fn run_fault_schedule(&self, rule_index: u64, rule: &ChaosRule) {
-        let start = self.run.windows.get().start;
+        let start = self.run.recording.windows.get().start;
         let mut random = RandomStream::new(self.run.plan.seed, "chaos", rule_index);
         match rule.schedule {
             ChaosSchedule::At(offset) => {
@@ -109,7 +109,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         random: &mut RandomStream,
     ) {
         // No faults are injected after the load.
-        if self.run.permits.is_closed_to_new_requests() {
+        if self.run.routing.permits.is_closed_to_new_requests() {
             return;
         }
         match action {
@@ -126,7 +126,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 let Some(duration) = duration else {
                     return self.run.add_timeline_event(TimelineEventKind::Fault, &message);
                 };
-                let timeline_index = self.run.timeline.borrow_mut().begin_entry(
+                let timeline_index = self.run.recording.timeline.borrow_mut().begin_entry(
                     TimelineEventKind::Fault,
                     &message,
                     now,
@@ -134,7 +134,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 self.run.clock.sleep_until(now + *duration).await;
                 self.state.removed_clients.set(self.state.removed_clients.get().saturating_sub(1));
                 self.run.update_active_clients();
-                self.run.timeline.borrow_mut().end_entry(
+                self.run.recording.timeline.borrow_mut().end_entry(
                     timeline_index,
                     self.run.clock.now(),
                     None,
@@ -210,7 +210,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 },
             );
         }
-        let index = self.run.timeline.borrow_mut().begin_entry(
+        let index = self.run.recording.timeline.borrow_mut().begin_entry(
             TimelineEventKind::Fault,
             message,
             self.run.clock.now(),
@@ -221,7 +221,11 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     fn end_fault_entry(&self, timeline_index: usize, error: Option<&str>) {
         self.state.faulted_nodes.borrow_mut().retain(|(index, _)| *index != timeline_index);
-        self.run.timeline.borrow_mut().end_entry(timeline_index, self.run.clock.now(), error);
+        self.run.recording.timeline.borrow_mut().end_entry(
+            timeline_index,
+            self.run.clock.now(),
+            error,
+        );
     }
 
     async fn inject_fault(
@@ -243,7 +247,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         };
         let Some(node) = self.wait_for_fault_target(target_node, random).await else {
             // If the load has ended in the meantime, the fault was not due any more.
-            if !self.run.permits.is_closed_to_new_requests() {
+            if !self.run.routing.permits.is_closed_to_new_requests() {
                 self.record_failed_fault(rule_text, "no leader is known");
             }
             return self.run.add_timeline_event(
@@ -270,14 +274,14 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         };
         // A paused node blocks all connections to an address. So keep one for the request that
         // undoes the fault.
-        let own_address = match self.run.topology.borrow().first_address(node) {
+        let own_address = match self.run.routing.topology.borrow().first_address(node) {
             Some((address, base)) if self.planned_node_url(node).as_deref() == Some(&*base) => {
                 Some(address)
             }
             _ => None,
         };
         let reserved_permit = match own_address.filter(|_| can_undo && protocol_fault.is_some()) {
-            Some(address) => self.run.permits.acquire_with_priority(address).await,
+            Some(address) => self.run.routing.permits.acquire_with_priority(address).await,
             None => None,
         };
         let number = self.state.next_id.get();
@@ -309,7 +313,11 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             // happened. So it is undone too.
             Err(reason @ (FaultError::NoResponse(_) | FaultError::External(_))) if can_undo => {
                 self.record_failed_fault(rule_text, &reason.to_string());
-                self.run.timeline.borrow_mut().append_to_message(index, &reason.to_string());
+                self.run
+                    .recording
+                    .timeline
+                    .borrow_mut()
+                    .append_to_message(index, &reason.to_string());
             }
             Err(reason) => {
                 self.state.active.borrow_mut().retain(|open| open.id != number);
@@ -390,7 +398,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 let reason =
                     open.undo_error.map(|reason| format!(": {reason}")).unwrap_or_default();
                 let detail = format!("could not be undone{reason}");
-                self.run.timeline.borrow_mut().end_entry(
+                self.run.recording.timeline.borrow_mut().end_entry(
                     open.timeline_index,
                     self.run.clock.now(),
                     Some(&detail),
@@ -459,7 +467,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// The first fault of the plan that can't be injected, according to the nodes' statuses.
     pub(crate) fn describe_impossible_fault(&self) -> Option<String> {
-        let cache = &self.run.leader_cache;
+        let cache = &self.run.routing.leader_cache;
         self.run.plan.chaos.iter().find_map(|rule| {
             let ChaosAction::Fault { fault, target, .. } = &rule.action else { return None };
             let lacks_leader = matches!(target, FaultTarget::Leader | FaultTarget::Follower)
@@ -486,7 +494,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         node: u16,
         request: &ProtocolRequest<'_>,
     ) -> Result<(), FaultError> {
-        let Some((address, _)) = self.run.topology.borrow().first_address(node) else {
+        let Some((address, _)) = self.run.routing.topology.borrow().first_address(node) else {
             return Err(FaultError::UntrustedLeader);
         };
         let Some(base) = self.planned_node_url(node) else {
@@ -523,7 +531,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     ) -> Option<u16> {
         let deadline = self.run.clock.now() + LEADER_WAIT_TIMEOUT;
         // No faults are injected after the load.
-        while !self.run.permits.is_closed_to_new_requests() {
+        while !self.run.routing.permits.is_closed_to_new_requests() {
             let node = self.resolve_fault_target(target_node, random);
             if node.is_some() || self.run.clock.now() >= deadline {
                 return node;
@@ -543,10 +551,11 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let nodes = self.run.plan.cluster.nodes.len() as u16;
         let leader = || {
             self.run
+                .recording
                 .leadership
                 .borrow()
                 .current_leader()
-                .or_else(|| self.run.leader_cache.cached_leader())
+                .or_else(|| self.run.routing.leader_cache.cached_leader())
         };
         match target_node {
             FaultTarget::Node(node) => Some(node),

@@ -60,7 +60,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             Ok(leader) => leader,
             Err(problem) => return end(RollingOutcome::NotStarted, Some(problem)),
         };
-        while !remaining.is_empty() && !self.run.permits.is_closed_to_new_requests() {
+        while !remaining.is_empty() && !self.run.routing.permits.is_closed_to_new_requests() {
             let follower = remaining.iter().position(|node| Some(*node) != leader);
             let node = remaining.remove(follower.unwrap_or_default());
             let step = self.begin_step(node, leader);
@@ -139,7 +139,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             downtime_us: own.first().map_or(0, |(_, time)| time.0),
             outage_us: seen
                 .outages
-                .longest_until(now, &self.run.disturbances.borrow())
+                .longest_until(now, &self.run.recording.disturbances.borrow())
                 .map(|outage| outage.duration.0),
             errors: seen.errors,
             also_down: others.into_iter().map(|(index, _)| self.run.node_name(index)).collect(),
@@ -163,12 +163,13 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 // Some clusters never name a leader, such as insi on one host.
                 let has_leader = self
                     .run
+                    .recording
                     .leadership
                     .borrow()
                     .leader_spans()
                     .iter()
                     .any(|span| span.leader.is_some());
-                let leader = self.run.leadership.borrow().current_leader();
+                let leader = self.run.recording.leadership.borrow().current_leader();
                 match leader {
                     None if has_leader && now >= deadline => {
                         return Err(format!("no leader was elected within {timeout}"));
@@ -208,7 +209,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 let status =
                     with_timeout(&self.run.clock, PROBE_TIMEOUT, self.run.fetch_node_status(node))
                         .await;
-                let limited_at = self.run.leader_cache.rate_limited_at.borrow().get(&node).copied();
+                let limited_at =
+                    self.run.routing.leader_cache.rate_limited_at.borrow().get(&node).copied();
                 (status.flatten().is_some(), limited_at.is_some_and(|at| at >= sent))
             } else {
                 let status = self.run.probe_status_code(node).await;

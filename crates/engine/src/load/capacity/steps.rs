@@ -37,8 +37,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
     /// Updates the result after a step.
     fn update_capacity_result(&self, search: &CapacitySearch) {
-        let topology = self.shared.topology.borrow();
-        let leader = self.shared.leader_cache.cached_leader().map(usize::from);
+        let topology = self.shared.routing.topology.borrow();
+        let leader = self.shared.routing.leader_cache.cached_leader().map(usize::from);
         let node_info = |node: usize| {
             let node_info = topology.nodes.get(node).map_or_else(String::new, |n| n.name.clone());
             (node_info, leader == Some(node))
@@ -54,20 +54,20 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         let search = self.capacity.borrow().clone();
         let Some(search) = search else { return std::future::pending().await };
-        shared.clock.sleep_until(shared.windows.get().measured_from).await;
+        shared.clock.sleep_until(shared.recording.windows.get().measured_from).await;
         self.run_capacity_steps(&search).await;
         // The load reads its rate once per tick.
-        shared.load_override.set(Some(DRAIN_RATE));
+        shared.workload.load_override.set(Some(DRAIN_RATE));
         shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
     }
 
     /// Tries one rate after another, until no further one would improve the result.
     async fn run_capacity_steps(&self, search: &CapacitySearch) {
         let shared = &self.shared;
-        let start = shared.windows.get().start;
+        let start = shared.recording.windows.get().start;
         loop {
             let Some(rate) = search.state.borrow().0.next_rate() else { return };
-            shared.load_override.set(Some(rate));
+            shared.workload.load_override.set(Some(rate));
             let second = |s: u64| start + Micros(1_000_000 * s);
             let from_s = shared.clock.now().since(start).0.div_ceil(1_000_000) + SETTLE_TIME_S;
             let to_s = from_s + search.step_duration_s(rate);
@@ -90,9 +90,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             };
             self.update_capacity_result(search);
             if !passed {
-                shared.load_override.set(Some(DRAIN_RATE));
+                shared.workload.load_override.set(Some(DRAIN_RATE));
                 let deadline = shared.clock.now() + shared.plan.load.timeout;
-                while shared.recorder.borrow().requests_in_system() > 0
+                while shared.recording.recorder.borrow().requests_in_system() > 0
                     && shared.clock.now() < deadline
                 {
                     shared.clock.sleep_until(shared.clock.now() + Micros(20_000)).await;
@@ -103,13 +103,13 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
     /// Requests that were due, but wait to be sent or were dropped.
     fn unsent_request_count(&self) -> f64 {
-        f64::from(self.shared.recorder.borrow().in_flight_and_waiting_gauges().1.value())
+        f64::from(self.shared.recording.recorder.borrow().in_flight_and_waiting_gauges().1.value())
             + self.dropped.get() as f64
     }
 
     /// Whether at least half of a second's requests failed.
     fn half_or_more_requests_failed(&self, second: u64) -> bool {
-        let recorder = self.shared.recorder.borrow();
+        let recorder = self.shared.recording.recorder.borrow();
         let Some(second) = recorder.second_tallies().get(second as usize) else { return false };
         let failed: f64 = second.ops.iter().map(|op| f64::from(op.errors)).sum();
         let all = failed + second.ops.iter().map(|op| f64::from(op.successes)).sum::<f64>();
@@ -124,7 +124,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         unsent: f64,
     ) -> StepMeasurements {
         let shared = &self.shared;
-        let recorder = shared.recorder.borrow();
+        let recorder = shared.recording.recorder.borrow();
         let ops = shared.protocol.operations();
         let latency = matches!(search.limit.metric, ThresholdMetric::Latency(..));
         let mut measured = StepMeasurements {
@@ -171,8 +171,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let all = ended + unsent;
         // Less than half of the requests ended, so most take longer than the step.
         let stuck = search.limit.op.is_none() && ended < rate * seconds / 2.0;
-        let span = [from, to].map(|s| shared.windows.get().start + Micros(1_000_000 * s));
-        let instrument = shared.disturbances.borrow();
+        let span = [from, to].map(|s| shared.recording.windows.get().start + Micros(1_000_000 * s));
+        let instrument = shared.recording.disturbances.borrow();
         let pressure_time = instrument.disturbance_duration(
             DisturbanceKind::Pressure,
             (span[0], span[1]),

@@ -1,44 +1,33 @@
 //! The state that the clients of a run share.
 
-use crate::cluster::rolling_state::proves_membership;
-use crate::cluster::write_outage::LongestOutage;
-use crate::cluster::write_outage::WriteOutageTracker;
-use crate::environment::{ConcurrencyLimits, TransportRequestCounts};
-use crate::workload::login::Authenticator;
-use crate::workload::request_values::SharedPoolItem;
-use crate::workload::session::WorkloadSession;
-use fwit_plan::data::PROXY_AUTHORIZATION;
-use fwit_plan::protocol::KeyPool;
-use fwit_quantities::sample::RequestSample;
-use fwit_run_file::traffic::TrafficCounts;
-use fwit_stats::random::RandomStream;
-use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, HashMap};
+mod recording;
+mod routing;
+mod workload;
+
 use std::rc::Rc;
 use std::sync::Arc;
 
-use super::environment::{Clock, Transport};
-use crate::cluster::fault_state::FaultState;
-use crate::cluster::leader_cache::LeaderCache;
-use crate::cluster::leadership::LeadershipTracker;
-use crate::cluster::topology::{ClusterTopology, TopologyNode};
-use crate::cluster::trust::OriginTrust;
-use crate::cluster::unreachable_nodes::UnreachableNodes;
-use crate::consistency::history::OperationHistory;
-use crate::events::ledger::EventDeliveryLedger;
-use crate::load::parking::ClientParking;
-use crate::load::permits::PermitPool;
-use crate::load::request_limit::RequestLimit;
-use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
-use crate::monitoring::server_metrics::ServerMetricsLog;
-use crate::monitoring::timeline::RunTimeline;
-use crate::recorder::Recorder;
-use crate::run_windows::RunWindows;
+use fwit_plan::data::PROXY_AUTHORIZATION;
 use fwit_plan::plan::{BaseUrl, LoadModel, Plan};
 use fwit_plan::protocol::Protocol;
-use fwit_quantities::sample::HttpVersion;
+use fwit_quantities::sample::{HttpVersion, RequestSample};
 use fwit_quantities::units::Micros;
+use fwit_run_file::traffic::TrafficCounts;
 use fwit_stats::error_groups::ErrorGroupKey;
+
+pub use self::recording::RecordingState;
+pub use self::routing::RoutingState;
+pub use self::workload::WorkloadState;
+use crate::cluster::fault_state::FaultState;
+use crate::cluster::rolling_state::proves_membership;
+use crate::cluster::topology::TopologyNode;
+use crate::cluster::write_outage::{LongestOutage, WriteOutageTracker};
+use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequestCounts};
+use crate::events::ledger::EventDeliveryLedger;
+use crate::recorder::Recorder;
+use crate::run_windows::RunWindows;
+use crate::workload::login::Authenticator;
+use crate::workload::session::WorkloadSession;
 
 /// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
 /// until the server sends another one.
@@ -53,58 +42,10 @@ pub struct SharedRunState<T, C> {
     pub clock: C,
     pub run_id: String,
     pub session: Rc<WorkloadSession>,
-    /// For the generated values of requests outside the load.
-    pub(crate) unmeasured_rng: RefCell<RandomStream>,
-    /// The keys of named pools that were written, for the verification.
-    pub(crate) written_items: RefCell<HashMap<(KeyPool, String), SharedPoolItem>>,
-    /// Whether a connection has failed during the load, so a browser may have sent a request twice.
-    pub(crate) has_connection_failed: Cell<bool>,
-    /// The topic that this run publishes to.
-    pub topic: String,
-    /// Nodes and addresses.
-    pub topology: RefCell<ClusterTopology>,
-    /// Where requests may go, and the leaders that were named elsewhere.
-    pub trust: RefCell<OriginTrust>,
-    /// The limits on requests in flight.
-    pub permits: PermitPool,
-    /// The recorded measurements.
-    pub recorder: RefCell<Recorder>,
-    /// Events published and received.
-    pub ledger: RefCell<EventDeliveryLedger>,
-    /// Writes and reads, for the checks.
-    pub history: RefCell<OperationHistory>,
-    /// Nodes that clients have abandoned, if the protocol has no leader.
-    pub unreachable_nodes: UnreachableNodes,
-    /// The search for the leader, and its last result.
-    pub leader_cache: LeaderCache,
-    /// Leader changes, and gaps between acknowledged writes.
-    pub leadership: RefCell<LeadershipTracker>,
-    pub any_node_responded: Cell<bool>,
-    /// The longest response time of a status request so far: roughly the highest round-trip time to
-    /// a node.
-    pub max_rtt: Cell<Micros>,
-    /// Nodes of status requests whose network timing is expected, by ticket.
-    pub status_tickets: RefCell<HashMap<u64, u16>>,
-    /// Whether each node reported that it is the leader, in its last status.
-    pub leader_claims: RefCell<Vec<Option<bool>>>,
-    /// Heartbeats and disturbances of this browser and machine.
-    pub disturbances: RefCell<DisturbanceMonitor>,
-    /// Pauses the clients that the load does not need at the moment.
-    pub parking: ClientParking,
-    pub request_limit: RequestLimit,
-    /// Faults, notes and changes of the load.
-    pub timeline: RefCell<RunTimeline>,
+    pub routing: RoutingState,
+    pub workload: WorkloadState,
+    pub recording: RecordingState,
     pub faults: FaultState,
-    /// Of the measured window.
-    pub(crate) write_outages: RefCell<WriteOutageTracker>,
-    /// The number of clients, or the rate, that the user has set.
-    pub load_override: Cell<Option<f64>>,
-    /// The nodes' own metrics.
-    pub server_metrics: RefCell<ServerMetricsLog>,
-    /// Requests of the measured window that failed because this machine ran out of a resource, by
-    /// error message.
-    pub resource_errors: RefCell<BTreeMap<String, u64>>,
-    pub windows: Cell<RunWindows>,
     /// The counts of the session and of the transport, which earlier runs may have used.
     sent_before_run: (u64, TransportRequestCounts),
 }
@@ -122,66 +63,29 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if session.has_periods.get() || plan.cluster.protocol.source_file().version >= 3 {
             session.renew_salt(clock.unix_time_ms());
         }
-        let topology = ClusterTopology::new(&plan.cluster);
         let protocol = plan.cluster.protocol.clone();
         session.secrets.borrow_mut().add_literals(&protocol.literal_secrets());
-        let limits = transport.concurrency_limits();
         let has_key = session.api_key.is_some() || protocol.login().is_some();
-        let (restricts_origins, resends) =
-            (has_key || transport.allows_only_plan_origins(), transport.may_resend_writes());
-        let slots = PermitPool::new(
-            &topology.connection_limits_per_address(limits.per_address),
-            limits.total,
-        );
-        let nodes = topology.nodes.len();
+        let restricts_origins = has_key || transport.allows_only_plan_origins();
         let shared = SharedRunState {
             sent_before_run: (session.sent_requests.get(), transport.own_requests()),
+            routing: RoutingState::new(
+                &plan.cluster,
+                transport.concurrency_limits(),
+                restricts_origins,
+            ),
+            workload: WorkloadState::new(&plan, &run_id),
+            recording: RecordingState::new(&plan, transport.may_resend_writes()),
+            faults: FaultState::new(&plan),
             protocol,
             transport,
             clock,
-            topic: format!("fwit-{run_id}"),
             run_id,
             session,
-            unmeasured_rng: RefCell::new(RandomStream::new(plan.seed, "unmeasured", 0)),
-            written_items: RefCell::default(),
-            has_connection_failed: Cell::default(),
-            recorder: RefCell::new(Recorder::new(
-                Vec::new(),
-                Vec::new(),
-                0,
-                Micros::ZERO,
-                (Micros::ZERO, Micros::ZERO),
-            )),
-            topology: RefCell::new(topology),
-            trust: RefCell::new(OriginTrust::new(&plan.cluster, restricts_origins)),
-            permits: slots,
-            ledger: RefCell::new(EventDeliveryLedger::new(0, plan.subscribers, plan.load.timeout)),
-            history: RefCell::new(OperationHistory::new(
-                plan.verify,
-                resends,
-                plan.keys.value_bytes,
-            )),
-            unreachable_nodes: UnreachableNodes::default(),
-            leader_cache: LeaderCache::default(),
-            leadership: RefCell::default(),
-            any_node_responded: Cell::default(),
-            max_rtt: Cell::default(),
-            status_tickets: RefCell::default(),
-            leader_claims: RefCell::new(vec![None; nodes]),
-            disturbances: RefCell::default(),
-            parking: ClientParking::default(),
-            request_limit: RequestLimit::new(plan.load.requests),
-            timeline: RefCell::default(),
-            faults: FaultState::new(&plan),
-            write_outages: RefCell::default(),
-            load_override: Cell::default(),
-            server_metrics: RefCell::default(),
-            resource_errors: RefCell::default(),
-            windows: Cell::default(),
             plan,
         };
         let Plan { subscribers, load, .. } = &shared.plan;
-        shared.ledger.replace(EventDeliveryLedger::new(
+        shared.recording.ledger.replace(EventDeliveryLedger::new(
             shared.max_clients(),
             *subscribers,
             load.timeout,
@@ -191,20 +95,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     pub fn auth(&self) -> Authenticator<'_, T, C> {
-        let Self { plan, protocol, session, transport, clock, unmeasured_rng: rng, .. } = self;
-        Authenticator { plan, protocol, session, transport, clock, rng }
+        let Self { plan, protocol, session, transport, clock, workload, .. } = self;
+        Authenticator { plan, protocol, session, transport, clock, rng: &workload.unmeasured_rng }
     }
 
     /// The longest write outage of the measured window so far. `None` if no write was attempted.
     pub fn longest_outage(&self) -> Option<LongestOutage> {
-        self.write_outages.borrow().longest_until(self.clock.now(), &self.disturbances.borrow())
+        self.recording
+            .write_outages
+            .borrow()
+            .longest_until(self.clock.now(), &self.recording.disturbances.borrow())
     }
 
     /// Updates the outages and the observations of a rolling fault when a write is issued. It
     /// counts from when it was due, because hanging reads may have occupied all connections since
     /// then.
     pub(crate) fn observe_write_attempt(&self, due: Micros) {
-        self.write_outages.borrow_mut().record_attempt(due);
+        self.recording.write_outages.borrow_mut().record_attempt(due);
         self.faults
             .rolling
             .borrow_mut()
@@ -220,11 +127,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     sample.due,
                     sample.outcome,
                     sample.done,
-                    &self.disturbances.borrow(),
+                    &self.recording.disturbances.borrow(),
                 );
             }
         };
-        record(&mut self.write_outages.borrow_mut());
+        record(&mut self.recording.write_outages.borrow_mut());
         if let Some(seen) = self.faults.rolling.borrow_mut().as_mut() {
             seen.record_request(sample.outcome, sample.done.since(sample.issued));
             record(&mut seen.outages);
@@ -239,7 +146,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Whether no client has a request waiting or in flight.
     pub(crate) fn is_drained(&self) -> bool {
-        self.recorder.borrow().requests_in_system() == 0
+        self.recording.recorder.borrow().requests_in_system() == 0
             && self.session.items.borrow().repeating.is_empty()
     }
 
@@ -248,22 +155,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let start = self.clock.now();
         let from = start + self.plan.load.warmup;
         let to = from + self.plan.load.duration;
-        self.windows.set(RunWindows { start, measured_from: from, measured_to: to });
-        self.write_outages.replace(WriteOutageTracker::new(from, to));
-        self.leadership.borrow_mut().reset_at_load_start(start);
-        self.timeline.borrow_mut().clear();
+        self.recording.windows.set(RunWindows { start, measured_from: from, measured_to: to });
+        self.recording.write_outages.replace(WriteOutageTracker::new(from, to));
+        self.recording.leadership.borrow_mut().reset_at_load_start(start);
+        self.recording.timeline.borrow_mut().clear();
         self.session.progress.set(None);
         self.session.items.borrow_mut().withheld.clear();
-        self.server_metrics.borrow_mut().clear();
-        self.disturbances.borrow_mut().reset_for_load_start(start, (from, to));
-        self.resource_errors.borrow_mut().clear();
+        self.recording.server_metrics.borrow_mut().clear();
+        self.recording.disturbances.borrow_mut().reset_for_load_start(start, (from, to));
+        self.recording.resource_errors.borrow_mut().clear();
         self.update_active_clients();
-        let nodes = self.topology.borrow().nodes.iter().map(|node| node.name.clone()).collect();
+        let nodes =
+            self.routing.topology.borrow().nodes.iter().map(|node| node.name.clone()).collect();
         let ops = self.protocol.operations().iter().map(|op| op.name.clone()).collect();
         let clients = self.max_clients() as usize;
         let mut recorder = Recorder::new(ops, nodes, clients, start, (from, to));
-        recorder.copy_connection_info(&self.recorder.borrow());
-        self.recorder.replace(recorder);
+        recorder.copy_connection_info(&self.recording.recorder.borrow());
+        self.recording.recorder.replace(recorder);
         self.update_limits_of_multiplexed_addresses();
     }
 
@@ -271,7 +179,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub fn update_active_clients(&self) {
         if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
             let target = self.target_load().round() as u32;
-            self.parking.set_active_count(target.saturating_sub(self.faults.removed_clients.get()));
+            self.workload
+                .parking
+                .set_active_count(target.saturating_sub(self.faults.removed_clients.get()));
         }
     }
 
@@ -290,7 +200,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         served_by: Option<&str>,
         redirecting_node: u16,
     ) -> Option<u16> {
-        let base = self.topology.borrow().base_url_from_response_url(url, path).ok()?;
+        let base = self.routing.topology.borrow().base_url_from_response_url(url, path).ok()?;
         self.find_or_add_leader_node(&base, served_by, redirecting_node)
     }
 
@@ -300,7 +210,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     pub fn node_name(&self, node: u16) -> String {
-        let topology = self.topology.borrow();
+        let topology = self.routing.topology.borrow();
         topology.nodes.get(usize::from(node)).map_or_else(String::new, |n| n.name.clone())
     }
 
@@ -311,11 +221,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         reporting_node: u16,
     ) -> Option<u16> {
         // Requests to a known node use the node's own address, and not the one that was found.
-        if let Some(known) = self.topology.borrow().find_node(base, served_by) {
-            return self.topology.borrow().can_be_leader(known).then_some(known);
+        if let Some(known) = self.routing.topology.borrow().find_node(base, served_by) {
+            return self.routing.topology.borrow().can_be_leader(known).then_some(known);
         }
-        if !self.trust.borrow().is_allowed(base) {
-            self.trust.borrow_mut().record_untrusted_leader(
+        if !self.routing.trust.borrow().is_allowed(base) {
+            self.routing.trust.borrow_mut().record_untrusted_leader(
                 self.session.mask(&base.origin()),
                 &self.node_name(reporting_node),
             );
@@ -323,12 +233,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let name =
             served_by.filter(|name| !name.is_empty()).map_or_else(|| base.to_string(), Into::into);
-        let (node, new) =
-            self.topology.borrow_mut().find_or_add_node(base, Some(&self.session.mask(&name)))?;
+        let (node, new) = self
+            .routing
+            .topology
+            .borrow_mut()
+            .find_or_add_node(base, Some(&self.session.mask(&name)))?;
         if new {
-            self.permits.add_address(self.transport.concurrency_limits().per_address);
-            self.recorder.borrow_mut().add_node(self.node_name(node));
-            self.leader_claims.borrow_mut().push(None);
+            self.routing.permits.add_address(self.transport.concurrency_limits().per_address);
+            self.recording.recorder.borrow_mut().add_node(self.node_name(node));
+            self.routing.leader_claims.borrow_mut().push(None);
         }
         Some(node)
     }
@@ -338,12 +251,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub fn run_periodic_tasks(&self) {
         self.update_active_clients();
         let now = self.clock.now();
-        self.history
-            .borrow_mut()
-            .linearizability
-            .resolve_due_leader_reads(now, self.leadership.borrow().leader_and_start_time());
+        self.recording.history.borrow_mut().linearizability.resolve_due_leader_reads(
+            now,
+            self.recording.leadership.borrow().leader_and_start_time(),
+        );
         self.record_resource_timings();
-        let mut recorder = self.recorder.borrow_mut();
+        let mut recorder = self.recording.recorder.borrow_mut();
         // If a network timing has not arrived two seconds after the response, the browser has
         // dropped it.
         recorder.expire_pending_timings(now - Micros(2_000_000));
@@ -358,8 +271,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             ConcurrencyLimits::BROWSER => 1,
             limits => limits.per_address,
         };
-        let recorder = self.recorder.borrow();
-        let topology = self.topology.borrow();
+        let recorder = self.recording.recorder.borrow();
+        let topology = self.routing.topology.borrow();
         let nodes = recorder.node_tallies().iter().zip(&topology.nodes);
         let multiplexed = nodes.filter(|(node, _)| {
             matches!(node.http_version, HttpVersion::Http2 | HttpVersion::Http3)
@@ -367,7 +280,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         for address in multiplexed.flat_map(|(_, node)| &node.addresses) {
             let streams =
                 self.transport.stream_limit(&topology.addresses[*address].url).unwrap_or(u32::MAX);
-            self.permits.set_address_limit(
+            self.routing.permits.set_address_limit(
                 *address,
                 connections.saturating_mul(streams.min(MAX_MULTIPLEXED_STREAMS)),
             );
@@ -376,7 +289,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// What the load and everything around it have sent so far.
     pub fn traffic_counts(&self) -> TrafficCounts {
-        let recorder = self.recorder.borrow();
+        let recorder = self.recording.recorder.borrow();
         let (sends_before, own_before) = self.sent_before_run;
         let own = self.transport.own_requests();
         let sent = self.session.sent_requests.get() - sends_before + own.followed_redirects
@@ -402,9 +315,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Records the network timings that have arrived.
     pub fn record_resource_timings(&self) {
-        let mut recorder = self.recorder.borrow_mut();
+        let mut recorder = self.recording.recorder.borrow_mut();
         for (ticket, timing) in self.transport.drain_resource_timings() {
-            match (self.status_tickets.borrow_mut().remove(&ticket), &timing) {
+            match (self.recording.status_tickets.borrow_mut().remove(&ticket), &timing) {
                 (Some(node), Some(timing)) if timing.is_detailed() => {
                     recorder.record_connection_info(node, timing);
                 }
@@ -416,25 +329,25 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// If the last search only found a leader that is not trusted, counts a request that fails for
     /// this reason, and returns the reason.
     pub fn record_untrusted_leader_failure(&self, issued: Micros) -> Option<String> {
-        let mut trust = self.trust.borrow_mut();
+        let mut trust = self.routing.trust.borrow_mut();
         // Only the CLI has this flag.
         let remedy = if self.transport.allows_only_plan_origins() { " (--trust)" } else { "" };
         let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
-        trust.failed_requests += u64::from(issued >= self.windows.get().measured_from);
+        trust.failed_requests += u64::from(issued >= self.recording.windows.get().measured_from);
         Some(message)
     }
 
     /// Counts a request that failed because this machine ran out of a resource.
     pub(crate) fn record_local_resource_error(&self, message: String, issued: Micros) {
-        if issued >= self.windows.get().measured_from {
-            *self.resource_errors.borrow_mut().entry(message).or_default() += 1;
+        if issued >= self.recording.windows.get().measured_from {
+            *self.recording.resource_errors.borrow_mut().entry(message).or_default() += 1;
         }
     }
 
     /// Counts a failed request among the errors.
     pub fn record_error(&self, key: ErrorGroupKey, client: u32, status: u16, issued: Micros) {
         let now = self.clock.now();
-        let RunWindows { start, measured_from, .. } = self.windows.get();
+        let RunWindows { start, measured_from, .. } = self.recording.windows.get();
         if issued < measured_from {
             return;
         }
@@ -444,6 +357,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             status,
             took_us: now.since(issued).0,
         };
-        self.recorder.borrow_mut().errors.record(key, sample);
+        self.recording.recorder.borrow_mut().errors.record(key, sample);
     }
 }

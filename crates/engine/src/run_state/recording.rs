@@ -1,0 +1,73 @@
+//! What a run measures and observes.
+
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, HashMap};
+
+use fwit_plan::plan::Plan;
+use fwit_quantities::units::Micros;
+
+use crate::cluster::leadership::LeadershipTracker;
+use crate::cluster::write_outage::WriteOutageTracker;
+use crate::consistency::history::OperationHistory;
+use crate::events::ledger::EventDeliveryLedger;
+use crate::monitoring::disturbance_monitor::DisturbanceMonitor;
+use crate::monitoring::server_metrics::ServerMetricsLog;
+use crate::monitoring::timeline::RunTimeline;
+use crate::recorder::Recorder;
+use crate::run_windows::RunWindows;
+
+#[derive(Debug)]
+pub struct RecordingState {
+    /// The recorded measurements.
+    pub recorder: RefCell<Recorder>,
+    /// Events published and received.
+    pub ledger: RefCell<EventDeliveryLedger>,
+    /// Writes and reads, for the checks.
+    pub history: RefCell<OperationHistory>,
+    /// Leader changes, and gaps between acknowledged writes.
+    pub leadership: RefCell<LeadershipTracker>,
+    /// Nodes of status requests whose network timing is expected, by ticket.
+    pub status_tickets: RefCell<HashMap<u64, u16>>,
+    /// Heartbeats and disturbances of this browser and machine.
+    pub disturbances: RefCell<DisturbanceMonitor>,
+    /// Faults, notes and changes of the load.
+    pub timeline: RefCell<RunTimeline>,
+    /// Of the measured window.
+    pub(crate) write_outages: RefCell<WriteOutageTracker>,
+    /// The nodes' own metrics.
+    pub server_metrics: RefCell<ServerMetricsLog>,
+    /// Requests of the measured window that failed because this machine ran out of a resource, by
+    /// error message.
+    pub resource_errors: RefCell<BTreeMap<String, u64>>,
+    pub windows: Cell<RunWindows>,
+}
+
+impl RecordingState {
+    /// The recorder and the ledger have no clients yet.
+    pub(super) fn new(plan: &Plan, may_resend_writes: bool) -> RecordingState {
+        let no_window = (Micros::ZERO, Micros::ZERO);
+        RecordingState {
+            recorder: RefCell::new(Recorder::new(
+                Vec::new(),
+                Vec::new(),
+                0,
+                Micros::ZERO,
+                no_window,
+            )),
+            ledger: RefCell::new(EventDeliveryLedger::new(0, plan.subscribers, plan.load.timeout)),
+            history: RefCell::new(OperationHistory::new(
+                plan.verify,
+                may_resend_writes,
+                plan.keys.value_bytes,
+            )),
+            leadership: RefCell::default(),
+            status_tickets: RefCell::default(),
+            disturbances: RefCell::default(),
+            timeline: RefCell::default(),
+            write_outages: RefCell::default(),
+            server_metrics: RefCell::default(),
+            resource_errors: RefCell::default(),
+            windows: Cell::default(),
+        }
+    }
+}
