@@ -192,19 +192,11 @@ impl NativeClientConfig {
     /// # Errors
     /// When the cluster uses https, and there is no certificate to trust.
     pub fn transport_for(&self, cluster: &ClusterConfig) -> Result<NativeTransport> {
-        self.transport_with_key(cluster, self.api_key.as_deref())
-    }
-
-    pub fn transport_with_key(
-        &self,
-        cluster: &ClusterConfig,
-        api_key: Option<&str>,
-    ) -> Result<NativeTransport> {
         let mut network = self.network.clone();
         if cluster.allowed_api_key_origins().iter().any(BaseUrl::is_secure) {
             network.tls = Some(self.tls_config()?);
         }
-        Ok(NativeTransport::new(cluster, &network, api_key))
+        Ok(NativeTransport::new(cluster, &network))
     }
 
     pub fn tls_config(&self) -> Result<Arc<ClientConfig>> {

@@ -104,6 +104,7 @@ impl VariantBuild {
         if !self.is_started_by_fwit() {
             let node = |(i, url): (usize, &String)| NodeEntry {
                 raft: None,
+                admin: None,
                 name: nodes.get(i).map_or_else(|| format!("n{}", i + 1), |node| node.name.clone()),
                 url: url.clone(),
                 extra_addresses: Vec::new(),

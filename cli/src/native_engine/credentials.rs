@@ -137,9 +137,6 @@ impl EngineCredentials {
             }
             Some(_) => &self.anonymous,
         };
-        plans
-            .iter()
-            .map(|plan| config.transport_with_key(&plan.cluster, api_key.as_deref()))
-            .collect()
+        plans.iter().map(|plan| config.transport_for(&plan.cluster)).collect()
     }
 }

@@ -183,9 +183,13 @@ fn plan_from_file_or_preset(name: &str, protocol_name: Option<&str>) -> Result<P
         format!("{protocol_name} can't write and read by key, which {name} needs")
     })?;
     plan.subscribers *= u32::from(protocol.supports_event_subscriptions());
+    let key_per_client = plan.cluster.protocol.has_key_per_client();
     plan.cluster.protocol = protocol;
-    validate_plan(&to_plan_file(&plan))
-        .map_err(|problems| files::validation_error("the plan", &problems))
+    validate_plan(&fwit_plan::plan::serialization::PlanFile {
+        key_per_client,
+        ..to_plan_file(&plan)
+    })
+    .map_err(|problems| files::validation_error("the plan", &problems))
 }
 
 /// Reads the plan in a file. If no such file exists, `path` may be the name of a preset.

@@ -54,6 +54,7 @@ pub(super) fn plan_for_urls(
         url,
         extra_addresses: Vec::new(),
         raft: None,
+        admin: None,
     };
     let mut file = PlanFile { load: default_load(flags), ..PlanFile::default() };
     if let Some(name) = &flags.protocol {

@@ -37,7 +37,7 @@ pub enum RedirectMode {
     Manual,
     /// Those that repeat the request at another path of the node, if it can see their target.
     SameNode,
-    /// All. It omits the API key.
+    /// All. The request has no credentials.
     Any,
 }
 

@@ -18,6 +18,7 @@ pub mod consistency;
 pub mod diagnostics;
 pub mod environment;
 pub mod events;
+pub mod identity;
 pub mod live_run;
 pub mod load;
 pub mod monitoring;

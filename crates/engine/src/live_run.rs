@@ -127,8 +127,7 @@ pub struct LiveRun<T, C> {
 }
 
 impl<T: Transport, C: Clock> LiveRun<T, C> {
-    /// A run of a plan without data files. The API key is only for the login and for subscribers,
-    /// because the transport adds it to requests.
+    /// A run of a plan without data files.
     pub fn new(
         plan: Plan,
         transport: T,
@@ -269,29 +268,53 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             if self.cleans_up.get() && (ended.is_ok() || shared.session.is_set_up.get()) {
                 self.cleanup.replace(Box::pin(shared.clean_up()).await);
             }
-            ended
+            ended.map_err(|error| self.add_cleanup_errors(error))
         };
-        if shared.auth().login().is_none() {
+        if shared.login().is_none() {
             return run.await;
         }
-        match select(Box::pin(shared.auth().log_in()), pin!(self.stop.wait_for_stop_request()))
-            .await
-        {
-            Either::Left((result, _)) => result?,
-            Either::Right((_, login)) => {
-                drop(login);
-                return run.await;
+        // Otherwise the login is a part of each client's setup.
+        if shared.protocol.client_steps().steps_before_login == 0 {
+            let auth = shared.auth();
+            match select(Box::pin(auth.log_in()), pin!(self.stop.wait_for_stop_request())).await {
+                Either::Left((result, _)) => result.map_err(RunStartError::Preparation)?,
+                Either::Right((_, login)) => {
+                    drop(login);
+                    return run.await;
+                }
             }
         }
-        Box::pin(shared.auth().while_logged_in(run, || self.stop.request_stop())).await
+        Box::pin(shared.while_logged_in(run, || self.stop.request_stop())).await
     }
 
-    async fn run_phases(&self, on_snapshot: &dyn Fn(&Self)) -> Result<RunEndReason, RunStartError> {
+    /// A run that could not start has no result that could report what remains.
+    fn add_cleanup_errors(&self, error: RunStartError) -> RunStartError {
+        match (error, &*self.cleanup.borrow()) {
+            (RunStartError::Preparation(message), Some(cleanup)) if !cleanup.errors.is_empty() => {
+                RunStartError::Preparation(format!(
+                    "{message} In the cleanup, {}.",
+                    cleanup.errors.join("; ")
+                ))
+            }
+            (error, _) => error,
+        }
+    }
+
+    /// Returns early after a stop.
+    async fn prepare_load(&self) -> Result<(), RunStartError> {
         let shared = &self.shared;
-        let start = async {
+        let set_up_run = async {
             let leader = shared.find_initial_leader().await?;
             shared.routing.leader_cache.last_result.set(Some((shared.clock.now(), leader)));
-            Box::pin(shared.run_setup()).await.map_err(RunStartError::Preparation)?;
+            Box::pin(shared.run_setup()).await.map_err(RunStartError::Preparation)
+        };
+        self.unless_stopped(Micros::ZERO, set_up_run).await?;
+        let is_stopped = || self.stop.is_stop_requested();
+        let set_up_clients = async {
+            Box::pin(shared.set_up_clients(&is_stopped)).await.map_err(RunStartError::Preparation)
+        };
+        self.unless_stopped(STOP_DRAIN_TIMEOUT, set_up_clients).await?;
+        let fill_and_wait = async {
             Box::pin(shared.preload_keys()).await.map_err(RunStartError::Preparation)?;
             let open = || {
                 (0..shared.plan.subscribers as usize)
@@ -307,12 +330,31 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             }
             Ok(())
         };
-        // If it is stopped before the load, nothing was measured, but the run is still valid.
-        if let Either::Left((Err(error), _)) =
-            select(pin!(start), pin!(self.stop.wait_for_stop_request())).await
-        {
-            return Err(error);
+        self.unless_stopped(Micros::ZERO, fill_and_wait).await
+    }
+
+    /// Does `work`, but for at most `grace_period` after a stop.
+    async fn unless_stopped(
+        &self,
+        grace_period: Micros,
+        work: impl Future<Output = Result<(), RunStartError>>,
+    ) -> Result<(), RunStartError> {
+        if self.stop.is_stop_requested() {
+            return Ok(());
         }
+        match select(pin!(work), pin!(self.stop.wait_for_stop_request())).await {
+            Either::Left((result, _)) => result,
+            Either::Right(_) if grace_period == Micros::ZERO => Ok(()),
+            Either::Right((_, work)) => {
+                with_timeout(&self.shared.clock, grace_period, work).await.unwrap_or(Ok(()))
+            }
+        }
+    }
+
+    async fn run_phases(&self, on_snapshot: &dyn Fn(&Self)) -> Result<RunEndReason, RunStartError> {
+        let shared = &self.shared;
+        // If it is stopped before the load, nothing was measured, but the run is still valid.
+        self.prepare_load().await?;
         let all_unreachable = match select(
             pin!(shared.probe_if_all_nodes_unreachable()),
             pin!(self.stop.wait_for_stop_request()),
@@ -328,7 +370,8 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let has_key = shared.session.api_key.is_some()
             && shared.protocol.sends_status_requests()
             && shared.plan.cluster.sim.is_none()
-            && shared.auth().login().is_none();
+            && shared.login().is_none()
+            && shared.identities.clients.is_empty();
         if has_key
             && !self.stop.is_stop_requested()
             && let Some(rejection) = shared.probe_api_key_rejection().await
@@ -340,7 +383,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             on_snapshot(self);
         }
         shared.start_load();
-        if self.stop.is_stop_requested() && shared.protocol.is_dynamic() {
+        if self.stop.is_stop_requested()
+            && (shared.protocol.is_dynamic() || shared.plan.has_identity_per_client())
+        {
             // Requests may need values of a setup that has not finished.
             shared.routing.permits.close_to_new_requests();
         }
@@ -420,6 +465,11 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             self.stop.wait_for_stop_request().await;
             shared.clock.sleep_until(shared.clock.now() + VERIFY_AFTER_STOP_TIMEOUT).await;
         };
+        let probe = async {
+            Box::pin(shared.probe_revoked_clients()).await;
+            Ok(())
+        };
+        self.unless_stopped(Micros::ZERO, probe).await?;
         let read_back = shared.verify_writes(stop_deadline).await;
         self.read_back.replace(read_back);
         Ok(ended)

@@ -193,6 +193,7 @@ impl RunDraft {
             self.measurements.nodes.iter().enumerate().filter(|(_, url)| url.contains("://"));
         let nodes = nodes.map(|(i, url)| NodeEntry {
             raft: None,
+            admin: None,
             name: self.node_name(i),
             url: url.clone(),
             extra_addresses: Vec::new(),

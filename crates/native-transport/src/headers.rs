@@ -30,11 +30,20 @@ pub(crate) fn build_request_headers(
     headers.insert(header::ACCEPT, HeaderValue::from_static("*/*"));
     let encodings = ACCEPT_ENCODINGS[usize::from(base.is_secure() || base.is_loopback())];
     headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings));
-    for (name, value) in header_set.list.iter().chain(credentials) {
+    let is_credential = |(name, _): &&(String, String)| header_set.credentials.contains(name);
+    let of_sender = header_set.list.iter().filter(is_credential);
+    let of_protocol = header_set.list.iter().filter(|header| !is_credential(header));
+    for (name, value) in of_protocol.chain(credentials).chain(of_sender) {
         // The value may be the API key, so it is not shown.
         let invalid_header =
             || TransportError::Network(format!("the header {name} contains an invalid character"));
         let name = HeaderName::try_from(name).map_err(|_| invalid_header())?;
+        // A client's own cookies add to those of the command line.
+        let fixed_cookies = credentials.iter().find(|(other, fixed)| {
+            name == header::COOKIE && other.eq_ignore_ascii_case("cookie") && fixed != value
+        });
+        let value =
+            fixed_cookies.map_or_else(|| value.clone(), |(_, fixed)| format!("{fixed}; {value}"));
         headers.insert(name, HeaderValue::try_from(value).map_err(|_| invalid_header())?);
     }
     Ok(headers)

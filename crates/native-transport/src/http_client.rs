@@ -451,7 +451,8 @@ impl ThreadHttpClient {
             reply.id = found.request_id.map(str::to_owned);
         }
         for name in &request.headers.captured {
-            reply.headers.extend(header_text(name).map(|value| (name.clone(), value)));
+            let values = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
+            reply.headers.extend(values.map(|value| (name.clone(), value.to_owned())));
         }
     }
 

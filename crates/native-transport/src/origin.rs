@@ -41,7 +41,7 @@ pub(crate) struct OriginEndpoint {
     pub(crate) root: String,
     /// Prefix of all paths.
     pub(crate) path: String,
-    /// Cache of the headers of a protocol's sets, with and without the API key.
+    /// Cache of the headers of a protocol's sets, with and without the secret headers.
     pub(crate) headers: RefCell<BTreeMap<(u16, bool), HeaderMap>>,
     /// The target of the last HTTP/1.1 request. A request without variables has the same one.
     last_target: RefCell<Uri>,

@@ -75,14 +75,9 @@ impl NativeTransportConfig {
 }
 
 impl NativeTransport {
-    /// A transport for requests to this cluster, with this API key.
-    pub fn new(
-        cluster: &ClusterConfig,
-        config: &NativeTransportConfig,
-        api_key: Option<&str>,
-    ) -> NativeTransport {
+    /// A transport for requests to this cluster.
+    pub fn new(cluster: &ClusterConfig, config: &NativeTransportConfig) -> NativeTransport {
         let protocol = &cluster.protocol;
-        let auth = api_key.and_then(|key| protocol.auth_header(key));
         let settings = HttpClientSettings {
             clock: config.clock,
             options: config.options.clone(),
@@ -94,13 +89,7 @@ impl NativeTransport {
             own_requests: Arc::default(),
             stream_limits: Arc::default(),
             connection_limit: config.max_connections_per_address,
-            credentials: config
-                .secret_headers
-                .0
-                .iter()
-                .cloned()
-                .chain(auth.map(|(name, value)| (name.to_owned(), value)))
-                .collect(),
+            credentials: config.secret_headers.0.clone(),
             leader_hint_header: protocol.leader_hint_header().map(ToOwned::to_owned),
             request_id_header: protocol.request_id_header().to_owned(),
             traceparent: cluster.traceparent,

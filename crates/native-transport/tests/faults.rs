@@ -44,7 +44,7 @@ async fn run_with_and_without_threads(
 ) {
     for threads in [0, 2] {
         let (node, seen) = start_faulty_server(fault.clone()).await;
-        let transport = single_node_transport(&node, None, threads);
+        let transport = single_node_transport(&node, threads);
         LocalSet::new().run_until(test(&transport, &node, &seen)).await;
     }
 }
@@ -100,7 +100,7 @@ async fn connection_closed_while_idle_causes_no_error() {
             });
         });
         let (node, seen) = server.recv().unwrap();
-        let transport = single_node_transport(&node, None, threads);
+        let transport = single_node_transport(&node, threads);
         let work = async {
             for n in 1..20 {
                 // Not even a write is lost, because the client sees that the connection is closed.
@@ -201,7 +201,7 @@ async fn unusual_responses_are_returned_unchanged() {
 
 #[tokio::test]
 async fn immediate_failure_yields_to_other_tasks() {
-    let transport = single_node_transport("http://127.0.0.1:9", None, 0);
+    let transport = single_node_transport("http://127.0.0.1:9", 0);
     let client = async {
         for _ in 0..1_000 {
             // The plan does not name this address, so the request fails without any wait.

@@ -85,8 +85,8 @@ async fn start_redirect_to_untrusted_server() -> (String, String, Arc<AtomicU32>
 #[tokio::test]
 async fn nothing_is_sent_to_an_address_that_the_plan_does_not_name() {
     let (node, untrusted, seen) = start_redirect_to_untrusted_server().await;
-    for (key, threads) in [(None, 0), (Some("s3cret"), 0), (None, 2)] {
-        let transport = single_node_transport(&node, key, threads);
+    for threads in [0, 2] {
+        let transport = single_node_transport(&node, threads);
         LocalSet::new()
             .run_until(async {
                 let reply = send_get(&transport, &node, "/get?key=a", false).await.unwrap();
@@ -135,7 +135,7 @@ async fn reads_responses_and_describes_failures() {
         .route("/round", get(|| async { axum::response::Redirect::temporary("/round") }));
     let node = start_test_server(router).await;
     for threads in [0, 2] {
-        let transport = single_node_transport(&node, None, threads);
+        let transport = single_node_transport(&node, threads);
         let work = async {
             let endless = send_get(&transport, &node, "/endless", false).await.unwrap();
             assert!(endless.too_long && endless.bytes > MAX_BODY_BYTES && endless.text.is_none());
@@ -177,7 +177,7 @@ async fn reuses_connections_and_closes_cancelled_requests() {
     });
     let node = start_test_server(Router::new().route("/", count).route("/hang", hang)).await;
     for threads in [0, 1, 3] {
-        let transport = single_node_transport(&node, None, threads);
+        let transport = single_node_transport(&node, threads);
         let client = async || {
             for _ in 0..30 {
                 assert_eq!(send_get(&transport, &node, "/", false).await.unwrap().status, 200);
@@ -220,7 +220,7 @@ async fn start_resetting_server() -> String {
 async fn reset_connections_fail_with_a_message() {
     let node = start_resetting_server().await;
     for threads in [0, 2] {
-        let transport = single_node_transport(&node, None, threads);
+        let transport = single_node_transport(&node, threads);
         let work = async {
             for _ in 0..10 {
                 let message = expect_error_message(send_get(&transport, &node, "/", true).await);
@@ -236,7 +236,7 @@ async fn connection_refused_error_names_the_node() {
     // Bound and dropped: nobody listens there now.
     let port = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().port();
     let node = format!("http://127.0.0.1:{port}");
-    let transport = single_node_transport(&node, None, 0);
+    let transport = single_node_transport(&node, 0);
     let work = async { expect_error_message(send_get(&transport, &node, "/", false).await) };
     let message = LocalSet::new().run_until(work).await;
     assert!(message.contains(&node) && message.contains("refused"), "{message}");
@@ -255,7 +255,7 @@ async fn receives_events_over_websocket_and_sse() {
     let node =
         start_test_server(Router::new().route("/socket", get(socket)).route("/sse", get(body)))
             .await;
-    let transport = single_node_transport(&node, None, 0);
+    let transport = single_node_transport(&node, 0);
     let base = BaseUrl::parse(&node).unwrap();
     LocalSet::new()
         .run_until(async {
@@ -371,7 +371,7 @@ async fn listen_with_tls() -> (
         .with_custom_certificate_verifier(Arc::new(AcceptAnyCertificate))
         .with_no_client_auth();
     tls.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
-    let transport = common::single_node_transport_with_tls(&node, None, 0, Some(Arc::new(tls)));
+    let transport = common::single_node_transport_with_tls(&node, 0, Some(Arc::new(tls)));
     (listener, acceptor, node, transport)
 }
 

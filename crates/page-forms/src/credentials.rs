@@ -76,7 +76,8 @@ pub fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
 
 fn receiving_origins(draft: &PlanDraft) -> impl Iterator<Item = String> {
     let trusted = draft.trusted_origins.split_whitespace().flat_map(BaseUrl::parse);
-    node_addresses(draft).into_iter().chain(trusted).map(|url| url.origin())
+    let admins = draft.nodes.iter().filter_map(|node| BaseUrl::parse(node.admin.as_ref()?).ok());
+    node_addresses(draft).into_iter().chain(trusted).chain(admins).map(|url| url.origin())
 }
 
 #[cfg(test)]

@@ -107,7 +107,7 @@ pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestR
     let operation = file.operations.get(index).filter(|_| role == RequestRole::Operation);
     let (request, capture) = match role {
         RequestRole::Login => {
-            file.login.as_ref().map(|login| (&login.request, Some(&login.token)))?
+            file.login.as_ref().map(|login| (&login.request, login.token.as_ref()))?
         }
         RequestRole::Setup => (&file.setup.get(index)?.request, None),
         RequestRole::Operation => (&operation?.request, operation?.key_from.as_ref()),
@@ -140,9 +140,7 @@ pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestR
         headers: headers.join("\n"),
         name: operation.map(|spec| spec.name.clone()).unwrap_or_default(),
         is_read: operation.is_some_and(|spec| spec.kind == OperationKind::Read),
-        capture: capture
-            .map(|(CaptureSpec::Pointer(text) | CaptureSpec::Header(text))| text.clone())
-            .unwrap_or_default(),
+        capture: capture.map(format_capture).unwrap_or_default(),
         summary,
     })
 }
@@ -212,7 +210,7 @@ pub fn is_picked_as_token(role: TrialRole, field: &ResponseField) -> bool {
 pub fn pick_response_field(draft: &mut PlanDraft, role: TrialRole, field: &ResponseField) {
     let place = field.place.clone();
     edit_protocol(draft, |file| match (role, &mut file.login) {
-        (TrialRole::Login, Some(login)) => login.token = place,
+        (TrialRole::Login, Some(login)) => login.token = Some(place),
         (TrialRole::Operation(index), _) if is_picked_as_token(role, field) => {
             use_operation_as_login(file, index, place);
         }
@@ -266,11 +264,9 @@ fn change_role(file: &mut ProtocolFile, row: RowId, role: RequestRole) {
     let Some(request) = (row.0 != role).then(|| remove_request(file, row)).flatten() else {
         return;
     };
-    let step =
-        |request| StepSpec { request, response_rules: Vec::new(), capture: Default::default() };
     match role {
-        RequestRole::Setup => file.setup.push(step(request)),
-        RequestRole::Teardown => file.teardown.push(step(request)),
+        RequestRole::Setup => file.setup.push(StepSpec::new(request)),
+        RequestRole::Teardown => file.teardown.push(StepSpec::new(request)),
         RequestRole::Operation => add_operation(file, request),
         RequestRole::Login => {
             add_operation(file, request);
@@ -283,14 +279,33 @@ fn change_role(file: &mut ProtocolFile, row: RowId, role: RequestRole) {
     }
 }
 
+/// No header's name has a colon.
+const REGEX_PREFIX: &str = "regex:";
+const COOKIE_PREFIX: &str = "cookie:";
+
+fn format_capture(place: &CaptureSpec) -> String {
+    match place {
+        CaptureSpec::Pointer(text) | CaptureSpec::Header(text) => text.clone(),
+        CaptureSpec::Regex(pattern) => format!("{REGEX_PREFIX}{}", pattern.as_str()),
+        CaptureSpec::Cookie(name) => format!("{COOKIE_PREFIX}{name}"),
+    }
+}
+
+fn parse_capture(text: &str) -> CaptureSpec {
+    if let Some(pattern) = text.strip_prefix(REGEX_PREFIX) {
+        return CaptureSpec::Regex(pattern.to_owned().into());
+    }
+    match text.strip_prefix(COOKIE_PREFIX) {
+        Some(name) => CaptureSpec::Cookie(name.into()),
+        None if text.is_empty() || text.starts_with('/') => CaptureSpec::Pointer(text.into()),
+        None => CaptureSpec::Header(text.into()),
+    }
+}
+
 fn set_capture(file: &mut ProtocolFile, (role, index): RowId, text: &str) {
-    let place = if text.is_empty() || text.starts_with('/') {
-        CaptureSpec::Pointer(text.into())
-    } else {
-        CaptureSpec::Header(text.into())
-    };
+    let place = parse_capture(text);
     match (role, &mut file.login, file.operations.get_mut(index)) {
-        (RequestRole::Login, Some(login), _) => login.token = place,
+        (RequestRole::Login, Some(login), _) => login.token = Some(place),
         (RequestRole::Operation, _, Some(spec)) if text.is_empty() => {
             let Some(_) = spec.key_from.take() else { return };
             (spec.key, spec.capture) = (KeySelectionSpec::Any, Default::default());

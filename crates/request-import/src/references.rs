@@ -69,7 +69,7 @@ pub(super) fn create_referenced_records(
 fn step_for(request: &RequestSpec) -> StepSpec {
     let mut request = request.clone();
     replace_in_request(&mut request, VALUE_PLACEHOLDER, SETUP_VALUE);
-    StepSpec { request, response_rules: Vec::new(), capture: BTreeMap::new() }
+    StepSpec::new(request)
 }
 
 /// Whether a create has nothing by which an upsert could find an existing record.

@@ -78,7 +78,8 @@ impl ResponseVariables {
         assignment: Option<OutputAssignment>,
         requests: &mut [ImportedRequest],
     ) {
-        let Some(OutputAssignment { variable: name, pointer, header, source }) = assignment else {
+        let Some(OutputAssignment { variable: name, pointer, header, cookie, source }) = assignment
+        else {
             return;
         };
         let has_response = |request: &&mut ImportedRequest| {
@@ -95,7 +96,10 @@ impl ResponseVariables {
                 let path = strip_query(&request.path).trim_end_matches('/');
                 self.collections.insert(name.clone(), [request.origin.clone(), path.into()]);
             }
-            let place = header.map(CaptureSpec::Header).or(pointer.map(CaptureSpec::Pointer));
+            let place = cookie
+                .map(CaptureSpec::Cookie)
+                .or(header.map(CaptureSpec::Header))
+                .or(pointer.map(CaptureSpec::Pointer));
             request.outputs.push(ResponseVariable { name, marker, place });
         }
     }
@@ -202,6 +206,7 @@ pub(super) fn connect_operations(
     let step = |op: &usize| {
         let spec = &file.operations[*op];
         StepSpec {
+            at: None,
             request: spec.request.clone(),
             response_rules: Vec::new(),
             capture: spec.capture.clone(),

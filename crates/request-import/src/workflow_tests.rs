@@ -263,3 +263,12 @@ fn sql_keeps_its_key_and_its_replicas() {
     assert!(imported.file.operations[1].request.path.ends_with("%27${key}%27"));
     assert_eq!(imported.notes.iter().filter(|note| note.contains("set its “kind”")).count(), 1);
 }
+
+#[test]
+fn a_token_in_a_cookie_is_captured_by_its_name() {
+    let protocol = import(
+        r#"TOKEN=$(curl -si a:1/login -d 'user=me&password=hunter2' | grep -o 'jwtToken=[^;]*' | cut -d= -f2)
+        curl a:1/items -H "Authorization: Bearer $TOKEN""#,
+    );
+    assert_eq!(protocol["login"]["token"], json!({ "cookie": "jwtToken" }));
+}

@@ -33,6 +33,8 @@ pub enum CheckKind {
     EventsDelivered,
     /// The server accepted every login.
     Login,
+    /// The credentials of each revoked client stopped working within five seconds.
+    Revocation,
     /// The deletes of the cleanup and the teardown requests succeeded.
     Cleanup,
     /// A threshold of the plan.

@@ -22,6 +22,23 @@ pub struct FaultResult {
     pub overlapped: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolling: Option<RollingResult>,
+    /// One for each client that it has revoked.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub revocations: Vec<RevocationResult>,
+}
+
+/// The responses to a client whose credentials were revoked. “Late” requests were sent at least
+/// five seconds after that.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevocationResult {
+    pub client: u32,
+    /// Its refused requests. They count as aborted.
+    pub refusals: u64,
+    pub is_refused_late: bool,
+    /// The operations with a late success.
+    pub accepted: Vec<String>,
+    /// The same for those that were never refused, while others were.
+    pub maybe_public: Vec<String>,
 }
 
 /// The result of a fault that is applied to one node after another.
@@ -74,6 +91,7 @@ impl FaultResult {
         self.not_undone = self.not_undone.saturating_add(other.not_undone);
         self.error = self.error.take().or_else(|| other.error.clone());
         self.overlapped = self.overlapped.take().or_else(|| other.overlapped.clone());
+        self.revocations.extend_from_slice(&other.revocations);
         match (&mut self.rolling, &other.rolling) {
             (Some(own), Some(more)) => {
                 if more.outcome > own.outcome {

@@ -217,14 +217,17 @@ impl RunFile {
         }
     }
 
-    /// Version 3 differs only in that `bytes.received` may be absent.
+    /// In version 3, `bytes.received` may be absent, and the plan may have version 5.
     pub fn set_required_version(&mut self) {
         let lacks_received = self
             .counts
             .iter()
             .filter_map(|entry| entry.bytes)
             .any(|bytes| bytes.received.is_none());
-        self.version = if lacks_received { RUN_FORMAT_VERSION } else { BASE_RUN_VERSION };
+        let has_new_plan =
+            self.plan.version >= fwit_plan::plan::serialization::IDENTITIES_PLAN_VERSION;
+        self.version =
+            if lacks_received || has_new_plan { RUN_FORMAT_VERSION } else { BASE_RUN_VERSION };
     }
 
     /// The run without its counts, latencies, seconds and clients, which are most of its size.

@@ -88,6 +88,7 @@ fn parse_failed_fault(description: &str) -> Option<FaultResult> {
     (failed + not_undone > 0).then(|| FaultResult {
         overlapped: None,
         rolling: None,
+        revocations: Vec::new(),
         text: text.into(),
         injected: 1 - failed,
         failed,

@@ -58,6 +58,8 @@ pub enum WarningKind {
     RequestsWithheld,
     /// A cell of a data file was sent as a string, although its placeholder has `typed`.
     UnclearNumber,
+    /// A data file has fewer rows than there are clients, each of which should have its own.
+    RowsRepeated,
     /// A warning of an older file, which has only its text, or a kind of a newer release.
     #[serde(other)]
     Unknown,

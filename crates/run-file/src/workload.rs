@@ -101,7 +101,12 @@ impl CleanupResult {
         {
             Some(known) => {
                 known.count = known.count.saturating_add(added.count);
-                known.examples.extend(added.examples);
+                for example in added.examples {
+                    // Several clients may have the same ID.
+                    if !known.examples.contains(&example) {
+                        known.examples.push(example);
+                    }
+                }
                 known.examples.truncate(MAX_REMAINING_EXAMPLES);
             }
             None if added.count > 0 => self.remaining.push(added),

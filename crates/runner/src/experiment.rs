@@ -34,7 +34,6 @@ pub struct ExperimentEnvironment<'a, T, C> {
     /// warm.
     pub transport: &'a dyn Fn(usize) -> T,
     pub clock: C,
-    /// API key for the login and for subscribers.
     pub api_key: Option<String>,
     pub inputs: Arc<RunInputs>,
     /// Stops the experiment. Finished pairs are kept.
@@ -136,12 +135,13 @@ fn create_sessions<T, C>(
             (&other.nodes, &other.protocol, &other.sim)
                 == (&cluster.nodes, &cluster.protocol, &cluster.sim)
         };
-        let shared = experiment
-            .variants
-            .iter()
-            .zip(&sessions)
-            .find(|(other, _)| is_same(&other.plan.cluster));
-        sessions.push(shared.map_or_else(|| new_session(env), |(_, session)| session.clone()));
+        let shared = experiment.variants.iter().zip(&sessions).find(|(other, _)| {
+            is_same(&other.plan.cluster)
+                && other.plan.has_identity_per_client() == variant.plan.has_identity_per_client()
+        });
+        let session = shared.map_or_else(|| new_session(env), |(_, session)| session.clone());
+        session.max_clients.update(|most| most.max(variant.plan.load.clients));
+        sessions.push(session);
     }
     sessions
 }

@@ -674,7 +674,13 @@ mod tests {
         let nodes = |host: &str, count: usize| -> Vec<NodeConfig> {
             let url = BaseUrl::parse(&format!("http://{host}")).unwrap();
             vec![
-                NodeConfig { raft: None, name: "n1".into(), url, extra_addresses: Vec::new() };
+                NodeConfig {
+                    raft: None,
+                    admin: None,
+                    name: "n1".into(),
+                    url,
+                    extra_addresses: Vec::new()
+                };
                 count
             ]
         };

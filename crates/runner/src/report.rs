@@ -112,7 +112,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let delivery = ledger.delivery_latency();
         let mut file = RunFile {
             checks: self.planned_checks(),
-            faults: shared.faults.results_so_far(),
+            faults: shared.fault_results(),
             started_at: metadata.started_at.clone(),
             finished_at: metadata.finished_at.clone(),
             ended,
@@ -128,7 +128,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 .map(|slow| self.to_slow_request(slow))
                 .collect(),
             verification: collect_verification(self.run, ended),
-            login: shared.auth().login().map(|_| shared.session.login_result()),
+            login: shared.login().map(|_| shared.session.login_result()),
             cleanup: self.cleanup_result(),
             vitals: cluster_events::collect_server_metrics(self.run, to),
             ..run
@@ -138,6 +138,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         }
         for text in shared.session.input_warnings() {
             file.health.add_warning(WarningLevel::Limit, WarningKind::UnclearNumber, &text);
+        }
+        for text in shared.describe_repeated_rows() {
+            file.health.add_hint(WarningKind::RowsRepeated, text);
         }
         file.thresholds = self.evaluate_thresholds(&total, &by_op, &file, to);
         file.checks = checks::evaluate_checks(&file);

@@ -12,6 +12,7 @@ use crate::TaskHost;
 use fwit_engine::diagnostics::connection_check::{AddressProbeResult, NodeConnectionCheck};
 use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, TimingAvailability, Transport, TransportRequest};
+use fwit_engine::identity::authenticator::with_api_key;
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
@@ -28,7 +29,8 @@ const SLOW_RESPONSE_THRESHOLD: Micros = Micros(1_000_000);
 
 /// How many requests an address gets, and how long each may take.
 #[derive(Clone, Copy)]
-struct ProbeOptions {
+struct ProbeOptions<'a> {
+    api_key: Option<&'a str>,
     max_requests: usize,
     /// Timeout of each request.
     timeout: Micros,
@@ -45,6 +47,7 @@ pub async fn check_connections(
 ) -> Result<Vec<NodeConnectionCheck>, String> {
     // A request may take as long as in the run.
     let options = |plan: &Plan| ProbeOptions {
+        api_key: None,
         max_requests: MAX_PROBE_REQUESTS,
         timeout: plan.load.timeout,
         tries_no_cors: true,
@@ -60,6 +63,7 @@ pub async fn probe_extra_addresses(
     api_key: Option<String>,
 ) -> Result<Vec<NodeConnectionCheck>, String> {
     let options = |_: &Plan| ProbeOptions {
+        api_key: None,
         max_requests: 1,
         timeout: ADDRESS_SEARCH_TIMEOUT,
         tries_no_cors: false,
@@ -74,6 +78,7 @@ pub async fn probe_node_status(
     api_key: Option<String>,
 ) -> Result<Vec<NodeConnectionCheck>, String> {
     probe_all_nodes(&host, &plan_json, api_key, |_| ProbeOptions {
+        api_key: None,
         max_requests: 2,
         timeout: Micros(3_000_000),
         tries_no_cors: true,
@@ -85,14 +90,15 @@ async fn probe_all_nodes(
     host: &impl TaskHost,
     plan_json: &str,
     mut api_key: Option<String>,
-    options: impl Fn(&Plan) -> ProbeOptions,
+    options: impl Fn(&Plan) -> ProbeOptions<'static>,
 ) -> Result<Vec<NodeConnectionCheck>, String> {
     let mut plan = crate::parse_plan(plan_json)?;
     if plan.cluster.sim.is_some() {
         return Err("A simulated cluster is always there: nothing to check.".into());
     }
-    let options = options(&plan);
+    let mut options = options(&plan);
     let (transport, clock) = (host.connect_plan(&mut plan, &mut api_key)?, host.clock());
+    options.api_key = api_key.as_deref();
     // All addresses are checked at once and share the browser's timings. A check that reads the
     // timings saves them for the others.
     let timings = TimingsByTicket::default();
@@ -125,7 +131,7 @@ async fn probe_address(
     clock: &impl Clock,
     timings: &TimingsByTicket,
     url: &BaseUrl,
-    options: ProbeOptions,
+    options: ProbeOptions<'_>,
 ) -> AddressProbeResult {
     let page = host.page_origin().unwrap_or_default();
     let protocol = &plan.cluster.protocol;
@@ -141,12 +147,19 @@ async fn probe_address(
     };
     let timeout = options.timeout;
     let request = protocol.status_request();
+    let key = options.api_key.filter(|key| protocol.auth_header(key).is_some());
+    let headers = key.and_then(|key| with_api_key(protocol, &request.headers, key));
+    let with_key = request.with_headers(headers.as_ref().unwrap_or(&request.headers));
     let base = url.to_string();
     let mut follow = false;
     for _ in 0..options.max_requests {
         let start = clock.now();
-        let redirects = if follow { RedirectMode::Any } else { RedirectMode::SameNode };
-        let call = TransportRequest::with_text(0, &base, &request).with_redirects(redirects);
+        let call = match follow {
+            true => {
+                TransportRequest::with_text(0, &base, &request).with_redirects(RedirectMode::Any)
+            }
+            false => TransportRequest::with_text(0, &base, &with_key),
+        };
         let reply = match with_timeout(clock, timeout, transport.send(&call)).await {
             Some(Ok(reply)) => reply,
             Some(Err(error)) => {

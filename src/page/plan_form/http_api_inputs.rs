@@ -10,10 +10,11 @@ use crate::page::components::FilePicker;
 use crate::page::state::read_data_file;
 use crate::page::state::{EngineClient, PlanFormState};
 
-const ROW_ORDERS: [(RowOrder, &str); 3] = [
+const ROW_ORDERS: [(RowOrder, &str); 4] = [
     (RowOrder::Sequential, "rows in order"),
     (RowOrder::Random, "rows at random"),
     (RowOrder::Zipfian, "first rows most often"),
+    (RowOrder::PerClient, "one row per client"),
 ];
 
 #[component]

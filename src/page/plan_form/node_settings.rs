@@ -96,6 +96,14 @@ fn NodeRow(form: PlanFormState, index: usize) -> impl IntoView {
                     set=move |text: String| edit(&|node| node.raft = Some(text.clone()))
                     hint="For nodes that share a host and name their leader by it."
                 />
+                <TextField
+                    form
+                    field=path("admin")
+                    label="Admin address"
+                    value=Signal::derive(move || node.read().admin.clone().unwrap_or_default())
+                    set=move |text: String| edit(&|node| node.admin = Some(text.clone()))
+                    hint="If its admin API has another port, as in insi."
+                />
             </div>
             <div hidden=move || form.is_native()>
                 <TextAreaField

@@ -258,8 +258,9 @@ impl PlanFormState {
         self.restore_own_cluster();
         let mut draft = draft_with_nodes(self.draft.get_untracked(), &prefill.nodes);
         for (index, node) in draft.nodes.iter_mut().enumerate() {
-            node.raft =
-                prefill.raft.as_ref().and_then(|list| list.split(',').nth(index)).map(Into::into);
+            let entry_of =
+                |list: &Option<String>| Some(list.as_ref()?.split(',').nth(index)?.into());
+            (node.raft, node.admin) = (entry_of(&prefill.raft), entry_of(&prefill.admin));
             if let Some(addresses) = prefill.addresses_with_extra_ports(index) {
                 let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
                 node.extra_addresses = lines.join("\n");

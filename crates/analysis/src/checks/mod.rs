@@ -11,6 +11,7 @@ mod nodes;
 mod planned;
 mod redirects;
 mod requests;
+mod revocation;
 mod rolling;
 mod workload;
 
@@ -40,6 +41,7 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
     let with_results = [
         (CheckKind::Login, file.login.is_some()),
+        (CheckKind::Revocation, revocation::evaluate_revocations(file).is_some()),
         (CheckKind::Cleanup, file.cleanup.is_some()),
         (CheckKind::Redirects, redirects::evaluate_redirects(file).is_some()),
     ];
@@ -66,6 +68,7 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
         }
         CheckKind::LoadCompleted => Some(evaluate_load_completed(file)),
         CheckKind::Login => file.login.as_ref().map(workload::evaluate_login),
+        CheckKind::Revocation => revocation::evaluate_revocations(file),
         CheckKind::Cleanup => file.cleanup.as_ref().map(workload::evaluate_cleanup),
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
         CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),

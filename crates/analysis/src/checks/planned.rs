@@ -1,6 +1,5 @@
 //! The checks that a plan's mix and protocol can exercise.
 
-use fwit_plan::plan::chaos::ChaosAction;
 use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
 use fwit_run_file::format::RunFile;
@@ -9,7 +8,7 @@ use super::{Check, CheckKind};
 
 /// The checks of a plan, before there is any evidence.
 pub fn planned_checks(plan: &Plan) -> Vec<Check> {
-    let faults = plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. }));
+    let faults = plan.chaos.iter().filter(|line| line.action.is_checked_fault());
     let mut checks: Vec<Check> =
         faults.map(|line| Check::new(CheckKind::Fault, &line.text)).collect();
     checks.extend(DEFAULT_CHECK_KINDS.map(check_with_default_name));
@@ -44,6 +43,7 @@ pub fn check_with_default_name(kind: CheckKind) -> Check {
         CheckKind::Linearizable => "keys are linearizable",
         CheckKind::EventsDelivered => "events are delivered",
         CheckKind::Login => "logins succeed",
+        CheckKind::Revocation => "revoked clients are refused",
         CheckKind::Cleanup => "cleanup succeeds",
         CheckKind::BenchmarkNumbers => "the compared numbers vary",
         CheckKind::Bisection => "the commit is confirmed",

@@ -113,8 +113,10 @@ impl ExperimentFile {
     /// version 2, and benchmarks with zeros, absent values, or more than 32 metrics.
     pub fn set_required_version(&mut self) {
         self.base.version = self.base.min_format_version();
-        let mut plans = self.variants.iter().filter_map(|variant| self.variant_plan(variant));
-        let has_new_plan = self.base.version > 1 || plans.any(|plan| plan.min_format_version() > 1);
+        let plans = self.variants.iter().filter_map(|variant| self.variant_plan(variant));
+        let plan_version =
+            plans.map(|plan| plan.min_format_version()).fold(self.base.version, u32::max);
+        let has_new_plan = plan_version > 1;
         let has_new_benchmark = self.benchmark.as_ref().is_some_and(|benchmark| {
             let measured = benchmark.periods.iter().filter(|period| period.failure.is_none());
             let mut values = measured.flat_map(|period| &period.values);
@@ -122,7 +124,9 @@ impl ExperimentFile {
                 || values.any(|value| value.is_none_or(|value| value == 0.0))
         });
         let has_new_run = self.periods.iter().any(|period| period.run.version > BASE_RUN_VERSION);
-        self.version = if has_new_run {
+        self.version = if has_new_run
+            || plan_version >= fwit_plan::plan::serialization::IDENTITIES_PLAN_VERSION
+        {
             EXPERIMENT_FORMAT_VERSION
         } else if has_new_plan || has_new_benchmark {
             NEW_PLAN_VERSION

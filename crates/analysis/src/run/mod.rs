@@ -21,6 +21,7 @@ pub mod remote_progress;
 pub mod sample;
 pub mod select;
 mod selection;
+pub mod struggling_clients;
 pub mod summary;
 pub mod threshold;
 pub mod time_buckets;

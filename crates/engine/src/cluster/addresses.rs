@@ -177,6 +177,7 @@ mod tests {
             .enumerate()
             .map(|(i, url)| NodeConfig {
                 raft: None,
+                admin: None,
                 name: format!("n{}", i + 1),
                 url: BaseUrl::parse(url).unwrap(),
                 extra_addresses: Vec::new(),

@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use super::rolling_state::RollingObservations;
 use crate::load::permits::ConnectionPermit;
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::chaos::{ChaosAction, ChaosSchedule, FaultId};
+use fwit_plan::plan::chaos::{ChaosSchedule, FaultId};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
 
@@ -42,7 +42,7 @@ impl FaultState {
     }
 
     /// The results if the run ended now, without undoing its active faults.
-    pub fn results_so_far(&self) -> Vec<FaultResult> {
+    pub(crate) fn results_so_far(&self) -> Vec<FaultResult> {
         let mut results = self.results.borrow().clone();
         let not_undone = FaultResult { not_undone: 1, ..FaultResult::default() };
         for active in self.active.borrow().iter() {
@@ -64,7 +64,7 @@ fn merge_result(results: &mut Vec<FaultResult>, rule_text: &str, update: &FaultR
 /// The results of the plan's faults before any of them is due.
 fn initial_fault_results(plan: &Plan) -> Vec<FaultResult> {
     let mut results: Vec<FaultResult> = Vec::new();
-    for line in plan.chaos.iter().filter(|line| matches!(line.action, ChaosAction::Fault { .. })) {
+    for line in plan.chaos.iter().filter(|line| line.action.is_checked_fault()) {
         if results.iter().all(|result| result.text != line.text) {
             let is_random =
                 matches!(line.schedule, ChaosSchedule::Every(_, probability) if probability < 1.0);

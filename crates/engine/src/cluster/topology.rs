@@ -241,12 +241,14 @@ mod tests {
             nodes: vec![
                 NodeConfig {
                     raft: None,
+                    admin: None,
                     name: "a".into(),
                     url: parse_base_url("http://127.0.0.1:1"),
                     extra_addresses: vec![],
                 },
                 NodeConfig {
                     raft: None,
+                    admin: None,
                     name: "b".into(),
                     url: parse_base_url("http://127.0.0.1:2"),
                     extra_addresses: vec![

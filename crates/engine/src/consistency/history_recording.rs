@@ -68,14 +68,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let value = exchange
             .success_text()
             .filter(|_| !exchange.is_unproven)
-            .and_then(|text| self.extract_value(request.op, &request.key, text));
+            .and_then(|text| self.extract_value(request.op, request.history_key(), text));
         let mut history = self.recording.history.borrow_mut();
         if operation.kind == OperationKind::Write && operation.key != KeySelection::Counter {
             match outcome {
                 RequestOutcome::Ok => {
-                    history.value_locations.record_write(&request.key, &request.value);
+                    history.value_locations.record_write(request.history_key(), &request.value);
                 }
-                _ => history.value_locations.forget_key(&request.key),
+                _ => history.value_locations.forget_key(request.history_key()),
             }
         }
         // These responses are not real rejections: the write may have happened.
@@ -91,7 +91,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             outcome => outcome,
         };
-        history.record_write_end(operation, &request.key, started_write, ended, node, sample.done);
+        history.record_write_end(
+            operation,
+            request.history_key(),
+            started_write,
+            ended,
+            node,
+            sample.done,
+        );
         let found = reply.and_then(|_| observed_value_from_outcome(outcome, value.as_deref()));
         let start = self.recording.windows.get().start;
         let leader = self.recording.leadership.borrow().leader_and_catch_up_deadline();
@@ -101,12 +108,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             is_leader: self.recording.leadership.borrow().current_leader() == Some(node),
             is_new_leader: leader.is_some_and(|(_, established)| sample.issued < established),
             client: sample.client,
-            key: &request.key,
+            key: request.history_key(),
             began: sample.issued,
             ended: sample.done,
             at_us: sample.issued.since(start).0,
         };
-        if let Some(found) = found {
+        // A server may delete the records of a revoked client.
+        if let Some(found) = found.filter(|_| self.identities.of_client(sample.client).is_usable())
+        {
             history.check_read(operation, read, found);
         }
     }

@@ -13,7 +13,7 @@ use super::history::{CounterHistory, observed_value_from_outcome};
 use super::register::{ObservedValue, ReadVerdict};
 use super::results::{ConsistencyFinding, ReadBackResult};
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::{MAX_COUNTERS, counter_key};
+use crate::load::request_generator::counter_key;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 use fwit_plan::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
@@ -125,7 +125,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         {
             return;
         }
-        let numbers = 0..self.plan.keys.space.min(MAX_COUNTERS);
+        let numbers = 0..self.key_owners().counter_count();
         let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
         keys.retain(|key| {
             is_verified || !self.session.created.borrow().counters_existed.contains_key(key)
@@ -314,6 +314,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         round
     }
 
+    /// The records of a revoked client can't be read.
+    fn has_usable_owner(&self, (pool, key): (KeyPool, &str)) -> bool {
+        let items = self.workload.written_items.borrow();
+        self.owner_of(key, items.get(&(pool, key.into()))).is_usable()
+    }
+
     /// The items to read back. Adds those that can't be checked to the result.
     fn collect_read_back_items(&self, result: &mut ReadBackResult) -> Vec<ReadBackItem> {
         let history = self.recording.history.borrow();
@@ -332,6 +338,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             .into_iter()
             .map(|(p, key)| ReadBackItem::Unstored(p, key));
         let mut items: Vec<ReadBackItem> = keys.chain(counters).chain(unstored).collect();
+        items.retain(|item| self.has_usable_owner(item.pool_and_key()));
         items.retain(|item| {
             let reason = match item {
                 _ if self.read_back_operation(item.pool_and_key().0).is_none() => {
@@ -427,7 +434,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             history.value_locations.known_keys().filter(|_| pool == KeyPool::Values).cloned();
         let stored = std::iter::once_with(|| history.ever_stored_keys()).flatten();
         let stored = stored.filter_map(|(of, key)| (of == pool).then_some(key));
-        known.chain(stored).take(MAX_LOCATION_PROBES).collect()
+        known
+            .chain(stored)
+            .filter(|key| self.has_usable_owner((pool, key)))
+            .take(MAX_LOCATION_PROBES)
+            .collect()
     }
 
     /// Compares an item with the acknowledged writes, at all these nodes. Also returns how many of
@@ -613,7 +624,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         key: &str,
     ) -> Result<KeyReadResult, String> {
         let item = self.workload.written_items.borrow().get(&(pool, key.into())).cloned();
-        let args = OperationArgs { key, ..OperationArgs::default() };
+        let sent_key = item.as_ref().map_or_else(|| key.into(), |item| item.borrow().key.clone());
+        let args = OperationArgs { key: &sent_key, ..OperationArgs::default() };
         let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
         request.needs_text = self.needs_response_value(op);
         let exchange = self.send_unmeasured(&request, node, RetryPolicy::SameNode).await;

@@ -6,6 +6,9 @@
 use super::response_fields::{ResponseField, list_response_fields, mask_secret_fields};
 use super::trial_notes::describe_writes;
 use crate::consistency::register::hash_value;
+use crate::identity::client_setup::SetupStep;
+use crate::identity::login::LoginAttempt;
+use crate::identity::state::Identity;
 use crate::request::error_message::{MaskFn, mask_beginning};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
@@ -14,13 +17,12 @@ use crate::start_error::RunStartError;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::created_items::{MIN_REFUSALS, Permission, SharedPoolItem};
 use crate::workload::journal::WriteJournal;
-use crate::workload::login::LoginAttempt;
 use crate::workload::session::WorkloadSession;
 use crate::workload::setup::StepResult;
 use crate::workload::upsert_check::EXISTING_RECORDS_ADVICE;
 use futures_util::future::join_all;
 use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, KeySelection, Operation, OperationKind};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, KeySelection, Operation, OperationKind, SET_COOKIE};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -128,6 +130,9 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
     // With the plan's seed, a later run would generate the same values again.
     (plan.verify, plan.keys.preload, plan.seed) =
         (false, false, plan.seed ^ hash_value(&session.id));
+    if plan.has_identity_per_client() {
+        plan.load.clients = 1;
+    }
     session.rate_limit.max_wait.set(MAX_RATE_LIMIT_WAIT);
     session.journal.replace(Some(WriteJournal::default()));
     let shared = SharedRunState::new(plan, transport, clock, session.id.clone(), session);
@@ -141,8 +146,9 @@ pub async fn send_trial_requests<T: Transport, C: Clock>(
         ends: Vec::new(),
         private_texts: SecretMask::default(),
     };
-    if trial.log_in().await {
-        shared.auth().while_logged_in(Box::pin(trial.send_requests()), || ()).await;
+    let is_login_first = shared.protocol.client_steps().steps_before_login == 0;
+    if !is_login_first || trial.log_in(shared.run_identity()).await {
+        shared.while_logged_in(Box::pin(trial.send_requests()), || ()).await;
     }
     Ok(trial.into_report())
 }
@@ -233,11 +239,13 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     /// Returns whether the trial can continue.
-    async fn log_in(&mut self) -> bool {
-        let Some(login) = self.shared.auth().login() else { return true };
+    async fn log_in(&mut self, identity: &Identity) -> bool {
+        let auth = self.shared.auth_for(identity);
+        let Some(login) = auth.login().filter(|_| identity.token.current().is_none()) else {
+            return true;
+        };
         let sent = self.shared.clock.now();
-        let LoginAttempt { base_url, response, error } =
-            self.shared.auth().attempt_login(login, 0).await;
+        let LoginAttempt { base_url, response, error } = auth.attempt_login(login, 0).await;
         let mut step = TrialRequestResult {
             op: "login".into(),
             role: TrialRole::Login,
@@ -245,7 +253,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             took_us: self.shared.clock.now().since(sent).0,
             class: if error.is_some() { "failed" } else { "ok" }.into(),
             is_error: error.is_some(),
-            captured: error.is_none().then(|| format!("token from {}", login.token_place())),
+            captured: error.is_none().then(|| {
+                login.token_place().map_or("cookies".into(), |place| format!("token from {place}"))
+            }),
             problem: error.map(|error| error.message),
             ..TrialRequestResult::default()
         };
@@ -272,23 +282,45 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             .await
             .unwrap_or_default();
         for step in shared.protocol.setup_requests() {
-            if !self.send_step("setup", step).await {
+            if !self.send_step("setup", step, shared.run_identity()).await {
                 return;
             }
         }
-        self.send_operations().await;
-        if self.node_problems.is_none() {
-            self.connect_to_other_nodes().await;
+        let client = shared.identities.of_client(0);
+        if self.set_up_client(client).await {
+            self.send_operations().await;
+            if self.node_problems.is_none() {
+                self.connect_to_other_nodes().await;
+            }
+            shared.delete_created_keys().await;
         }
-        shared.delete_created_keys().await;
+        for (_, step) in shared.due_teardown_steps(client) {
+            self.send_step("client teardown", step, client).await;
+        }
         for step in shared.protocol.teardown_requests() {
-            self.send_step("teardown", step).await;
+            self.send_step("teardown", step, shared.run_identity()).await;
         }
     }
 
     /// Returns whether it succeeded.
-    async fn send_step(&mut self, name: &str, step: &Operation) -> bool {
-        let StepResult { request, result, error } = self.shared.send_step(step, self.node).await;
+    async fn set_up_client(&mut self, client: &Identity) -> bool {
+        for step in self.shared.client_setup_steps() {
+            let has_succeeded = match step {
+                SetupStep::Login => self.log_in(client).await,
+                SetupStep::Request(step) => self.send_step("client setup", step, client).await,
+            };
+            if !has_succeeded {
+                return false;
+            }
+        }
+        client.is_set_up.set(true);
+        true
+    }
+
+    /// Returns whether it succeeded.
+    async fn send_step(&mut self, name: &str, step: &Operation, identity: &Identity) -> bool {
+        let StepResult { request, result, error } =
+            self.shared.send_step(step, identity, self.node).await;
         let is_error = error.is_some();
         let mut described = self.describe_exchange(&request, &result);
         described.fields.clear();
@@ -396,9 +428,11 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             // If the read fails, cleanup keeps the counter.
             let _ = shared.read_initial_counter(self.node, &chosen.key).await;
         }
-        let values = keys.prepare(shared, reserved, &mut chosen);
+        let identity = shared.identities.of_client(0);
+        let values = keys.prepare(shared, identity, reserved, &mut chosen);
         let mut request = OperationRequest::new(
             &operations[op],
+            identity,
             &chosen.as_operation_args(),
             Some(Box::new(values)),
         );
@@ -468,7 +502,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let listed = sent.http.headers.list.iter().map(|(name, value)| {
             (name.clone(), if is_secret_name(name) { hidden() } else { self.mask(value) })
         });
-        let has_key = shared.session.api_key.is_some() || shared.auth().login().is_some();
+        let has_key = shared.session.has_credentials(&shared.protocol);
         let key = shared.protocol.token_header("").filter(|_| has_key).map(|(name, _)| name);
         let secret = shared.session.inputs.secret_headers.names();
         listed.chain(secret.chain(key).map(|name| (name.into(), hidden()))).collect()
@@ -482,20 +516,19 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         self.remember_private_texts(sent, result);
         let (shared, request) = (self.shared, &sent.http);
         let mask = |text: &str| self.mask(text);
-        let base = shared
-            .routing
-            .topology
-            .borrow()
-            .first_address(result.node)
-            .map(|(_, base)| shared.session.mask(&base))
-            .unwrap_or_default();
-        let has_key = shared.session.api_key.is_some() || shared.auth().login().is_some();
+        let own_base = || Some(shared.routing.topology.borrow().first_address(result.node)?.1);
+        let base = shared.admin_base_url(sent.operation, result.node).or_else(own_base);
+        let base = base.map(|base| shared.session.mask(&base)).unwrap_or_default();
+        let has_key = shared.session.has_credentials(&shared.protocol);
         let reasons =
             preflight_reasons(request, has_key, shared.protocol.token_header("")).into_iter();
         let text = result.reply().and_then(|reply| reply.text.as_deref()).unwrap_or_default();
         let fields = match result.reply() {
             Some(reply) if result.outcome == RequestOutcome::Ok || lacks_captured_value(result) => {
-                list_response_fields(text, &reply.headers, false, &mask)
+                let is_listed =
+                    |(name, _): &&(String, String)| !name.eq_ignore_ascii_case(SET_COOKIE);
+                let headers = Vec::from_iter(reply.headers.iter().filter(is_listed).cloned());
+                list_response_fields(text, &headers, false, &mask)
             }
             _ => Vec::new(),
         };

@@ -50,12 +50,11 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
     shared: Rc<SharedRunState<T, C>>,
     subscriber: usize,
 ) {
-    shared.auth().wait_for_first_token().await;
-    let subscription = || {
-        shared
-            .protocol
-            .subscription(&shared.workload.topic, shared.auth().subscription_key().as_deref())
-    };
+    // Events may be private, so all subscribers listen to those of the first identity.
+    let auth = shared.auth_for(shared.identities.of_client(0));
+    auth.wait_until_ready().await;
+    let subscription =
+        || shared.protocol.subscription(&shared.workload.topic, auth.subscription_key().as_deref());
     let Some(stream) = subscription() else { return };
     // The stream's URL can contain the API key, so only the plan's own nodes are used.
     let nodes = &shared.plan.cluster.nodes;
@@ -63,9 +62,8 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
     let Some(node) = nodes.get(node_index) else { return };
     let addresses =
         shared.routing.topology.borrow().nodes.get(node_index).map(|n| n.addresses.clone());
-    let address = addresses.filter(|_| {
-        shared.protocol.stream_occupies_connection() || shared.auth().stream_needs_http()
-    });
+    let address = addresses
+        .filter(|_| shared.protocol.stream_occupies_connection() || auth.stream_needs_http());
     let address = address.and_then(|l| l.get(subscriber / nodes.len() % l.len().max(1)).copied());
     let (mut position, mut position_time) = (None, Micros::ZERO);
     loop {
@@ -91,14 +89,14 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
             let after = reader.position.as_ref().and_then(|p| {
                 shared.protocol.resumed_subscription(
                     &shared.workload.topic,
-                    shared.auth().subscription_key().as_deref(),
+                    auth.subscription_key().as_deref(),
                     p,
                 )
             });
             let requested_at = shared.clock.now();
             let Some(current) = after.or_else(subscription) else { return };
             let events =
-                shared.transport.subscribe(&url, &shared.auth().authorize_subscription(current));
+                shared.transport.subscribe(&url, &auth.authorize_subscription(&url, current));
             match reader.read_until_end(requested_at, events).await {
                 StreamEnd::Interrupted(reason) => match reader.error.take() {
                     Some(error) => break format!("{reason}, after the error “{error}”"),

@@ -18,6 +18,7 @@ use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::run_state::SharedRunState;
 use crate::run_windows::RunWindows;
+use fwit_plan::plan::Plan;
 use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
@@ -36,6 +37,12 @@ struct LeaderLoss {
     had_response: bool,
     /// The leader that was known at the failure.
     leader: Option<u16>,
+}
+
+/// The plan's seed determines it.
+pub(crate) fn home_node(plan: &Plan, client: u32) -> u16 {
+    let nodes = plan.cluster.nodes.len() as u32;
+    RandomStream::new(plan.seed, "home", client.into()).uniform_below(nodes.max(1)) as u16
 }
 
 #[derive(Debug)]
@@ -69,14 +76,10 @@ pub struct VirtualClient<T, C> {
 }
 
 impl<T: Transport, C: Clock> VirtualClient<T, C> {
-    /// A client. The plan's seed determines its home node.
     pub fn new(shared: Rc<SharedRunState<T, C>>, number: u32) -> VirtualClient<T, C> {
-        let nodes = shared.plan.cluster.nodes.len() as u32;
-        let home = RandomStream::new(shared.plan.seed, "home", u64::from(number))
-            .uniform_below(nodes.max(1)) as u16;
         VirtualClient {
             number,
-            home,
+            home: home_node(&shared.plan, number),
             sticky_node: Cell::new(None),
             leader_loss: Cell::new(None),
             not_before: Cell::default(),
@@ -90,7 +93,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             )),
             generator: RefCell::new(
                 RequestGenerator::new(&shared.plan, number, &shared.run_id)
-                    .with_session_id(&shared.session.id),
+                    .with_session_id(&shared.session.id)
+                    .with_owners(shared.key_owners()),
             ),
             keys: shared
                 .protocol
@@ -112,9 +116,10 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let initial_delay = self.generator.borrow_mut().initial_delay(round_trip);
         shared.clock.sleep_until(shared.clock.now() + initial_delay).await;
         let mut due = shared.clock.now();
+        let identity = shared.identities.of_client(self.number);
         loop {
-            if shared.auth().login().is_some() {
-                Box::pin(shared.auth().wait_for_token()).await;
+            if shared.login().is_some() {
+                Box::pin(shared.auth_for(identity).wait_for_token()).await;
                 due = shared.clock.now();
             }
             if !shared.workload.request_limit.allows_more() {
@@ -211,6 +216,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     /// Sends one request that is due at `due`.
     pub async fn execute_request(&self, due: Micros, now: Micros) {
         let shared = &*self.shared;
+        let identity = shared.identities.of_client(self.number);
         self.update_sticky_node();
         let operations = shared.protocol.operations();
         let pick = || self.generator.borrow_mut().pick_operation(operations);
@@ -232,8 +238,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         pending.sample.first_node = node;
         let Some(permit) = pending.acquire_permit(node, false).await else { return };
 
-        if shared.auth().login().is_some() {
-            Box::pin(shared.auth().wait_for_token()).await;
+        if shared.login().is_some() {
+            Box::pin(shared.auth_for(identity).wait_for_token()).await;
         }
         let mut chosen = self.reusable_request.take();
         chosen.op = op;
@@ -248,11 +254,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         {
             chosen.version.clone_from(version);
         }
-        let values = reserved
-            .as_ref()
-            .map(|(keys, reserved)| Box::new(keys.prepare(shared, reserved, &mut chosen)));
+        let values = reserved.as_ref().map(|(keys, reserved)| {
+            Box::new(keys.prepare(shared, identity, reserved, &mut chosen))
+        });
         let mut request =
-            OperationRequest::new(&operations[op], &chosen.as_operation_args(), values);
+            OperationRequest::new(&operations[op], identity, &chosen.as_operation_args(), values);
         request.needs_text = shared.needs_response_value(op);
         pending.record_issued();
         let issued = pending.sample.issued;
@@ -269,7 +275,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let write =
             TimedOperation::new(true, op as u8, pending.sample.first_node, self.number, issued);
         let history_entry = shared.record_operation_start(&chosen, &request, write);
-        if let Some(seq) = chosen.event {
+        // Subscribers listen to the first identity.
+        if let Some(seq) = chosen.event.filter(|_| identity.index() == 0) {
             shared.recording.ledger.borrow_mut().record_published(self.number, seq);
         }
         let hop = Hop { node, permit, sent: issued };
@@ -312,8 +319,11 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             shared.routing.has_connection_failed.set(true);
             shared.record_node_downtime(exchange.node, pending.sample.sent);
         }
+        // The refusal of a revoked client is neither a success nor an error.
+        let outcome =
+            if exchange.is_expected_refusal { RequestOutcome::Aborted } else { exchange.outcome };
         pending.record_outcome(
-            exchange.outcome,
+            outcome,
             response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),
             now,
         );

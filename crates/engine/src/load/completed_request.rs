@@ -30,7 +30,9 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
         if sample.issued >= shared.recording.windows.get().measured_from {
             shared.recording.recorder.borrow_mut().record_status(exchange.status());
-            self.record_redirects();
+            if !exchange.is_expected_refusal {
+                self.record_redirects();
+            }
             self.record_if_slow();
         }
         let error = (!sample.outcome.is_success()).then(|| self.record_failure());
@@ -99,6 +101,9 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     /// Returns the message.
     fn record_failure(&self) -> String {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
+        if exchange.is_expected_refusal {
+            return "refused as expected, because the client was revoked".into();
+        }
         let message = shared.error_message(self.request, exchange);
         if sample.outcome == RequestOutcome::Aborted {
             shared.recording.recorder.borrow_mut().traffic.unsent +=

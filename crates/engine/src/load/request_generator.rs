@@ -6,15 +6,13 @@ use fwit_plan::plan::KeyDistribution;
 use std::collections::HashMap;
 
 use crate::consistency::register::hash_value;
+use crate::workload::key_owners::{
+    BLOB_KEY_PREFIX, COUNTER_KEY_PREFIX, KeyOwners, VALUE_KEY_PREFIX,
+};
 use fwit_plan::plan::{KeyValueConfig, LoadModel, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
 use fwit_quantities::units::{Micros, append_integer};
 use fwit_stats::random::RandomStream;
-
-/// Maximum number of counters that the clients of a plan share.
-pub const MAX_COUNTERS: u32 = 100;
-const VALUE_KEY_PREFIX: &str = "stress-key-";
-const COUNTER_KEY_PREFIX: &str = "stress-counter-";
 
 pub fn counter_key(number: u32) -> String {
     format!("{COUNTER_KEY_PREFIX}{number}")
@@ -26,6 +24,7 @@ pub struct RequestGenerator {
     client: u32,
     run_id: String,
     keys: KeyValueConfig,
+    owners: KeyOwners,
     /// The pool whose keys were all written before the load, and the ID in the names of such blobs.
     preloaded_pool: Option<KeyPool>,
     session_id: String,
@@ -67,10 +66,16 @@ pub struct GeneratedRequest {
     pub event: Option<u64>,
     /// Whether the key is a preloaded blob, whose version all clients share.
     pub is_shared_blob: bool,
+    /// Its name in the history, if that is not `key`.
+    pub tracked_key: Option<String>,
     key_number: u32,
 }
 
 impl GeneratedRequest {
+    pub fn history_key(&self) -> &str {
+        self.tracked_key.as_deref().unwrap_or(&self.key)
+    }
+
     /// Key, value and version in the form that a protocol takes.
     pub fn as_operation_args(&self) -> OperationArgs<'_> {
         OperationArgs { key: &self.key, value: &self.value, version: &self.version }
@@ -93,6 +98,7 @@ impl RequestGenerator {
             client,
             run_id: run.to_string(),
             keys: plan.keys,
+            owners: KeyOwners::new(&plan.keys, 1),
             preloaded_pool: plan.preloaded_pool(),
             session_id: String::new(),
             cumulative_weights: sums.collect(),
@@ -116,6 +122,12 @@ impl RequestGenerator {
         RequestGenerator { session_id: id.into(), ..self }
     }
 
+    /// Limits the client to its own keys.
+    #[must_use]
+    pub fn with_owners(self, owners: KeyOwners) -> RequestGenerator {
+        RequestGenerator { owners, ..self }
+    }
+
     /// The write that preloads the key with this number.
     pub fn preload_request(&mut self, op: usize, number: u32) -> GeneratedRequest {
         let mut request =
@@ -129,7 +141,11 @@ impl RequestGenerator {
     }
 
     fn shared_blob_key(&self, number: u32) -> String {
-        format!("stress-blob-{}-{number}", self.session_id)
+        let (id, owner) = (&self.session_id, self.owners.owner_of_number(number));
+        match self.owners.are_several() {
+            true => format!("{BLOB_KEY_PREFIX}{id}-shared-{owner}-{number}"),
+            false => format!("{BLOB_KEY_PREFIX}{id}-{number}"),
+        }
     }
 
     /// A random think time: the minimum, plus up to the jitter.
@@ -166,19 +182,20 @@ impl RequestGenerator {
         now: impl FnOnce() -> Micros,
         out: &mut GeneratedRequest,
     ) {
-        out.event = None;
+        (out.event, out.tracked_key) = (None, None);
         out.key.clear();
         out.value.clear();
         out.version.clear();
         // Every operation draws once for the key, so that the pools don't affect later draws.
         let pick = self.key_rng.next_u64();
-        let random_key = match self.keys.distribution {
+        let drawn = match self.keys.distribution {
             KeyDistribution::Uniform => (pick % u64::from(self.keys.space)) as u32,
             KeyDistribution::ScrambledZipfian => self.key_rng.scrambled_zipf_below(self.keys.space),
             KeyDistribution::Zipfian => {
                 self.key_rng.zipf_below(self.keys.space, self.keys.exponent)
             }
         };
+        let random_key = self.owners.own_key(self.client, drawn);
         let operation = operations.get(out.op);
         let key_use = operation.map_or(KeySelection::Counter, |o| o.key);
         let mut forgotten = None;
@@ -205,7 +222,8 @@ impl RequestGenerator {
                 self.fresh_key_count += 1;
                 self.fresh_key_count
             }
-            KeySelection::Any(_) | KeySelection::Counter | KeySelection::Topic => random_key,
+            KeySelection::Counter => self.owners.own_counter(self.client, drawn),
+            KeySelection::Any(_) | KeySelection::Topic => random_key,
         };
         let number = u64::from(out.key_number);
         let first = u64::from(self.keys.first);
@@ -226,12 +244,12 @@ impl RequestGenerator {
             KeySelection::Fresh(_)
             | KeySelection::Known(KeyPool::Blobs)
             | KeySelection::Forget(KeyPool::Blobs) => {
-                write_key(&["stress-blob-", &self.run_id, "-"], u64::from(self.client));
+                write_key(&[BLOB_KEY_PREFIX, &self.run_id, "-"], u64::from(self.client));
                 out.key.push('-');
                 append_integer(&mut out.key, number);
             }
             KeySelection::Counter => {
-                write_key(&[COUNTER_KEY_PREFIX], first + number % u64::from(MAX_COUNTERS));
+                write_key(&[COUNTER_KEY_PREFIX], first + number);
             }
             KeySelection::Topic => out.key.push_str(topic),
         }

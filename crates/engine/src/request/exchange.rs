@@ -2,10 +2,11 @@
 //! classify and capture. Responses are interpreted as they arrive, and only messages are masked.
 
 use std::pin::pin;
+use std::rc::Rc;
 
 use futures_util::future::{Either, select};
 use fwit_plan::protocol::{
-    CapturedValues, Operation, OperationArgs, OperationKind, ProtocolRequest,
+    CapturedValues, Operation, OperationArgs, OperationKind, ProtocolRequest, SET_COOKIE,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -17,12 +18,14 @@ use super::same_node::{redirect_target_label, split_origin_and_path};
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::environment::{RedirectMode, TimingAvailability};
+use crate::identity::authenticator::Authenticator;
+use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::{RequestValues, SharedPoolItem};
 
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
-pub(super) const MAX_REDIRECTS: u32 = 5;
+pub(crate) const MAX_REDIRECTS: u32 = 5;
 
 /// The request that follows an ordinary redirect.
 #[derive(Debug)]
@@ -38,6 +41,7 @@ pub(super) struct MovedRequest {
 #[derive(Debug)]
 pub(crate) struct OperationRequest<'a> {
     pub operation: &'a Operation,
+    pub identity: &'a Identity,
     pub http: ProtocolRequest<'a>,
     /// The load omits them if the protocol is not dynamic.
     pub values: Option<Box<RequestValues<'a>>>,
@@ -50,11 +54,13 @@ pub(crate) struct OperationRequest<'a> {
 impl<'a> OperationRequest<'a> {
     pub fn new(
         operation: &'a Operation,
+        identity: &'a Identity,
         args: &OperationArgs,
         values: Option<Box<RequestValues<'a>>>,
     ) -> Self {
+        values.iter().for_each(|values| values.select_rows_of_key(operation, args.key));
         let http = operation.build_request(args, values.as_deref().map(|values| values as _));
-        OperationRequest { operation, http, values, needs_text: false, repeats: None }
+        OperationRequest { operation, identity, http, values, needs_text: false, repeats: None }
     }
 
     /// Makes the transport return another header of the response.
@@ -111,6 +117,8 @@ pub(crate) struct Exchange {
     /// Whether its response is from another page, and so no evidence about the requested record. A
     /// write may redirect to its result, unless reads end on that page too, or it is an interstitial.
     pub is_unproven: bool,
+    /// Whether it refuses the credentials of a client that a fault has revoked.
+    pub is_expected_refusal: bool,
 }
 
 #[derive(Debug)]
@@ -137,6 +145,7 @@ impl Exchange {
             was_redirected: false,
             followed: None,
             is_unproven: false,
+            is_expected_refusal: false,
         }
     }
 
@@ -158,6 +167,11 @@ impl Exchange {
         let followed = self.followed.as_deref()?;
         let is_other = followed.page != ReachedPage::Requested;
         (is_other && self.outcome.is_success()).then_some(&followed.target)
+    }
+
+    /// Where its last redirect led, without the query. Not masked.
+    pub fn redirect_target(&self) -> Option<&str> {
+        Some(&self.followed.as_deref()?.target)
     }
 
     fn has_reached_interstitial(&self) -> bool {
@@ -223,7 +237,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut moved: Option<Box<MovedRequest>> = None;
         for redirects in 0.. {
             let address = hop.permit.address_index();
-            let base = self.routing.topology.borrow().addresses[address].base.clone();
+            let base = match self.admin_base_url(operation, exchange.node) {
+                Some(base) => base,
+                None => self.routing.topology.borrow().addresses[address].base.clone(),
+            };
+            let auth = Authenticator {
+                is_client_step: operation.is_client_step,
+                ..self.auth_for(request.identity)
+            };
             let (base, http) = moved
                 .as_ref()
                 .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));
@@ -236,18 +257,20 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 wants_text: &wants_text,
                 redirects: if is_followed { RedirectMode::Any } else { RedirectMode::Manual },
             };
-            exchange.response =
-                match select(pin!(self.auth().send(&call)), pin!(self.clock.sleep_until(deadline)))
-                    .await
-                {
-                    Either::Left((reply, _)) => reply.map(Some),
-                    Either::Right(_) => Ok(None),
-                };
+            exchange.response = match select(
+                pin!(auth.send(&call)),
+                pin!(self.clock.sleep_until(deadline)),
+            )
+            .await
+            {
+                Either::Left((reply, _)) => reply.map(Some),
+                Either::Right(_) => Ok(None),
+            };
             observer.record_hop(http, exchange.reply());
             if let (Some(moved), Ok(Some(reply))) = (&moved, &mut exchange.response) {
                 reply.headers.extend_from_slice(&moved.headers);
             }
-            self.interpret_response(operation, &mut exchange);
+            self.interpret_response(request, &mut exchange);
             if is_followed {
                 self.check_followed_redirect(request, base, &mut exchange);
                 let target = exchange.reply().and_then(|reply| reply.final_url.as_deref());
@@ -337,7 +360,23 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             exchange.is_unproven = pages.contains(page) || exchange.has_reached_interstitial();
         }
+        if let Some(revocation) =
+            request.identity.revocation.borrow_mut().as_mut().filter(|_| !operation.is_client_step)
+        {
+            exchange.is_expected_refusal = revocation.record(&operation.name, &exchange);
+        }
         Some(exchange)
+    }
+
+    /// `None` unless the operation goes to an admin address, and the node has one.
+    pub(crate) fn admin_base_url(&self, operation: &Operation, node: u16) -> Option<Rc<str>> {
+        let node = self
+            .plan
+            .cluster
+            .nodes
+            .get(usize::from(node))
+            .filter(|_| operation.is_sent_to_admin)?;
+        Some(node.admin.as_ref()?.to_string().into())
     }
 
     /// The path that a redirect names, or else the node that gets the same request.
@@ -348,22 +387,30 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Sets the outcome and the captured values, and requests a login if the response asks for one.
-    fn interpret_response(&self, operation: &Operation, exchange: &mut Exchange) {
+    fn interpret_response(&self, request: &OperationRequest<'_>, exchange: &mut Exchange) {
+        let OperationRequest { operation, identity, .. } = *request;
         exchange.outcome = match &exchange.response {
             Ok(Some(reply)) => reply.outcome(&self.protocol, operation),
             Ok(None) => RequestOutcome::Timeout,
             Err(error) if error.is_client_side() => RequestOutcome::Aborted,
             Err(_) => RequestOutcome::Network,
         };
-        let Ok(Some(reply)) = &exchange.response else { return };
+        let Ok(Some(reply)) = &mut exchange.response else { return };
         if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
+            // A cookie may be from an earlier response.
+            if operation.captures_cookie() {
+                let cookies = identity.cookies.borrow().list().into_iter();
+                reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
+            }
             exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers);
         } else if exchange.outcome.is_error()
-            && let Some(login) = self.auth().login()
+            && let Some(login) = self.auth_for(identity).login()
             && login.is_token_rejection(&reply.as_protocol_response())
         {
             exchange.is_token_rejected = true;
-            self.session.token.record_unauthorized(exchange.sent, self.clock.now());
+            if !identity.is_revoked() {
+                identity.token.record_unauthorized(exchange.sent, self.clock.now());
+            }
         }
     }
 

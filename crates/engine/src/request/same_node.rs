@@ -51,6 +51,28 @@ pub fn method_after_redirect(
     (method != request.method || !is_loop).then_some(method)
 }
 
+/// The request that follows a redirect to this path. It loses its body if its method changes.
+pub(crate) fn redirected_request(
+    request: &ProtocolRequest<'_>,
+    method: HttpMethod,
+    path: &str,
+) -> ProtocolRequest<'static> {
+    let keeps_body = method == request.method;
+    let mut headers = request.headers.list.clone();
+    headers.retain(|(name, _)| keeps_body || !name.to_ascii_lowercase().starts_with("content-"));
+    ProtocolRequest {
+        method,
+        path: Cow::Owned(path.into()),
+        body: Cow::Owned(if keeps_body { request.body.to_string() } else { String::new() }),
+        binary_body: request.binary_body.clone().filter(|_| keeps_body),
+        headers: Cow::Owned(RequestHeaders {
+            captured: request.headers.captured.clone(),
+            ..RequestHeaders::new(None, headers)
+        }),
+        safe: request.safe || !keeps_body,
+    }
+}
+
 fn ends_with_path(location: &str, request: &ProtocolRequest<'_>) -> bool {
     BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some())
 }
@@ -98,24 +120,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return None;
         }
         let node = if is_same_origin { node } else { self.node_at_trusted_origin(origin, node)? };
-        let mut headers = request.headers.list.clone();
-        headers
-            .retain(|(name, _)| keeps_body || !name.to_ascii_lowercase().starts_with("content-"));
+        let mut http = redirected_request(request, method, path);
         // As in curl, a `Host` header of the plan applies only to its own host.
         let host = |origin| BaseUrl::parse(origin).map(|url| url.host().to_owned());
-        headers
-            .retain(|(name, _)| !name.eq_ignore_ascii_case("host") || host(origin) == host(base));
-        let http = ProtocolRequest {
-            method,
-            path: Cow::Owned(path.into()),
-            body: Cow::Owned(if keeps_body { request.body.to_string() } else { String::new() }),
-            binary_body: request.binary_body.clone().filter(|_| keeps_body),
-            headers: Cow::Owned(RequestHeaders {
-                captured: request.headers.captured.clone(),
-                ..RequestHeaders::new(None, headers)
-            }),
-            safe: request.safe || !keeps_body,
-        };
+        if host(origin) != host(base) {
+            http.headers.to_mut().list.retain(|(name, _)| !name.eq_ignore_ascii_case("host"));
+        }
         Some(Box::new(MovedRequest {
             node,
             origin: origin.into(),
@@ -152,8 +162,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let is_hidden = exchange.reply().is_some_and(|reply| reply.redirect && reply.status == 0);
         let is_harmless = matches!(request.http.method, HttpMethod::Get | HttpMethod::Head)
             && request.http.headers.simple
-            && self.session.api_key.is_none()
-            && self.auth().login().is_none();
+            && !self.session.has_credentials(&self.protocol);
         is_hidden
             && is_harmless
             && !self.protocol.supports_leader_discovery()

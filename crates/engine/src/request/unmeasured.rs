@@ -8,6 +8,7 @@ use fwit_quantities::units::Micros;
 use super::exchange::{Exchange, Hop, HopObserver, OperationRequest};
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport, TransportError};
+use crate::identity::state::Identity;
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::{RequestValues, SharedPoolItem};
 
@@ -29,35 +30,47 @@ pub(crate) enum RetryPolicy {
     SameNode,
 }
 
-struct UnmeasuredHops<'a, T, C>(&'a SharedRunState<T, C>);
+struct UnmeasuredHops<'a, T, C>(&'a SharedRunState<T, C>, &'a Identity);
 
 impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
     async fn begin_next_hop(&mut self, node: u16) -> Option<Hop> {
         let address = self.0.routing.topology.borrow_mut().assign_next_address(node)?;
         let permit = self.0.routing.permits.acquire_for_next_hop(address).await?;
-        self.0.auth().wait_for_token().await;
+        self.0.auth_for(self.1).wait_for_token().await;
         Some(Hop { node, permit, sent: self.0.clock.now() })
     }
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// The identity that owns an item, or else a generated key.
+    pub(crate) fn owner_of(&self, key: &str, item: Option<&SharedPoolItem>) -> &Identity {
+        let owner =
+            item.map_or_else(|| self.key_owners().owner_of(key), |item| item.borrow().id.owner);
+        self.identities.of_client(owner)
+    }
+
+    /// The request is that of the key's owner.
     pub(crate) fn build_unmeasured<'a>(
         &'a self,
         operation: &'a Operation,
         args: &OperationArgs,
         item: Option<SharedPoolItem>,
     ) -> OperationRequest<'a> {
-        let values = RequestValues::new(
-            &self.plan,
-            &self.session,
-            &self.workload.unmeasured_rng,
-            self.clock.unix_time_ms(),
-            item,
-        );
+        let identity = self.owner_of(args.key, item.as_ref());
+        let values = Box::new(self.unmeasured_values(identity, item));
         OperationRequest {
             needs_text: true,
-            ..OperationRequest::new(operation, args, Some(Box::new(values)))
+            ..OperationRequest::new(operation, identity, args, Some(values))
         }
+    }
+
+    pub(crate) fn unmeasured_values<'a>(
+        &'a self,
+        identity: &'a Identity,
+        item: Option<SharedPoolItem>,
+    ) -> RequestValues<'a> {
+        let (rng, unix_time_ms) = (&self.workload.unmeasured_rng, self.clock.unix_time_ms());
+        RequestValues::new(&self.plan, &self.session, identity, rng, unix_time_ms, item)
     }
 
     /// As many requests in flight as the load has clients, within bounds.
@@ -108,7 +121,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             let is_temporary =
                 outcome != RequestOutcome::WrongAnswer && may_have_taken_effect(outcome);
-            let is_retried = exchange.is_token_rejected
+            let is_retried = exchange.is_token_rejected && !exchange.is_expected_refusal
                 || outcome == RequestOutcome::NotLeader && follows_leader
                 || is_temporary && policy == RetryPolicy::Idempotent;
             let backoff = Micros(FIRST_RETRY_PAUSE.0 << (attempt - 1));
@@ -132,7 +145,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         request: &OperationRequest<'_>,
         node: u16,
     ) -> Exchange {
-        let mut hops = UnmeasuredHops(self);
+        let mut hops = UnmeasuredHops(self, request.identity);
         let attempt =
             async { self.exchange(request, hops.begin_next_hop(node).await?, &mut hops).await };
         Box::pin(attempt).await.unwrap_or_else(|| Exchange {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use fwit_plan::data::PROXY_AUTHORIZATION;
 use fwit_plan::plan::{BaseUrl, LoadModel, Plan};
-use fwit_plan::protocol::Protocol;
+use fwit_plan::protocol::{Login, Protocol};
 use fwit_quantities::sample::{HttpVersion, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::TrafficCounts;
@@ -24,9 +24,11 @@ use crate::cluster::topology::TopologyNode;
 use crate::cluster::write_outage::{LongestOutage, WriteOutageTracker};
 use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequestCounts};
 use crate::events::ledger::EventDeliveryLedger;
+use crate::identity::authenticator::Authenticator;
+use crate::identity::state::{Identities, Identity};
 use crate::recorder::Recorder;
 use crate::run_windows::RunWindows;
-use crate::workload::login::Authenticator;
+use crate::workload::key_owners::KeyOwners;
 use crate::workload::session::WorkloadSession;
 
 /// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
@@ -42,6 +44,7 @@ pub struct SharedRunState<T, C> {
     pub clock: C,
     pub run_id: String,
     pub session: Rc<WorkloadSession>,
+    pub(crate) identities: Identities,
     pub routing: RoutingState,
     pub workload: WorkloadState,
     pub recording: RecordingState,
@@ -51,7 +54,7 @@ pub struct SharedRunState<T, C> {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The state for a run of this plan. With an API key or a login, requests only go to origins
+    /// The state for a run of this plan. With any credentials, requests only go to origins
     /// that the plan names or trusts.
     pub fn new(
         plan: Plan,
@@ -65,8 +68,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let protocol = plan.cluster.protocol.clone();
         session.secrets.borrow_mut().add_literals(&protocol.literal_secrets());
-        let has_key = session.api_key.is_some() || protocol.login().is_some();
-        let restricts_origins = has_key || transport.allows_only_plan_origins();
+        let restricts_origins = session.has_credentials(&protocol)
+            || plan.has_identity_per_client()
+            || transport.allows_only_plan_origins();
         let shared = SharedRunState {
             sent_before_run: (session.sent_requests.get(), transport.own_requests()),
             routing: RoutingState::new(
@@ -77,6 +81,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             workload: WorkloadState::new(&plan, &run_id),
             recording: RecordingState::new(&plan, transport.may_resend_writes()),
             faults: FaultState::new(&plan),
+            identities: session.provide_identities(&plan),
             protocol,
             transport,
             clock,
@@ -94,9 +99,43 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         shared
     }
 
-    pub fn auth(&self) -> Authenticator<'_, T, C> {
+    /// The login that the run sends, for itself or for each client.
+    pub fn login(&self) -> Option<&Login> {
+        self.protocol.login_for_key(self.session.api_key.as_deref())
+    }
+
+    /// The identity of status requests, faults, and the run's setup and teardown. If only clients
+    /// have credentials, it is that of the first.
+    pub(crate) fn run_identity(&self) -> &Identity {
+        let has_client_logins =
+            self.login().is_some_and(|login| self.plan.logs_in_per_client(login));
+        if has_client_logins && self.session.key_outside_login(&self.plan).is_none() {
+            return self.identities.of_client(0);
+        }
+        &self.identities.run
+    }
+
+    pub(crate) fn auth(&self) -> Authenticator<'_, T, C> {
+        self.auth_for(self.run_identity())
+    }
+
+    pub(crate) fn auth_for<'a>(&'a self, identity: &'a Identity) -> Authenticator<'a, T, C> {
         let Self { plan, protocol, session, transport, clock, workload, .. } = self;
-        Authenticator { plan, protocol, session, transport, clock, rng: &workload.unmeasured_rng }
+        let rng = &workload.unmeasured_rng;
+        Authenticator {
+            plan,
+            protocol,
+            session,
+            transport,
+            clock,
+            rng,
+            identity,
+            is_client_step: false,
+        }
+    }
+
+    pub(crate) fn key_owners(&self) -> KeyOwners {
+        KeyOwners::new(&self.plan.keys, self.identities.owner_count())
     }
 
     /// The longest write outage of the measured window so far. `None` if no write was attempted.
@@ -220,6 +259,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         served_by: Option<&str>,
         reporting_node: u16,
     ) -> Option<u16> {
+        let mut planned = self.plan.cluster.nodes.iter();
+        if let Some(node) = planned.position(|node| node.admin.as_ref() == Some(base)) {
+            return Some(node as u16);
+        }
         // Requests to a known node use the node's own address, and not the one that was found.
         if let Some(known) = self.routing.topology.borrow().find_node(base, served_by) {
             return self.routing.topology.borrow().can_be_leader(known).then_some(known);
@@ -307,8 +350,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Whether the load's requests have an API key, a token or a cookie.
     fn has_credentials(&self) -> bool {
         let mut secret_headers = self.session.inputs.secret_headers.names();
-        self.session.api_key.is_some()
-            || self.protocol.login().is_some()
+        self.session.has_credentials(&self.protocol)
             || secret_headers.any(|name| name != PROXY_AUTHORIZATION)
             || self.protocol.has_credentials_in_requests()
     }

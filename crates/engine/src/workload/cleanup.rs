@@ -14,6 +14,7 @@ use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, R
 
 use super::created_items::{CreatedItem, Deletion, ItemOrigin, Permission};
 use super::created_keys::{CreatedKey, CreatedKeys};
+use super::session::Progress;
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
@@ -56,7 +57,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if !self.plan.has_cleanup_or_teardown() || !self.session.is_set_up.get() {
             return None;
         }
-        self.auth().while_logged_in(self.clean_up(), || ()).await
+        self.while_logged_in(self.clean_up(), || ()).await
     }
 
     /// The deletes and the teardown. `None` if the plan has neither.
@@ -65,6 +66,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return None;
         }
         let mut result = self.delete_created_keys().await;
+        Box::pin(self.tear_down_clients(&mut result)).await;
         let steps = self.protocol.teardown_requests();
         if steps.is_empty() || result.skipped.is_some() {
             return Some(result);
@@ -77,7 +79,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let node = self.find_node_for_writes().await;
         for step in steps {
-            match self.send_step(step, node).await.error {
+            match self.send_step(step, self.run_identity(), node).await.error {
                 Some(error) => result
                     .errors
                     .push(format!("the teardown request {} failed: {error}", step.name)),
@@ -142,6 +144,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 ))
             });
         let mut keys: Vec<KeyToDelete> = keys.chain(items).collect();
+        // The records of a revoked client are out of reach.
+        keys.retain(|(_, key, created)| self.owner_of(key, created.item.as_ref()).is_usable());
         keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
         let reason_to_keep =
             |(_, key, CreatedKey { op, item, must_exist, .. }): &KeyToDelete| match item
@@ -246,11 +250,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 }
             }
             (is_deleted[index], last_success) = (true, self.clock.now());
-            self.session.progress.set(Some((
-                "cleaning up",
-                result.deleted + result.not_found,
-                keys.len() as u64,
-            )));
+            self.session.progress.set(Some(Progress {
+                task: "cleaning up",
+                noun: "key",
+                done: result.deleted + result.not_found,
+                total: keys.len() as u64,
+            }));
         }
     }
 

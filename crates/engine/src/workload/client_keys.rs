@@ -13,6 +13,7 @@ use fwit_stats::random::RandomStream;
 use super::request_values::{RequestValues, SharedPoolItem};
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport};
+use crate::identity::state::Identity;
 use crate::load::request_generator::GeneratedRequest;
 use crate::run_state::SharedRunState;
 
@@ -96,16 +97,19 @@ impl ClientKeys {
     pub fn prepare<'a, T: Transport, C: Clock>(
         &'a self,
         shared: &'a SharedRunState<T, C>,
+        identity: &'a Identity,
         reserved: &ReservedOperation,
         chosen: &mut GeneratedRequest,
     ) -> RequestValues<'a> {
         if let Some(item) = &reserved.item {
             chosen.key.clone_from(&item.borrow().key);
+            chosen.tracked_key.clone_from(&item.borrow().tracked_key);
             chosen.version.clone_from(&item.borrow().version);
         }
         RequestValues::new(
             &shared.plan,
             &shared.session,
+            identity,
             &self.value_rng,
             shared.clock.unix_time_ms(),
             reserved.item.clone(),

@@ -24,6 +24,8 @@ const MAX_FAILED_REPETITIONS: u32 = 10;
 #[derive(Debug)]
 pub(crate) struct PoolItem {
     pub key: String,
+    /// Its name in the history, if that is not `key`.
+    pub tracked_key: Option<String>,
     pub id: ItemId,
     pub origin: ItemOrigin,
     /// Whether two creates have returned its ID while it existed.
@@ -44,6 +46,8 @@ pub(crate) type ColumnSet = u64;
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct ItemId {
     pub pool: Option<u8>,
+    /// The index of the identity that has created or listed it.
+    pub owner: u32,
     /// The key, or the captured values by which a delete addresses the record.
     pub text: String,
     /// The data files and rows that were in the path or the headers when it was created.
@@ -117,6 +121,10 @@ impl CreatedItem {
 }
 
 impl PoolItem {
+    pub fn history_key(&self) -> &str {
+        self.tracked_key.as_deref().unwrap_or(&self.key)
+    }
+
     /// A server that counts may give a deleted record's number to somebody else's record.
     pub fn has_reusable_id(&self) -> bool {
         self.origin != ItemOrigin::Generated && self.id.text.parse::<u64>().is_ok()
@@ -128,6 +136,7 @@ pub(crate) struct CreatedItems {
     /// Those that exist, if the plan deletes such items.
     pub items: HashMap<ItemId, CreatedItem>,
     evidence: BTreeMap<usize, CreateEvidence>,
+    pub has_several_owners: bool,
     /// The operations whose repetition is in flight.
     pub repeating: Vec<usize>,
     /// The number of the current load's requests that were not sent, by their operation and the one
@@ -173,9 +182,9 @@ impl CreatedItems {
                 .is_some_and(|known| !known.may_be_deleted() && Rc::ptr_eq(&known.item, item))
         };
         let is_valid_repetition = create.repeats.is_some_and(exists);
+        let needs_repetition = self.needs_repetition(create.operation);
         let evidence = self.evidence.entry(op).or_default();
-        let is_equivalent =
-            is_valid_repetition || evidence.successes > 0 && !needs_repetition(create.operation);
+        let is_equivalent = is_valid_repetition || evidence.successes > 0 && !needs_repetition;
         // An upsert may refuse a write that changes nothing, so a refusal alone proves no creation.
         let is_proving_refusal = create.is_refusal
             && (evidence.has_status_201 || create.operation.create.always_creates);
@@ -289,9 +298,10 @@ impl CreatedItems {
         };
         self.evidence.keys().copied().filter(has_undecided_item).collect()
     }
-}
 
-/// Whether only a request with the same values can reveal an upsert.
-pub(super) fn needs_repetition(operation: &Operation) -> bool {
-    operation.create.has_supplied_values && !operation.create.always_creates
+    /// Whether only a request with the same values, from the same identity, can reveal an upsert.
+    pub fn needs_repetition(&self, operation: &Operation) -> bool {
+        let has_own_values = operation.create.has_supplied_values || self.has_several_owners;
+        has_own_values && !operation.create.always_creates
+    }
 }

@@ -5,13 +5,17 @@ use std::fmt;
 use std::sync::Arc;
 
 use fwit_plan::plan::{Plan, RowOrder};
-use fwit_plan::protocol::{DataCell, DynamicValues, GeneratedValue, RUN_PLACEHOLDER};
+use fwit_plan::protocol::{
+    CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, Operation, RUN_PLACEHOLDER,
+};
 use fwit_plan::secret::SecretMask;
 use fwit_stats::random::RandomStream;
 
 use super::created_items::ColumnSet;
 pub(crate) use super::created_items::SharedPoolItem;
 use super::session::WorkloadSession;
+use crate::consistency::register::hash_value;
+use crate::identity::state::Identity;
 
 /// Maximum number of a request's cells that are masked in its error. Those of its headers and its
 /// path come first.
@@ -24,6 +28,7 @@ const MAX_MASKED_VALUE_BYTES: usize = 4_096;
 pub(crate) struct RequestValues<'a> {
     plan: &'a Plan,
     session: &'a WorkloadSession,
+    pub identity: &'a Identity,
     rng: &'a RefCell<RandomStream>,
     unix_time_ms: i64,
     pub item: Option<SharedPoolItem>,
@@ -48,6 +53,7 @@ impl<'a> RequestValues<'a> {
     pub fn new(
         plan: &'a Plan,
         session: &'a WorkloadSession,
+        identity: &'a Identity,
         rng: &'a RefCell<RandomStream>,
         unix_time_ms: i64,
         item: Option<SharedPoolItem>,
@@ -58,6 +64,7 @@ impl<'a> RequestValues<'a> {
         RequestValues {
             plan,
             session,
+            identity,
             rng,
             credentials: Vec::new(),
             unix_time_ms,
@@ -70,6 +77,27 @@ impl<'a> RequestValues<'a> {
         }
     }
 
+    /// Gives a generated key the same row in every request, if that row selects a user.
+    pub fn select_rows_of_key(&self, operation: &Operation, key: &str) {
+        for file in operation.row_files.iter().filter(|_| operation.addresses_generated_key()) {
+            let table = self.session.inputs.file(file).and_then(|file| file.table.as_ref());
+            if let Some(table) = table.filter(|_| self.plan.row_order(file) != RowOrder::PerClient)
+            {
+                let row = hash_value(key) % table.row_count() as u64;
+                self.rows.borrow_mut().push((file.clone(), row as usize));
+            }
+        }
+    }
+
+    /// Masks the cells of a client's login or setup in all later responses too.
+    pub fn keep_cells_secret(&self) {
+        let cells = self.cells.borrow();
+        for cell in cells.iter().take(MAX_MASKED_CELLS).filter(|_| self.identity.client.is_some()) {
+            let cell = &cell[..cell.floor_char_boundary(MAX_MASKED_VALUE_BYTES)];
+            self.session.add_secret(self.identity, &format!("cell {cell}"), cell);
+        }
+    }
+
     /// Whether the request had this text from a data file.
     pub fn has_cell(&self, text: &str) -> bool {
         self.cells.borrow().contains(&text)
@@ -79,10 +107,12 @@ impl<'a> RequestValues<'a> {
     pub fn private_texts(&self) -> Vec<String> {
         let (item, setup) =
             (self.item.as_ref().map(|item| item.borrow()), self.session.setup_values.borrow());
+        let of_client = self.identity.values.borrow();
         let captured = item
             .iter()
             .flat_map(|item| &item.captured)
             .chain(setup.iter())
+            .chain(of_client.iter())
             .map(|(_, value)| value.as_str());
         let (cells, files) = (self.cells.borrow(), self.files.borrow());
         let files = files.iter().filter_map(|bytes| {
@@ -97,8 +127,8 @@ impl<'a> RequestValues<'a> {
 
     /// Removes the session's secrets and the request's private texts from a text of the response.
     pub fn mask(&self, text: &str) -> String {
-        SecretMask::new(self.private_texts().iter().map(String::as_str))
-            .apply(&self.session.mask(text))
+        let private = SecretMask::new(self.private_texts().iter().map(String::as_str));
+        self.session.secrets.borrow().apply(&private, text)
     }
 
     fn mark_filled(&self, file: &str, column: &str) {
@@ -119,6 +149,7 @@ impl<'a> RequestValues<'a> {
             RowOrder::Zipfian => {
                 self.rng.borrow_mut().zipf_below(row_count as u32, self.plan.keys.exponent) as usize
             }
+            RowOrder::PerClient => self.identity.index() as usize % row_count,
             RowOrder::Sequential => {
                 let mut next_rows = self.session.next_rows.borrow_mut();
                 let next = next_rows.entry(file.into()).or_default();
@@ -177,7 +208,11 @@ impl DynamicValues for RequestValues<'_> {
                 .item
                 .as_ref()
                 .and_then(|item| find(&item.borrow().captured))
-                .or_else(|| find(&self.session.setup_values.borrow())),
+                .or_else(|| find(&self.identity.values.borrow()))
+                .or_else(|| find(&self.session.setup_values.borrow()))
+                .or_else(|| {
+                    (name == CLIENT_PLACEHOLDER).then(|| self.identity.index().to_string())
+                }),
         }
     }
 

@@ -1,7 +1,9 @@
 //! The state that lasts from the first login to the cleanup: that of one run, or of all periods of
 //! an experiment on one cluster.
 
-use fwit_plan::plan::KeyValueConfig;
+use fwit_plan::plan::{KeyValueConfig, Plan};
+use fwit_plan::protocol::{LoginCredentials, Protocol, RequestHeaders};
+use fwit_plan::secret::SecretMask;
 use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_stats::random::RandomStream;
 use std::cell::{Cell, RefCell};
@@ -16,8 +18,8 @@ use fwit_run_file::workload::LoginResult;
 use super::created_items::CreatedItems;
 use super::created_keys::CreatedKeys;
 use super::journal::WriteJournal;
-use super::secrets::SessionSecrets;
-use super::token::TokenState;
+use crate::identity::secrets::SessionSecrets;
+use crate::identity::state::{Identities, Identity};
 use crate::request::other_page::RecentPages;
 use crate::request::rate_limit::RateLimitBackoff;
 
@@ -27,7 +29,11 @@ pub struct WorkloadSession {
     pub(crate) inputs: Arc<RunInputs>,
     pub(crate) api_key: Option<String>,
     pub(crate) secrets: RefCell<SessionSecrets>,
-    pub(crate) token: TokenState,
+    pub(crate) identities: RefCell<Identities>,
+    /// The most clients that any of its loads has. Keys keep their owners from one to the next.
+    pub max_clients: Cell<u32>,
+    /// The protocol's sets of headers with the API key, by their indices.
+    pub(crate) headers_with_key: RefCell<BTreeMap<u16, Rc<RequestHeaders>>>,
     pub(crate) rate_limit: RateLimitBackoff,
     /// All requests that were handed to the transport.
     pub(crate) sent_requests: Cell<u64>,
@@ -56,8 +62,17 @@ pub struct WorkloadSession {
     pub(crate) items: RefCell<CreatedItems>,
     /// Whether a verification has failed, so nothing may be deleted.
     pub(crate) keeps_evidence: Cell<bool>,
-    /// The task before or after the load that is in progress, and how many of its keys are done.
-    pub(crate) progress: Cell<Option<(&'static str, u64, u64)>>,
+    pub(crate) progress: Cell<Option<Progress>>,
+}
+
+/// Of a task before or after the load.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Progress {
+    pub task: &'static str,
+    /// What is counted.
+    pub noun: &'static str,
+    pub done: u64,
+    pub total: u64,
 }
 
 impl fmt::Debug for WorkloadSession {
@@ -74,7 +89,9 @@ impl WorkloadSession {
             secrets: RefCell::new(SessionSecrets::new(api_key.as_deref(), &inputs.secret_headers)),
             inputs,
             api_key,
-            token: TokenState::default(),
+            identities: RefCell::default(),
+            max_clients: Cell::default(),
+            headers_with_key: RefCell::default(),
             rate_limit: RateLimitBackoff::new(),
             sent_requests: Cell::default(),
             setup_values: RefCell::default(),
@@ -95,14 +112,10 @@ impl WorkloadSession {
         })
     }
 
-    /// The progress of the preloading or the cleanup: `cleaning up: 300 of 800 keys`.
+    /// The progress of a task before or after the load: `cleaning up: 300 of 800 keys`.
     pub fn describe_progress(&self) -> Option<String> {
-        let (task, done, total) = self.progress.get()?;
-        Some(format!(
-            "{task}: {} of {}",
-            format_integer(done),
-            format_count_with_noun(total, "key")
-        ))
+        let Progress { task, noun, done, total } = self.progress.get()?;
+        Some(format!("{task}: {} of {}", format_integer(done), format_count_with_noun(total, noun)))
     }
 
     /// The time distinguishes sessions with the same ID, as in an experiment that is continued.
@@ -117,12 +130,48 @@ impl WorkloadSession {
     }
 
     pub fn login_result(&self) -> LoginResult {
-        self.token.result.borrow().clone()
+        let mut sum = LoginResult::default();
+        for identity in self.identities.borrow().with_own_token() {
+            sum.merge(identity.token.result.borrow().clone());
+        }
+        sum
+    }
+
+    /// The identities for a load of this plan.
+    pub(crate) fn provide_identities(&self, plan: &Plan) -> Identities {
+        let mut identities = self.identities.borrow_mut();
+        if plan.has_identity_per_client() {
+            let login = plan.cluster.protocol.login_for_key(self.api_key.as_deref());
+            let has_own_login = login.is_some_and(|login| plan.logs_in_per_client(login));
+            identities.provide(plan.load.clients.max(self.max_clients.get()), has_own_login);
+        }
+        self.items.borrow_mut().has_several_owners = identities.owner_count() > 1;
+        identities.clone()
+    }
+
+    /// Whether any request may get a key, a token or a cookie.
+    pub(crate) fn has_credentials(&self, protocol: &Protocol) -> bool {
+        self.api_key.is_some()
+            || protocol.login().is_some()
+            || protocol.source_file().has_client_state()
+    }
+
+    /// The API key, unless it is only for the login.
+    pub(crate) fn key_outside_login(&self, plan: &Plan) -> Option<&str> {
+        let key = self.api_key.as_deref()?;
+        let Some(login) = plan.cluster.protocol.login_for_key(Some(key)) else { return Some(key) };
+        (plan.logs_in_per_client(login) && login.credentials() == LoginCredentials::None)
+            .then_some(key)
+    }
+
+    /// Masks the current value of one of an identity's secrets from now on.
+    pub(crate) fn add_secret(&self, identity: &Identity, name: &str, value: &str) {
+        self.secrets.borrow_mut().add_owned(identity.client, name, value);
     }
 
     /// Removes the credentials and tokens. All text from a server passes through here before it is
     /// shown or saved.
     pub fn mask(&self, text: &str) -> String {
-        self.secrets.borrow().mask.apply(text)
+        self.secrets.borrow().apply(&SecretMask::default(), text)
     }
 }

@@ -3,10 +3,14 @@
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
-use fwit_plan::protocol::{HttpMethod, KeyPool, Operation, OperationArgs};
+use fwit_plan::protocol::{HttpMethod, KeyPool, Operation};
 use fwit_quantities::sample::RequestOutcome;
 
-use crate::environment::{Clock, Transport};
+use super::session::Progress;
+use crate::consistency::history::may_have_taken_effect;
+use crate::environment::{Clock, Transport, TransportResponse};
+use crate::identity::login_form::{LOGIN_FORM_AGAIN, is_login_form_again};
+use crate::identity::state::Identity;
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
@@ -31,7 +35,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if !self.session.is_set_up.get() && !steps.is_empty() {
             let node = self.find_node_for_writes().await;
             for (index, step) in steps.iter().enumerate() {
-                let Some(error) = self.send_step(step, node).await.error else { continue };
+                let Some(error) = self.send_step(step, self.run_identity(), node).await.error
+                else {
+                    continue;
+                };
                 let earlier = if index == 0 {
                     ""
                 } else {
@@ -48,40 +55,98 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Sends a setup or teardown request, and keeps the values that it captures.
-    pub(crate) async fn send_step<'a>(&'a self, step: &'a Operation, node: u16) -> StepResult<'a> {
-        let request = self.build_unmeasured(step, &OperationArgs::default(), None);
-        let is_delete = request.http.method == HttpMethod::Delete;
-        let policy = if is_delete { RetryPolicy::Idempotent } else { RetryPolicy::AtMostOnce };
+    pub(crate) async fn send_step<'a>(
+        &'a self,
+        step: &'a Operation,
+        identity: &'a Identity,
+        node: u16,
+    ) -> StepResult<'a> {
+        let values = self.unmeasured_values(identity, None);
+        let http =
+            step.build_step_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
+        if step.is_client_step {
+            values.keep_cells_secret();
+        }
+        let values = Some(Box::new(values));
+        let request = OperationRequest {
+            operation: step,
+            identity,
+            http,
+            values,
+            needs_text: true,
+            repeats: None,
+        };
+        let is_setup_of_client =
+            self.protocol.client_steps().setup.iter().any(|other| std::ptr::eq(other, step));
+        let is_read = matches!(request.http.method, HttpMethod::Get | HttpMethod::Head);
+        // Set before it is sent, because the wait for its response may be cancelled.
+        if is_setup_of_client && !is_read {
+            identity.has_unconfirmed_step.set(true);
+        }
+        let is_idempotent =
+            request.http.method == HttpMethod::Delete || step.is_client_step && is_read;
+        let policy = if is_idempotent { RetryPolicy::Idempotent } else { RetryPolicy::AtMostOnce };
         let result = self.send_unmeasured(&request, node, policy).await;
-        let error = match (result.outcome, &result.captured) {
+        let error = self.store_step_result(&request, &result).err();
+        if is_setup_of_client {
+            let has_lost_value = result.outcome == RequestOutcome::Ok && result.captured.is_err();
+            let may_have_created = may_have_taken_effect(result.outcome) || has_lost_value;
+            identity.has_unconfirmed_step.set(may_have_created && !is_read);
+            identity.completed_steps.update(|count| count + usize::from(error.is_none()));
+        }
+        StepResult { request, result, error }
+    }
+
+    /// Returns why the step has failed.
+    fn store_step_result(
+        &self,
+        request: &OperationRequest<'_>,
+        result: &Exchange,
+    ) -> Result<(), String> {
+        let step = request.operation;
+        let last_path = result.redirect_target().unwrap_or(&request.http.path);
+        let is_refused_login = |reply: &TransportResponse| {
+            is_login_form_again(&request.http, last_path, reply)
+                && !step.has_rule_for(&reply.as_protocol_response())
+        };
+        match (result.outcome, &result.captured) {
+            (RequestOutcome::Ok, _)
+                if step.is_client_step && result.reply().is_some_and(is_refused_login) =>
+            {
+                Err(LOGIN_FORM_AGAIN.into())
+            }
+            (RequestOutcome::Ok, Ok(captured)) if step.is_client_step => {
+                self.store_client_values(request.identity, &captured.values)
+            }
             (RequestOutcome::Ok, Ok(captured)) => {
                 self.session.setup_values.borrow_mut().extend_from_slice(&captured.values);
-                None
+                Ok(())
             }
-            (_, Err(error)) => Some(error.clone()),
+            (_, Err(error)) => Err(error.clone()),
             // What should be deleted does not exist.
-            (RequestOutcome::NotFound, _) => None,
-            _ => Some(self.error_message(&request, &result)),
-        };
-        StepResult { request, result, error }
+            (RequestOutcome::NotFound, _) => Ok(()),
+            _ => Err(self.error_message(request, result)),
+        }
     }
 
     /// Writes every key of the key space, if the plan asks for that and no earlier period has.
     pub(crate) async fn preload_keys(&self) -> Result<(), String> {
-        let space = self.plan.keys.space;
+        let space = self.key_owners().key_count();
         let Some((op, pool)) = self.protocol.preload_operation().filter(|_| self.plan.keys.preload)
         else {
             return Ok(());
         };
         let keys = &self.plan.keys;
         if self.session.preloaded.get().is_some_and(|done| {
-            (done.first, done.value_bytes) == (keys.first, keys.value_bytes) && done.space >= space
+            (done.first, done.value_bytes) == (keys.first, keys.value_bytes)
+                && done.space >= keys.space
         }) {
             return Ok(());
         }
         let node = self.find_node_for_writes().await;
         let mut generator = RequestGenerator::new(&self.plan, u32::MAX, &self.run_id)
-            .with_session_id(&self.session.id);
+            .with_session_id(&self.session.id)
+            .with_owners(self.key_owners());
         let writes = stream::iter(0..space)
             .map(|number| self.preload_key(generator.preload_request(op, number), pool, node));
         let mut writes = pin!(writes.buffer_unordered(self.unmeasured_concurrency()));
@@ -89,7 +154,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         while let Some(result) = writes.next().await {
             result?;
             done += 1;
-            self.session.progress.set(Some(("preloading", done, space.into())));
+            self.session.progress.set(Some(Progress {
+                task: "preloading",
+                noun: "key",
+                done,
+                total: space.into(),
+            }));
         }
         self.session.preloaded.set(Some(*keys));
         Ok(())

@@ -42,7 +42,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         match operation.key_source() {
             None => self.recording.history.borrow_mut().record_write_start(
                 operation,
-                &chosen.key,
+                chosen.history_key(),
                 &chosen.value,
                 write,
             ),
@@ -129,7 +129,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if operation.key_source().is_some() {
                 self.recording.history.borrow_mut().record_created_key(
                     operation,
-                    (&item.borrow().key, &chosen.value),
+                    (item.borrow().history_key(), &chosen.value),
                     write,
                     self.clock.now(),
                 );
@@ -142,14 +142,22 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(crate) fn generate_unmeasured(&self, op: usize) -> GeneratedRequest {
         // A number above those of the clients.
         let client = self.workload.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
+        // It is the first identity's, which no fault revokes.
+        let owners = self.identities.owner_count();
+        self.generate_for_client(op, client - client % owners)
+    }
+
+    pub(crate) fn generate_for_client(&self, op: usize, client: u32) -> GeneratedRequest {
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
-        RequestGenerator::new(&self.plan, client, &self.run_id).fill_key_and_value(
-            self.protocol.operations(),
-            &self.workload.topic,
-            || self.clock.now(),
-            &mut chosen,
-        );
+        RequestGenerator::new(&self.plan, client, &self.run_id)
+            .with_owners(self.key_owners())
+            .fill_key_and_value(
+                self.protocol.operations(),
+                &self.workload.topic,
+                || self.clock.now(),
+                &mut chosen,
+            );
         chosen
     }
 
@@ -171,14 +179,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 (self.recording.history.borrow_mut(), write_outcome(&exchange));
             history.record_write_end(
                 request.operation,
-                &chosen.key,
+                chosen.history_key(),
                 started,
                 outcome,
                 exchange.node,
                 self.clock.now(),
             );
             if outcome == RequestOutcome::Ok {
-                history.value_locations.record_write(&chosen.key, &chosen.value);
+                history.value_locations.record_write(chosen.history_key(), &chosen.value);
             }
         }
         (exchange, items)
@@ -223,12 +231,25 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let id_captures = &request.operation.create.id_captures;
         let ids = captured.values.iter().filter(|(name, _)| id_captures.contains(name));
         let captured_id = ids.map(|(_, value)| value.clone()).reduce(|a, b| a + "/" + &b);
+        let owner = request.identity.index();
+        // Each user may have IDs of its own, so a new record can have the ID of another user's. If a
+        // record may not be new, equal IDs stand for one record.
+        let is_new = exchange.status() == 201 || request.operation.create.always_creates;
+        let has_tenant = request.identity.client.is_some() || !rows.is_empty();
+        let tenant = (is_new && has_tenant && request.operation.key_source().is_some())
+            .then(|| format!("{owner} {rows:?}"));
         let new_item = |key: &String| {
             let text = captured_id.as_ref().unwrap_or(key).clone();
             PoolItem {
                 key: key.clone(),
+                tracked_key: tenant.as_ref().map(|tenant| format!("{key}\n{tenant}")),
                 origin: item_origin(&text, chosen, request, exchange.status()),
-                id: ItemId { pool: request.operation.named_pool(), text, rows: rows.clone() },
+                id: ItemId {
+                    pool: request.operation.named_pool(),
+                    owner,
+                    text,
+                    rows: rows.clone(),
+                },
                 is_duplicate: false,
                 is_cell: values.has_cell(key),
                 version: version.clone().unwrap_or_else(|| "0".into()),
@@ -249,7 +270,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             && operation.kind == OperationKind::Write
             && items.len() < 2 * MAX_TRACKED_KEYS;
         if let Some(pool) = operation.key.pool().filter(|_| is_needed) {
-            items.insert((pool, item.borrow().key.clone()), item.clone());
+            items.insert((pool, item.borrow().history_key().into()), item.clone());
         }
     }
 }

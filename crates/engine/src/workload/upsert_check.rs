@@ -5,9 +5,7 @@ use std::cell::RefCell;
 
 use fwit_run_file::count_format::format_count_with_noun;
 
-use super::created_items::{
-    CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem, needs_repetition,
-};
+use super::created_items::{CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem};
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
 use crate::request::exchange::OperationRequest;
@@ -30,7 +28,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Whether the create that has returned this item must be repeated before any is deleted.
     pub(crate) fn must_repeat_create(&self, op: usize, item: &SharedPoolItem) -> bool {
         let (operation, created) = (&self.protocol.operations()[op], self.session.items.borrow());
-        needs_repetition(operation)
+        created.needs_repetition(operation)
             && created.permission_by_evidence(&item.borrow()) == Permission::Undecided
             && !created.repeating.contains(&op)
             && self.plan.deletes_items_of(operation)

@@ -12,13 +12,12 @@ use fwit_plan::plan::{BaseUrl, Plan, preset_plan};
 use fwit_plan::protocol::ProtocolRequest;
 use rustls::ClientConfig;
 
-pub fn single_node_transport(node: &str, key: Option<&str>, threads: usize) -> NativeTransport {
-    single_node_transport_with_tls(node, key, threads, None)
+pub fn single_node_transport(node: &str, threads: usize) -> NativeTransport {
+    single_node_transport_with_tls(node, threads, None)
 }
 
 pub fn single_node_transport_with_tls(
     node: &str,
-    key: Option<&str>,
     threads: usize,
     tls: Option<Arc<ClientConfig>>,
 ) -> NativeTransport {
@@ -38,7 +37,7 @@ pub fn single_node_transport_with_tls(
         fault_injector: None,
         request_log: None,
     };
-    NativeTransport::new(&cluster, &network, key)
+    NativeTransport::new(&cluster, &network)
 }
 
 pub async fn send_request(

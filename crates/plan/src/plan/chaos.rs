@@ -4,7 +4,7 @@
 //! The form is `WHEN: ACTION`. WHEN is `at TIME` or `every TIME [with P%]`, from the start of the
 //! load. ACTION is a fault of the protocol with a node (`leader`, `follower`, `any`, or a name),
 //! followed by `for TIME` if the fault can be undone; or `remove a client [for TIME]` (older plans
-//! have `remove an entity`); or `say WORDS`; or `rolling FAULT [for TIME] [within TIME]`.
+//! have `remove an entity`); or `revoke a client`; or `say WORDS`; or `rolling FAULT [for TIME] [within TIME]`.
 //!
 //! A fault that the protocol does not define is a [`FaultId::External`]: a shell command passed to
 //! the CLI may inject it. Plans never contain commands. Before running a plan, check with
@@ -54,11 +54,18 @@ pub enum ChaosAction {
     },
     /// Removes a client. If a time is given, a client returns after it.
     RemoveClient(Option<Micros>),
+    /// Sends the teardown of a client, which keeps sending its requests.
+    RevokeClient,
     /// Prompts the user to do something.
     Prompt(String),
 }
 
 impl ChaosAction {
+    /// Whether the cluster must confirm it, so that it has a check.
+    pub fn is_checked_fault(&self) -> bool {
+        matches!(self, ChaosAction::Fault { .. } | ChaosAction::RevokeClient)
+    }
+
     pub fn is_rolling(&self) -> bool {
         matches!(self, ChaosAction::Fault { target: FaultTarget::Rolling(_), .. })
     }
@@ -178,6 +185,9 @@ pub fn parse_chaos_action(
     {
         return Ok(ChaosAction::RemoveClient(duration));
     }
+    if matches!(command, "revoke a client" | "revoke client") {
+        return parse_revocation(protocol, duration.is_some() || rolling_fault.is_some());
+    }
     let (name, target_name) = command
         .split_once(' ')
         .map_or((command, ""), |(name, target_name)| (name, target_name.trim()));
@@ -226,6 +236,16 @@ pub fn parse_chaos_action(
         return Err(format!("“{name}” can't be undone: leave “for …” out"));
     }
     Ok(ChaosAction::Fault { fault, target, duration })
+}
+
+fn parse_revocation(protocol: &Protocol, has_options: bool) -> Result<ChaosAction, String> {
+    if has_options {
+        return Err("a revoked client does not return: write only “revoke a client”".into());
+    }
+    if protocol.client_steps().teardown.is_empty() {
+        return Err("the clients have nothing to revoke: set “key_per_client” for insi, or add “client_teardown” to your protocol".into());
+    }
+    Ok(ChaosAction::RevokeClient)
 }
 
 /// The error for a fault that the protocol does not define, with what to write instead.

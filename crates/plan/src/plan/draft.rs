@@ -12,6 +12,7 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+pub const KEY_PER_CLIENT_FIELD: &str = "key_per_client";
 const SEND_TO_LEADER_FIELD: &str = "send_to_leader";
 /// The text of that field, which the form does not show, if it follows from the stickiness.
 const FOLLOWS_STICKINESS: &str = "auto";
@@ -61,6 +62,7 @@ pub struct NodeDraft {
     pub extra_addresses: String,
     #[serde(default)]
     pub raft: Option<String>,
+    pub admin: Option<String>,
 }
 
 impl PlanDraft {
@@ -81,6 +83,7 @@ impl PlanDraft {
                 .map(|n| NodeDraft {
                     name: n.name,
                     raft: n.raft,
+                    admin: n.admin,
                     url: n.url,
                     extra_addresses: n.extra_addresses.join("\n"),
                 })
@@ -227,7 +230,7 @@ impl PlanDraft {
     }
 
     /// Like [`PlanDraft::sync_mix_with_protocol`], for when the user has chosen another protocol.
-    /// Also turns off subscribers and preloading if the protocol lacks them.
+    /// Also turns off the features that the protocol lacks.
     pub fn adapt_to_new_protocol(&mut self) {
         self.sync_mix_with_protocol();
         if self.resolve_protocol().is_some_and(|protocol| !protocol.supports_event_subscriptions())
@@ -237,6 +240,14 @@ impl PlanDraft {
         if self.resolve_protocol().is_some_and(|protocol| protocol.preload_operation().is_none()) {
             self.set_field_text("keys.preload", "false");
         }
+        if !self.offers_key_per_client() {
+            self.set_field_text(KEY_PER_CLIENT_FIELD, "false");
+        }
+    }
+
+    pub fn offers_key_per_client(&self) -> bool {
+        self.resolve_protocol()
+            .is_some_and(|protocol| crate::protocol::with_key_per_client(&protocol).is_some())
     }
 
     /// Turns cleanup on for built-in protocols, whose deletes are known to be safe, and otherwise
@@ -270,6 +281,7 @@ impl PlanDraft {
                 name: n.name.clone(),
                 url: n.url.clone(),
                 raft: n.raft.clone(),
+                admin: n.admin.clone(),
                 // They only serve to get more connections from a browser.
                 extra_addresses: if self.native.is_some() {
                     Vec::new()

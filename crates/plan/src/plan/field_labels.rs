@@ -22,6 +22,7 @@ pub fn field_label(field: &str) -> String {
     match parts.as_slice() {
         ["cluster", "nodes", i, "url"] => format!("Node {}, address", number(i)),
         ["cluster", "nodes", i, "raft"] => format!("Node {}, Raft address", number(i)),
+        ["cluster", "nodes", i, "admin"] => format!("Node {}, admin address", number(i)),
         ["cluster", "nodes", i, "name"] => format!("Node {}, name", number(i)),
         ["cluster", "nodes", i, "lanes", j] => {
             format!("Node {}, extra address {}", number(i), number(j))

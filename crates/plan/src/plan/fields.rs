@@ -73,7 +73,7 @@ const fn define_field(
 }
 
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
-static FIELDS: [PlanField; 27] = [
+static FIELDS: [PlanField; 28] = [
     define_field(
         ("load.entities", SECTION_LOAD, ""),
         ("Clients", "", "Concurrent clients. Each picks a node at random."),
@@ -282,6 +282,17 @@ static FIELDS: [PlanField; 27] = [
     define_field(
         ("cleanup", SECTION_LOAD, ""),
         ("Clean up", "", "Afterwards, fwit deletes the keys and items that this run created."),
+        Switch,
+        "false",
+        NO_RANGE,
+    ),
+    define_field(
+        ("key_per_client", SECTION_KEYS, ""),
+        (
+            "An API key per client",
+            "",
+            "For insi: fwit creates a key for each client through the admin API, raises its limits, and deletes it afterwards.",
+        ),
         Switch,
         "false",
         NO_RANGE,

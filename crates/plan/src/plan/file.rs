@@ -8,10 +8,12 @@ use serde::{Deserialize, Serialize};
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::sim::SimCluster;
 use super::threshold;
-use crate::protocol::file::ProtocolFile;
+use crate::protocol::file::{BASE_PROTOCOL_VERSION, ProtocolFile};
 
 /// The newest version of the plan file format.
-pub const PLAN_FORMAT_VERSION: u32 = 4;
+pub const PLAN_FORMAT_VERSION: u32 = 5;
+/// The first version in which clients have their own identities.
+pub const IDENTITIES_PLAN_VERSION: u32 = 5;
 
 /// A plan as stored in a file, not yet validated. See docs/reference/plan.md.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -46,6 +48,8 @@ pub struct PlanFile {
     pub verify: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub cleanup: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub key_per_client: bool,
     /// The data files, by their names in the protocol.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub data: BTreeMap<String, DataFileEntry>,
@@ -59,8 +63,20 @@ pub struct PlanFile {
 impl PlanFile {
     /// The lowest version of the format that has everything in this plan. Version 2 adds the
     /// threshold `events.lost`; version 3 cleanup, data files, skewed keys, preloading, rolling
-    /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests.
+    /// faults, the threshold `outage`, and protocols of version 2; version 4 a number of requests;
+    /// version 5 keys and rows per client, admin addresses, and protocols of version 4.
     pub fn min_format_version(&self) -> u32 {
+        if self.key_per_client
+            || self.data.values().any(|entry| entry.order == RowOrder::PerClient)
+            || self.cluster.nodes.iter().any(|node| node.admin.is_some())
+            || self
+                .cluster
+                .custom
+                .as_ref()
+                .is_some_and(|protocol| protocol.version > BASE_PROTOCOL_VERSION)
+        {
+            return IDENTITIES_PLAN_VERSION;
+        }
         if self.load.requests > 0 {
             return 4;
         }
@@ -107,6 +123,7 @@ impl Default for PlanFile {
             subscribers: 0,
             verify: false,
             cleanup: false,
+            key_per_client: false,
             data: BTreeMap::new(),
             chaos: None,
             thresholds: Vec::new(),
@@ -152,6 +169,9 @@ pub struct NodeEntry {
     /// The address by which other nodes name it as their leader: `host:port`, or only the host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub raft: Option<String>,
+    /// The base URL of its admin API, if that has its own port.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub admin: Option<String>,
 }
 
 /// `load` of a plan file.
@@ -311,6 +331,8 @@ pub enum RowOrder {
     Random,
     /// At random, with the first rows most often, as `keys.exponent` says.
     Zipfian,
+    /// Client `n` always has row `n`. With too few rows, they repeat.
+    PerClient,
 }
 
 impl Default for KeyValueConfig {

@@ -37,7 +37,7 @@ pub mod written_yaml;
 pub use address_list::parse_address_list;
 pub use base_url::BaseUrl;
 pub use chaos::ChaosRule;
-pub use draft::{NativeFaults, NodeDraft, PlanDraft, sim_cluster_to_json};
+pub use draft::{KEY_PER_CLIENT_FIELD, NativeFaults, NodeDraft, PlanDraft, sim_cluster_to_json};
 pub use fields::{
     CLOSED_MODEL, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
     SECTION_LOAD_MODEL, field_range, fields_in_section, find_plan_field,
@@ -56,7 +56,7 @@ pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
 pub use validate::validate_plan;
 
-use crate::protocol::{ExistingRecords, KeyPool, OperationKind};
+use crate::protocol::{ExistingRecords, KeyPool, Login, OperationKind};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -177,7 +177,22 @@ impl Plan {
 
     /// Whether requests follow the load and its verification.
     pub fn has_cleanup_or_teardown(&self) -> bool {
-        self.cleanup || !self.cluster.protocol.teardown_requests().is_empty()
+        let protocol = &self.cluster.protocol;
+        self.cleanup
+            || !protocol.teardown_requests().is_empty()
+            || !protocol.client_steps().teardown.is_empty()
+    }
+
+    /// Whether each client has its own key, login, cookies or row of a data file.
+    pub fn has_identity_per_client(&self) -> bool {
+        self.cluster.protocol.source_file().has_client_state()
+            || self.data.values().any(|entry| entry.order == RowOrder::PerClient)
+    }
+
+    /// Whether each client sends this login itself.
+    pub fn logs_in_per_client(&self, login: &Login) -> bool {
+        self.cluster.protocol.keeps_cookies()
+            || login.depends_on_client(|file| self.row_order(file) == RowOrder::PerClient)
     }
 
     /// What only a native run can send.
@@ -224,6 +239,8 @@ pub struct NodeConfig {
     pub extra_addresses: Vec<BaseUrl>,
     /// The address by which other nodes name it as their leader.
     pub raft: Option<String>,
+    /// The base URL of its admin API, if that is not `url`.
+    pub admin: Option<BaseUrl>,
 }
 
 impl NodeConfig {

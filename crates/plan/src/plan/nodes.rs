@@ -117,7 +117,13 @@ pub(super) fn validate_nodes(
                 "must be a host and port that no other node has, such as 10.0.0.1:2222",
             );
         }
-        nodes.extend(url.map(|url| NodeConfig { name, url, extra_addresses, raft }));
+        let admin = file.admin.as_deref().map(str::trim).filter(|text| !text.is_empty());
+        let admin = admin.and_then(|text| {
+            BaseUrl::parse(text)
+                .map_err(|message| problems.add(&format!("{path}.admin"), message))
+                .ok()
+        });
+        nodes.extend(url.map(|url| NodeConfig { name, url, extra_addresses, raft, admin }));
     }
     nodes
 }
@@ -133,6 +139,7 @@ mod tests {
             .iter()
             .map(|(url, extra_addresses)| NodeEntry {
                 raft: None,
+                admin: None,
                 name: String::new(),
                 url: (*url).into(),
                 extra_addresses: extra_addresses.iter().map(|l| (*l).into()).collect(),

@@ -18,6 +18,8 @@ const FWIT_T_OPERATIONS: [&str; 9] =
 /// The name of every unchanged preset's plan.
 pub(super) const PRESET_PLAN_NAME: &str = "50 clients, sticky";
 
+const KEY_PER_CLIENT_PRESET: &str = "fwit-t-keys";
+
 /// A named plan to start from.
 #[derive(Clone, Copy, Debug)]
 pub struct PlanPreset {
@@ -31,7 +33,7 @@ pub struct PlanPreset {
     read_percent: Option<u32>,
 }
 
-pub const PLAN_PRESETS: [PlanPreset; 5] = [
+pub const PLAN_PRESETS: [PlanPreset; 6] = [
     PlanPreset {
         name: "quick",
         description: "50 clients, all operations, 20 seconds: a first look.",
@@ -42,6 +44,13 @@ pub const PLAN_PRESETS: [PlanPreset; 5] = [
     PlanPreset {
         name: "fwit-t",
         description: "50 clients, all operations, 10 minutes: the length of fwit-t's runs.",
+        warmup_s: 10.0,
+        duration_s: 600.0,
+        read_percent: None,
+    },
+    PlanPreset {
+        name: KEY_PER_CLIENT_PRESET,
+        description: "Like fwit-t, and each client has its own API key and 1,000 keys. For insi.",
         warmup_s: 10.0,
         duration_s: 600.0,
         read_percent: None,
@@ -95,6 +104,7 @@ pub fn default_nodes() -> Vec<NodeConfig> {
             let url = BaseUrl::parse(&format!("http://127.0.0.1:{}", 7101 + i)).ok()?;
             Some(NodeConfig {
                 raft: None,
+                admin: None,
                 name: format!("n{}", i + 1),
                 url,
                 extra_addresses: Vec::new(),
@@ -167,6 +177,10 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
         thresholds: Vec::new(),
         chaos: Vec::new(),
     };
+    if name == KEY_PER_CLIENT_PRESET {
+        plan.cluster.protocol = crate::protocol::with_key_per_client(&plan.cluster.protocol)?;
+        plan.keys.space *= plan.load.clients;
+    }
     if preset.read_percent.is_some() {
         // As in YCSB: 1,000 records of 1,000 bytes, and no think time.
         plan.name = preset.name.to_uppercase();

@@ -84,6 +84,7 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
                     name: n.name.clone(),
                     url: n.url.to_string(),
                     raft: n.raft.clone(),
+                    admin: n.admin.as_ref().map(ToString::to_string),
                     extra_addresses: n.extra_addresses.iter().map(ToString::to_string).collect(),
                 })
                 .collect(),
@@ -121,6 +122,7 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
         subscribers: plan.subscribers,
         verify: plan.verify,
         cleanup: plan.cleanup,
+        key_per_client: plan.cluster.protocol.has_key_per_client(),
         data: plan.data.clone(),
         chaos: (!plan.chaos.is_empty())
             .then(|| plan.chaos.iter().map(|c| c.text.clone()).collect()),

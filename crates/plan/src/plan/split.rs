@@ -91,6 +91,8 @@ fn feature_needing_coordination(plan: &Plan) -> Option<&'static str> {
     };
     if protocol.features().contains(&ProtocolFeature::SetupOrTeardown) {
         Some("setup or teardown requests, which must be sent only once. Send them yourself")
+    } else if plan.has_identity_per_client() {
+        Some("a key, a login or a row for each client. Give all clients the same")
     } else if plan.load.requests.is_some() {
         Some("a number of requests. Give it a duration instead")
     } else if plan.keys.preload {

@@ -13,8 +13,10 @@ const FIELD_PATH: &str = "cluster.trusted_origins";
 impl ClusterConfig {
     /// All origins to which an API key may be sent.
     pub fn allowed_api_key_origins(&self) -> BTreeSet<BaseUrl> {
-        let nodes =
-            self.nodes.iter().flat_map(|n| std::iter::once(&n.url).chain(&n.extra_addresses));
+        let nodes = self
+            .nodes
+            .iter()
+            .flat_map(|n| std::iter::once(&n.url).chain(&n.extra_addresses).chain(&n.admin));
         nodes.chain(&self.trusted_origins).map(BaseUrl::without_path).collect()
     }
 

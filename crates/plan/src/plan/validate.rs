@@ -25,7 +25,13 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     if file.name.chars().count() > MAX_NAME_CHARS {
         problems.add("name", format!("is longer than {MAX_NAME_CHARS} characters"));
     }
-    let protocol = resolve_protocol(&file.cluster, &mut problems);
+    let mut protocol = resolve_protocol(&file.cluster, &mut problems);
+    if let Some(protocol) = protocol.as_mut().filter(|_| file.key_per_client) {
+        match protocol::with_key_per_client(protocol) {
+            Some(with_keys) => *protocol = with_keys,
+            None => problems.add("key_per_client", "is for the protocol insi. In your own protocol, capture “client_key” in “client_setup” instead"),
+        }
+    }
     let is_simulated = file.cluster.protocol == SIMULATED_PROTOCOL;
     let (nodes, sim) = if is_simulated {
         resolve_simulated_cluster(file, &mut problems)
@@ -540,7 +546,7 @@ mod tests {
             let mut plan = preset_plan("quick").unwrap();
             (plan.name, plan.seed) = (name.trim().to_string(), seed);
             plan.cluster.nodes = (0..nodes)
-                .map(|i| NodeConfig { raft: None,
+                .map(|i| NodeConfig { raft: None, admin: None,
                     name: format!("node {i}"),
                     url: BaseUrl::parse(&format!("https://h{i}.example:{}/base", 1 + i)).unwrap(),
                     extra_addresses: (0..extra_addresses).map(|l| BaseUrl::parse(&format!("http://l{l}.h{i}.localhost")).unwrap()).collect(),

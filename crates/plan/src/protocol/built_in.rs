@@ -2,7 +2,8 @@
 
 use std::sync::{Arc, OnceLock};
 
-use super::{Protocol, SIMULATED_PROTOCOL, parse_protocol};
+use super::file::{ProtocolFile, StepSpec};
+use super::{Protocol, SIMULATED_PROTOCOL, compile_protocol, parse_protocol};
 
 macro_rules! embed_protocol_files {
     ($($name:literal),+) => {
@@ -61,6 +62,23 @@ pub fn built_in_protocol(name: &str) -> Option<Arc<Protocol>> {
         (index, FILES.get(index)?.1)
     };
     COMPILED.get(index)?.get_or_init(|| parse_protocol(name, text).ok().map(Arc::new)).clone()
+}
+
+/// A built-in protocol whose clients each create an API key, and delete it afterwards. `None` if
+/// the protocol has no requests for that.
+pub fn with_key_per_client(protocol: &Protocol) -> Option<Arc<Protocol>> {
+    #[derive(serde::Deserialize)]
+    struct KeySteps {
+        client_setup: Vec<StepSpec>,
+        client_teardown: Vec<StepSpec>,
+    }
+    if protocol.name() != "insi" {
+        return None;
+    }
+    let KeySteps { client_setup, client_teardown } =
+        crate::json::parse_json(include_bytes!("files/insi-client-keys.json")).ok()?;
+    let file = ProtocolFile { client_setup, client_teardown, ..protocol.source_file().clone() };
+    compile_protocol(protocol.name(), file).ok().map(Arc::new)
 }
 
 #[cfg(test)]

@@ -6,6 +6,8 @@ use super::file::CaptureSpec;
 use super::response_rules::{JsonPointer, ResponseBody};
 use crate::json::{parse_keeping_digits, text_of_value};
 
+pub const SET_COOKIE: &str = "Set-Cookie";
+
 /// Maximum length of a key from a response, bytes.
 const MAX_KEY_BYTES: usize = 1_024;
 /// Maximum number of objects in a response whose keys are listed. Parsing needs 500 bytes for each.
@@ -82,6 +84,12 @@ impl<'a> CaptureSource<'a> {
                     self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
                 return Some(vec![value.clone()]);
             }
+            CaptureSpec::Regex(pattern) => {
+                return Some(vec![pattern.find(self.body.text()?)?.into()]);
+            }
+            CaptureSpec::Cookie(name) => {
+                return Some(vec![find_cookie(self.headers, name)?.into()]);
+            }
             CaptureSpec::Pointer(pointer) if pointer.is_empty() => {
                 return Some(vec![self.body.text()?.trim().trim_matches('"').into()]);
             }
@@ -104,9 +112,22 @@ impl<'a> CaptureSource<'a> {
     }
 }
 
+/// The value of the first cookie of this name that the headers set.
+fn find_cookie<'a>(headers: &'a [(String, String)], name: &str) -> Option<&'a str> {
+    let mut cookies = headers.iter().filter(|(header, _)| header.eq_ignore_ascii_case(SET_COOKIE));
+    cookies.find_map(|(_, cookie)| {
+        let (found, value) = cookie.split(';').next()?.split_once('=')?;
+        let value = value.trim().trim_matches('"');
+        (found.trim() == name && !value.is_empty()).then_some(value)
+    })
+}
+
 fn missing_value_message(place: &CaptureSpec, purpose: &str) -> String {
     match place {
         CaptureSpec::Pointer(_) => format!("the response has no {purpose} at {place}"),
+        CaptureSpec::Regex(_) | CaptureSpec::Cookie(_) => {
+            format!("the response has no {purpose} in {place}")
+        }
         CaptureSpec::Header(name) => format!(
             "the response has no {purpose} in the header {name} (a page can only read headers that \
              Access-Control-Expose-Headers lists)"
@@ -148,6 +169,18 @@ mod tests {
             CaptureSource::new(None, &headers).capture_keys(&location, &[]).unwrap(),
             ["x y"]
         );
+    }
+
+    #[test]
+    fn values_come_from_patterns_and_cookies() {
+        let headers = ["a=; Max-Age=0", "session_id=1", "id=\"7=\"; Path=/", "a=2"]
+            .map(|cookie| ("set-cookie".to_owned(), cookie.to_owned()));
+        let mut response = CaptureSource::new(Some("<a id=12> <a id=13>"), &headers);
+        let mut value = |place| response.capture_value(&place, "value");
+        assert_eq!(value(CaptureSpec::Regex("id=([0-9]+)".to_owned().into())).unwrap(), "12");
+        assert_eq!(value(CaptureSpec::Cookie("id".into())).unwrap(), "7=");
+        assert_eq!(value(CaptureSpec::Cookie("a".into())).unwrap(), "2");
+        assert!(value(CaptureSpec::Cookie("Path".into())).unwrap_err().contains("the cookie Path"));
     }
 
     #[test]

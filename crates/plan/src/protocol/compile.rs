@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::features::needs_version_2;
+use super::client_steps::{ClientSteps, client_value_names};
+use super::features::{needs_version_2, needs_version_4};
 use super::file::{
     BLOBS_POOL, BodyConditionSpec, CaptureSpec, KeySelectionSpec, LeaderDiscoverySpec, NO_POOL,
     OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile, RequestSpec, ResponseRuleSpec,
@@ -16,7 +17,7 @@ use super::template::TextTemplate;
 use super::types::{
     HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders,
 };
-use super::{LeaderDiscovery, Protocol};
+use super::{CUSTOM_PROTOCOL, LeaderDiscovery, Protocol};
 
 /// A pool of keys that the protocol names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -73,6 +74,9 @@ pub(super) struct ProtocolCompiler {
     pub(super) named_pools: Vec<NamedPool>,
     /// The names of the values that the setup captures.
     pub(super) setup_names: Vec<String>,
+    /// The names that only a client's own requests can fill.
+    pub(super) client_names: Vec<String>,
+    pub(super) keeps_cookies: bool,
     /// The placeholders that the current request may have.
     pub(super) scope: PlaceholderScope,
     /// Whether the current request's text body is escaped according to its content type.
@@ -88,6 +92,11 @@ impl ProtocolCompiler {
     pub(super) fn add_browser_problem(&mut self, field: &str, message: &str) {
         self.browser_problems
             .push((field.into(), format!("{message}. The CLI sends it with --native")));
+    }
+
+    pub(super) fn add_cookie_problem(&mut self, field: &str) {
+        let message = "a page can't read cookies, or keep them apart for its clients. Send the load with the native engine: `fwit serve --native`, or `fwit run --native`";
+        self.browser_problems.push((field.into(), message.into()));
     }
 
     /// Returns the value, or adds the error to the problems.
@@ -115,7 +124,15 @@ impl ProtocolCompiler {
         if needs_version_2(&file) {
             file.version = file.version.max(2);
         }
+        // No plan contains a built-in protocol, and another version would change its requests.
+        if needs_version_4(&file) && name == CUSTOM_PROTOCOL {
+            file.version = file.version.max(4);
+        }
         self.version = file.version;
+        (self.client_names, self.keeps_cookies) = (client_value_names(&file), file.cookies);
+        if file.cookies {
+            self.add_cookie_problem("cookies");
+        }
         self.intern_header_set(Vec::new(), Vec::new());
         self.check_headers("headers", &file.headers);
         self.common.clone_from(&file.headers);
@@ -135,6 +152,8 @@ impl ProtocolCompiler {
         let login = file.login.as_ref().and_then(|login| self.compile_login(login, &file));
         shared.extend(login.iter().flat_map(|login| login.token_rejections.clone()));
         let setup = self.compile_steps("setup", &file.setup, &shared);
+        let run_name_count = self.setup_names.len();
+        let client_setup = self.compile_client_setup(&file, &shared);
         self.collect_named_pools(file.operations.get(..MAX_OPERATIONS).unwrap_or(&file.operations));
         let mut names = BTreeSet::new();
         let mut operations = Vec::new();
@@ -152,6 +171,9 @@ impl ProtocolCompiler {
         let cleanup_requests =
             self.compile_cleanup_requests(&file.operations, &mut operations, &shared);
         assign_create_traits(&file.operations, &mut operations);
+        let client_teardown = self.compile_steps("client_teardown", &file.client_teardown, &shared);
+        let client_steps = ClientSteps::new(client_setup, client_teardown, login.as_ref());
+        self.setup_names.truncate(run_name_count);
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
         let hint = file.hint.as_ref().and_then(|hint| {
             match (&hint.pointer, &hint.header) {
@@ -196,6 +218,7 @@ impl ProtocolCompiler {
             login,
             setup,
             teardown,
+            client_steps,
             cleanup_requests,
             named_pools: std::mem::take(&mut self.named_pools),
             leader_hint: hint,
@@ -314,6 +337,9 @@ impl ProtocolCompiler {
             cleanup: CleanupRule::CreatesNothing,
             create: CreateTraits::default(),
             is_404_an_error: false,
+            is_client_step: false,
+            is_sent_to_admin: false,
+            row_files: request.files_in_head(),
             key_from: spec.key_from.clone(),
             captures: spec.capture.clone(),
             request,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
+use super::capture::SET_COOKIE;
 use super::compile::ProtocolCompiler;
 use super::encoding::{PlaceholderEncoding, encode_query_value, is_url_safe_char};
 use super::file::{CaptureSpec, MultipartSpec, RequestSpec};
@@ -112,7 +113,10 @@ impl ProtocolCompiler {
         template: &TextTemplate,
         part: &str,
     ) {
-        if template.uses_variable(TemplateVariable::ApiKey) && !field_path.starts_with("login.") {
+        let is_allowed = ["login.", "client_setup.", "client_teardown."]
+            .iter()
+            .any(|section| field_path.starts_with(section));
+        if template.uses_variable(TemplateVariable::ApiKey) && !is_allowed {
             self.add_problem(
                 field_path,
                 format!("the API key is not allowed in {part}: name its header in “auth”"),
@@ -219,9 +223,15 @@ impl ProtocolCompiler {
         }
         let captured = captures.iter().filter_map(|place| match place {
             CaptureSpec::Header(name) => Some(name.clone()),
-            CaptureSpec::Pointer(_) => None,
+            CaptureSpec::Cookie(_) => Some(SET_COOKIE.into()),
+            CaptureSpec::Pointer(_) | CaptureSpec::Regex(_) => None,
         });
-        let headers = self.intern_header_set(fixed, captured.collect());
+        let mut captured = Vec::from_iter(captured);
+        if self.keeps_cookies && !captured.iter().any(|name| name.eq_ignore_ascii_case(SET_COOKIE))
+        {
+            captured.push(SET_COOKIE.into());
+        }
+        let headers = self.intern_header_set(fixed, captured);
         Some(RequestTemplate {
             method: spec.method,
             path: path?,

@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::compile::{NamedPool, ProtocolCompiler};
 use super::file::{
     CaptureSpec, KeySelectionSpec, LoginSpec, NO_POOL, OperationSpec, ProtocolFile,
-    ResponseRuleSpec, StepSpec,
+    ResponseRuleSpec, StepAddress, StepSpec,
 };
 use super::login::Login;
 use super::operation::{CleanupRule, Operation};
@@ -130,11 +130,12 @@ impl ProtocolCompiler {
                 drop(self.ok_or_report(field_path, JsonPointer::parse(pointer)));
             }
             CaptureSpec::Header(name) => self.check_header(field_path, name, ""),
+            CaptureSpec::Regex(pattern) => drop(self.ok_or_report(field_path, pattern.regex())),
+            CaptureSpec::Cookie(_) => self.add_cookie_problem(field_path),
         }
     }
 
-    /// Compiles the requests of `setup` or `teardown`. Later requests may use what the setup
-    /// captures.
+    /// Compiles the requests of a setup or a teardown. Later requests may use what they capture.
     pub(super) fn compile_steps(
         &mut self,
         section: &str,
@@ -159,19 +160,30 @@ impl ProtocolCompiler {
                 )
             };
             self.check_captures(&field_path, &step.capture);
-            let Some(operation) = self.compile_request_and_rules(
+            let common = self.common.clone();
+            self.omit_headers_without_client_values();
+            let operation = self.compile_request_and_rules(
                 &field_path,
                 &spec,
                 KeySelection::Any(KeyPool::None),
                 shared_rules,
-            ) else {
-                continue;
-            };
+            );
+            self.common = common;
+            let Some(mut operation) = operation else { continue };
+            operation.is_sent_to_admin = step.at == Some(StepAddress::Admin);
             self.reject_key_placeholders(&field_path, &operation.request);
             self.setup_names.extend(step.capture.keys().cloned());
             compiled.push(operation);
         }
         compiled
+    }
+
+    /// A shared header may have a client's value, which earlier steps and the run's own lack.
+    fn omit_headers_without_client_values(&mut self) {
+        for name in self.client_names.iter().filter(|name| !self.setup_names.contains(name)) {
+            let uses = [format!("${{{name}}}"), format!("${{{name}|")];
+            self.common.retain(|_, value| !uses.iter().any(|text| value.contains(text)));
+        }
     }
 
     /// They are numbered after the operations.
@@ -227,14 +239,22 @@ impl ProtocolCompiler {
     }
 
     pub(super) fn compile_login(&mut self, spec: &LoginSpec, file: &ProtocolFile) -> Option<Login> {
-        if file.auth.as_ref().is_none_or(|auth| auth.basic) {
+        if spec.token.is_none() && !file.cookies {
+            self.add_problem("login.token", r#"is missing: write where the response has it, such as {"pointer": "/token"}, or set "cookies": true"#);
+        }
+        let is_cookie_enough =
+            file.cookies && matches!(spec.token, None | Some(CaptureSpec::Cookie(_)));
+        if file.auth.as_ref().is_none_or(|auth| auth.basic) && !is_cookie_enough {
             self.add_problem("auth", r#"a login needs the token's header: write {"header": "Authorization", "prefix": "Bearer "}"#);
         }
-        self.check_capture_place("login.token", &spec.token);
-        let names =
+        if let Some(place) = &spec.token {
+            self.check_capture_place("login.token", place);
+        }
+        let mut names =
             [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, CLIENT_SECRET_PLACEHOLDER, RUN_PLACEHOLDER]
                 .map(String::from)
                 .to_vec();
+        names.extend_from_slice(&self.client_names);
         (self.scope, self.escapes_text_bodies) = (
             PlaceholderScope { is_dynamic: true, has_repetitions: self.version >= 2, names },
             true,
@@ -242,8 +262,11 @@ impl ProtocolCompiler {
         // Shared headers with placeholders may need values that exist only after the setup.
         let common = self.common.clone();
         self.common.retain(|_, value| !value.contains("${"));
-        let request =
-            self.compile_capturing_request("login.request", &spec.request, &[&spec.token]);
+        let request = self.compile_capturing_request(
+            "login.request",
+            &spec.request,
+            &Vec::from_iter(&spec.token),
+        );
         self.common = common;
         self.leave_scope();
         let request = request?;
@@ -265,7 +288,8 @@ impl ProtocolCompiler {
         });
         let token_rejections =
             self.compile_response_rules("login.renew_on", &rules.collect::<Vec<_>>());
-        Some(Login { spec: spec.clone(), request, token_rejections })
+        let rules = self.compile_response_rules("login.answers", &spec.response_rules);
+        Some(Login { spec: spec.clone(), request, rules, token_rejections })
     }
 
     /// Decides for each operation how cleanup deletes its keys.
@@ -346,8 +370,17 @@ fn deletes_only_keys_of(writer: &Operation, delete: &Operation, pool_captures: &
         Placeholder::Named(name) => pool_captures.contains(name),
         found => *found == Placeholder::Variable(TemplateVariable::Key),
     });
+    // A generated key has one row, as an item has. A key in the query may be only a parameter.
+    let key = Placeholder::Variable(TemplateVariable::Key);
+    let is_key_target = delete.request.path.placeholders_before_query().any(|found| *found == key)
+        || delete.request.body.uses_variable(TemplateVariable::Key);
+    let has_row_of_writer = |file: &str| {
+        let has_row_of_key =
+            writer.addresses_generated_key() && delete.addresses_row_of(file) && is_key_target;
+        writer.addresses_row_of(file) && (writer.fills_pool || has_row_of_key)
+    };
     let may_name_other = target().any(|found| match found {
-        Placeholder::Column { file, .. } => !(writer.fills_pool && writer.addresses_row_of(file)),
+        Placeholder::Column { file, .. } => !has_row_of_writer(file),
         Placeholder::Generated(_) | Placeholder::File(_) => true,
         _ => false,
     });

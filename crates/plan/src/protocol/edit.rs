@@ -249,7 +249,8 @@ pub fn set_login(
     file.login = Some(LoginSpec {
         origin: None,
         request,
-        token,
+        token: Some(token),
+        response_rules: Vec::new(),
         lifetime_s: None,
         optional: false,
         renew_on,

@@ -1,11 +1,11 @@
-//! Which features of format version 2 a protocol uses, and which data files it needs.
+//! Which features a protocol uses, and which data files it needs.
 
 use std::collections::BTreeSet;
 
 use serde_json::Value;
 
 use super::Protocol;
-use super::file::{ProtocolFile, RequestSpec};
+use super::file::{CaptureSpec, ProtocolFile, RequestSpec};
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER, TemplateVariable, parse_dynamic};
 use super::request::{MAX_RENDERED_BYTES, RequestTemplate};
 use super::template::parse_repetition;
@@ -20,6 +20,8 @@ pub enum ProtocolFeature {
     Login,
     SignedRequests,
     SetupOrTeardown,
+    ClientSteps,
+    Cookies,
     NamedPools,
     DataFiles,
     RepeatedItems,
@@ -33,6 +35,8 @@ impl ProtocolFeature {
             ProtocolFeature::Login => "a login",
             ProtocolFeature::SignedRequests => "signed requests",
             ProtocolFeature::SetupOrTeardown => "setup or teardown requests",
+            ProtocolFeature::ClientSteps => "a setup or teardown for each client",
+            ProtocolFeature::Cookies => "cookies",
             ProtocolFeature::NamedPools => "IDs from responses (named pools)",
             ProtocolFeature::DataFiles => "data files",
             ProtocolFeature::RepeatedItems => "repeated items ($repeat)",
@@ -63,6 +67,11 @@ impl Protocol {
             (ProtocolFeature::Login, self.login().is_some()),
             (ProtocolFeature::SignedRequests, self.signs_requests()),
             (ProtocolFeature::SetupOrTeardown, !self.setup.is_empty() || !self.teardown.is_empty()),
+            (
+                ProtocolFeature::ClientSteps,
+                !self.file.client_setup.is_empty() || !self.file.client_teardown.is_empty(),
+            ),
+            (ProtocolFeature::Cookies, self.file.cookies),
             (ProtocolFeature::NamedPools, !self.named_pools.is_empty()),
             (ProtocolFeature::DataFiles, !self.data_file_uses().is_empty()),
             (
@@ -139,14 +148,21 @@ impl Protocol {
 
     /// The requests that may have dynamic placeholders, with their names.
     fn dynamic_requests(&self) -> impl Iterator<Item = (&str, &RequestTemplate)> {
-        let operations = self.operations.iter().chain(&self.setup).chain(&self.teardown);
+        let client_teardown = self.client_steps.teardown.iter().map(|step| &step.operation);
+        let operations = self
+            .operations
+            .iter()
+            .chain(&self.setup)
+            .chain(&self.teardown)
+            .chain(&self.client_steps.setup)
+            .chain(client_teardown);
         let login = self.login.iter().map(|login| ("login", &login.request));
         operations.map(|operation| (operation.name.as_str(), &operation.request)).chain(login)
     }
 }
 
 fn request_specs(file: &ProtocolFile) -> impl Iterator<Item = &RequestSpec> {
-    let steps = file.setup.iter().chain(&file.teardown).map(|step| &step.request);
+    let steps = file.steps().map(|step| &step.request);
     file.operations.iter().map(|operation| &operation.request).chain(steps)
 }
 
@@ -175,6 +191,19 @@ pub(super) fn needs_version_2(file: &ProtocolFile) -> bool {
         || file.operations.iter().any(|spec| spec.has_named_pool() || spec.deleted_by.is_some())
         || file.headers.values().any(|text| has_dynamic_placeholder(text))
         || request_specs(file).any(is_new_request)
+}
+
+/// Whether a protocol has anything that version 3 lacks.
+pub(super) fn needs_version_4(file: &ProtocolFile) -> bool {
+    let of_operations =
+        file.operations.iter().flat_map(|spec| spec.key_from.iter().chain(spec.capture.values()));
+    let of_steps = file.steps().flat_map(|step| step.capture.values());
+    let mut captures =
+        of_operations.chain(of_steps).chain(file.login.iter().flat_map(|login| &login.token));
+    file.has_client_state()
+        || file.steps().any(|step| step.at.is_some())
+        || file.login.as_ref().is_some_and(|login| !login.response_rules.is_empty())
+        || captures.any(|place| matches!(place, CaptureSpec::Regex(_) | CaptureSpec::Cookie(_)))
 }
 
 fn is_dynamic_body(body: &Value) -> bool {

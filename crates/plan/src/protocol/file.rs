@@ -5,10 +5,13 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub use super::capture_pattern::CapturePattern;
 use super::types::{EventStreamKind, HttpMethod, OperationKind};
 
 /// The newest version of the format.
-pub const PROTOCOL_FORMAT_VERSION: u32 = 3;
+pub const PROTOCOL_FORMAT_VERSION: u32 = 4;
+/// The version of new protocols. Version 4 only adds fields, so they need it only if they use those.
+pub const BASE_PROTOCOL_VERSION: u32 = 3;
 /// The names of the pools that every protocol has.
 pub const VALUES_POOL: &str = "values";
 pub(super) const BLOBS_POOL: &str = "blobs";
@@ -22,7 +25,7 @@ pub struct ProtocolFile {
     /// Always `fwit-dialect`.
     #[serde(default = "protocol_format_name")]
     pub format: String,
-    /// Version of the format. Compiling raises it to 2 if the protocol needs that.
+    /// Version of the format. Compiling raises it if the protocol needs that.
     #[serde(default = "default_version")]
     pub version: u32,
     /// Its name, as shown to users.
@@ -47,6 +50,15 @@ pub struct ProtocolFile {
     /// Requests that are sent once after the load.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub teardown: Vec<StepSpec>,
+    /// Each client has a cookie jar of its own.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub cookies: bool,
+    /// Requests that each client sends once before the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub client_setup: Vec<StepSpec>,
+    /// Requests that each client sends once after the load.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub client_teardown: Vec<StepSpec>,
     /// A query parameter that the nodes ignore.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spare_parameter: Option<String>,
@@ -125,6 +137,7 @@ pub struct FaultSpec {
 #[serde(deny_unknown_fields)]
 pub struct AuthSpec {
     /// Name of the header.
+    #[serde(default = "default_auth_header")]
     pub header: String,
     /// Text before the key: `Bearer `.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -254,6 +267,10 @@ pub enum CaptureSpec {
     /// A JSON pointer; empty for the body's whole text.
     Pointer(String),
     Header(String),
+    /// The first group of a regular expression's first match in the body.
+    Regex(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
+    /// The value of the cookie with this name.
+    Cookie(String),
 }
 
 impl std::fmt::Display for CaptureSpec {
@@ -262,6 +279,8 @@ impl std::fmt::Display for CaptureSpec {
             CaptureSpec::Pointer(pointer) if pointer.is_empty() => f.write_str("the whole body"),
             CaptureSpec::Pointer(pointer) => f.write_str(pointer),
             CaptureSpec::Header(name) => write!(f, "the header {name}"),
+            CaptureSpec::Regex(pattern) => write!(f, "the pattern {}", pattern.as_str()),
+            CaptureSpec::Cookie(name) => write!(f, "the cookie {name}"),
         }
     }
 }
@@ -275,7 +294,11 @@ pub struct LoginSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<String>,
     pub request: RequestSpec,
-    pub token: CaptureSpec,
+    /// May be left out if the login sets a cookie.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token: Option<CaptureSpec>,
+    #[serde(default, rename = "answers", skip_serializing_if = "Vec::is_empty")]
+    pub response_rules: Vec<ResponseRuleSpec>,
     /// How long a token is valid, if neither the response nor the token says so.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lifetime_s: Option<u32>,
@@ -302,12 +325,30 @@ pub struct TokenRejectionSpec {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct StepSpec {
+    /// The address of the node that it is sent to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at: Option<StepAddress>,
     pub request: RequestSpec,
     #[serde(default, rename = "answers", skip_serializing_if = "Vec::is_empty")]
     pub response_rules: Vec<ResponseRuleSpec>,
     /// Values of the response that all later requests may use.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
+}
+
+impl StepSpec {
+    /// A step without rules and captures.
+    pub fn new(request: RequestSpec) -> StepSpec {
+        StepSpec { at: None, request, response_rules: Vec::new(), capture: BTreeMap::new() }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum StepAddress {
+    /// The node's `admin` address, or its own if it has none.
+    Admin,
 }
 
 /// A part of a `multipart/form-data` body.
@@ -393,11 +434,11 @@ impl RequestSpec {
 }
 
 impl ProtocolFile {
-    /// A protocol of the newest version with only these operations.
+    /// A protocol with only these operations.
     pub fn new(title: &str, operations: Vec<OperationSpec>) -> ProtocolFile {
         ProtocolFile {
             format: protocol_format_name(),
-            version: PROTOCOL_FORMAT_VERSION,
+            version: BASE_PROTOCOL_VERSION,
             title: title.chars().take(60).collect(),
             tested: String::new(),
             notes: String::new(),
@@ -406,6 +447,9 @@ impl ProtocolFile {
             login: None,
             setup: Vec::new(),
             teardown: Vec::new(),
+            cookies: false,
+            client_setup: Vec::new(),
+            client_teardown: Vec::new(),
             spare_parameter: None,
             operations,
             response_rules: Vec::new(),
@@ -417,6 +461,18 @@ impl ProtocolFile {
             vitals: None,
             faults: Vec::new(),
         }
+    }
+
+    /// The requests of all setups and teardowns.
+    pub fn steps(&self) -> impl Iterator<Item = &StepSpec> {
+        [&self.setup, &self.client_setup, &self.client_teardown, &self.teardown]
+            .into_iter()
+            .flatten()
+    }
+
+    /// Whether each client has cookies or requests of its own.
+    pub fn has_client_state(&self) -> bool {
+        self.cookies || !self.client_setup.is_empty() || !self.client_teardown.is_empty()
     }
 
     /// Whether nodes report the leader.
@@ -603,6 +659,9 @@ pub(super) fn protocol_format_name() -> String {
 }
 fn default_version() -> u32 {
     1
+}
+fn default_auth_header() -> String {
+    "Authorization".into()
 }
 fn default_pool() -> String {
     VALUES_POOL.into()

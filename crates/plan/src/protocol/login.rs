@@ -2,14 +2,15 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, parse_decimal};
 use serde_json::Value;
 
 use super::capture::CaptureSource;
 use super::file::{CaptureSpec, LoginSpec};
 use super::placeholder::{
-    CLIENT_SECRET_PLACEHOLDER, DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, TemplateVariable,
-    USER_PLACEHOLDER,
+    CLIENT_SECRET_PLACEHOLDER, DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER,
+    TemplateVariable, USER_PLACEHOLDER,
 };
 use super::request::RequestTemplate;
 use super::response_rules::{ResponseBody, ResponseRule};
@@ -24,6 +25,7 @@ const LIFETIME_POINTERS: [&str; 4] =
 pub struct Login {
     pub(super) spec: LoginSpec,
     pub(super) request: RequestTemplate,
+    pub(super) rules: Vec<ResponseRule>,
     pub(super) token_rejections: Vec<ResponseRule>,
 }
 
@@ -67,8 +69,31 @@ impl Login {
         self.spec.request.label()
     }
 
-    pub fn token_place(&self) -> &CaptureSpec {
-        &self.spec.token
+    /// `None` if the login only sets cookies.
+    pub fn token_place(&self) -> Option<&CaptureSpec> {
+        self.spec.token.as_ref()
+    }
+
+    /// The class that a rule of the login gives its response. The status 0 stands for a redirect
+    /// that a browser hides.
+    pub fn classify(&self, response: &ProtocolResponse) -> Option<RequestOutcome> {
+        let statuses =
+            if response.status == 0 { 301..=303 } else { response.status..=response.status };
+        let body = &mut ResponseBody::new(response.bytes, response.text);
+        self.rules
+            .iter()
+            .find_map(|rule| statuses.clone().find_map(|status| rule.classify(status, body)))
+    }
+
+    /// Whether its request differs between clients, if these data files have a row for each.
+    pub fn depends_on_client(&self, has_row_per_client: impl Fn(&str) -> bool) -> bool {
+        let shared_names =
+            [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, CLIENT_SECRET_PLACEHOLDER, RUN_PLACEHOLDER];
+        self.request.placeholders().any(|(found, _)| match found {
+            Placeholder::Column { file, .. } => has_row_per_client(file),
+            Placeholder::Named(name) => !shared_names.contains(&name.as_str()),
+            _ => false,
+        })
     }
 
     /// Whether a response to another request means that a new token is needed.
@@ -102,7 +127,8 @@ impl Login {
         ProtocolRequest { safe: true, ..self.request.render(&values) }
     }
 
-    /// The token of a successful response, and its lifetime if that is known.
+    /// The token of a successful response, and its lifetime if that is known. The token is empty if
+    /// the login only sets cookies.
     pub fn read_token(
         &self,
         text: Option<&str>,
@@ -110,14 +136,18 @@ impl Login {
         unix_time_ms: i64,
     ) -> Result<(String, Option<Micros>), String> {
         let mut response = CaptureSource::new(text, headers);
-        let token = response.capture_value(&self.spec.token, "token")?;
+        let Some(place) = &self.spec.token else {
+            let lifetime_s = self.spec.lifetime_s.filter(|seconds| *seconds > 0);
+            return Ok((
+                String::new(),
+                lifetime_s.map(|seconds| Micros::from_secs(seconds.into())),
+            ));
+        };
+        let token = response.capture_value(place, "token")?;
         let token = token.strip_prefix("Bearer ").unwrap_or(&token).to_string();
         if token.starts_with(['{', '[']) || !token.chars().all(|c| c == ' ' || c.is_ascii_graphic())
         {
-            return Err(format!(
-                "the value at {} is not a token that fits into a header",
-                self.spec.token
-            ));
+            return Err(format!("the value at {place} is not a token that fits into a header"));
         }
         let stated = |pointer: &&str| {
             parse_decimal(

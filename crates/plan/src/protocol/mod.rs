@@ -8,6 +8,8 @@
 
 mod built_in;
 mod capture;
+mod capture_pattern;
+mod client_steps;
 mod compile;
 mod compile_events;
 mod compile_request;
@@ -38,8 +40,11 @@ use std::fmt;
 
 use fwit_quantities::sample::RequestOutcome;
 
-pub use built_in::{BUILT_IN_PROTOCOLS, LEADERLESS_PROTOCOLS, built_in_protocol};
-pub use capture::CapturedValues;
+pub use built_in::{
+    BUILT_IN_PROTOCOLS, LEADERLESS_PROTOCOLS, built_in_protocol, with_key_per_client,
+};
+pub use capture::{CapturedValues, SET_COOKIE};
+pub use client_steps::{ClientSteps, ClientTeardownStep};
 use compile::NamedPool;
 pub use compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
 pub use compile_request::MULTIPART_BOUNDARY;
@@ -57,8 +62,8 @@ pub use json_text::with_json_encoders;
 pub use login::{Login, LoginCredentials};
 pub use operation::{CleanupRule, CreateTraits, Operation};
 pub use placeholder::{
-    DataCell, DynamicValues, PASSWORD_PLACEHOLDER, RUN_PLACEHOLDER, USER_PLACEHOLDER,
-    is_identifier, is_reserved_name,
+    CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, DataCell, DynamicValues, PASSWORD_PLACEHOLDER,
+    RUN_PLACEHOLDER, USER_PLACEHOLDER, is_identifier, is_reserved_name,
 };
 pub use record_ids::{ExistingRecords, changes_selected_records, existing_records_addressed_by};
 use request::RequestTemplate;
@@ -86,6 +91,7 @@ pub struct Protocol {
     login: Option<Login>,
     setup: Vec<Operation>,
     teardown: Vec<Operation>,
+    client_steps: ClientSteps,
     cleanup_requests: Vec<Operation>,
     named_pools: Vec<NamedPool>,
     is_dynamic: bool,
@@ -243,6 +249,19 @@ impl Protocol {
     /// The requests that are sent once after the load.
     pub fn teardown_requests(&self) -> &[Operation] {
         &self.teardown
+    }
+
+    pub fn client_steps(&self) -> &ClientSteps {
+        &self.client_steps
+    }
+
+    pub fn keeps_cookies(&self) -> bool {
+        self.file.cookies
+    }
+
+    /// Whether it is a built-in protocol [with a key for each client](with_key_per_client).
+    pub fn has_key_per_client(&self) -> bool {
+        self.name != CUSTOM_PROTOCOL && !self.file.client_setup.is_empty()
     }
 
     /// The operation or cleanup request of a [`CleanupRule::DeleteWith`].

@@ -9,10 +9,11 @@ use super::generated::GeneratedValue;
 use super::placeholder::RUN_PLACEHOLDER;
 use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
 use super::request::RequestTemplate;
-use super::response_rules::{ResponseRule, ValueExtractor};
+use super::response_rules::{ResponseBody, ResponseRule, ValueExtractor};
 use super::template::TemplateValues;
 use super::types::{
-    HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationArgs, OperationKind, ProtocolRequest,
+    HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationArgs, OperationKind,
+    ProtocolRequest, ProtocolResponse,
 };
 
 /// How to judge the IDs that an operation returns.
@@ -56,6 +57,13 @@ pub struct Operation {
     pub create: CreateTraits,
     /// Whether a 404 that matches no rule means that the path is wrong.
     pub is_404_an_error: bool,
+    /// Whether it belongs to a client's setup or teardown.
+    pub is_client_step: bool,
+    /// Whether it goes to a node's admin address.
+    pub is_sent_to_admin: bool,
+    /// The data files whose cells are in its headers or its path. Such a row usually identifies a
+    /// user or a tenant.
+    pub row_files: Vec<String>,
     pub(super) request: RequestTemplate,
     pub(super) rules: Vec<ResponseRule>,
     /// Statuses whose responses can only be classified with their body text.
@@ -165,6 +173,32 @@ impl Operation {
         ProtocolRequest { safe: self.kind == OperationKind::Read, ..self.request.render(&values) }
     }
 
+    /// The request of a setup or a teardown.
+    pub fn build_step_request(
+        &self,
+        api_key: &str,
+        dynamic: &dyn DynamicValues,
+    ) -> ProtocolRequest<'_> {
+        self.request.render(&TemplateValues {
+            api_key,
+            dynamic: Some(dynamic),
+            ..TemplateValues::default()
+        })
+    }
+
+    pub fn captures_cookie(&self) -> bool {
+        self.key_from
+            .iter()
+            .chain(self.captures.values())
+            .any(|place| matches!(place, CaptureSpec::Cookie(_)))
+    }
+
+    /// Whether one of its rules decides about a response.
+    pub fn has_rule_for(&self, response: &ProtocolResponse) -> bool {
+        let body = &mut ResponseBody::new(response.bytes, response.text);
+        self.rules.iter().any(|rule| rule.classify(response.status, body).is_some())
+    }
+
     /// Where its responses have the key, if they do.
     pub fn key_source(&self) -> Option<&CaptureSpec> {
         self.key_from.as_ref()
@@ -198,14 +232,13 @@ impl Operation {
         })
     }
 
-    /// Whether its headers or its path have a cell of this data file. Such a row usually identifies
-    /// a user or a tenant.
     pub fn addresses_row_of(&self, data_file: &str) -> bool {
-        let mut placeholders =
-            self.request.head_templates().flat_map(|template| template.placeholders());
-        placeholders.any(
-            |(found, _)| matches!(found, Placeholder::Column { file, .. } if file == data_file),
-        )
+        self.row_files.iter().any(|file| file == data_file)
+    }
+
+    /// Whether it addresses a record by a key that fwit generates, and that no pool item carries.
+    pub fn addresses_generated_key(&self) -> bool {
+        self.named_pool().is_none() && self.key != KeySelection::Topic && self.sends_key()
     }
 
     /// Whether it needs more than a key, a value and a version.

@@ -7,6 +7,10 @@ use super::generated::GeneratedValue;
 
 /// The placeholder for the run's ID.
 pub const RUN_PLACEHOLDER: &str = "run";
+/// The placeholder for a client's number, from 0.
+pub const CLIENT_PLACEHOLDER: &str = "client";
+/// A value of this name that a client's setup captures becomes that client's API key.
+pub const CLIENT_KEY_NAME: &str = "client_key";
 /// The placeholders of a login for the parts of a key `user:password`.
 pub const USER_PLACEHOLDER: &str = "user";
 pub const PASSWORD_PLACEHOLDER: &str = "password";
@@ -26,7 +30,7 @@ pub enum TemplateVariable {
     Position,
     /// The ID of another node; only in requests of faults.
     Target,
-    /// The API key; only in a login, and in the text added to the path of an event stream.
+    /// The API key; only in a login, in the steps of a client, and in the text added to the path of an event stream.
     ApiKey,
 }
 

@@ -1,6 +1,7 @@
 //! A compiled request: templates for its path, headers and body.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use super::encoding::{PlaceholderEncoding, escape_header_value, escape_path};
 use super::placeholder::{Placeholder, TemplateVariable};
@@ -58,6 +59,16 @@ impl RequestTemplate {
     /// The templates of its headers and its path.
     pub fn head_templates(&self) -> impl Iterator<Item = &TextTemplate> {
         self.header_templates.iter().map(|(_, template)| template).chain([&self.path])
+    }
+
+    /// The data files whose cells are in its headers or its path.
+    pub fn files_in_head(&self) -> Vec<String> {
+        let placeholders = self.head_templates().flat_map(TextTemplate::placeholders);
+        let files = placeholders.filter_map(|(found, _)| match found {
+            Placeholder::Column { file, .. } => Some(file.clone()),
+            _ => None,
+        });
+        Vec::from_iter(BTreeSet::from_iter(files))
     }
 
     /// The placeholders of all its parts, with their encoders.

@@ -122,6 +122,9 @@ pub struct RequestHeaders {
     pub simple: bool,
     /// The response headers that are captured, which the transport must return.
     pub captured: Vec<String>,
+    /// The names of the headers with the sender's key and cookies. They take precedence over the
+    /// headers that a transport adds to every request.
+    pub credentials: Vec<String>,
 }
 
 pub(super) fn is_connection_close(name: &str, value: &str) -> bool {
@@ -146,7 +149,7 @@ impl RequestHeaders {
             _ => false,
         };
         let simple = list.iter().all(safe);
-        RequestHeaders { index, list, simple, captured: Vec::new() }
+        RequestHeaders { index, list, simple, captured: Vec::new(), credentials: Vec::new() }
     }
 
     /// Whether it has `Connection: close`.
@@ -159,7 +162,20 @@ impl RequestHeaders {
         let mut list = self.list.clone();
         list.retain(|(other, _)| !other.eq_ignore_ascii_case(name));
         list.push((name.into(), value));
-        RequestHeaders { captured: self.captured.clone(), ..RequestHeaders::new(None, list) }
+        let (captured, credentials) = (self.captured.clone(), self.credentials.clone());
+        RequestHeaders { captured, credentials, ..RequestHeaders::new(None, list) }
+    }
+
+    /// Like [`RequestHeaders::with_header`], for one of its `credentials`.
+    pub fn with_credential(&self, name: &str, value: String) -> RequestHeaders {
+        let mut headers = self.with_header(name, value);
+        headers.credentials.push(name.into());
+        headers
+    }
+
+    pub fn get(&self, name: &str) -> Option<&str> {
+        let (_, value) = self.list.iter().find(|(other, _)| other.eq_ignore_ascii_case(name))?;
+        Some(value)
     }
 }
 
@@ -189,6 +205,18 @@ impl<'a> ProtocolRequest<'a> {
             binary_body: None,
             headers: Cow::Borrowed(&NO_HEADERS),
             safe: true,
+        }
+    }
+
+    /// The same request with other headers.
+    pub fn with_headers<'b>(&'b self, headers: &'b RequestHeaders) -> ProtocolRequest<'b> {
+        ProtocolRequest {
+            method: self.method,
+            path: Cow::Borrowed(&self.path),
+            body: Cow::Borrowed(&self.body),
+            binary_body: self.binary_body.clone(),
+            headers: Cow::Borrowed(headers),
+            safe: self.safe,
         }
     }
 

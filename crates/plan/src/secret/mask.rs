@@ -1,5 +1,6 @@
 //! Finds known secrets in a text, however a server has escaped them, and replaces them.
 
+use std::collections::HashMap;
 use std::fmt;
 use std::ops::Range;
 
@@ -29,6 +30,8 @@ const DECODERS: [(u8, EscapeDecoder); 3] =
 pub struct SecretMask {
     /// The unescaped forms of all secrets, in lower case.
     patterns: Vec<Vec<u8>>,
+    /// The same for secrets that come and go, by their first bytes. There may be thousands.
+    indexed: HashMap<[u8; MIN_DISTINCTIVE_BYTES], Vec<Vec<u8>>>,
 }
 
 impl fmt::Debug for SecretMask {
@@ -50,7 +53,27 @@ impl SecretMask {
         patterns.retain(|pattern| !pattern.is_empty());
         patterns.sort_unstable();
         patterns.dedup();
-        SecretMask { patterns }
+        SecretMask { patterns, indexed: self.indexed.clone() }
+    }
+
+    /// Adds one of many secrets, unless it is so short that it would match by chance.
+    pub fn insert(&mut self, secret: &str) {
+        for (start, pattern) in indexed_patterns(secret) {
+            self.indexed.entry(start).or_default().push(pattern);
+        }
+    }
+
+    /// Undoes one call of [`SecretMask::insert`].
+    pub fn remove(&mut self, secret: &str) {
+        for (start, pattern) in indexed_patterns(secret) {
+            let Some(patterns) = self.indexed.get_mut(&start) else { continue };
+            if let Some(index) = patterns.iter().position(|other| *other == pattern) {
+                patterns.swap_remove(index);
+            }
+            if patterns.is_empty() {
+                self.indexed.remove(&start);
+            }
+        }
     }
 
     pub fn for_api_key(key: Option<&str>) -> SecretMask {
@@ -67,7 +90,14 @@ impl SecretMask {
 
     /// The text with “…” in place of each secret.
     pub fn apply(&self, text: &str) -> String {
-        let mut ranges = self.find_ranges(text.as_bytes(), MAX_ESCAPE_DEPTH);
+        SecretMask::apply_all(&[self], text)
+    }
+
+    /// One mask after the other could cut a secret that begins like another, and miss its rest.
+    pub fn apply_all(masks: &[&SecretMask], text: &str) -> String {
+        let ranges =
+            masks.iter().flat_map(|mask| mask.find_ranges(text.as_bytes(), MAX_ESCAPE_DEPTH));
+        let mut ranges = Vec::from_iter(ranges);
         ranges.sort_unstable_by_key(|range| range.start);
         let (mut masked, mut copied) = (String::new(), 0);
         for range in ranges {
@@ -83,10 +113,19 @@ impl SecretMask {
         !self.find_ranges(bytes, MAX_ESCAPE_DEPTH).is_empty()
     }
 
+    /// The length of the longest indexed secret, or of its long beginning, that a text begins with.
+    fn indexed_match_length(&self, text: &[u8]) -> Option<usize> {
+        let matched = |pattern: &Vec<u8>| {
+            let length = pattern.iter().zip(text).take_while(|(a, b)| a == b).count();
+            (length >= pattern.len().min(MIN_PREFIX_BYTES)).then_some(length)
+        };
+        self.indexed.get(text.first_chunk()?)?.iter().filter_map(matched).max()
+    }
+
     /// Each kind of escape is undone separately, because a secret may itself look like an escape.
     fn find_ranges(&self, text: &[u8], depth: u32) -> Vec<Range<usize>> {
         let mut ranges = Vec::new();
-        if self.patterns.is_empty() {
+        if self.patterns.is_empty() && self.indexed.is_empty() {
             return ranges;
         }
         let lower = text.to_ascii_lowercase();
@@ -103,6 +142,11 @@ impl SecretMask {
                 }
                 from = start + if length == pattern.len() { length } else { 1 };
             }
+        }
+        if !self.indexed.is_empty() {
+            ranges.extend((0..lower.len()).filter_map(|start| {
+                Some(start..start + self.indexed_match_length(&lower[start..])?)
+            }));
         }
         for (marker, decode) in
             DECODERS.iter().filter(|(marker, _)| depth > 0 && text.contains(marker))
@@ -153,6 +197,14 @@ fn secret_forms(secret: &str) -> Vec<Vec<u8>> {
         }
     }
     forms
+}
+
+fn indexed_patterns(secret: &str) -> impl Iterator<Item = ([u8; MIN_DISTINCTIVE_BYTES], Vec<u8>)> {
+    let mut forms = secret_forms(secret);
+    forms.iter_mut().for_each(|form| form.make_ascii_lowercase());
+    forms.sort_unstable();
+    forms.dedup();
+    forms.into_iter().filter_map(|form| Some((*form.first_chunk()?, form)))
 }
 
 /// Returns the decoded bytes, and the offset in `text` of each and of their end.

@@ -17,6 +17,7 @@ pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCo
     };
     let header =
         curl.filter(|_| jq.is_none()).and_then(|curl| find_filtered_header(&pipeline[curl..]));
+    let cookie = header.as_ref().and_then(|_| find_filtered_cookie(&pipeline[curl? + 1..]));
     let source = pipeline.first().filter(|_| curl.is_none() && jq.is_some()).and_then(|first| {
         let input = first.stdin.as_ref().or(first.args.last())?.trim();
         Some(
@@ -27,7 +28,7 @@ pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCo
         pipeline.get_mut(curl.unwrap_or(0)).filter(|_| curl.is_some() || source.is_some())
     {
         command.assignment =
-            Some(OutputAssignment { variable: variable.into(), pointer, header, source });
+            Some(OutputAssignment { variable: variable.into(), pointer, header, cookie, source });
     }
 }
 
@@ -54,6 +55,21 @@ fn find_filtered_header(pipeline: &[ShellCommand]) -> Option<String> {
         Some(if name == "ocation" { "location" } else { name })
     };
     written.or_else(|| searched().filter(|_| prints_headers)).map(str::to_ascii_lowercase)
+}
+
+/// `jwtToken` for `grep -o 'jwtToken=[^;]*'`. Only a cookie's value ends at a semicolon.
+fn find_filtered_cookie(filters: &[ShellCommand]) -> Option<String> {
+    let words = || filters.iter().flat_map(|filter| filter.args.iter().skip(1));
+    if !words().any(|word| word.contains(';') || word.to_ascii_lowercase().contains("cookie")) {
+        return None;
+    }
+    words().filter(|word| !word.starts_with('-')).find_map(|word| {
+        let before =
+            word.split('=').find(|part| !part.ends_with("(?<")).filter(|_| word.contains('='))?;
+        let name =
+            before.rsplit(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c)).next()?;
+        (!name.is_empty()).then(|| name.to_owned())
+    })
 }
 
 /// `/items/0/id` for `.items[0].id`. `None` for a filter that computes something.

@@ -36,6 +36,8 @@ pub(super) struct OutputAssignment {
     pub pointer: Option<String>,
     /// The header of the response that it filters, if any.
     pub header: Option<String>,
+    /// The same for a cookie.
+    pub cookie: Option<String>,
     /// The variable that has the response, if the command is not curl.
     pub source: Option<String>,
 }

@@ -206,6 +206,7 @@ pub fn use_own_cluster(draft: &mut PlanDraft) {
         if draft.nodes.is_empty() {
             let node = |n: NodeConfig| NodeDraft {
                 raft: None,
+                admin: None,
                 name: n.name,
                 url: n.url.to_string(),
                 extra_addresses: String::new(),
@@ -245,6 +246,7 @@ pub fn draft_with_nodes(mut draft: PlanDraft, nodes: &[(String, String)]) -> Pla
             let name = if name.is_empty() { next_unused_node_name(draft) } else { name.clone() };
             draft.nodes.push(NodeDraft {
                 raft: None,
+                admin: None,
                 name,
                 url: url.clone(),
                 extra_addresses: String::new(),

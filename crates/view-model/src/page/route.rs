@@ -73,6 +73,8 @@ pub struct PlanPrefill {
     pub extra_ports: String,
     /// `raft=a:2222,b:2222`: the Raft address of each node, which may be empty.
     pub raft: Option<String>,
+    /// `admin=http://a:8446,http://b:8446`: the same for their admin addresses.
+    pub admin: Option<String>,
     /// `dialect=etcd`: the protocol.
     pub protocol: Option<String>,
     /// `demo_rtt=400`: the nodes are those of the demo, which delays the first one by this
@@ -258,6 +260,7 @@ fn parse_prefill(query: &str) -> PlanPrefill {
             "plan" => prefill.plan = Some(percent_decode(value)),
             "nodes" => prefill.nodes = parse_node_list(value),
             "extra_ports" => prefill.extra_ports = percent_decode(value),
+            "admin" => prefill.admin = Some(percent_decode(value)),
             "raft" => prefill.raft = Some(percent_decode(value)),
             "demo_rtt" => prefill.demo_rtt_ms = value.parse().ok(),
             "load" => prefill.has_light_load = value == "light",
@@ -303,6 +306,7 @@ fn format_prefill_query(prefill: &PlanPrefill) -> String {
     if !prefill.extra_ports.is_empty() {
         pairs.push(format!("extra_ports={}", encode_query_value(&prefill.extra_ports)));
     }
+    pairs.extend(prefill.admin.as_ref().map(|list| format!("admin={}", encode_query_value(list))));
     pairs.extend(prefill.raft.as_ref().map(|list| format!("raft={}", encode_query_value(list))));
     pairs.extend(prefill.demo_rtt_ms.map(|ms| format!("demo_rtt={ms}")));
     if let Some(protocol) = &prefill.protocol {
@@ -321,6 +325,7 @@ mod tests {
         let prefill = PlanPrefill {
             has_light_load: true,
             raft: None,
+            admin: None,
             demo_rtt_ms: Some(400),
             extra_ports: "1-2,3-4".into(),
             preset: Some("quick".into()),

@@ -34,12 +34,10 @@ struct FetchTransportState {
     bridge: FetchBridge,
     performance: Performance,
     timings: Option<ResourceTimingCollector>,
-    /// Name and value of the header that carries the API key.
-    auth: Option<(String, String)>,
     /// A query parameter that the nodes ignore. It makes equal URLs different.
     spare_parameter: Option<String>,
-    /// The protocol's sets of headers, with the key and without, each created once.
-    headers: RefCell<HashMap<(u16, bool), Headers>>,
+    /// The protocol's sets of headers, each created once.
+    headers: RefCell<HashMap<u16, Headers>>,
     /// Base URLs in the browser's notation.
     bases: RefCell<HashMap<String, String>>,
     preflights: RefCell<PreflightModel>,
@@ -58,16 +56,9 @@ struct PreflightModel {
 }
 
 impl FetchTransport {
-    /// Creates a transport with the worker's `fetch`, for the requests of the cluster's protocol
-    /// with this API key.
-    pub fn new(
-        performance: Performance,
-        cluster: &ClusterConfig,
-        api_key: Option<&str>,
-    ) -> FetchTransport {
+    /// Creates a transport with the worker's `fetch`, for the requests of the cluster's protocol.
+    pub fn new(performance: Performance, cluster: &ClusterConfig) -> FetchTransport {
         let protocol = &*cluster.protocol;
-        let auth = api_key.and_then(|key| protocol.auth_header(key));
-        let auth = auth.map(|(name, value)| (name.to_string(), value));
         let parameter = protocol.cache_busting_parameter().map(ToString::to_string);
         let (headers, bases) = (RefCell::default(), RefCell::default());
         let navigator = js_sys::Reflect::get(&js_sys::global(), &"navigator".into());
@@ -84,7 +75,6 @@ impl FetchTransport {
                 bridge,
                 performance,
                 timings,
-                auth,
                 spare_parameter: parameter,
                 headers,
                 bases,
@@ -128,36 +118,25 @@ impl FetchTransportState {
 
     /// Returns the headers that the browser does not set itself. It sets the content type of a text
     /// body.
-    fn cached_js_headers(
-        &self,
-        set: &RequestHeaders,
-        with_key: bool,
-    ) -> Result<Option<Headers>, TransportError> {
-        let auth = self.auth.as_ref().filter(|_| with_key);
-        if set.list.is_empty() && auth.is_none() {
+    fn cached_js_headers(&self, set: &RequestHeaders) -> Result<Option<Headers>, TransportError> {
+        if set.list.is_empty() {
             return Ok(None);
         }
         let mut cache = self.headers.borrow_mut();
-        let cache_key = set.index.map(|index| (index, with_key));
-        if let Some(headers) = cache_key.and_then(|key| cache.get(&key)) {
+        if let Some(headers) = set.index.and_then(|index| cache.get(&index)) {
             return Ok(Some(headers.clone()));
         }
         let headers = Headers::new().map_err(|e| transport_error_from_js(&e))?;
         for (name, value) in &set.list {
-            headers.set(name, value).map_err(|e| transport_error_from_js(&e))?;
-        }
-        if let Some((name, value)) = auth {
-            // The browser's message may quote the API key, so it is not shown.
-            let invalid_key = |_| {
-                TransportError::Network(
-                    "the API key can't be sent as a header: it contains a character that is not \
-                     allowed in headers"
-                        .into(),
-                )
+            // The browser's message may quote an API key, so it is not shown.
+            let invalid = |_| {
+                TransportError::Network(format!(
+                    "the header {name} contains a character that is not allowed in headers"
+                ))
             };
-            headers.set(name, value).map_err(invalid_key)?;
+            headers.set(name, value).map_err(invalid)?;
         }
-        cache.extend(cache_key.map(|key| (key, headers.clone())));
+        cache.extend(set.index.map(|index| (index, headers.clone())));
         Ok(Some(headers))
     }
 }
@@ -167,8 +146,7 @@ impl Transport for FetchTransport {
 
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let inner = &*self.inner;
-        let headers =
-            inner.cached_js_headers(&call.request.headers, !call.follows_any_redirect())?;
+        let headers = inner.cached_js_headers(&call.request.headers)?;
         let url = inner.build_url(call.base, &call.request.path);
         // The browser caches a preflight only in the default cache mode. In that mode, a GET needs
         // a unique URL, or it would wait for the responses to others.
@@ -191,8 +169,7 @@ impl Transport for FetchTransport {
             follow: call.follows_any_redirect(),
             allows_caching,
         };
-        let has_key = inner.auth.is_some() && !call.follows_any_redirect();
-        let preflight = (has_key || inner.traces || !call.request.is_cors_simple())
+        let preflight = (inner.traces || !call.request.is_cors_simple())
             && inner.predict_preflight(call.base, request.url, now, allows_caching);
         let response = inner.bridge.send(&request).await;
         if response.redirect {
@@ -268,7 +245,7 @@ impl Transport for FetchTransport {
             return BrowserEventStream::Socket(socket);
         }
         let url = inner.build_url(&base.to_string(), &stream.path);
-        let headers = inner.cached_js_headers(&stream.headers, true);
+        let headers = inner.cached_js_headers(&stream.headers);
         BrowserEventStream::Body(HttpBodyEventStream::open(&url, headers, stream, performance))
     }
 }

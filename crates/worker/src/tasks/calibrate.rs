@@ -56,7 +56,7 @@ pub(super) async fn calibrate_browser(
     let performance = port.performance.clone();
     let clock = BrowserClock::new(performance.clone());
     // Without the API key, which is not for the page's own server.
-    let transport = FetchTransport::new(performance, &plan.cluster, None);
+    let transport = FetchTransport::new(performance, &plan.cluster);
     let (base, path) = find_calibration_origin_and_path(port, &transport, &clock).await?;
     let request = ProtocolRequest::get(path.clone());
     let call = TransportRequest::new(0, &base, &request);

@@ -60,14 +60,13 @@ impl TaskHost for BrowserHost {
     fn connect(
         &self,
         plans: &mut [&mut Plan],
-        api_key: &mut Option<String>,
+        _api_key: &mut Option<String>,
     ) -> Result<Vec<WorkerTransport>, String> {
         let problems = plans.iter().flat_map(|plan| plan.browser_problems());
         let problems = Vec::from_iter(problems.map(|problem| problem.to_string()));
         let first =
             plans.first().filter(|_| problems.is_empty()).ok_or_else(|| problems.join("\n"))?;
-        let fetch =
-            FetchTransport::new(self.port.performance.clone(), &first.cluster, api_key.as_deref());
+        let fetch = FetchTransport::new(self.port.performance.clone(), &first.cluster);
         Ok(vec![WorkerTransport::Fetch(fetch); plans.len()])
     }
 

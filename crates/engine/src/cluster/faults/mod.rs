@@ -114,6 +114,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
         match action {
             ChaosAction::Prompt(message) => self.prompt_manual_action(message),
+            ChaosAction::RevokeClient => Box::pin(self.run.revoke_client(rule_text, random)).await,
             ChaosAction::RemoveClient(duration) => {
                 let message = format!("a client removed{}", duration_suffix(*duration));
                 let now = self.run.clock.now();

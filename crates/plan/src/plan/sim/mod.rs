@@ -307,6 +307,7 @@ impl SimCluster {
             let url = BaseUrl::parse(&sim_node_url(i)).ok()?;
             Some(NodeConfig {
                 raft: None,
+                admin: None,
                 name: self.node_name(i),
                 url,
                 extra_addresses: Vec::new(),

@@ -2,6 +2,7 @@
 
 mod board;
 mod capacity;
+mod clients;
 mod faults;
 pub mod status;
 pub(super) mod summary_tab;

@@ -69,6 +69,14 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
             "Clients",
             vec![traffic::clients_block(&[whole], styles, selection)],
         ),
+        new_section(
+            Main,
+            "struggling-clients",
+            super::clients::HEADING,
+            super::clients::struggling_client_blocks(whole),
+        )
+        .in_text_if(true)
+        .ignoring_selection(),
         new_section(Main, "vitals", "Reported by the nodes", vec![server_metrics_block(whole)]),
         new_section(Folded, "node-states", "Nodes", status::node_status_blocks(whole, false))
             .in_text_if(true)

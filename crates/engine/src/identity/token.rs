@@ -18,6 +18,7 @@ const RENEWAL_SHARE: f64 = 0.8;
 const MIN_OBSERVED_LIFETIME: Micros = Micros(2_000_000);
 
 pub(crate) struct Token {
+    /// Empty if the login only sets cookies.
     pub value: String,
     requested_at: Micros,
     received_at: Micros,
@@ -55,6 +56,11 @@ impl TokenState {
         let needed_at =
             if self.token.borrow().is_none() { Some(Micros::ZERO) } else { self.renew_at.get() };
         needed_at.map(|at| at.max(self.not_before.get()))
+    }
+
+    /// `None` before the first login.
+    pub fn next_renewal_at(&self) -> Option<Micros> {
+        self.next_login_at().filter(|_| self.token.borrow().is_some())
     }
 
     /// How long a renewal may take before another one is sent: a third of the token's remaining
@@ -100,6 +106,7 @@ impl TokenState {
         );
         self.hold_requests_until.set(Micros::ZERO);
         self.result.borrow_mut().succeeded += 1;
+        self.waker.wake();
     }
 
     /// Requests continue with the old token, so that the outage shows in their errors.

@@ -1,0 +1,237 @@
+//! Adds an identity's credentials to its requests, and keeps the cookies of their responses. No
+//! transport knows an API key.
+
+use std::cell::RefCell;
+use std::rc::Rc;
+
+use futures_util::future::Either;
+use fwit_plan::plan::{BaseUrl, Plan};
+use fwit_plan::protocol::{
+    EventStreamKind, EventSubscription, Login, Protocol, RequestHeaders, SET_COOKIE,
+};
+use fwit_stats::random::RandomStream;
+
+use super::signature::SigningKey;
+use super::state::Identity;
+use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
+use crate::request::same_node::split_origin_and_path;
+use crate::workload::session::WorkloadSession;
+
+const COOKIE: &str = "Cookie";
+/// Added to the index of a protocol's set of headers if the set also has the run's key.
+const WITH_KEY_INDEX: u16 = 1 << 15;
+
+/// A request's headers with the run's API key. `None` if the protocol has no header for it.
+pub fn with_api_key(
+    protocol: &Protocol,
+    headers: &RequestHeaders,
+    key: &str,
+) -> Option<RequestHeaders> {
+    let (name, value) = protocol.token_header(key)?;
+    let index = headers.index.map(|index| index | WITH_KEY_INDEX);
+    Some(RequestHeaders { index, ..headers.with_credential(name, value) })
+}
+
+/// Authenticates the requests of one identity.
+#[derive(Debug)]
+pub struct Authenticator<'a, T, C> {
+    pub(crate) plan: &'a Plan,
+    pub(crate) protocol: &'a Protocol,
+    pub(crate) session: &'a WorkloadSession,
+    pub(crate) transport: &'a T,
+    pub(crate) clock: &'a C,
+    /// For the generated values of logins.
+    pub(crate) rng: &'a RefCell<RandomStream>,
+    pub(crate) identity: &'a Identity,
+    /// Whether the requests belong to a client's setup or teardown, which the run's key authorizes.
+    pub(crate) is_client_step: bool,
+}
+
+enum Credential<'a> {
+    RunKey(&'a str),
+    ClientKey(String),
+    Token(String),
+}
+
+impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
+    /// The login that gets this identity's token or cookies.
+    pub(crate) fn login(&self) -> Option<&'a Login> {
+        let login = self.protocol.login_for_key(self.session.api_key.as_deref())?;
+        (self.identity.client.is_some() || !self.plan.logs_in_per_client(login)).then_some(login)
+    }
+
+    fn credential(&self) -> Option<Credential<'a>> {
+        let run_key = self.session.key_outside_login(self.plan);
+        if let Some(key) = run_key.filter(|_| self.is_client_step) {
+            return Some(Credential::RunKey(key));
+        }
+        if let Some(key) = self.identity.key.borrow().as_ref().filter(|_| !self.is_client_step) {
+            return Some(Credential::ClientKey(key.clone()));
+        }
+        if self.login().is_some_and(|login| login.token_place().is_some()) {
+            return Some(Credential::Token(self.identity.token.current()?.value.clone()));
+        }
+        run_key.map(Credential::RunKey)
+    }
+
+    /// Sends a request with the identity's credentials.
+    pub(crate) fn send(
+        self,
+        call: &'a TransportRequest<'a>,
+    ) -> impl Future<Output = Result<TransportResponse, TransportError>> + 'a {
+        self.session.sent_requests.update(|count| count + 1);
+        // Redirects that the transport follows may lead anywhere.
+        match self.session.has_credentials(self.protocol) && !call.follows_any_redirect() {
+            true => Either::Left(Box::pin(self.send_authorized(call))),
+            false => Either::Right(self.transport.send(call)),
+        }
+    }
+
+    async fn send_authorized(
+        self,
+        call: &TransportRequest<'_>,
+    ) -> Result<TransportResponse, TransportError> {
+        let headers = match self.signed_headers(call) {
+            Some(signed) => Some(Rc::new(signed.map_err(TransportError::Network)?)),
+            None => self.with_credential(&call.request.headers),
+        };
+        let request =
+            call.request.with_headers(headers.as_deref().unwrap_or(&call.request.headers));
+        self.send_with_cookies(&TransportRequest { request: &request, ..*call }).await
+    }
+
+    /// `None` unless the protocol signs requests and there is a key.
+    fn signed_headers(
+        &self,
+        call: &TransportRequest<'_>,
+    ) -> Option<Result<RequestHeaders, String>> {
+        let sign = |key: &str| {
+            SigningKey::parse(key)?.sign(call.base, call.request, self.clock.unix_time_ms())
+        };
+        if !self.protocol.signs_requests() {
+            return None;
+        }
+        match self.credential()? {
+            Credential::RunKey(key) => Some(sign(key)),
+            Credential::ClientKey(key) => Some(sign(&key)),
+            Credential::Token(_) => None,
+        }
+    }
+
+    /// `None` if there is nothing to add.
+    fn with_credential(&self, headers: &RequestHeaders) -> Option<Rc<RequestHeaders>> {
+        let name = &self.protocol.source_file().auth.as_ref()?.header;
+        // A step may choose its key itself.
+        if self.is_client_step && headers.get(name).is_some() {
+            return None;
+        }
+        let authorized = match self.credential()? {
+            Credential::RunKey(key) => return self.with_run_key(headers, key),
+            Credential::ClientKey(key) => {
+                headers.with_credential(name, self.protocol.token_header(&key)?.1)
+            }
+            Credential::Token(token) => {
+                headers.with_header(name, self.protocol.token_header(&token)?.1)
+            }
+        };
+        Some(Rc::new(authorized))
+    }
+
+    /// The run's key never changes, so each set of headers is built only once.
+    fn with_run_key(&self, headers: &RequestHeaders, key: &str) -> Option<Rc<RequestHeaders>> {
+        let mut known = self.session.headers_with_key.borrow_mut();
+        if let Some(authorized) = headers.index.and_then(|index| known.get(&index)) {
+            return Some(authorized.clone());
+        }
+        let authorized = Rc::new(with_api_key(self.protocol, headers, key)?);
+        known.extend(headers.index.map(|index| (index, authorized.clone())));
+        Some(authorized)
+    }
+
+    pub(super) async fn send_with_cookies(
+        &self,
+        call: &TransportRequest<'_>,
+    ) -> Result<TransportResponse, TransportError> {
+        if !self.protocol.keeps_cookies() {
+            return self.transport.send(call).await;
+        }
+        let url = self.cookie_url(call.base, &call.request.path, &call.request.headers);
+        let headers = self.with_cookies(&url, &call.request.headers);
+        let request = call.request.with_headers(headers.as_ref().unwrap_or(&call.request.headers));
+        let reply = self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
+        for (_, header) in
+            reply.headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
+        {
+            if let Some((name, value)) = self.identity.cookies.borrow_mut().store(&url, header) {
+                self.session.add_secret(
+                    self.identity,
+                    &format!("cookie {name}"),
+                    value.trim_matches('"'),
+                );
+            }
+        }
+        Ok(reply)
+    }
+
+    /// The URL by which the jar knows a request. The nodes are one site, with the first one's name.
+    fn cookie_url(&self, base: &str, path: &str, headers: &RequestHeaders) -> String {
+        let Some((origin, prefix)) = split_origin_and_path(base) else { return String::new() };
+        let nodes = &self.plan.cluster.nodes;
+        let is_node = nodes.iter().any(|node| node.url.origin() == origin);
+        let site = nodes
+            .first()
+            .filter(|_| is_node)
+            .map_or_else(|| origin.into(), |node| node.url.origin());
+        let site = match (headers.get("host"), site.split_once("://")) {
+            (Some(host), Some((scheme, _))) => format!("{scheme}://{host}"),
+            _ => site,
+        };
+        format!("{site}{}{path}", prefix.trim_end_matches('/'))
+    }
+
+    /// The jar's cookies follow those that the request has already.
+    fn with_cookies(&self, url: &str, headers: &RequestHeaders) -> Option<RequestHeaders> {
+        let cookies = self.identity.cookies.borrow().header_for(url)?;
+        let all = headers
+            .get(COOKIE)
+            .map_or_else(|| cookies.clone(), |fixed| format!("{fixed}; {cookies}"));
+        Some(headers.with_credential(COOKIE, all))
+    }
+
+    /// The secret for an event stream's URL.
+    pub(crate) fn subscription_key(&self) -> Option<String> {
+        if self.transport.sends_websocket_headers() && self.protocol.stream_accepts_key_header() {
+            return None;
+        }
+        Some(match self.credential()? {
+            Credential::RunKey(key) => key.into(),
+            Credential::ClientKey(secret) | Credential::Token(secret) => secret,
+        })
+    }
+
+    pub(crate) fn stream_needs_http(&self) -> bool {
+        let has_key = self.session.api_key.is_some() || self.identity.key.borrow().is_some();
+        has_key && self.protocol.stream_uses_http_with_key()
+    }
+
+    /// Adds the credentials to a subscription at a node, and chooses a stream that can send them.
+    pub(crate) fn authorize_subscription(
+        &self,
+        base: &BaseUrl,
+        mut stream: EventSubscription,
+    ) -> EventSubscription {
+        if self.stream_needs_http() {
+            stream.kind = EventStreamKind::Json;
+        }
+        if let Some(headers) =
+            self.with_credential(&stream.headers).filter(|_| !self.protocol.signs_requests())
+        {
+            stream.headers = Rc::unwrap_or_clone(headers);
+        }
+        let url = self.cookie_url(&base.to_string(), &stream.path, &stream.headers);
+        if let Some(headers) = self.with_cookies(&url, &stream.headers) {
+            stream.headers = headers;
+        }
+        stream
+    }
+}

@@ -1,0 +1,422 @@
+//! Logs an identity in before the load, and whenever its token needs renewal.
+//!
+//! Invariant: one task sends all logins of an identity, so several are in flight only while a
+//! renewal hangs.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
+
+use futures_util::StreamExt;
+use futures_util::future::{Either, select};
+use futures_util::stream::FuturesUnordered;
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{Login, LoginCredentials, ProtocolRequest, SET_COOKIE};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+
+use super::authenticator::Authenticator;
+use super::login_form::{LOGIN_FORM_AGAIN, is_login_form_again};
+use super::signature::SigningKey;
+use super::token::MIN_LOGIN_INTERVAL;
+use crate::environment::{
+    Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
+    with_timeout,
+};
+use crate::load::client::home_node;
+use crate::request::error_message::failure_message;
+use crate::request::exchange::MAX_REDIRECTS;
+use crate::request::same_node::{method_after_redirect, redirected_request, split_origin_and_path};
+use crate::run_state::SharedRunState;
+use crate::start_error::RunStartError;
+use crate::workload::request_values::RequestValues;
+
+/// How long the first login is retried after timeouts and server errors.
+const FIRST_LOGIN_TIMEOUT: Micros = Micros(30_000_000);
+/// It is given up sooner if no connection can be made.
+const MIN_CONNECTION_ATTEMPTS: u32 = 3;
+const MAX_CONCURRENT_RENEWALS: usize = 3;
+const TOKEN_POLL_INTERVAL: Micros = Micros(2_000);
+
+/// One login request and its result.
+#[derive(Debug)]
+pub(crate) struct LoginAttempt {
+    pub base_url: String,
+    /// It may contain the credentials and the token.
+    pub response: Result<Option<TransportResponse>, TransportError>,
+    pub error: Option<LoginError>,
+}
+
+#[derive(Debug)]
+pub(crate) struct LoginError {
+    pub message: String,
+    /// Whether another attempt would fail too.
+    pub is_permanent: bool,
+}
+
+/// The last response to a login.
+struct LoginResponse {
+    reply: TransportResponse,
+    is_login_form_again: bool,
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Runs `work` while all tokens are renewed. If a login is rejected, `work` continues without.
+    pub(crate) async fn while_logged_in<F: Future>(
+        &self,
+        work: F,
+        on_rejected: impl FnOnce(),
+    ) -> F::Output {
+        if self.login().is_none() || self.session.login_result().error.is_some() {
+            return work.await;
+        }
+        // In a list of their own, so that the steps of the work don't poll them.
+        let identities = self.identities.with_own_token();
+        let mut renewals: FuturesUnordered<_> =
+            identities.map(|identity| self.auth_for(identity).keep_logged_in()).collect();
+        match select(pin!(work), renewals.next()).await {
+            Either::Left((output, _)) => output,
+            Either::Right((_, work)) => {
+                on_rejected();
+                // The others stay logged in, for their cleanup.
+                match select(work, pin!(renewals.count())).await {
+                    Either::Left((output, _)) => output,
+                    Either::Right((_, work)) => work.await,
+                }
+            }
+        }
+    }
+}
+
+impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
+    /// Waits briefly if the token was rejected and a new one is on its way.
+    pub(crate) async fn wait_for_token(&self) {
+        while self.identity.token.holds_requests(self.clock.now()) {
+            self.clock.sleep_until(self.clock.now() + TOKEN_POLL_INTERVAL).await;
+        }
+    }
+
+    /// Waits until the identity has all its credentials.
+    pub(crate) async fn wait_until_ready(&self) {
+        while !self.identity.is_usable()
+            || self.login().is_some() && self.identity.token.current().is_none()
+        {
+            self.clock.sleep_until(self.clock.now() + TOKEN_POLL_INTERVAL).await;
+        }
+    }
+
+    /// Checks that the user has supplied the data files, the credentials, and the consent to send
+    /// them to the login's origin.
+    pub(crate) fn check_inputs(&self) -> Result<(), RunStartError> {
+        if let Some(message) = self.session.inputs.missing_file_message(self.protocol) {
+            return Err(RunStartError::Preparation(message));
+        }
+        let key = self.session.api_key.as_deref();
+        if let Some(key) = key.filter(|_| self.protocol.signs_requests()) {
+            SigningKey::parse(key).map_err(RunStartError::Preparation)?;
+        }
+        let Some(login) = self.protocol.login_for_key(key) else { return Ok(()) };
+        let needed = match login.credentials() {
+            LoginCredentials::Key if key.is_none() => Some("a secret"),
+            LoginCredentials::UserAndPassword if !key.is_some_and(|key| key.contains(':')) => {
+                Some("credentials in the form user:password")
+            }
+            kind @ LoginCredentials::UserPasswordAndSecret
+                if key.and_then(|key| kind.split(key)).is_none() =>
+            {
+                Some("credentials in the form user:password:client_secret")
+            }
+            _ => None,
+        };
+        if let Some(needed) = needed {
+            return Err(RunStartError::Preparation(format!(
+                "The login needs {needed}. Use the form's Credentials field, or --key-env."
+            )));
+        }
+        let Some(origin) = login.origin().and_then(|origin| BaseUrl::parse(origin).ok()) else {
+            return Ok(());
+        };
+        let is_node = self
+            .plan
+            .cluster
+            .nodes
+            .iter()
+            .any(|node| node.url.without_path() == origin.without_path());
+        match is_node || self.session.inputs.is_confirmed(&origin) {
+            true => Ok(()),
+            false => Err(RunStartError::UntrustedLogin(origin.origin())),
+        }
+    }
+
+    /// Obtains a token, unless the session has one that needs no renewal yet.
+    pub(crate) async fn log_in(&self) -> Result<(), String> {
+        let Some(login) = self.login() else { return Ok(()) };
+        let mut deadline = self.clock.now() + FIRST_LOGIN_TIMEOUT;
+        let max_connection_attempts =
+            MIN_CONNECTION_ATTEMPTS.max(self.plan.cluster.nodes.len() as u32);
+        let (mut failed_connections, mut has_failed) = (0, false);
+        while let Some(due) = self
+            .identity
+            .token
+            .next_login_at()
+            .filter(|due| has_failed || *due <= self.clock.now() + MIN_LOGIN_INTERVAL)
+        {
+            let rate_limit = &self.session.rate_limit;
+            self.clock.sleep_until(due.max(rate_limit.paused_until())).await;
+            let LoginAttempt { error: Some(error), response, .. } =
+                self.attempt_login(login, 0).await
+            else {
+                rate_limit.record_accepted_request();
+                break;
+            };
+            has_failed = true;
+            // The logins of all clients pause together, and wait as long as some succeed.
+            if let (Ok(Some(reply @ TransportResponse { status: 429, .. })), Some(_)) =
+                (&response, self.identity.client)
+                && rate_limit.try_pause(reply.retry_after, self.clock.now())
+            {
+                deadline = rate_limit.paused_until() + FIRST_LOGIN_TIMEOUT;
+            }
+            failed_connections = if response.is_err() { failed_connections + 1 } else { 0 };
+            if error.is_permanent
+                || failed_connections >= max_connection_attempts
+                || self.clock.now() >= deadline
+            {
+                return Err(format!("{}.", fwit_quantities::units::capitalize(&error.message)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Renews the token whenever that is due. Returns only if the server rejects a login.
+    async fn keep_logged_in(self) {
+        let Some(login) = self.login() else { return std::future::pending().await };
+        let state = &self.identity.token;
+        loop {
+            let due = state.next_renewal_at();
+            if self.identity.is_revoked() {
+                return std::future::pending().await;
+            }
+            if due.is_some_and(|due| due <= self.clock.now()) {
+                if let Some(LoginError { message, is_permanent: true }) =
+                    self.renew_token(login).await
+                {
+                    state.result.borrow_mut().error = Some(message);
+                    return;
+                }
+                continue;
+            }
+            let has_changed = poll_fn(|context| {
+                state.waker.register(context.waker());
+                if state.next_renewal_at() == due { Poll::Pending } else { Poll::Ready(()) }
+            });
+            match due {
+                Some(due) => {
+                    select(pin!(self.clock.sleep_until(due)), pin!(has_changed)).await;
+                }
+                None => has_changed.await,
+            }
+        }
+    }
+
+    /// Logs in again. If that hangs, further attempts go to the next nodes. The earlier ones are
+    /// not cancelled, because the server may only be slow.
+    async fn renew_token(&self, login: &Login) -> Option<LoginError> {
+        let (state, mut attempts) = (&self.identity.token, FuturesUnordered::new());
+        for sent in 0.. {
+            if sent < MAX_CONCURRENT_RENEWALS {
+                attempts.push(self.attempt_login(login, attempts.len()));
+            }
+            let delay = state.renewal_retry_delay(self.clock.now()).max(TOKEN_POLL_INTERVAL);
+            while let Some(Some(LoginAttempt { error, .. })) =
+                with_timeout(self.clock, delay, attempts.next()).await
+            {
+                if attempts.is_empty() || error.is_none() {
+                    state.result.borrow_mut().retried += attempts.len() as u32;
+                    return error;
+                }
+            }
+        }
+        None
+    }
+
+    /// Sends one login. It goes one node further for each failed or hanging attempt.
+    pub(crate) async fn attempt_login(
+        &self,
+        login: &Login,
+        hanging_attempts: usize,
+    ) -> LoginAttempt {
+        let state = &self.identity.token;
+        let base_url = self.login_base_url(login, hanging_attempts);
+        let key = self.session.api_key.as_deref().unwrap_or_default();
+        let mut values = RequestValues::new(
+            self.plan,
+            self.session,
+            self.identity,
+            self.rng,
+            self.clock.unix_time_ms(),
+            None,
+        );
+        values.credentials = login.credentials().split(key).unwrap_or_default();
+        let request = login.build_request(key, &values);
+        values.keep_cells_secret();
+        let sent = self.clock.now();
+        state.record_attempt(sent);
+        let response = with_timeout(
+            self.clock,
+            self.plan.load.timeout,
+            self.send_login(login, &base_url, &request),
+        )
+        .await
+        .transpose();
+        state.record_attempt(self.clock.now());
+        let is_form = matches!(&response, Ok(Some(last)) if last.is_login_form_again);
+        let response = response.map(|last| last.map(|last| last.reply));
+        let error =
+            self.read_login_response(login, (&response, is_form), sent).err().map(|failure| {
+                let reason = failure_message(&response, &|text| values.mask(text));
+                failure.describe(&self.describe_login(login), &base_url, &reason)
+            });
+        if let Some(error) = &error {
+            state.record_failed_login();
+            state.result.borrow_mut().retried += u32::from(!error.is_permanent);
+        }
+        LoginAttempt { base_url, response, error }
+    }
+
+    fn login_base_url(&self, login: &Login, hanging_attempts: usize) -> String {
+        let nodes = &self.plan.cluster.nodes;
+        let has_own_token = self.plan.logs_in_per_client(login);
+        let first = self
+            .identity
+            .client
+            .filter(|_| has_own_token)
+            .map_or(0, |client| home_node(self.plan, client));
+        let failures = self.identity.token.result.borrow().retried as usize + hanging_attempts;
+        let node = nodes.get((usize::from(first) + failures) % nodes.len().max(1));
+        let origin = login.origin().and_then(|origin| BaseUrl::parse(origin).ok());
+        origin.as_ref().or(node.map(|node| &node.url)).map(ToString::to_string).unwrap_or_default()
+    }
+
+    fn describe_login(&self, login: &Login) -> String {
+        match self.identity.client.filter(|_| self.plan.logs_in_per_client(login)) {
+            Some(client) => format!("the login of client {client} ({})", login.label()),
+            None => format!("the login ({})", login.label()),
+        }
+    }
+
+    /// Follows the redirects within the origin that no rule decides about. The response has the
+    /// captured headers of all of them.
+    async fn send_login(
+        &self,
+        login: &Login,
+        base_url: &str,
+        request: &ProtocolRequest<'_>,
+    ) -> Result<LoginResponse, TransportError> {
+        let (origin, prefix) = split_origin_and_path(base_url).unwrap_or((base_url, ""));
+        let (mut moved, mut earlier_headers) = (None::<ProtocolRequest>, Vec::new());
+        let mut redirects = 0;
+        loop {
+            let (base, current) =
+                moved.as_ref().map_or((base_url, request), |moved| (origin, moved));
+            let call =
+                TransportRequest::with_text(0, base, current).with_redirects(RedirectMode::Manual);
+            self.session.sent_requests.update(|count| count + 1);
+            let mut reply = self.send_with_cookies(&call).await?;
+            reply.headers.append(&mut earlier_headers);
+            let is_decided = login.classify(&reply.as_protocol_response()).is_some();
+            let location =
+                reply.location.as_deref().filter(|_| !is_decided && redirects < MAX_REDIRECTS);
+            let next = location.and_then(|location| {
+                let method = method_after_redirect(base, current, reply.status, location)?;
+                let (new_origin, path) = split_origin_and_path(location)?;
+                (new_origin == origin).then(|| redirected_request(current, method, path))
+            });
+            if next.is_none() {
+                let last_path = current
+                    .path
+                    .strip_prefix(prefix.trim_end_matches('/'))
+                    .unwrap_or(&current.path);
+                let is_login_form_again =
+                    !is_decided && is_login_form_again(request, last_path, &reply);
+                return Ok(LoginResponse { reply, is_login_form_again });
+            }
+            (moved, earlier_headers, redirects) = (next, reply.headers, redirects + 1);
+        }
+    }
+
+    /// Stores the token of a successful login, which was sent at `sent`.
+    fn read_login_response(
+        &self,
+        login: &Login,
+        (response, is_login_form_again): (&Result<Option<TransportResponse>, TransportError>, bool),
+        sent: Micros,
+    ) -> Result<(), LoginFailure> {
+        let state = &self.identity.token;
+        let Ok(Some(reply)) = response else { return Err(LoginFailure::Temporary) };
+        if let Some(pause) = reply.retry_after {
+            state.postpone_login(
+                self.clock.now() + pause.min(self.session.rate_limit.max_wait.get()),
+            );
+        }
+        match (login.classify(&reply.as_protocol_response()), reply.status) {
+            _ if is_login_form_again => return Err(LoginFailure::FormAgain),
+            (Some(RequestOutcome::Ok), _) | (None, 200..300) => {}
+            (
+                Some(
+                    RequestOutcome::Unavailable
+                    | RequestOutcome::RateLimited
+                    | RequestOutcome::NotLeader,
+                ),
+                _,
+            )
+            | (None, ..400 | 408 | 421 | 425 | 429 | 500..) => return Err(LoginFailure::Temporary),
+            _ => return Err(LoginFailure::Rejected),
+        }
+        // A cookie may be from an earlier request.
+        let cookies = self.identity.cookies.borrow().list();
+        if login.token_place().is_none() && cookies.is_empty() {
+            return Err(LoginFailure::NoCookie);
+        }
+        let mut headers = reply.headers.clone();
+        headers.extend(cookies.into_iter().map(|cookie| (SET_COOKIE.into(), cookie)));
+        let (token, lifetime) = login
+            .read_token(reply.text.as_deref(), &headers, self.clock.unix_time_ms())
+            .map_err(LoginFailure::NoToken)?;
+        match self.plan.logs_in_per_client(login) {
+            true => self.session.add_secret(self.identity, "token", &token),
+            false => self.session.secrets.borrow_mut().add_token(&token),
+        }
+        state.record_login(token, lifetime, sent, self.clock.now());
+        Ok(())
+    }
+}
+
+enum LoginFailure {
+    Temporary,
+    Rejected,
+    FormAgain,
+    NoCookie,
+    /// Contains what is missing.
+    NoToken(String),
+}
+
+impl LoginFailure {
+    /// `reason` describes the response, or why there is none.
+    fn describe(&self, login: &str, base_url: &str, reason: &str) -> LoginError {
+        let message = match self {
+            LoginFailure::Temporary => format!("{login} at {base_url} failed: {reason}"),
+            LoginFailure::Rejected => format!(
+                "{login} was rejected with “{reason}”. Check the credentials. If the login creates a token whose name must be new, put ${{run}} into that name"
+            ),
+            LoginFailure::FormAgain => format!("{login} was rejected: {LOGIN_FORM_AGAIN}"),
+            LoginFailure::NoCookie => format!(
+                "{login} succeeded, but set no cookie. If its response has a token, add “token” to the login"
+            ),
+            LoginFailure::NoToken(missing) => {
+                format!("{login} succeeded, but {missing}. Correct “token” in the protocol")
+            }
+        };
+        LoginError { message, is_permanent: !matches!(self, LoginFailure::Temporary) }
+    }
+}
