@@ -11,6 +11,7 @@ use openraft::{BasicNode, Config, SnapshotPolicy};
 use tokio::sync::{broadcast, watch};
 
 use crate::flags::{ClusterFlags, NodeFlags, duration_from_millis};
+use crate::http::api_keys::KeyRateLimiters;
 use crate::metrics::NodeMetrics;
 use crate::raft::batch::CommandSubmitter;
 use crate::raft::leader::{LeadershipView, spawn_leadership_watcher};
@@ -90,6 +91,8 @@ pub struct NodeInner {
     pub client_one_way_delay: Duration,
     /// Time for a redirect.
     pub redirect_delay: Duration,
+    /// The limits of the keys that the admin API has created.
+    pub key_limiters: KeyRateLimiters,
     /// Limit for data operations per second.
     pub data_limit: Option<DefaultDirectRateLimiter>,
     /// Limit for published events per second.
@@ -177,6 +180,7 @@ impl ClusterNode {
             write_service_time: duration_from_millis(cluster.write_ms),
             client_one_way_delay: cluster.client_one_way_delay(flags.id),
             redirect_delay: duration_from_millis(cluster.redirect_ms),
+            key_limiters: KeyRateLimiters::default(),
             data_limit: build_rate_limiter(cluster.rate),
             event_limit: build_rate_limiter(cluster.event_rate),
             caught_up: AtomicBool::new(false),

@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse, Response};
 
 use super::key_value::{self, KeyQuery, PrefixQuery};
+use super::namespace::Namespace;
 use super::{MAX_VALUE_BYTES, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::{CommandOutcome, WriteCommand};
@@ -21,6 +22,7 @@ const TOMBSTONE_EXISTS_HEADER: &str = "x-blob-tombstone-exists";
 /// Stores the multipart file `blob` under the field `key`.
 pub async fn handle_set(
     State(node): State<ClusterNode>,
+    namespace: Namespace,
     form: Result<Multipart, axum::extract::multipart::MultipartRejection>,
 ) -> Response {
     let form = match form {
@@ -47,7 +49,11 @@ pub async fn handle_set(
     if blob.len() > MAX_VALUE_BYTES {
         return responses::bad_request("Value is too large");
     }
-    match node.submitter.submit(WriteCommand::BlobSet { key: key.into(), blob }).await {
+    match node
+        .submitter
+        .submit(WriteCommand::BlobSet { key: namespace.stored_key(&key), blob })
+        .await
+    {
         Ok(CommandOutcome::Exists) => {
             ([(BLOB_EXISTS_HEADER, "true")], responses::bad_request("Blob already exists"))
                 .into_response()
@@ -78,13 +84,16 @@ async fn read_key_and_blob_fields(
 /// Returns the raw bytes, or the requested range of them.
 pub async fn handle_get(
     State(node): State<ClusterNode>,
+    namespace: Namespace,
     Query(query): Query<KeyQuery>,
     headers: HeaderMap,
 ) -> Response {
     if query.key.is_empty() {
         return responses::bad_request("Missing key parameter");
     }
-    let Some(blob) = node.machine.with_state(|state| state.get_blob(&query.key)) else {
+    let Some(blob) =
+        node.machine.with_state(|state| state.get_blob(&namespace.stored_key(&query.key)))
+    else {
         return responses::not_found_response();
     };
     let common = [(CONTENT_TYPE, "application/octet-stream"), (ACCEPT_RANGES, "bytes")];
@@ -134,12 +143,17 @@ fn parse_byte_range(text: &str, length: usize) -> Option<Option<(usize, usize)>>
 }
 
 /// Removes a blob.
-pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Response {
+pub async fn handle_delete(
+    State(node): State<ClusterNode>,
+    namespace: Namespace,
+    bytes: Bytes,
+) -> Response {
     let key = match key_value::parse_write_body("delete", &bytes) {
         Ok(body) => body.key,
         Err(response) => return *response,
     };
-    match node.submitter.submit(WriteCommand::BlobDelete { key: key.into() }).await {
+    match node.submitter.submit(WriteCommand::BlobDelete { key: namespace.stored_key(&key) }).await
+    {
         Ok(CommandOutcome::Missing) => responses::not_found_response(),
         Ok(_) => responses::empty_response(StatusCode::ACCEPTED),
         Err(error) => responses::submit_error_response(&error),
@@ -149,13 +163,14 @@ pub async fn handle_delete(State(node): State<ClusterNode>, bytes: Bytes) -> Res
 /// Lists keys: `{"data":[…]}`, also when there are none.
 pub async fn handle_list_keys(
     State(node): State<ClusterNode>,
+    namespace: Namespace,
     Query(query): Query<PrefixQuery>,
 ) -> Response {
     let page = query.into_page_with_defaults();
-    let keys = node
-        .machine
-        .with_state(|state| state.list_blob_keys(&page.prefix, page.offset, page.limit));
-    key_value::key_list_response(&keys, false)
+    let keys = node.machine.with_state(|state| {
+        state.list_blob_keys(&namespace.stored_key(&page.prefix), page.offset, page.limit)
+    });
+    key_value::key_list_response(&namespace.own_keys(&keys), false)
 }
 
 #[cfg(test)]

@@ -18,6 +18,7 @@ use tokio::sync::broadcast::Receiver;
 use tokio::sync::broadcast::error::RecvError;
 
 use super::key_value::KEY_SCOPE;
+use super::namespace::Namespace;
 use super::{MAX_VALUE_BYTES, leader_routing, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::WriteCommand;
@@ -38,6 +39,7 @@ struct PublishRequest<'a> {
 /// Publishes an event. This is the only data route that checks the method.
 pub async fn handle_publish(
     State(node): State<ClusterNode>,
+    namespace: Namespace,
     method: Method,
     bytes: Bytes,
 ) -> Response {
@@ -57,7 +59,10 @@ pub async fn handle_publish(
     if publication.topic.len() > MAX_VALUE_BYTES || data.len() > MAX_VALUE_BYTES {
         return responses::bad_request("Value is too large");
     }
-    let command = WriteCommand::Publish { topic: publication.topic.into(), data: data.into() };
+    let command = WriteCommand::Publish {
+        topic: namespace.stored_key(&publication.topic),
+        data: data.into(),
+    };
     match node.submitter.submit(command).await {
         Ok(_) => responses::empty_response(StatusCode::OK),
         Err(error) => responses::submit_error_response(&error),
@@ -75,6 +80,7 @@ pub struct TopicQuery {
 /// missed entries. It refuses subscribers until then, so that they don't get old events.
 pub async fn handle_subscribe(
     State(node): State<ClusterNode>,
+    namespace: Namespace,
     Query(query): Query<TopicQuery>,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Response {
@@ -97,7 +103,7 @@ pub async fn handle_subscribe(
     let events = node.events.subscribe();
     upgrade.max_message_size(MAX_CLIENT_MESSAGE_BYTES).on_upgrade(move |socket| async move {
         node.metrics.subscribers.inc();
-        stream_events(&node, socket, events, &query.topic).await;
+        stream_events(&node, socket, events, &namespace, &query.topic).await;
         node.metrics.subscribers.dec();
     })
 }
@@ -106,8 +112,10 @@ async fn stream_events(
     node: &ClusterNode,
     mut socket: WebSocket,
     mut events: Receiver<PublishedEvent>,
+    namespace: &Namespace,
     topic: &str,
 ) {
+    let stored_topic = namespace.stored_key(topic);
     let mut ping =
         tokio::time::interval_at(tokio::time::Instant::now() + PING_INTERVAL, PING_INTERVAL);
     let mut leader = node.leader.clone();
@@ -116,7 +124,7 @@ async fn stream_events(
     loop {
         let message = tokio::select! {
             event = events.recv() => match event {
-                Ok(event) if &*event.topic == topic => Message::Text(format_event_json(&event)),
+                Ok(event) if event.topic == stored_topic => Message::Text(format_event_json(topic, &event)),
                 Ok(_) => continue,
                 Err(RecvError::Lagged(missed)) => {
                     return close_socket(socket, 1013, format!("too slow: {missed} events missed")).await;
@@ -150,8 +158,8 @@ async fn close_socket(mut socket: WebSocket, code: u16, reason: String) {
     let _ = socket.send(Message::Close(Some(CloseFrame { code, reason: reason.into() }))).await;
 }
 
-fn format_event_json(event: &PublishedEvent) -> Utf8Bytes {
-    let topic = serde_json::Value::from(format!("{KEY_SCOPE}:{}", event.topic));
+fn format_event_json(topic: &str, event: &PublishedEvent) -> Utf8Bytes {
+    let topic = serde_json::Value::from(format!("{KEY_SCOPE}:{topic}"));
     let at = event.dispatched_at.to_rfc3339_opts(chrono::SecondsFormat::Nanos, true);
     format!(r#"{{"topic":{topic},"data":{},"emitted_at":"{at}"}}"#, event.data).into()
 }
@@ -165,7 +173,7 @@ mod tests {
         let at = "2026-11-21T00:14:00.5Z".parse().unwrap();
         let event =
             PublishedEvent { topic: "a\"b".into(), data: "{\"n\":1}".into(), dispatched_at: at };
-        let text = format_event_json(&event);
+        let text = format_event_json(&event.topic, &event);
         let value: serde_json::Value = serde_json::from_str(&text).unwrap();
         assert_eq!(value["topic"], "fwit:a\"b");
         assert_eq!(value["data"]["n"], 1);

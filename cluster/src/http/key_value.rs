@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 
+use super::namespace::Namespace;
 use super::{MAX_VALUE_BYTES, responses};
 use crate::node::ClusterNode;
 use crate::raft::state::{CommandOutcome, Keyspace, WriteCommand};
@@ -156,11 +157,16 @@ pub async fn submit_write(node: &ClusterNode, key: &str, command: WriteCommand) 
 }
 
 /// `set` of either space.
-pub async fn handle_set(node: &ClusterNode, space: Keyspace, bytes: &[u8]) -> Response {
+pub async fn handle_set(
+    node: &ClusterNode,
+    namespace: &Namespace,
+    space: Keyspace,
+    bytes: &[u8],
+) -> Response {
     match parse_write_body("set", bytes) {
         Ok(WriteRequestBody { key, value, .. }) => {
             let command =
-                WriteCommand::Set { space, key: key.as_str().into(), value: value.into() };
+                WriteCommand::Set { space, key: namespace.stored_key(&key), value: value.into() };
             submit_write(node, &key, command).await
         }
         Err(response) => *response,
@@ -168,21 +174,36 @@ pub async fn handle_set(node: &ClusterNode, space: Keyspace, bytes: &[u8]) -> Re
 }
 
 /// `delete` of either space.
-pub async fn handle_delete(node: &ClusterNode, space: Keyspace, bytes: &[u8]) -> Response {
+pub async fn handle_delete(
+    node: &ClusterNode,
+    namespace: &Namespace,
+    space: Keyspace,
+    bytes: &[u8],
+) -> Response {
     match parse_write_body("delete", bytes) {
         Ok(WriteRequestBody { key, .. }) => {
-            submit_write(node, &key, WriteCommand::Delete { space, key: key.as_str().into() }).await
+            submit_write(
+                node,
+                &key,
+                WriteCommand::Delete { space, key: namespace.stored_key(&key) },
+            )
+            .await
         }
         Err(response) => *response,
     }
 }
 
 /// `setnx` of either space.
-pub async fn handle_setnx(node: &ClusterNode, space: Keyspace, bytes: &[u8]) -> Response {
+pub async fn handle_setnx(
+    node: &ClusterNode,
+    namespace: &Namespace,
+    space: Keyspace,
+    bytes: &[u8],
+) -> Response {
     match parse_write_body("setnx", bytes) {
         Ok(WriteRequestBody { key, value, .. }) => {
             let command =
-                WriteCommand::SetNx { space, key: key.as_str().into(), value: value.into() };
+                WriteCommand::SetNx { space, key: namespace.stored_key(&key), value: value.into() };
             submit_write(node, &key, command).await
         }
         Err(response) => *response,
@@ -190,14 +211,19 @@ pub async fn handle_setnx(node: &ClusterNode, space: Keyspace, bytes: &[u8]) -> 
 }
 
 /// `cas` of either space.
-pub async fn handle_cas(node: &ClusterNode, space: Keyspace, bytes: &[u8]) -> Response {
+pub async fn handle_cas(
+    node: &ClusterNode,
+    namespace: &Namespace,
+    space: Keyspace,
+    bytes: &[u8],
+) -> Response {
     match parse_write_body("cas", bytes) {
         Ok(WriteRequestBody { key, old_value, new_value, .. }) => {
             let (old, new) = (old_value.into(), new_value.into());
             submit_write(
                 node,
                 &key,
-                WriteCommand::Cas { space, key: key.as_str().into(), old, new },
+                WriteCommand::Cas { space, key: namespace.stored_key(&key), old, new },
             )
             .await
         }

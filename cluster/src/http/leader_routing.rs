@@ -9,6 +9,7 @@ use axum::http::header::{
 use axum::http::{HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 
+use super::namespace::{NAMESPACE_HEADER, Namespace};
 use super::route::DataRouteKind;
 use super::{MAX_BODY_BYTES, cors, responses};
 use crate::flags::{FollowerReadMode, FollowerWriteMode};
@@ -207,6 +208,9 @@ pub async fn forward_to_leader(node: &ClusterNode, leader: NodeId, request: Requ
     let path = parts.uri.path_and_query().map_or("/", |path| path.as_str());
     let url = format!("http://{}{path}", node.peers.peer_address(leader));
     let mut call = node.peers.client.request(parts.method, url).body(body);
+    if let Some(id) = parts.extensions.get().and_then(Namespace::header_value) {
+        call = call.header(NAMESPACE_HEADER, id);
+    }
     for name in [CONTENT_TYPE, RANGE] {
         if let Some(value) = parts.headers.get(&name) {
             call = call.header(name, value);

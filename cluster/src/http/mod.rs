@@ -4,6 +4,7 @@
 //! Every response on the public port has CORS and timing headers. Tests with real sockets are in
 //! `cluster/tests`.
 
+pub mod api_keys;
 pub mod blobs;
 pub mod cache;
 pub mod cors;
@@ -11,6 +12,7 @@ pub mod events;
 pub mod fault;
 pub mod key_value;
 pub mod leader_routing;
+pub mod namespace;
 pub mod peer;
 pub mod request_pipeline;
 pub mod responses;
@@ -53,6 +55,9 @@ fn data_routes(node: &ClusterNode) -> Router {
         .route(&api_path("blob/delete"), any(blobs::handle_delete))
         .route(&api_path("blob/iterate/prefix"), any(blobs::handle_list_keys))
         .route(&api_path("events"), any(events::handle_publish))
+        .route(&api_path("admin/api/create"), any(api_keys::handle_create))
+        .route(&api_path("admin/limits/set"), any(api_keys::handle_set_limits))
+        .route(&api_path("admin/api/delete"), any(api_keys::handle_delete))
         .layer(DefaultBodyLimit::max(MAX_BODY_BYTES))
         .with_state(node.clone())
 }

@@ -13,7 +13,9 @@ use axum::response::{IntoResponse, Response};
 use governor::clock::{Clock, DefaultClock};
 use serde::Deserialize;
 
+use super::api_keys;
 use super::leader_routing::{self, RequestDispatch};
+use super::namespace::Namespace;
 use super::route::{DataRouteKind, PublicRoute};
 use super::{MAX_BODY_BYTES, cors, fault, responses};
 use crate::metrics::RequestSource;
@@ -69,9 +71,11 @@ pub async fn public_port_middleware(
 /// The layer around data routes on the peer port: requests that other nodes forwarded.
 pub async fn forwarded_request_middleware(
     State(node): State<ClusterNode>,
-    request: Request,
+    mut request: Request,
     next: Next,
 ) -> Response {
+    let namespace = Namespace::from_forwarded(request.headers());
+    request.extensions_mut().insert(namespace);
     let route = PublicRoute::from_path(request.uri().path());
     let method = method_metric_label(request.method());
     node.metrics.record_request(route, RequestSource::peer);
@@ -104,10 +108,15 @@ async fn check_and_dispatch(
 ) -> Response {
     let early = reject_or_preflight(node, route, &request);
     // The body is read even if it is not used, so that the connection can be reused.
-    let request = match (early, buffer_body(request, BODY_READ_TIMEOUT).await) {
+    let mut request = match (early, buffer_body(request, BODY_READ_TIMEOUT).await) {
         (None, Ok(request)) => request,
         (Some(response), _) | (None, Err(response)) => return response,
     };
+    let keys = provided_keys(route, request.headers(), request.uri());
+    match admit(node, route, keys).await {
+        Ok(namespace) => drop(request.extensions_mut().insert(namespace)),
+        Err(response) => return response,
+    }
     let PublicRoute::Data(_, kind) = route else { return next.run(request).await };
     match leader_routing::route_request(node, kind, &request) {
         RequestDispatch::Local => {
@@ -185,22 +194,51 @@ fn reject_or_preflight(
     if route == PublicRoute::Fault {
         return fault::rejection_or_preflight_response(node, request);
     }
-    if request.method() == Method::OPTIONS {
-        return Some(responses::preflight_response(headers));
+    (request.method() == Method::OPTIONS).then(|| responses::preflight_response(headers))
+}
+
+/// Checks the API key and the rate limits, and returns the key's namespace.
+async fn admit(
+    node: &ClusterNode,
+    route: PublicRoute,
+    keys: Vec<String>,
+) -> Result<Namespace, Response> {
+    if matches!(route, PublicRoute::Metrics | PublicRoute::Other | PublicRoute::Fault) {
+        return Ok(Namespace::default());
     }
-    if !matches!(route, PublicRoute::Metrics | PublicRoute::Other)
-        && !is_authorized(node, route, headers, request.uri())
-    {
+    let is_root = |root: &String| {
+        keys.iter().any(|key| secret::constant_time_eq(key.as_bytes(), root.as_bytes()))
+    };
+    let created_key = keys.iter().find(|key| api_keys::is_created_key(key));
+    let unauthorized = || {
         node.metrics.record_rejection("unauthorized");
-        return Some(unauthorized_response(route));
+        unauthorized_response(route)
+    };
+    let record = match (&node.flags.api_key, created_key) {
+        (Some(root), _) if is_root(root) => None,
+        (None, None) => None,
+        (_, Some(key)) if !matches!(route, PublicRoute::Data(_, DataRouteKind::Admin)) => {
+            Some(api_keys::find_key(node, key).await.ok_or_else(unauthorized)?)
+        }
+        _ => return Err(unauthorized()),
+    };
+    if let PublicRoute::Data(_, kind) = route {
+        let of_key = || record.as_ref()?.check_rate(&node.key_limiters, kind);
+        if let Some(wait) = check_node_rate(node, kind).or_else(of_key) {
+            node.metrics.record_rejection("ratelimited");
+            let seconds = HeaderValue::from(wait.as_secs_f64().ceil().max(1.0) as u64);
+            let rejection =
+                responses::text_response(StatusCode::TOO_MANY_REQUESTS, "Too Many Requests");
+            return Err(([(RETRY_AFTER, seconds)], rejection).into_response());
+        }
     }
-    let PublicRoute::Data(_, kind) = route else { return None };
+    Ok(record.map(|record| record.namespace()).unwrap_or_default())
+}
+
+/// Counts a request. If it exceeds the node's limit, returns how long to wait.
+fn check_node_rate(node: &ClusterNode, kind: DataRouteKind) -> Option<Duration> {
     let limit = if kind == DataRouteKind::Event { &node.event_limit } else { &node.data_limit };
-    let wait = limit.as_ref()?.check().err()?.wait_time_from(DefaultClock::default().now());
-    node.metrics.record_rejection("ratelimited");
-    let seconds = HeaderValue::from(wait.as_secs_f64().ceil().max(1.0) as u64);
-    let rejection = responses::text_response(StatusCode::TOO_MANY_REQUESTS, "Too Many Requests");
-    Some(([(RETRY_AFTER, seconds)], rejection).into_response())
+    Some(limit.as_ref()?.check().err()?.wait_time_from(DefaultClock::default().now()))
 }
 
 #[derive(Default, Deserialize)]
@@ -210,27 +248,20 @@ struct ApiKeyQuery {
     token: String,
 }
 
-fn is_authorized(node: &ClusterNode, route: PublicRoute, headers: &HeaderMap, uri: &Uri) -> bool {
-    let Some(key) = node.flags.api_key.as_deref() else { return true };
-    let matches_key =
-        |provided: &str| secret::constant_time_eq(provided.as_bytes(), key.as_bytes());
+/// The texts of a request that may be its API key.
+fn provided_keys(route: PublicRoute, headers: &HeaderMap, uri: &Uri) -> Vec<String> {
     if let Some(provided) = headers.get(AUTHORIZATION).and_then(|value| value.to_str().ok()) {
-        return matches_key(provided.strip_prefix("Bearer ").unwrap_or(provided));
+        return vec![provided.strip_prefix("Bearer ").unwrap_or(provided).into()];
     }
     if route != PublicRoute::Subscribe {
-        return false;
+        return Vec::new();
     }
     // Browsers cannot set headers on a WebSocket. The key is accepted encoded or raw, because
     // decoding replaces the `+` of base64 keys by a space.
     let decoded = Query::<ApiKeyQuery>::try_from_uri(uri).map(|query| query.0).unwrap_or_default();
-    let raw = |name: &str| {
-        uri.query()
-            .unwrap_or("")
-            .split('&')
-            .filter_map(|pair| pair.split_once('='))
-            .any(|(field, provided)| field == name && matches_key(provided))
-    };
-    matches_key(&decoded.key) || matches_key(&decoded.token) || raw("key") || raw("token")
+    let pairs = uri.query().unwrap_or_default().split('&').filter_map(|pair| pair.split_once('='));
+    let raw = pairs.filter(|(name, _)| ["key", "token"].contains(name)).map(|(_, key)| key.into());
+    [decoded.key, decoded.token].into_iter().chain(raw).collect()
 }
 
 fn unauthorized_response(route: PublicRoute) -> Response {

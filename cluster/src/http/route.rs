@@ -28,11 +28,13 @@ pub enum DataRouteKind {
     Write,
     /// Publishes an event, which is written to the log like a write.
     Event,
+    /// A write that only the root key may send.
+    Admin,
 }
 
 const API_PREFIX: &str = "/db/api/v1/";
 
-const DATA_ROUTES: [(&str, &str, DataRouteKind); 18] = [
+const DATA_ROUTES: [(&str, &str, DataRouteKind); 21] = [
     ("set", "set", DataRouteKind::Write),
     ("get", "get", DataRouteKind::Read),
     ("delete", "delete", DataRouteKind::Write),
@@ -51,6 +53,9 @@ const DATA_ROUTES: [(&str, &str, DataRouteKind); 18] = [
     ("blob/delete", "blob_delete", DataRouteKind::Write),
     ("blob/iterate/prefix", "blob_iterate", DataRouteKind::Read),
     ("events", "publish", DataRouteKind::Event),
+    ("admin/api/create", "key_create", DataRouteKind::Admin),
+    ("admin/limits/set", "key_limits", DataRouteKind::Admin),
+    ("admin/api/delete", "key_delete", DataRouteKind::Admin),
 ];
 
 impl PublicRoute {

@@ -38,6 +38,8 @@ pub enum WriteCommand {
     /// Sends an event to the subscribers of every node. `data` is JSON text. Only the count of
     /// events changes in the state.
     Publish { topic: Arc<str>, data: Arc<str> },
+    /// Removes the values, cache entries and blobs whose keys begin with `prefix`.
+    DeletePrefix { prefix: Arc<str> },
 }
 
 impl WriteCommand {
@@ -49,6 +51,7 @@ impl WriteCommand {
             }
             Self::Cas { key, old, new, .. } => key.len() + old.len() + new.len(),
             Self::BlobSet { key, blob } => key.len() + blob.len(),
+            Self::DeletePrefix { prefix } => prefix.len(),
             Self::Publish { topic, data } => topic.len() + data.len(),
             Self::Delete { key, .. } | Self::Bump { key, .. } | Self::BlobDelete { key } => {
                 key.len()
@@ -126,6 +129,12 @@ impl ReplicatedState {
                 Some(_) => CommandOutcome::Done,
                 None => CommandOutcome::Missing,
             },
+            WriteCommand::DeletePrefix { prefix } => {
+                remove_prefix(&mut self.values, prefix);
+                remove_prefix(&mut self.cache, prefix);
+                remove_prefix(&mut self.blobs, prefix);
+                CommandOutcome::Done
+            }
             WriteCommand::Publish { .. } => {
                 self.events += 1;
                 CommandOutcome::Done
@@ -210,13 +219,20 @@ pub struct StorageUsage {
     pub events_emitted: u64,
 }
 
+fn remove_prefix<V: Clone>(map: &mut OrdMap<Arc<str>, V>, prefix: &str) {
+    for key in page_of_keys(map, prefix, 0, usize::MAX) {
+        map.remove(&key);
+    }
+}
+
 fn page_of_keys<V: Clone>(
     map: &OrdMap<Arc<str>, V>,
     prefix: &str,
     offset: usize,
     limit: usize,
 ) -> Vec<Arc<str>> {
-    let from: Arc<str> = prefix.into();
+    // Keys that begin with NUL belong to the namespaces of API keys.
+    let from: Arc<str> = if prefix.is_empty() { "\u{1}" } else { prefix }.into();
     map.range(from..)
         .map(|(key, _)| key)
         .take_while(|key| key.starts_with(prefix))

@@ -10,6 +10,7 @@
     reason = "a test fails by panicking"
 )]
 
+mod api_keys;
 mod browser;
 mod disk_full;
 mod durability;
