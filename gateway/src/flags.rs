@@ -48,6 +48,10 @@ pub struct GatewayFlags {
     /// only if nodes share a host.
     #[arg(long, value_name = "HOST:PORT,…", value_delimiter = ',')]
     pub raft: Vec<String>,
+    /// A node's admin address, such as n1=https://node1.example:8446, for an API key per client.
+    /// With it, a request that has a key of its own keeps that.
+    #[arg(long, value_name = "NAME=URL")]
+    pub admin: Vec<String>,
     /// Port of the first node; the others follow. 0 chooses free ports.
     #[arg(long, default_value_t = 7201)]
     pub port: u16,
@@ -149,7 +153,7 @@ impl GatewayFlags {
         GatewayApiKey::new(name, &value, text)
     }
 
-    /// Checks everything that needs no network, and returns the nodes.
+    /// Checks everything that needs no network, and returns the nodes. Their admin addresses follow.
     ///
     /// # Errors
     /// The text says what is wrong and how to correct it.
@@ -171,6 +175,8 @@ impl GatewayFlags {
             "--raft needs one address for each of the {} nodes",
             nodes.len()
         );
+        let admins = self.parse_admin_addresses(&nodes)?;
+        nodes.extend(admins);
         let last = u16::try_from(nodes.len() - 1).ok().and_then(|more| self.port.checked_add(more));
         let last = last.with_context(|| {
             format!(
@@ -206,6 +212,25 @@ impl GatewayFlags {
         Ok(nodes)
     }
 
+    /// An admin address gets a port of its own, unless it is that of its node.
+    fn parse_admin_addresses(&self, nodes: &[NodeConfig]) -> anyhow::Result<Vec<NodeConfig>> {
+        let mut admins: Vec<NodeConfig> = Vec::new();
+        for text in &self.admin {
+            let parsed = parse_node_flag(text)
+                .map_err(|error| anyhow::anyhow!(error.to_string().replace("--node", "--admin")));
+            let NodeConfig { name, url } = parsed?;
+            let node = nodes.iter().find(|node| node.name == name);
+            let node = node.with_context(|| format!("--admin {name}: no --node has this name"))?;
+            let admin = NodeConfig { name: admin_name(&name), url };
+            ensure!(
+                admins.iter().all(|other| other.name != admin.name),
+                "--admin {name}: give it once"
+            );
+            admins.extend((admin.url != node.url).then_some(admin));
+        }
+        Ok(admins)
+    }
+
     /// The origins of `--allow-origin`, in the form that browsers send.
     ///
     /// # Errors
@@ -231,6 +256,11 @@ impl GatewayFlags {
     pub fn body_limit_bytes(&self) -> usize {
         usize::from(self.body_limit) << 20
     }
+}
+
+/// The name of a node's admin address. No node's name has a space.
+pub fn admin_name(node: &str) -> String {
+    format!("{node} admin")
 }
 
 /// Reads `n1=https://node1.example:8443/base`. Errors quote only the name, because an address can

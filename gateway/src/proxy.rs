@@ -79,6 +79,8 @@ pub struct GatewayState {
     pub policy: AccessPolicy,
     /// The cluster's key, if it has one.
     pub key: Option<GatewayApiKey>,
+    /// Whether it is added only to requests without a key of their own.
+    pub keeps_own_keys: bool,
     /// The connections to the nodes.
     pub upstream: UpstreamClient,
     pub body_limit_bytes: usize,
@@ -219,6 +221,7 @@ impl GatewayState {
         };
         let mut request = Request::new(body);
         *request.method_mut() = head.method;
+        let key_in_query = is_websocket.then(|| authorization_from_query(&uri)).flatten();
         *request.uri_mut() = uri;
         let headers = request.headers_mut();
         *headers = head.headers;
@@ -226,7 +229,12 @@ impl GatewayState {
         for name in BLOCKED_REQUEST_HEADERS {
             headers.remove(name);
         }
-        if let Some(key) = &self.key {
+        if let Some(value) = key_in_query.filter(|_| self.keeps_own_keys) {
+            headers.insert(header::AUTHORIZATION, value);
+        }
+        let is_added =
+            |key: &&GatewayApiKey| !self.keeps_own_keys || !headers.contains_key(key.header_name());
+        if let Some(key) = self.key.as_ref().filter(is_added) {
             key.add_to_headers(headers);
         }
         request
@@ -305,6 +313,15 @@ impl GatewayState {
         response.headers_mut().insert(response::LEADER_HEADER, leader);
         Ok(response)
     }
+}
+
+/// A page can't set a header of a WebSocket, so it has a client's key in the parameter `key`.
+fn authorization_from_query(uri: &Uri) -> Option<HeaderValue> {
+    let mut pairs = url::form_urlencoded::parse(uri.query()?.as_bytes());
+    let (_, key) = pairs.find(|(name, _)| name == "key")?;
+    let mut value = HeaderValue::try_from(format!("Bearer {key}")).ok()?;
+    value.set_sensitive(true);
+    Some(value)
 }
 
 /// Discards the rest of a body, up to `max_bytes` and for at most [`DRAIN_TIMEOUT`].

@@ -15,7 +15,7 @@ use hyper::service::service_fn;
 use tokio::net::TcpListener;
 
 use crate::access::{AccessPolicy, http_origin};
-use crate::flags::{GatewayFlags, NodeConfig};
+use crate::flags::{GatewayFlags, NodeConfig, admin_name};
 use crate::key::GatewayApiKey;
 use crate::proxy::{GatewayState, ProxiedNode};
 use crate::tls;
@@ -100,6 +100,7 @@ async fn serve_until_shutdown(
         nodes: proxied_nodes,
         policy,
         key,
+        keeps_own_keys: !flags.admin.is_empty(),
         upstream,
         body_limit_bytes: body_bytes,
     });
@@ -170,6 +171,16 @@ fn startup_lines(
     }
     if let Some(port) = gateway.policy.page_port {
         let page = http_origin("127.0.0.1", port);
+        let (nodes, admins) = nodes.split_at(flags.nodes.len());
+        let admin_of = |proxied: &ProxiedNode| {
+            let admin =
+                admins.iter().find(|admin| admin.node.name == admin_name(&proxied.node.name));
+            admin.map(url).unwrap_or_default()
+        };
+        let admin = match admins {
+            [] => String::new(),
+            _ => format!("&admin={}", Vec::from_iter(nodes.iter().map(admin_of)).join(",")),
+        };
         let list: Vec<String> =
             nodes.iter().map(|proxied| format!("{}={}", proxied.node.name, url(proxied))).collect();
         let protocol = flags.protocol.as_ref();
@@ -184,7 +195,10 @@ fn startup_lines(
             flags.raft.join(",")
         };
         let raft = if raft.is_empty() { raft } else { format!("&raft={raft}") };
-        lines.push(format!("open: {page}/#/?nodes={}{protocol}{raft}&load=light", list.join(",")));
+        lines.push(format!(
+            "open: {page}/#/?nodes={}{protocol}{raft}{admin}&load=light",
+            list.join(",")
+        ));
     }
     lines
 }

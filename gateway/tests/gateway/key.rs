@@ -97,3 +97,26 @@ fn reports_missing_key_variable() {
         startup_failure_output(&["--node=a=http://h", "--token", "--key-env=NO_SUCH_VARIABLE"]);
     assert!(text.contains("NO_SUCH_VARIABLE: there is no such variable"), "{text}");
 }
+
+#[tokio::test]
+async fn with_an_admin_address_a_client_keeps_its_own_key() {
+    let (node, admin) = (MockNode::start().await, MockNode::start().await);
+    let flag = format!("--admin=n1={}", admin.url);
+    let gateway = GatewayProcess::start(&[&node.url], &["--key-env", KEY_ENV_VAR, &flag]);
+    gateway.page_request("GET", "/a").header("authorization", "Bearer mine").send().await.unwrap();
+    assert_eq!(node.take_only_request().headers["authorization"], "Bearer mine");
+    let address = gateway.printed_text_after("gateway: n1 admin ").split(' ').next().unwrap();
+    let request = gateway.page_request("POST", "/").build().unwrap();
+    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    client
+        .post(format!("{address}/create"))
+        .headers(request.headers().clone())
+        .send()
+        .await
+        .unwrap();
+    assert_eq!(admin.take_only_request().headers["authorization"], format!("Bearer {API_KEY}"));
+    assert!(
+        startup_failure_output(&["--node=n1=http://a:1", "--admin=n2=http://a:2"])
+            .contains("no --node")
+    );
+}
