@@ -7,7 +7,8 @@ use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_request_import::{
-    ImportedProtocol, TypedUrl, auth_spec_from_header, import_selected_operations,
+    ImportedProtocol, PastedCookies, TypedUrl, auth_spec_from_header, import_requests,
+    import_selected_operations,
 };
 use fwit_view_model::page::plan_form::{
     edit_draft_updating_name, next_unused_node_name, select_protocol,
@@ -169,7 +170,9 @@ impl Target {
     }
 
     fn apply_requests(&mut self, text: &str, only: &[String]) -> Result<AppliedText, String> {
-        let imported = import_selected_operations(text, only)?;
+        let cookies =
+            if self.draft.native.is_some() { PastedCookies::Kept } else { PastedCookies::LeftOut };
+        let imported = import_requests(text, only, cookies)?;
         self.use_import(&imported);
         Ok(AppliedText::from_import(imported, text))
     }
@@ -286,7 +289,7 @@ impl Target {
     fn resume_choice(&mut self) {
         let Some(chosen) = self.choice.suspended.take() else { return };
         let draft = &mut self.draft;
-        for path in ["subscribers", "keys.preload", "cleanup"] {
+        for path in ["subscribers", "keys.preload", "cleanup", "key_per_client"] {
             draft.set_field_text(path, chosen.field_text(path).unwrap_or_default());
         }
         draft.protocol = chosen.protocol;

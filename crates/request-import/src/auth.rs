@@ -4,6 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 
 use super::{ImportedRequest, VARIABLE_MARKERS};
+use crate::cookies::is_csrf_name;
 use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::file::AuthSpec;
@@ -122,7 +123,10 @@ pub(super) fn remove_header_secrets_elsewhere(requests: &mut [ImportedRequest], 
     /// Bounds the time for a recording in which each request has its own signature.
     const MAX_SECRETS: usize = 100;
     let mut secrets = BTreeMap::new();
-    for (name, value) in requests.iter().flat_map(|raw| &raw.headers) {
+    let headers = requests.iter().flat_map(|raw| {
+        raw.headers.iter().filter(|(name, _)| !(raw.has_cookies && is_csrf_name(name)))
+    });
+    for (name, value) in headers {
         let secret = value.split_whitespace().last().unwrap_or_default();
         if secret.len() >= MIN_SECRET_BYTES
             && secrets.len() < MAX_SECRETS

@@ -4,6 +4,7 @@
 //! keys and values are inserted where they clearly belong. Otherwise the request is unchanged.
 
 mod auth;
+mod cookies;
 mod curl;
 mod existing_records;
 mod graphql;
@@ -30,6 +31,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::Value;
 
 pub use auth::{ImportedCredentials, auth_spec_from_header};
+pub use cookies::PastedCookies;
 use fwit_plan::protocol::MAX_OPERATIONS;
 use fwit_plan::protocol::edit::{is_literal_id, known_key_selection, unique_operation_name};
 use fwit_plan::protocol::file::{
@@ -127,6 +129,8 @@ struct ImportedRequest {
     is_recorded: bool,
     /// Whether fwit has chosen its values, from an API description.
     is_generated: bool,
+    /// Whether it has cookies that are kept as the credentials.
+    has_cookies: bool,
     /// The indices of the notes about it, while the commands are read.
     notes: std::ops::Range<usize>,
 }
@@ -140,17 +144,32 @@ struct ImportedRequest {
 /// # Errors
 /// The text has none of these formats, or no request. The error is a full sentence.
 pub fn import_selected_operations(text: &str, only: &[String]) -> Result<ImportedProtocol, String> {
+    import_requests(text, only, PastedCookies::LeftOut)
+}
+
+/// Like [`import_selected_operations`], with a choice about cookies.
+pub fn import_requests(
+    text: &str,
+    only: &[String],
+    cookies: PastedCookies,
+) -> Result<ImportedProtocol, String> {
     match detect_input(text)? {
         ImportInput::OpenApi(document) => {
             let title = document.pointer("/info/title").and_then(Value::as_str).unwrap_or("My API");
-            build_protocol(title, openapi::collect_openapi_requests(&document, only)?)
+            build_protocol(
+                title,
+                openapi::collect_openapi_requests(&document, only)?,
+                PastedCookies::LeftOut,
+            )
         }
         _ if !only.is_empty() => {
             Err("Operations can only be selected from an OpenAPI document.".into())
         }
-        ImportInput::Har(archive) => build_protocol("From a HAR file", har::import_har(&archive)?),
+        ImportInput::Har(archive) => {
+            build_protocol("From a HAR file", har::import_har(&archive)?, cookies)
+        }
         ImportInput::Commands(text) => {
-            build_protocol("From curl", curl::import_curl_commands(text)?)
+            build_protocol("From curl", curl::import_curl_commands(text)?, cookies)
         }
     }
 }
@@ -255,7 +274,12 @@ type RequestsAndNotes = (Vec<ImportedRequest>, Notes);
 fn build_protocol(
     title: &str,
     (mut requests, mut notes): RequestsAndNotes,
+    cookies: PastedCookies,
 ) -> Result<ImportedProtocol, String> {
+    let cookies = match cookies {
+        PastedCookies::Kept => cookies::take_cookies(&mut requests),
+        PastedCookies::LeftOut => None,
+    };
     auth::remove_header_secrets_elsewhere(&mut requests, &mut notes);
     let variables: Vec<ResponseVariable> =
         requests.iter().flat_map(|raw| raw.outputs.clone()).collect();
@@ -363,6 +387,7 @@ fn build_protocol(
             login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
             login::find_credentials(&file, raw)
         }
+        _ if file.auth == Some(cookies::cookie_auth()) => cookies,
         _ => file
             .auth
             .as_ref()

@@ -11,7 +11,8 @@ use crate::ImportedProtocol;
 pub const SECRET_MASK: &str = "••••••";
 
 /// The options of curl whose argument is a secret, or `user:password`.
-const SECRET_OPTIONS: [&str; 5] = [" -u", " --user", " -b", " --cookie", " --oauth2-bearer"];
+const SECRET_OPTIONS: [&str; 3] = [" -u", " --user", " --oauth2-bearer"];
+const COOKIE_OPTIONS: [&str; 2] = [" -b", " --cookie"];
 
 impl ImportedProtocol {
     /// The imported text without its credentials, and without the other secrets that the import
@@ -65,6 +66,12 @@ fn find_named_secrets(text: &str) -> Vec<Range<usize>> {
             let value = value_at(text, at + option.len() + 1, " '\"\n");
             let user_length = text[value.clone()].find(':').map_or(0, |colon| colon + 1);
             ranges.push(value.start + user_length..value.end);
+        }
+    }
+    for (at, option) in COOKIE_OPTIONS.iter().flat_map(|option| text.match_indices(option)) {
+        if let Some(argument) = text[at + option.len()..].strip_prefix([' ', '=']) {
+            let quote = argument.trim_start().get(..1).filter(|first| "'\"".contains(first));
+            ranges.push(value_at(text, at + option.len() + 1, quote.unwrap_or(" \n")));
         }
     }
     for (at, _) in text.match_indices("://") {

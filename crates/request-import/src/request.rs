@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::ImportedRequest;
 use super::auth::{AuthHeaderCounts, auth_spec_from_header};
+use crate::cookies::{cookie_auth, is_csrf_name};
 use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::RequestSpec;
@@ -49,9 +50,11 @@ pub(super) fn to_redacted_request_spec(
             content_type = Some(value.to_string()).filter(|kind| !kind.is_empty());
         } else if lower == "cookie" {
             notes.push(
-                "A page can't set cookies: they were left out. With --native, pass them with -H."
+                "A page can't set cookies: they were left out. Paste the requests into the page of `fwit serve --native`, or pass the cookies with -H."
                     .into(),
             );
+        } else if is_csrf_name(name) && raw.has_cookies {
+            headers.insert(name.into(), value.into());
         } else if lower.contains("csrf") || lower.contains("xsrf") {
             notes.push(format!(
                 "{name} was left out: it belongs to a cookie, and a page can't set cookies."
@@ -84,6 +87,7 @@ pub(super) fn to_redacted_request_spec(
             }
         }
     }
+    secrets.extend(raw.has_cookies.then(cookie_auth));
     auth_headers.add_request_headers(&secrets, notes);
     let body = raw.body.as_ref().filter(|body| !body.is_empty());
     if body.is_some() && !method.has_body() {
@@ -119,14 +123,14 @@ pub(super) fn to_redacted_request_spec(
     if request.has_untyped_json(&BTreeMap::new()) && !raw.is_generated {
         request.content_type = Some("text/plain;charset=UTF-8".into());
     }
-    redact_body_secrets(&mut request, notes);
+    redact_body_secrets(&mut request, raw.has_cookies, notes);
     request
 }
 
 /// Removes the values of secrets from a body.
-fn redact_body_secrets(request: &mut RequestSpec, notes: &mut Notes) {
+fn redact_body_secrets(request: &mut RequestSpec, has_cookies: bool, notes: &mut Notes) {
     edit_body_fields(request, &mut |name, value| {
-        if is_literal_secret(name, value) {
+        if is_literal_secret(name, value) && !(has_cookies && is_csrf_name(name)) {
             value.clear();
             notes.add(NoteKind::RemovedSecret, format!(
                 "The value of {name} in a body was left out: everybody who gets the plan can read \

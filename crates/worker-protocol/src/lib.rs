@@ -201,6 +201,8 @@ define_queries! {
         text: String,
         /// The chosen operations of an OpenAPI document.
         only: Vec<String>,
+        /// Whether the native engine sends the load, so that cookies can be kept.
+        is_native: bool,
     } -> String;
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
     ExportK6Script {

@@ -185,6 +185,7 @@ impl PlanFormState {
             target_json: json::to_compact_string(&before),
             text: source.text.to_string(),
             only: only.clone(),
+            is_native: before.draft.native.is_some(),
         };
         self.target.status.set(BoxStatus::Reading);
         self.engine.get_value().send_request(request, move |reply| {

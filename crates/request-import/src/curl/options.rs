@@ -215,8 +215,12 @@ impl CurlOptions {
             }
             "-e" | "--referer" => self.add_header("Referer", &value()),
             "-b" | "--cookie" => {
-                value();
-                self.add_header("Cookie", "");
+                let cookies = value();
+                if cookies.contains('=') || cookies.contains(crate::SECRET_MASK) {
+                    self.add_header("Cookie", &cookies);
+                } else if !cookies.is_empty() {
+                    notes.push(r#"A file with cookies can't be read. Paste the cookies themselves, or set "cookies": true and add a login."#.into());
+                }
             }
             "-d" | "--data" | "--data-ascii" => {
                 let value = value();

@@ -247,11 +247,8 @@ fn handle_query(
                 fwit_request_import::list_openapi_operations(&text),
             );
         }
-        QueryRequest::ApplyText(ApplyText { target_json, text, only }) => {
-            port.send_reply::<ApplyText>(
-                query_id,
-                import::apply_text_to_target(&target_json, &text, &only),
-            );
+        QueryRequest::ApplyText(request) => {
+            port.send_reply::<ApplyText>(query_id, import::apply_text_to_target(&request));
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
             port.send_reply::<ExportK6Script>(query_id, files::export_k6_script(&plan_json));
