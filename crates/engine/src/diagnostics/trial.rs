@@ -548,6 +548,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             is_error: result.outcome.is_error(),
             failure: result.response.as_ref().err().map(|error| mask(&error.to_string())),
             preflight_reasons: reasons
+                .map(|reason| mask(&reason))
                 .chain(
                     shared.plan.cluster.traceparent.then(|| "the header traceparent".to_string()),
                 )
