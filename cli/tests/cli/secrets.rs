@@ -42,6 +42,8 @@ const BODY: &str = r#"{"password":"Literal7body"}"#;
 enum Source {
     Urls,
     Plan,
+    /// A plan in which each client has its own key, login and cookies.
+    Identities,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -64,6 +66,12 @@ fn start_server() -> RestApi {
         let secrets = secrets_in(&format!("{request:?}{}", String::from_utf8_lossy(&request.body)));
         Some(match request.path.as_str() {
             "/login" => (200, json!({ "token": "Unsaved7token" })),
+            "/keys" => {
+                let client = request.json()["client"].as_str()?.to_owned();
+                let [key, cookie] = ["key", "jar"].map(|name| format!("{UNSAVED}{name}{client}"));
+                (200, json!({ "key": key, "cookies": [format!("own={cookie}")] }))
+            }
+            "/drop" => (200, json!({})),
             "/setup" => (200, json!({ "handle": "Unsaved7captured" })),
             _ if count % 3 == 0 && !secrets.is_empty() => {
                 (403, json!({ "error": secrets[count / 3 % secrets.len()] }))
@@ -80,14 +88,14 @@ fn secrets_in(text: &str) -> Vec<String> {
     std::collections::BTreeSet::from_iter(secrets.map(String::from)).into_iter().collect()
 }
 
-fn plan(url: &str) -> Value {
+fn plan(url: &str, source: Source) -> Value {
     let request = json!({
         "method": "POST",
         "path": format!("/items/${{handle}}{QUERY}&who=${{users.token}}"),
         "headers": { "X-Session": "id=Literal7template; n=${uuid}" },
         "body": { "password": "${users.password}", "secret": "Literal7body" },
     });
-    let protocol = json!({
+    let mut protocol = json!({
         "version": 3, "title": "API",
         "headers": { "X-Token": "Literal7header" },
         "auth": { "header": "X-Login" },
@@ -98,6 +106,16 @@ fn plan(url: &str) -> Value {
         "setup": [{ "request": { "method": "POST", "path": "/setup" }, "capture": { "handle": { "pointer": "/handle" } } }],
         "operations": [{ "name": "post", "kind": "write", "key": "any", "pool": "none", "request": request }],
     });
+    if source == Source::Identities {
+        let create =
+            json!({ "method": "POST", "path": "/keys", "body": { "client": "${client}" } });
+        let delete =
+            json!({ "method": "POST", "path": "/drop", "body": { "key": "${client_key}" } });
+        protocol["cookies"] = json!(true);
+        protocol["client_setup"] =
+            json!([{ "request": create, "capture": { "client_key": { "pointer": "/key" } } }]);
+        protocol["client_teardown"] = json!([{ "request": delete }]);
+    }
     json!({
         "cluster": { "protocol": "custom", "custom": protocol, "nodes": [url] },
         "load": { "clients": 2, "warmup_s": 0, "duration_s": 60, "think_ms": 5, "think_jitter_ms": 0 },
@@ -131,7 +149,7 @@ fn prepare(folder: &Path, source: Source, kind: Kind, url: &str) -> (Vec<String>
         args.extend([&urls[0], &urls[1], "--body", BODY, "--set", "think=5ms", "-c", "2"]);
         count += 3;
     } else {
-        let mut file = plan(url);
+        let mut file = plan(url, source);
         count += if kind == Kind::Sweep { 9 } else { 10 };
         if kind == Kind::Experiment {
             let changes = json!({
@@ -229,7 +247,11 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
         let requests = api.state().requests.clone().into_iter();
         let log = requests.map(|request| format!("{request:?}{}", request.json()));
         let received = secrets_in(&log.collect::<String>());
-        assert_eq!(received.len(), secret_count, "{case}: {received:?}");
+        let (own, shared): (Vec<_>, Vec<_>) =
+            received.iter().partition(|secret| secret.ends_with(char::is_numeric));
+        assert_eq!(shared.len(), secret_count, "{case}: {received:?}");
+        let identities = if kind == Kind::Trial { 1 } else { 2 };
+        assert_eq!(own.len() >= 2 * identities, source == Source::Identities, "{case}: {own:?}");
         let warning = stderr.lines().find(|line| line.contains("looks like a credential")).unwrap();
         assert!(warning.contains("api_key") && !warning.contains("Cookie"), "{case}: {warning}");
         outputs.push(("stdout".into(), stdout));
@@ -259,7 +281,7 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
 fn no_secret_reaches_an_output_of_any_result() {
     use Kind::*;
     std::thread::scope(|scope| {
-        for source in [Source::Urls, Source::Plan] {
+        for source in [Source::Urls, Source::Plan, Source::Identities] {
             for kind in [PrintedPlan, Trial, Run, Checkpoint, Sweep, Capacity, Experiment] {
                 scope.spawn(move || assert_no_secret_escapes(source, kind));
             }

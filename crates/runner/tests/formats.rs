@@ -151,6 +151,10 @@ fn a_file_has_the_newest_version_only_if_it_needs_it() {
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-1.json"))).unwrap()), 1);
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-2.json"))).unwrap()), 2);
     assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-4.json"))).unwrap()), 4);
+    assert_eq!(version(&serialization::parse_plan(as_utf8(fixture!("plan-5.json"))).unwrap()), 5);
+    let with_cookies =
+        protocol::parse_protocol("custom", as_utf8(fixture!("dialect-4.json"))).unwrap();
+    assert!(with_cookies.keeps_cookies() && with_cookies.source_file().version == 4);
     let (file, view) =
         experiment::read_and_analyze_experiment(fixture!("experiment-4.json")).unwrap();
     assert!(

@@ -31,6 +31,7 @@ mod faults;
 mod gate;
 mod gateway;
 mod hosted;
+mod identities;
 mod import;
 mod insi;
 mod k6;

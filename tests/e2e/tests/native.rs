@@ -169,3 +169,20 @@ fn an_experiment_gets_a_data_file_of_several_chunks_and_survives_a_reload() {
     );
     assert!(setup.api.state().requests_to("GET", "/read/last").len() > 4);
 }
+
+#[test]
+fn pasted_cookies_are_sent_but_never_stored() {
+    let setup = Setup::new();
+    let cookies = "session=Unsaved7; theme=dark";
+    fill_field(
+        &setup.browser,
+        "f-cluster-nodes",
+        &format!("curl {}/read -b '{cookies}'", setup.url),
+    );
+    setup.wait_for_text("GET[^]*read");
+    click_button(&setup.browser, "Send one of each");
+    wait(&setup.browser, "document.querySelector('.trial-step')");
+    assert_eq!(setup.api.state().requests_to("GET", "/read")[0].headers["cookie"], cookies);
+    let stored = setup.eval("return document.body.innerText + JSON.stringify(localStorage);");
+    assert!(!stored.to_string().contains("Unsaved7"));
+}

@@ -66,8 +66,8 @@ impl ApiRequest {
 }
 
 /// Replaces the response to some requests. It may change the items. A string is sent as it is, and
-/// the members `location` and `retry_after` also become headers. On the virtual clock, the status 0
-/// means that no response is sent.
+/// the members `location`, `retry_after` and `cookies` (a list) also become headers. On the virtual
+/// clock, the status 0 means that no response is sent, and only a redirect to a path is visible.
 pub type Override =
     Box<dyn FnMut(&ApiRequest, &mut BTreeMap<String, Value>) -> Option<(u16, Value)> + Send>;
 
@@ -196,6 +196,10 @@ fn location_of(status: u16, body: &Value) -> Option<String> {
     stated.or_else(|| (status == 201).then(|| format!("/items/{}", body["id"])))
 }
 
+fn cookies_of(body: &Value) -> impl Iterator<Item = &str> {
+    body["cookies"].as_array().into_iter().flatten().filter_map(Value::as_str)
+}
+
 fn body_text(body: &Value) -> String {
     body.as_str().map_or_else(|| body.to_string(), Into::into)
 }
@@ -226,10 +230,12 @@ fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Inst
         let location = location_of(status, &body)
             .map(|path| format!("Location: {path}\r\n"))
             .unwrap_or_default();
+        let cookies =
+            String::from_iter(cookies_of(&body).map(|cookie| format!("Set-Cookie: {cookie}\r\n")));
         let body = body_text(&body);
         let cors = if state.lock().unwrap().omits_cors { "" } else { CORS_HEADERS };
         let response = format!(
-            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}{cors}\r\n{body}",
+            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}{cookies}{cors}\r\n{body}",
             body.len()
         );
         stream.write_all(response.as_bytes()).ok()?;
@@ -276,13 +282,18 @@ impl Transport for RestApi {
         one_way().await;
         let location = location_of(status, &body)
             .filter(|_| request.headers.captured.iter().any(|name| name == "Location"));
+        let location = location.map(|path| ("Location".to_owned(), path));
+        let cookies = cookies_of(&body).map(|cookie| ("Set-Cookie".to_owned(), cookie.to_owned()));
+        let target = location_of(status, &body).filter(|_| redirect);
+        let path = target.as_ref().filter(|target| target.starts_with('/'));
         Ok(TransportResponse {
             status,
+            location: path.map(|path| format!("{}{path}", call.base)),
             text: (call.wants_text)(status).then(|| body_text(&body)),
             redirect,
-            leader: location_of(status, &body).filter(|_| redirect),
+            leader: target.clone().filter(|_| path.is_none()),
             retry_after: body["retry_after"].as_f64().map(Micros::from_secs),
-            headers: location.map(|path| ("Location".into(), path)).into_iter().collect(),
+            headers: location.into_iter().chain(cookies).collect(),
             ..TransportResponse::default()
         })
     }

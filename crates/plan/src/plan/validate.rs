@@ -429,7 +429,7 @@ mod tests {
     #[test]
     fn distinguishes_newer_versions_from_other_formats() {
         let field = |json: &str| serialization::parse_plan(json).unwrap_err()[0].field.clone();
-        assert_eq!(field(r#"{"format":"fwit-plan","version":5}"#), "version");
+        assert_eq!(field(r#"{"format":"fwit-plan","version":99}"#), "version");
         assert_eq!(field(r#"{"format":"fwit-run","version":1}"#), "format");
         assert!(serialization::parse_plan("{").unwrap_err()[0].message.contains("not JSON"));
         assert!(

@@ -483,7 +483,7 @@ mod tests {
         type ProtocolJsonMutation = fn(&mut Value);
         let cases: [(ProtocolJsonMutation, &str); 12] = [
             (|f| f["title"] = json!(""), "title: needs 1 to 60"),
-            (|f| f["version"] = json!(4), "version: 4 is not known"),
+            (|f| f["version"] = json!(99), "version: 99 is not known"),
             (|f| f["operations"] = json!([]), "operations: needs 1 to 255"),
             (|f| f["oprations"] = json!([]), ": The protocol is invalid"),
             (

@@ -2,12 +2,15 @@
 //! and cleanup.
 
 mod cleanup;
+mod client_keys;
 mod data;
+mod form_login;
 mod ids;
 mod login;
 mod outcomes;
 mod rolling;
 mod shared_system;
+mod tenants;
 mod unmeasured;
 mod ycsb;
 
@@ -111,6 +114,15 @@ fn operation(name: &str, key: &str, request: &str, more: &Value) -> Value {
             value.clone();
     }
     operation
+}
+
+/// A request of a setup or a teardown, with the same arguments as [`operation`].
+fn step(request: &str, more: &Value) -> Value {
+    let mut step = operation("", "", request, more);
+    step.as_object_mut()
+        .unwrap()
+        .retain(|field, _| !["name", "kind", "key"].contains(&field.as_str()));
+    step
 }
 
 /// Asserts the status of a check, and a part of its detail.

@@ -12,7 +12,7 @@ use fwit_test_support::rest_api::ApiRequest;
 use super::*;
 
 /// No escaping changes these parts of the password and the token.
-const SECRET_PARTS: [&str; 4] = ["Tomcat", "Jerry26", "tokenhead", "tokentail"];
+const SECRET_PARTS: [&str; 5] = ["Tomcat", "Jerry26", "tokenhead", "tokentail", "handlehead"];
 const KEY: &str = "alice:Tomcat&\"é <Jerry26";
 const TOKEN: &str = "tokenhead+/=tokentail";
 const EXISTING: std::ops::RangeInclusive<u32> = 1..=20;
@@ -50,6 +50,8 @@ struct Case {
     has_login: bool,
     redirects: bool,
     stops: bool,
+    /// Whether each client captures a secret, and logs in with it.
+    has_identities: bool,
     seed: u64,
 }
 
@@ -77,6 +79,7 @@ impl Case {
             has_login: bit(2),
             redirects: bit(3),
             stops: bit(4),
+            has_identities: bit(5),
             seed,
         }
     }
@@ -91,8 +94,10 @@ fn existing_record(id: u32) -> Value {
     json!({ "id": id, "email": format!("user{id}@test"), "text": "keep" })
 }
 
-fn quote_secrets(case: Case, encoding: u32) -> Value {
-    let secrets = if case.has_login { format!("{KEY} {TOKEN}") } else { KEY.into() };
+fn quote_secrets(case: Case, request: &ApiRequest, encoding: u32) -> Value {
+    let token = request.headers.get("authorization").filter(|_| case.has_login);
+    let own = token.into_iter().chain(request.headers.get("x-handle"));
+    let secrets = own.fold(KEY.to_owned(), |all, secret| all + " " + secret);
     let escape = |escape: fn(u32) -> String| -> String {
         secrets
             .chars()
@@ -138,7 +143,13 @@ fn start_server(case: Case) -> RestApi {
     api.respond_instead(move |request, items| {
         let id = request.path.rsplit('/').next()?;
         Some(match (request.method.as_str(), request.path.as_str()) {
-            (_, "/login") => (200, json!({ "token": TOKEN })),
+            (_, "/handle") => {
+                (200, json!({ "handle": format!("{}-handlehead+/=", random.uniform_below(1_000)) }))
+            }
+            (_, "/login") => {
+                let number = request.json()["client"].as_str().unwrap_or_default().to_owned();
+                (200, json!({ "token": number + TOKEN }))
+            }
             (_, "/") => return None,
             _ if case.has_login && !request.headers["authorization"].ends_with(TOKEN) => {
                 (401, Value::Null)
@@ -147,7 +158,7 @@ fn start_server(case: Case) -> RestApi {
                 (307, json!({ "location": "http://b:1" }))
             }
             ("GET", _) if random.uniform_below(3) == 0 => {
-                (403, quote_secrets(case, random.uniform_below(5)))
+                (403, quote_secrets(case, request, random.uniform_below(5)))
             }
             ("POST", "/items")
                 if case.style == Style::UpsertRefusingRepeats
@@ -249,6 +260,15 @@ fn scenario(case: Case) -> Scenario {
             scenario.protocol()[field] = Scenario::from_curl().protocol()[field].take();
         }
     }
+    if case.has_identities {
+        let protocol = scenario.protocol();
+        let capture = json!({ "capture": { "handle": { "pointer": "/handle" } } });
+        protocol["client_setup"] = json!([step("POST /handle", &capture)]);
+        protocol["headers"]["X-Handle"] = json!("${handle}");
+        if case.has_login {
+            protocol["login"]["request"]["body"]["client"] = json!("${client}");
+        }
+    }
     if case.source == Source::Plan {
         // The first rows may be new users, and the later ones existing ones.
         let first = random.uniform_below(40);
@@ -283,7 +303,7 @@ fn assert_nothing_harmed_or_revealed(case: Case, api: &RestApi, output: &str) ->
 #[test]
 fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
     let (mut deleted, mut masked_errors, mut warnings) = (0, 0, 0);
-    for case in (0..320).map(Case::from_seed) {
+    for case in (0..640).map(Case::from_seed) {
         let api = start_server(case);
         let file = scenario(case).run(&api).unwrap();
         let left = assert_nothing_harmed_or_revealed(
@@ -308,7 +328,11 @@ fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
         let is_correct = match case.style {
             Style::WrongId => (left > 0) == (reported > 0),
             Style::Location if case.source != Source::Plan => left == reported,
-            _ if case.is_upsert() => (left..=left + EXISTING.count() as u64).contains(&reported),
+            _ if case.is_upsert() => {
+                // fwit can't know whether the same ID of two identities is the same record.
+                let owners = if case.has_identities { file.plan.load.clients.into() } else { 1 };
+                (left..=(left + EXISTING.count() as u64) * owners).contains(&reported)
+            }
             _ => (left, reported) == (0, 0),
         };
         assert!(is_correct, "{case:?}: {left} left, {cleanup:?}");
@@ -329,7 +353,7 @@ fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
 
 #[test]
 fn trials_keep_existing_records_and_secrets() {
-    for case in (0..160).map(Case::from_seed) {
+    for case in (0..160).chain(320..480).map(Case::from_seed) {
         let (api, (mut plan, session)) = (start_server(case), scenario(case).prepare());
         plan.cleanup = case.has_login;
         let steps = api.clock.block_on(send_trial_requests(

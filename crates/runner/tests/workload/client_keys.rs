@@ -1,0 +1,201 @@
+//! Clients that create their own API keys: setup, teardown and revocation.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fwit_test_support::rest_api::ApiRequest;
+
+use super::*;
+
+const ROOT_KEY: &str = "root-secret";
+
+fn scenario(clients: u32) -> Scenario {
+    let mut scenario = Scenario::with_protocol(&json!({
+        "title": "API",
+        "auth": { "header": "X-Key" },
+        "client_setup": [
+            step("POST /keys", &json!({ "body": { "name": "${client}" }, "capture": { "client_key": { "pointer": "/key" } } })),
+            step("POST /limits", &json!({ "body": { "key": "${client_key}" } })),
+        ],
+        "client_teardown": [step("POST /revoke", &json!({ "body": { "key": "${client_key}" } }))],
+        "operations": [operation("get", "any", "GET /data", &json!({ "pool": "none" }))],
+    }));
+    (scenario.key, scenario.plan["load"]["entities"]) = (Some(ROOT_KEY), json!(clients));
+    scenario
+}
+
+fn key_of(request: &ApiRequest) -> &str {
+    request.headers.get("x-key").map_or("", String::as_str)
+}
+
+/// Its items are the valid keys. `first` may respond instead.
+fn start_server(
+    mut first: impl FnMut(&ApiRequest) -> Option<(u16, Value)> + Send + 'static,
+) -> RestApi {
+    let api = RestApi::default();
+    api.respond_instead(move |request, keys| {
+        if let Some(response) = first(request) {
+            return Some(response);
+        }
+        let refusal = (401, json!({ "error": format!("unknown key {}", key_of(request)) }));
+        Some(match request.path.as_str() {
+            "/data" if keys.contains_key(key_of(request)) => (200, json!({})),
+            "/data" => refusal,
+            _ if key_of(request) != ROOT_KEY => refusal,
+            "/keys" => {
+                let key = format!("Secret-of-{}-end", request.json()["name"].as_str()?);
+                keys.insert(key.clone(), Value::Null);
+                (200, json!({ "key": key }))
+            }
+            "/revoke" => (
+                if keys.remove(request.json()["key"].as_str()?).is_some() { 200 } else { 404 },
+                json!({}),
+            ),
+            _ => (200, json!({})),
+        })
+    });
+    api
+}
+
+/// Each key that was created is deleted, and nothing else is. Returns their number.
+#[track_caller]
+fn assert_all_keys_deleted(api: &RestApi) -> usize {
+    let server = api.state();
+    let created =
+        server.requests_to("POST", "/keys").iter().filter(|request| request.status == 200).count();
+    let deletes = Vec::from_iter(
+        server
+            .requests_to("POST", "/revoke")
+            .iter()
+            .map(|request| request.status)
+            .filter(|status| *status != 429),
+    );
+    assert_eq!((server.items.len(), deletes), (0, vec![200; created]));
+    created
+}
+
+fn requests_by_key(api: &RestApi) -> BTreeMap<String, usize> {
+    let mut counts = BTreeMap::new();
+    for request in api.state().requests_to("GET", "/data") {
+        *counts.entry(key_of(request).to_owned()).or_default() += 1;
+    }
+    counts
+}
+
+#[test]
+fn clients_of_all_stages_are_set_up_before_the_load_and_unmeasured() {
+    let (api, mut scenario) = (start_server(|_| None), scenario(1));
+    scenario.plan["load"]["stages"] = json!([{ "clients": 2, "duration": 1, "ramp": "step" }, { "clients": 40, "duration": 2, "ramp": "step" }]);
+    let file = scenario.run(&api).unwrap();
+    assert_eq!((assert_all_keys_deleted(&api), requests_by_key(&api).len()), (40, 40));
+    assert_check(&file, CheckKind::Cleanup, CheckStatus::Passed, "");
+    let server = api.state();
+    let (setups, reads) = (server.requests_to("POST", "/keys"), server.requests_to("GET", "/data"));
+    assert_eq!(file.totals["get"].ok, reads.len() as u64);
+    assert!(server.requests_to("POST", "/limits").iter().all(|step| step.at < reads[0].at));
+    let concurrent = setups.iter().filter(|step| step.at == setups[0].at).count();
+    assert!((2..=16).contains(&concurrent), "{concurrent}");
+}
+
+#[test]
+fn arrivals_take_the_identities_in_turn() {
+    let (api, mut scenario) = (start_server(|_| None), scenario(7));
+    scenario.plan["load"] = json!({ "clients": 7, "rate": 70, "warmup": 0, "duration": 3 });
+    scenario.run(&api).unwrap();
+    let counts = BTreeSet::from_iter(requests_by_key(&api).into_values());
+    assert_eq!(requests_by_key(&api).len(), 7);
+    assert!(counts.last().unwrap() - counts.first().unwrap() <= 1, "{counts:?}");
+}
+
+#[test]
+fn a_failed_setup_names_its_cause_and_only_created_keys_are_deleted() {
+    for (path, nth) in [("/keys", 1), ("/keys", 25), ("/limits", 1), ("/limits", 25)] {
+        let mut count = 0;
+        let api = start_server(move |request| {
+            count += u32::from(request.path == path);
+            (request.path == path && count == nth)
+                .then(|| (403, json!({ "error": format!("quota of {}", request.json()) })))
+        });
+        let error = scenario(60).run(&api).unwrap_err().to_string();
+        assert!(
+            error.contains(path) && error.contains("403: quota") && !error.contains("Secret-of"),
+            "{error}"
+        );
+        assert!((1..60).contains(&assert_all_keys_deleted(&api)));
+        assert!(requests_by_key(&api).is_empty());
+    }
+}
+
+#[test]
+fn keys_are_deleted_after_a_stop() {
+    // During the setup, and during the load.
+    for (stop_at, is_complete) in [(Micros(1), false), (Micros(2_000_000), true)] {
+        let (api, mut scenario) = (start_server(|_| None), scenario(5_000));
+        (scenario.stop_at, scenario.plan["load"]["think_ms"]) = (Some(stop_at), json!(5_000));
+        scenario.plan["load"]["duration_s"] = json!(60);
+        drop(scenario.run(&api));
+        assert_eq!(assert_all_keys_deleted(&api) == 5_000, is_complete);
+    }
+}
+
+#[test]
+fn setups_and_teardowns_obey_a_rate_limit() {
+    let mut per_second = BTreeMap::<u64, u32>::new();
+    let api = start_server(move |request| {
+        let count = per_second.entry(request.at.0 / 1_000_000).or_default();
+        *count += u32::from(request.method == "POST");
+        (request.method == "POST" && *count > 10).then(|| (429, json!({ "retry_after": 1 })))
+    });
+    scenario(50).run(&api).unwrap();
+    assert_eq!(assert_all_keys_deleted(&api), 50);
+    let refused = api.state().requests.iter().filter(|request| request.status == 429).count();
+    assert!((1..300).contains(&refused), "{refused}");
+}
+
+#[test]
+fn a_failed_teardown_is_reported() {
+    let api = start_server(|request| {
+        (request.json()["key"] == "Secret-of-2-end" && request.path == "/revoke")
+            .then(|| (403, request.json()))
+    });
+    let file = scenario(4).run(&api).unwrap();
+    assert_check(
+        &file,
+        CheckKind::Cleanup,
+        CheckStatus::NotChecked,
+        "the teardown of 1 client failed",
+    );
+    assert!(!json!(file).to_string().contains("Secret-of"));
+}
+
+#[test]
+fn the_key_of_the_run_is_never_deleted() {
+    let api = start_server(|request| {
+        (request.path == "/keys").then(|| (200, json!({ "key": ROOT_KEY })))
+    });
+    let error = scenario(3).run(&api).unwrap_err().to_string();
+    assert!(error.contains("the run's own key"), "{error}");
+    assert!(api.state().requests_to("POST", "/revoke").is_empty());
+}
+
+#[test]
+fn a_revoked_key_must_stop_working_at_every_node_within_five_seconds() {
+    for (cached_s, status) in
+        [(0.0, CheckStatus::Passed), (4.0, CheckStatus::Passed), (60.0, CheckStatus::Failed)]
+    {
+        let mut revoked_at = None;
+        let api = start_server(move |request| {
+            if request.path == "/revoke" {
+                revoked_at.get_or_insert(request.at);
+            }
+            let is_cached = request.at < revoked_at? + Micros::from_secs(cached_s);
+            (is_cached && request.path == "/data" && request.headers["host"] == "http://c:1")
+                .then(|| (200, json!({})))
+        });
+        let mut scenario = scenario(6);
+        scenario.plan["chaos"] = json!(["at 1s: revoke a client"]);
+        let file = scenario.run(&api).unwrap();
+        assert_check(&file, CheckKind::Revocation, status, "five seconds");
+        assert_check(&file, CheckKind::Fault, CheckStatus::Passed, "");
+        assert_eq!((assert_all_keys_deleted(&api), file.errors.len()), (6, 0));
+    }
+}

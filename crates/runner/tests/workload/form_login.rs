@@ -1,0 +1,135 @@
+//! A web application with a login form, a CSRF token and session cookies.
+
+use std::collections::BTreeSet;
+
+use fwit_test_support::rest_api::ApiRequest;
+
+use super::*;
+
+const FORM: &str = "application/x-www-form-urlencoded";
+const PASSWORD_FIELD: &str = "<input type=password>";
+
+fn cookie<'a>(request: &'a ApiRequest, name: &str) -> Option<&'a str> {
+    let mut cookies = request.headers.get("cookie")?.split("; ");
+    cookies.find_map(|cookie| cookie.strip_prefix(name)?.strip_prefix('='))
+}
+
+/// A session lasts `lifetime_s`. Without one, every page redirects to the form.
+fn start_site(lifetime_s: f64) -> RestApi {
+    let (api, mut forms, mut expiries) = (RestApi::default(), 0, Vec::new());
+    api.respond_instead(move |request, _| {
+        let session = cookie(request, "session").and_then(|id| id.strip_prefix("Session-")?.parse::<usize>().ok());
+        let is_logged_in = session.is_some_and(|id| expiries[id] > request.at);
+        Some(match (request.method.as_str(), request.path.as_str()) {
+            ("GET", "/login") => {
+                forms += 1;
+                let token = cookie(request, "csrf").map_or(format!("Token{forms}x"), Into::into);
+                (200, json!({ "html": format!("<input name=csrf value={token}>{PASSWORD_FIELD}"), "cookies": [format!("csrf={token}")] }))
+            }
+            ("POST", "/login") => {
+                let body = String::from_utf8_lossy(&request.body);
+                if !body.ends_with(&format!("&csrf={}", cookie(request, "csrf").unwrap_or("none"))) {
+                    return Some((403, json!("CSRF check failed")));
+                }
+                if !body.contains("password=p%26w") {
+                    return Some((200, json!(PASSWORD_FIELD)));
+                }
+                expiries.push(request.at + Micros::from_secs(lifetime_s));
+                (302, json!({ "location": "/home", "cookies": [format!("session=Session-{}; HttpOnly", expiries.len() - 1)] }))
+            }
+            _ if is_logged_in => (200, json!({})),
+            _ => (302, json!({ "location": "/login" })),
+        })
+    });
+    api
+}
+
+/// The form is sent by the `login`, or by a step of `client_setup`.
+fn scenario(has_login: bool, second_password: &str) -> Scenario {
+    let form = step(
+        "GET /login",
+        &json!({ "capture": { "csrf": { "regex": "name=csrf value=([^>]+)" } } }),
+    );
+    let post = step(
+        "POST /login",
+        &json!({ "type": FORM, "body": "user=${users.name}&password=${users.password}&csrf=${csrf}" }),
+    );
+    let mut scenario = Scenario::with_protocol(&json!({
+        "version": 3, "title": "Site", "cookies": true,
+        "client_setup": if has_login { json!([form]) } else { json!([form, post]) },
+        "login": has_login.then_some(post),
+        "operations": [operation("page", "any", "GET /page", &json!({ "pool": "none" }))],
+    }));
+    scenario
+        .add_file("users", format!("name,password\nann,p&w\nbob,{second_password}\n").as_bytes());
+    scenario.plan["data"] = json!({ "users": { "order": "per_client" } });
+    scenario
+}
+
+#[test]
+fn each_client_logs_in_through_the_form_and_keeps_its_session() {
+    for has_login in [false, true] {
+        let api = start_site(100.0);
+        let file = scenario(has_login, "p&w").run(&api).unwrap();
+        let server = api.state();
+        let pages = server.requests_to("GET", "/page");
+        let sessions = BTreeSet::from_iter(
+            pages
+                .iter()
+                .map(|page| (cookie(page, "session").unwrap(), cookie(page, "csrf").unwrap())),
+        );
+        assert_eq!((sessions.len(), server.requests_to("GET", "/home").len()), (6, 6));
+        assert!(pages.iter().all(|page| page.status == 200));
+        assert_eq!((file.totals["page"].ok, file.plan.version), (pages.len() as u64, 5));
+    }
+}
+
+#[test]
+fn a_refused_form_stops_the_run_with_its_cause() {
+    for has_login in [false, true] {
+        let api = start_site(100.0);
+        let error = scenario(has_login, "guessed").run(&api).unwrap_err().to_string();
+        assert!(
+            error.contains("asks for the password again") && !error.contains("guessed"),
+            "{error}"
+        );
+        assert!(api.state().requests_to("GET", "/page").is_empty());
+    }
+}
+
+#[test]
+fn a_rule_decides_about_a_login() {
+    let mut scenario = scenario(true, "p&w");
+    scenario.protocol()["login"]["answers"] = json!([{ "status": "302", "class": "rejected" }]);
+    let error = scenario.run(&start_site(100.0)).unwrap_err().to_string();
+    assert!(error.contains("was rejected with “a redirect"), "{error}");
+}
+
+#[test]
+fn a_session_with_a_lifetime_is_renewed_in_time() {
+    let (api, mut scenario) = (start_site(5.0), scenario(true, "p&w"));
+    (scenario.protocol()["login"]["lifetime_s"], scenario.plan["load"]["duration_s"]) =
+        (json!(5), json!(20));
+    scenario.run(&api).unwrap();
+    assert!(api.state().requests_to("GET", "/page").iter().all(|page| page.status == 200));
+}
+
+#[test]
+fn cookies_reach_no_other_origin() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| match request.path.as_str() {
+        "/start" => Some((200, json!({ "cookies": ["session=Session-0"] }))),
+        _ => (request.headers["host"] != "http://other:1")
+            .then(|| (307, json!({ "location": "http://other:1/page" }))),
+    });
+    let mut scenario = scenario(false, "");
+    (
+        scenario.protocol()["client_setup"],
+        scenario.protocol()["operations"][0]["request"]["path"],
+    ) = (json!([step("GET /start", &json!({}))]), json!("/page?user=${users.name}"));
+    scenario.run(&api).unwrap();
+    let server = api.state();
+    assert!(server.requests.iter().any(|request| cookie(request, "session").is_some()));
+    assert!(server.requests.iter().all(|request| request.headers["host"] != "http://other:1"
+        || !request.headers.contains_key("cookie")));
+}
