@@ -188,7 +188,8 @@ fn the_first_click_after_pasting_is_not_lost() {
         let browser = start_browser(&page, "#/", 1280);
         click_with_mouse(&browser, &format!("#{BOX}"));
         let text = "curl http://127.0.0.1:9/items \\\n -H 'Authorization: Bearer t0ken-12345'";
-        let enter = "if (args[1]) document.activeElement.dispatchEvent(new Event('paste', { bubbles: true }));
+        let enter = "document.activeElement.select();
+            if (args[1]) document.activeElement.dispatchEvent(new Event('paste', { bubbles: true }));
             document.execCommand('insertText', false, args[0]);";
         browser.eval(enter, &[json!(text), json!(is_pasted)]).unwrap();
         let is_read = "document.querySelector('.requests') && !document.querySelector('form [aria-busy=true]')";
