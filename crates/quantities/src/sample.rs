@@ -242,6 +242,8 @@ pub struct RequestSample {
     pub done: Micros,
     /// How it ended.
     pub outcome: RequestOutcome,
+    /// It counts as aborted, because its client was revoked. Its time is no lower bound.
+    pub is_expected_refusal: bool,
     /// Size of its bodies.
     pub bytes: BodyByteCounts,
 }
@@ -447,6 +449,7 @@ mod tests {
             client: 0,
             op: 0,
             first_node: 0,
+            is_expected_refusal: false,
             responding_node: Some(1),
             redirected: true,
             due: Micros(10),

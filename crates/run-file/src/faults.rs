@@ -37,7 +37,7 @@ pub struct RevocationResult {
     pub is_refused_late: bool,
     /// The operations with a late success.
     pub accepted: Vec<String>,
-    /// The same for those that were never refused, while others were.
+    /// The same for reads that were never refused, while other operations were.
     pub maybe_public: Vec<String>,
 }
 

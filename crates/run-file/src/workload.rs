@@ -77,6 +77,8 @@ pub enum RemainingReason {
     /// A delete had no clear response. It is not repeated, because another record may have a numeric
     /// ID by now.
     DeleteUnconfirmed,
+    /// A fault has revoked the client that could delete the key.
+    Revoked,
 }
 
 impl LoginResult {

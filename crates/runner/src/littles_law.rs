@@ -87,6 +87,7 @@ mod tests {
                 client: 0,
                 op: 0,
                 first_node: 0,
+                is_expected_refusal: false,
                 responding_node: Some(0),
                 redirected: false,
                 due: Micros(at),

@@ -119,6 +119,7 @@ mod tests {
             client: 1,
             op: 1,
             first_node: 0,
+            is_expected_refusal: false,
             responding_node: Some(0),
             redirected: false,
             due: Micros(issued),

@@ -17,7 +17,7 @@ fn fifty_clients_have_their_own_keys_and_one_is_revoked() {
         &json!({
             "cluster": { "dialect": "insi", "nodes": cluster.plan_nodes_json() },
             "load": { "entities": 50, "think_ms": 500, "warmup_s": 0, "duration_s": 7 },
-            "mix": { "set": 2, "get": 2, "bump": 1, "event": 1 },
+            "mix": { "set": 2, "get": 2, "bump": 1, "publish": 1 },
             "key_per_client": true, "verify": true, "subscribers": 1,
             "chaos": ["at 1s: revoke a client"],
         }),

@@ -45,8 +45,8 @@ pub(super) fn evaluate_revocations(file: &RunFile) -> Option<StatusAndDetail> {
     Some((
         Passed,
         format!(
-            "{} had no access after five seconds; {} refused as expected",
-            format_count_with_noun(all.len() as u64, "client"),
+            "no request of {} succeeded after five seconds; {} refused as expected",
+            format_count_with_noun(all.len() as u64, "revoked client"),
             format_count_with_noun(refusals, "request")
         ),
     ))

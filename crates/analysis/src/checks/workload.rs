@@ -82,6 +82,7 @@ fn describe_remaining(remaining: &RemainingData) -> String {
         RemainingReason::DeleteUnconfirmed => {
             format!("may remain: {keys}, whose delete had no clear response")
         }
+        RemainingReason::Revoked => format!("may remain: {keys}, whose client was revoked"),
         RemainingReason::NotDeleted => format!("not deleted: {keys}"),
         RemainingReason::NotProvenNew => format!("kept: {keys}, which may have existed before"),
         RemainingReason::ExistedBefore => format!("kept: {keys}, which existed before"),

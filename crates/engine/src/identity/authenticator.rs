@@ -159,6 +159,10 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         let headers = self.with_cookies(&url, &call.request.headers);
         let request = call.request.with_headers(headers.as_ref().unwrap_or(&call.request.headers));
         let reply = self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
+        // A logout clears the cookie, but the check needs to know whether the old one still works.
+        if self.identity.is_revoked() {
+            return Ok(reply);
+        }
         for (_, header) in
             reply.headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
         {

@@ -20,7 +20,10 @@ pub(crate) fn is_login_form_again(
     let sends_password = fields.any(|(name, _)| {
         ["pass", "pwd"].iter().any(|part| name.to_ascii_lowercase().contains(part))
     });
-    if !sends_password || page_of(last_path) != page_of(&request.path) {
+    if !sends_password
+        || !(200..300).contains(&reply.status)
+        || page_of(last_path) != page_of(&request.path)
+    {
         return false;
     }
     let html = reply.text.as_deref().unwrap_or_default().to_ascii_lowercase();

@@ -2,11 +2,11 @@
 //! credentials stop working.
 
 use std::cell::Cell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
 use fwit_plan::plan::LoadModel;
-use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RevocationResult};
 use fwit_run_file::timeline::TimelineEventKind;
@@ -34,23 +34,24 @@ pub(crate) struct Revocation {
     /// Whether a request that was sent after the grace period was refused.
     is_refused_late: bool,
     /// The operations that succeeded after the grace period.
-    accepted_late: BTreeSet<String>,
+    accepted_late: BTreeMap<String, OperationKind>,
 }
 
 impl Revocation {
     /// Returns whether the response refuses the credentials.
-    pub fn record(&mut self, operation: &str, exchange: &Exchange) -> bool {
+    pub fn record(&mut self, operation: &Operation, exchange: &Exchange) -> bool {
         let is_late = self.confirmed_at.is_some_and(|at| exchange.sent >= at + GRACE_PERIOD);
         // A web application redirects to its login page.
         let is_refusal = matches!(exchange.status(), 401 | 403)
             || exchange.is_token_rejected
-            || exchange.is_unproven;
+            || exchange.is_unproven
+            || matches!(exchange.status(), 301..=303) && exchange.outcome.is_error();
         if is_refusal {
             self.refusals += 1;
-            self.refused.insert(operation.into());
+            self.refused.insert(operation.name.clone());
             self.is_refused_late |= is_late;
         } else if is_late && exchange.outcome.is_success() {
-            self.accepted_late.insert(operation.into());
+            self.accepted_late.insert(operation.name.clone(), operation.kind);
         }
         is_refusal
     }
@@ -58,17 +59,20 @@ impl Revocation {
     /// `None` unless the teardown has succeeded.
     fn to_result(&self, client: u32) -> Option<RevocationResult> {
         self.confirmed_at?;
-        // An operation that was never refused, while others were, may need no credentials.
-        let needs_credentials =
-            |operation: &&String| self.refused.is_empty() || self.refused.contains(*operation);
+        // A read that was never refused, while other operations were, may need no credentials.
+        let needs_credentials = |name: &String| {
+            self.accepted_late[name] != OperationKind::Read
+                || self.refused.is_empty()
+                || self.refused.contains(name)
+        };
         let (accepted, maybe_public) =
-            self.accepted_late.iter().partition::<Vec<_>, _>(needs_credentials);
+            self.accepted_late.keys().cloned().partition(needs_credentials);
         Some(RevocationResult {
             client,
             refusals: self.refusals,
             is_refused_late: self.is_refused_late,
-            accepted: accepted.into_iter().cloned().collect(),
-            maybe_public: maybe_public.into_iter().cloned().collect(),
+            accepted,
+            maybe_public,
         })
     }
 }

@@ -322,6 +322,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         // The refusal of a revoked client is neither a success nor an error.
         let outcome =
             if exchange.is_expected_refusal { RequestOutcome::Aborted } else { exchange.outcome };
+        pending.sample.is_expected_refusal = exchange.is_expected_refusal;
         pending.record_outcome(
             outcome,
             response.map_or(TimingAvailability::Absent, |reply| reply.network_timing),

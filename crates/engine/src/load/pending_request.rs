@@ -43,6 +43,7 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
             client,
             op,
             first_node,
+            is_expected_refusal: false,
             responding_node: None,
             redirected: false,
             due,

@@ -310,7 +310,9 @@ impl Recorder {
             }
             self.add_time_in_system(sample.due, sample.done);
             // The response would have taken longer than this, so the time is a lower bound.
-            if matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted) {
+            if matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted)
+                && !sample.is_expected_refusal
+            {
                 let last_hop = sample.done.since(sample.sent);
                 let (issued, due) = (
                     self.is_in_measured_window(sample.issued),

@@ -11,6 +11,7 @@ fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64)
         client: 0,
         op,
         first_node: 0,
+        is_expected_refusal: false,
         responding_node: Some(0),
         redirected: false,
         due: Micros(issued.saturating_sub(5)),
@@ -47,6 +48,7 @@ fn redirected_sample(sample: RequestSample, redirect: u64, wait: u64) -> Request
     let later = Micros(redirect + wait);
     RequestSample {
         redirected: true,
+        is_expected_refusal: false,
         responding_node: Some(1),
         redirect: Micros(redirect),
         sent: sample.sent + later,

@@ -363,7 +363,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if let Some(revocation) =
             request.identity.revocation.borrow_mut().as_mut().filter(|_| !operation.is_client_step)
         {
-            exchange.is_expected_refusal = revocation.record(&operation.name, &exchange);
+            exchange.is_expected_refusal = revocation.record(operation, &exchange);
         }
         Some(exchange)
     }

@@ -144,9 +144,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 ))
             });
         let mut keys: Vec<KeyToDelete> = keys.chain(items).collect();
-        // The records of a revoked client are out of reach.
-        keys.retain(|(_, key, created)| self.owner_of(key, created.item.as_ref()).is_usable());
         keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
+        let is_out_of_reach = |(_, key, created): &mut KeyToDelete| {
+            !self.owner_of(key, created.item.as_ref()).is_usable()
+        };
+        for key in keys.extract_if(.., is_out_of_reach) {
+            self.add_remaining_key(result, &key, RemainingReason::Revoked);
+        }
         let reason_to_keep =
             |(_, key, CreatedKey { op, item, must_exist, .. }): &KeyToDelete| match item
                 .as_ref()

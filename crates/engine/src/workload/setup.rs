@@ -123,8 +123,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Ok(())
             }
             (_, Err(error)) => Err(error.clone()),
-            // What should be deleted does not exist.
-            (RequestOutcome::NotFound, _) => Ok(()),
+            // What should be deleted does not exist. But a client's setup has just created it, so
+            // the path may be wrong.
+            (RequestOutcome::NotFound, _) if !step.is_client_step || result.has_pending_attempt => {
+                Ok(())
+            }
             _ => Err(self.error_message(request, result)),
         }
     }

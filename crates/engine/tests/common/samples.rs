@@ -32,6 +32,7 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
             client,
             op,
             first_node: node,
+            is_expected_refusal: false,
             responding_node: Some(node),
             redirected: false,
             due,

@@ -55,6 +55,7 @@ pub fn record(log: &Log) -> RunFile {
             client: 0,
             op,
             first_node,
+            is_expected_refusal: false,
             responding_node: Some(last_node),
             redirected,
             due: issued,

@@ -88,7 +88,8 @@ impl<'a> CaptureSource<'a> {
                 return Some(vec![pattern.find(self.body.text()?)?.into()]);
             }
             CaptureSpec::Cookie(name) => {
-                return Some(vec![find_cookie(self.headers, name)?.into()]);
+                // As scripts read it, for example for the header `X-XSRF-TOKEN`.
+                return Some(vec![percent_decode(find_cookie(self.headers, name)?)]);
             }
             CaptureSpec::Pointer(pointer) if pointer.is_empty() => {
                 return Some(vec![self.body.text()?.trim().trim_matches('"').into()]);
@@ -173,7 +174,7 @@ mod tests {
 
     #[test]
     fn values_come_from_patterns_and_cookies() {
-        let headers = ["a=; Max-Age=0", "session_id=1", "id=\"7=\"; Path=/", "a=2"]
+        let headers = ["a=; Max-Age=0", "session_id=1", "id=\"7=\"; Path=/", "a=%32"]
             .map(|cookie| ("set-cookie".to_owned(), cookie.to_owned()));
         let mut response = CaptureSource::new(Some("<a id=12> <a id=13>"), &headers);
         let mut value = |place| response.capture_value(&place, "value");

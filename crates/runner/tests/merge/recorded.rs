@@ -52,6 +52,7 @@ fn random_recorder_calls(clients: u32, ops: u32, nodes: u32) -> Vec<(u64, Record
                 client,
                 op: random.uniform_below(ops) as u8,
                 first_node: random.uniform_below(nodes) as u16,
+                is_expected_refusal: false,
                 responding_node: Some(0),
                 redirected: random.bernoulli(0.2),
                 due: Micros(at),

@@ -196,6 +196,17 @@ fn a_revoked_key_must_stop_working_at_every_node_within_five_seconds() {
         let file = scenario.run(&api).unwrap();
         assert_check(&file, CheckKind::Revocation, status, "five seconds");
         assert_check(&file, CheckKind::Fault, CheckStatus::Passed, "");
-        assert_eq!((assert_all_keys_deleted(&api), file.errors.len()), (6, 0));
+        assert_eq!(
+            (assert_all_keys_deleted(&api), file.errors.len(), file.censored.len()),
+            (6, 0, 0)
+        );
     }
+}
+
+#[test]
+fn a_teardown_that_finds_nothing_is_no_success() {
+    let mut scenario = scenario(2);
+    scenario.protocol()["client_teardown"] = json!([step("DELETE /wrong/${client}", &json!({}))]);
+    let api = start_server(|request| (request.method == "DELETE").then_some((404, Value::Null)));
+    assert_check(&scenario.run(&api).unwrap(), CheckKind::Cleanup, CheckStatus::NotChecked, "404");
 }

@@ -133,3 +133,24 @@ fn cookies_reach_no_other_origin() {
     assert!(server.requests.iter().all(|request| request.headers["host"] != "http://other:1"
         || !request.headers.contains_key("cookie")));
 }
+
+#[test]
+fn a_logout_that_only_clears_the_cookie_is_no_revocation() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| match request.path.as_str() {
+        "/login" => Some((200, json!({ "cookies": ["session=Session-0"] }))),
+        "/logout" => Some((200, json!({ "cookies": ["session=; Max-Age=0"] }))),
+        _ => cookie(request, "session").is_none().then_some((401, Value::Null)),
+    });
+    let mut scenario = scenario(false, "");
+    scenario.protocol()["client_setup"] =
+        json!([step("POST /login", &json!({ "body": "${users.name}" }))]);
+    scenario.protocol()["client_teardown"] = json!([step("POST /logout", &json!({}))]);
+    scenario.plan["chaos"] = json!(["at 1s: revoke a client"]);
+    assert_check(
+        &scenario.run(&api).unwrap(),
+        CheckKind::Revocation,
+        CheckStatus::Failed,
+        "still had access",
+    );
+}

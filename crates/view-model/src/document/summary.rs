@@ -50,18 +50,21 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     };
     let warnings =
         run.headlines.iter().filter(|line| !is_repeated(line)).chain(&run.warnings).cloned();
-    let cleanup = run
-        .file
-        .checks
-        .iter()
-        .find(|check| check.kind == CheckKind::Cleanup && check.status == CheckStatus::Passed);
+    let passed = |kind| {
+        run.file
+            .checks
+            .iter()
+            .find(|check| check.kind == kind && check.status == CheckStatus::Passed)
+    };
     let notes = [
         messages::late_responses_note(run),
         health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
         health.warning(WarningKind::ConnectTime).map(|hint| hint.text.clone()),
         stickiness::stickiness_note(run),
         subscribers::event_delivery_summary(run).map(|(_, line)| line),
-        cleanup.map(|check| format!("Cleanup: {}.", check.detail)),
+        health.warning(WarningKind::RowsRepeated).map(|hint| hint.text.clone()),
+        passed(CheckKind::Revocation).map(|check| format!("Revocation: {}.", check.detail)),
+        passed(CheckKind::Cleanup).map(|check| format!("Cleanup: {}.", check.detail)),
         describe_remaining_data(run),
     ];
     RunSummary {
