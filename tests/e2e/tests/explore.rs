@@ -98,7 +98,7 @@ fn a_drag_over_an_enlarged_chart_finds_a_regression_and_a_link_keeps_the_view() 
     wait_until_drawn(&browser);
     assert!(browser.eval(height, &[]).unwrap().as_u64().unwrap() > small_height);
 
-    let [from, to] = [0.4, 0.55].map(|share| point_in(&browser, PLOT, share));
+    let [from, to] = [0.33, 0.43].map(|share| point_in(&browser, PLOT, share));
     send_mouse(&browser, "mouseMoved", from);
     let tooltip = text_of(&browser, ".stage .chart-place");
     assert!(tooltip.contains("change\t4.0×"), "{tooltip}");
