@@ -10,6 +10,17 @@ pub(super) struct NumberNotation {
     /// The first lines with a number that JSON can't read, and with an empty cell.
     first_unusual_line: Option<u64>,
     first_empty_line: Option<u64>,
+    /// The first line with a number such as `1.200`, whose point may separate thousands.
+    first_ambiguous_line: Option<u64>,
+    /// The first line with an amount such as `$12.5` or `20 %`.
+    first_line_with_unit: Option<u64>,
+}
+
+/// Why a cell may not be sent as it is meant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Doubt {
+    SentAsString,
+    PointMaySeparateThousands,
 }
 
 /// The JSON for `1.234,5`. `None` if the text is no number in that notation.
@@ -31,6 +42,10 @@ impl NumberNotation {
         if cell.is_empty() {
             self.first_empty_line.get_or_insert(line);
         }
+        let amount = cell.trim_matches(|c: char| "$€£¥₹%".contains(c) || c.is_whitespace());
+        if amount != cell && amount.replace(',', "").parse::<f64>().is_ok() {
+            self.first_line_with_unit.get_or_insert(line);
+        }
         let is_numeric = cell.contains([',', '.'])
             && cell.bytes().all(|byte| byte.is_ascii_digit() || b"-,.".contains(&byte));
         if !is_numeric {
@@ -44,7 +59,7 @@ impl NumberNotation {
             (_, Some((whole, fraction))) => {
                 self.has_decimal_comma |= fraction.len() != 3 || whole.len() > 3 || whole == "0";
             }
-            _ => {}
+            (_, None) => _ = self.first_ambiguous_line.get_or_insert(line),
         }
     }
 
@@ -52,8 +67,17 @@ impl NumberNotation {
         self.has_decimal_comma && !self.has_decimal_point
     }
 
-    /// The first line whose cell is probably meant as a number, but is sent as a string.
-    pub(super) fn first_line_sent_as_string(&self) -> Option<u64> {
-        self.first_unusual_line.filter(|_| !self.is_decimal_comma()).or(self.first_empty_line)
+    /// The first doubtful line of each kind. `file_has_decimal_comma` is about the other columns.
+    pub(super) fn doubts(
+        &self,
+        file_has_decimal_comma: bool,
+    ) -> impl Iterator<Item = (Doubt, u64)> {
+        let unusual = self.first_unusual_line.filter(|_| !self.is_decimal_comma());
+        let string = unusual.or(self.first_line_with_unit).or(self.first_empty_line);
+        let is_undecided = !self.has_decimal_comma && !self.has_decimal_point;
+        let ambiguous =
+            self.first_ambiguous_line.filter(|_| is_undecided && file_has_decimal_comma);
+        let string = string.map(|line| (Doubt::SentAsString, line));
+        string.into_iter().chain(ambiguous.map(|line| (Doubt::PointMaySeparateThousands, line)))
     }
 }

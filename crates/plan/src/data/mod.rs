@@ -162,10 +162,12 @@ impl RunInputs {
         let tables =
             self.files.iter().filter_map(|(name, file)| Some((name, file.table.as_ref()?)));
         let warnings = tables.flat_map(|(name, table)| {
-            table.unclear_numbers().map(move |(column, line)| {
-                format!(
-                    "In line {line} of the data file “{name}”, “{column}” is empty or not clearly a number, so “typed” sends a string. Write numbers like 1250.75, and null for no value."
-                )
+            table.unclear_numbers().map(move |(column, doubt, line)| {
+                let problem = match doubt {
+                    decimal_comma::Doubt::SentAsString => "is empty or not clearly a number, so “typed” sends a string",
+                    decimal_comma::Doubt::PointMaySeparateThousands => "has a point before three digits, which “typed” sends as a decimal point, although another column has decimal commas",
+                };
+                format!("In line {line} of the data file “{name}”, “{column}” {problem}. Write numbers like 1250.75, and null for no value.")
             })
         });
         warnings.collect()

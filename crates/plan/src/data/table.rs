@@ -1,6 +1,6 @@
 //! The columns of a data file that requests use, stored in one string.
 
-use super::decimal_comma::NumberNotation;
+use super::decimal_comma::{Doubt, NumberNotation};
 use crate::protocol::{DataCell, DataFileUse, is_unsafe_path_segment};
 
 /// Maximum number of columns that an error lists.
@@ -109,10 +109,16 @@ impl DataTable {
         })
     }
 
-    /// The columns with `typed` in which a number is sent as a string, each with such a line.
-    pub(super) fn unclear_numbers(&self) -> impl Iterator<Item = (&str, u64)> {
-        self.columns.iter().filter_map(|column| {
-            Some((column.name.as_str(), column.notation.as_ref()?.first_line_sent_as_string()?))
+    /// The columns with `typed` that have a doubtful cell, each with such a line.
+    pub(super) fn unclear_numbers(&self) -> impl Iterator<Item = (&str, Doubt, u64)> {
+        let typed = || {
+            self.columns
+                .iter()
+                .filter_map(|column| Some((column.name.as_str(), column.notation.as_ref()?)))
+        };
+        let has_decimal_comma = typed().any(|(_, notation)| notation.is_decimal_comma());
+        typed().flat_map(move |(name, notation)| {
+            notation.doubts(has_decimal_comma).map(move |(doubt, line)| (name, doubt, line))
         })
     }
 }

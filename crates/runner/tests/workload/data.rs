@@ -217,6 +217,8 @@ fn typed_reads_a_decimal_comma_only_where_it_is_unambiguous() {
         (3, "1.5\n12,5", "[1.5]", Some(3)),
         (3, "1,250.75", r#"["1,250.75"]"#, Some(2)),
         (3, "1,5\n", "[1.5]", Some(3)),
+        (3, "$12.5", r#"["$12.5"]"#, Some(2)),
+        (3, "1.200", "[1.200]", None),
         (2, "12,5", r#"["12,5"]"#, None),
     ] {
         let mut scenario = post("/a", &json!({ "body": ["${rows.n|typed}"] }));
