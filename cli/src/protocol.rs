@@ -6,7 +6,12 @@ use std::path::PathBuf;
 use anyhow::{Context as _, Result, anyhow};
 use fwit_page_forms::target::{ProtocolChoice, Target};
 use fwit_plan::plan::{PlanDraft, preset_plan, serialization};
-use fwit_request_import::{OperationChoice, import_selected_operations, list_openapi_operations};
+use fwit_plan::protocol::CleanupRule;
+use fwit_plan::protocol::file::ProtocolFile;
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, compile_protocol};
+use fwit_request_import::{
+    ImportOptions, OperationChoice, RequestOrder, import_requests, list_openapi_operations,
+};
 
 use crate::files;
 use crate::flags::ProtocolImportFlags;
@@ -29,7 +34,9 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
             &lines.collect::<String>(),
         );
     }
-    let imported = import_selected_operations(&text, &flags.only).map_err(in_file)?;
+    let order = if flags.flow { RequestOrder::Kept } else { RequestOrder::Ignored };
+    let options = ImportOptions { only: flags.only.clone(), order, ..ImportOptions::default() };
+    let mut imported = import_requests(&text, &options).map_err(in_file)?;
     let json = if flags.plan {
         let mut draft = PlanDraft::from_plan(&preset_plan("quick").context("quick")?);
         let local_nodes = std::mem::take(&mut draft.nodes);
@@ -40,20 +47,19 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
         draft.native = Some(Default::default());
         // A plan needs nodes. The user can replace these with --nodes.
         if draft.nodes.is_empty() {
+            let urls = Vec::from_iter(local_nodes.iter().map(|node| node.url.as_str())).join(", ");
+            imported.notes.push(format!("The file names no server, so the plan has the nodes of fwit's local cluster: {urls}. Replace them with --nodes."));
             draft.nodes = local_nodes;
         }
         // If all weights are 0, the plan is written for the user to correct.
-        draft.mix.iter_mut().for_each(|(_, weight)| *weight = "1".into());
+        if draft.mix.iter().all(|(_, weight)| weight == "0") {
+            draft.mix.iter_mut().for_each(|(_, weight)| *weight = "1".into());
+        }
         let mut plan =
             draft.to_plan().map_err(|problems| files::validation_error("the plan", &problems))?;
         // Without a name, each run is named after the load that the plan has at that time.
         plan.name.clear();
-        plan.mix = imported
-            .file
-            .operations
-            .iter()
-            .map(|spec| (spec.name.clone(), spec.default_weight()))
-            .collect();
+        plan.mix = imported.file.default_mix().into_iter().collect();
         serialization::plan_to_json(&plan)
     } else {
         fwit_plan::json::to_pretty_string(&imported.file)
@@ -67,11 +73,29 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
         sheet.add_list_item("-", TerminalTone::Plain, note);
     }
     sheet.add_list_item("-", TerminalTone::Plain, &imported.describe_writes());
-    if flags.plan && imported.file.operations.iter().any(|operation| operation.key_from.is_some()) {
-        let note =
-            "Run it with --verify to check the created items, and with --cleanup to delete them.";
-        sheet.add_list_item("-", TerminalTone::Plain, note);
+    if let Some(advice) = advise_flags(&imported.file).filter(|_| flags.plan) {
+        sheet.add_list_item("-", TerminalTone::Plain, advice);
     }
     terminal::print_stderr_line(sheet.into_text().trim_end());
     Ok(())
+}
+
+/// The flags that check and delete the items that the protocol creates.
+fn advise_flags(file: &ProtocolFile) -> Option<&'static str> {
+    let protocol = compile_protocol(CUSTOM_PROTOCOL, file.clone()).ok()?;
+    let has_ids = file.operations.iter().any(|operation| operation.key_from.is_some());
+    let mut creates = protocol.operations().iter().filter(|operation| operation.fills_pool);
+    let can_delete = creates.any(|create| matches!(create.cleanup, CleanupRule::DeleteWith(_)));
+    match (has_ids, can_delete) {
+        (true, true) => Some(
+            "Run it with --verify to check the created items, and with --cleanup to delete them.",
+        ),
+        (true, false) => {
+            Some("Run it with --verify to check the created items. No operation deletes them.")
+        }
+        (false, true) => {
+            Some("Run it with --cleanup to delete what unfinished passes have created.")
+        }
+        (false, false) => None,
+    }
 }

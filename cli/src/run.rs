@@ -72,7 +72,9 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
         ));
     }
     let protocol = plan.cluster.protocol.clone();
-    let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
+    let flows = protocol.flows().iter().map(|flow| flow.name.as_str());
+    let ops: Vec<&str> =
+        protocol.operations().iter().map(|op| op.name.as_str()).chain(flows).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     if !flags.sweep.vary.is_empty() || flags.sweep.repeat.is_some() {
         return crate::sweep::run_sweep(&plan, flags, &baselines);
@@ -134,7 +136,8 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
 /// Evaluates the checks of a saved run.
 pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
     let mut run = files::open_single_run(&flags.run)?;
-    let ops: Vec<&str> = run.view.by_op.iter().filter_map(|row| row.op.as_deref()).collect();
+    let ops: Vec<&str> =
+        run.view.by_op.iter().chain(&run.view.flows).filter_map(|row| row.op.as_deref()).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.apply_gate_to_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;

@@ -191,6 +191,9 @@ pub struct ProtocolImportFlags {
     /// Write a whole plan with this protocol and the addresses in the file
     #[arg(long)]
     pub plan: bool,
+    /// Keep the order: make the commands or the recording one flow, with a login for each client
+    #[arg(long, conflicts_with_all = ["only", "list"])]
+    pub flow: bool,
     /// Import only these operations of an OpenAPI document: an operation's ID, a path, or
     /// 'METHOD PATH'; * matches any text. May be repeated
     #[arg(long, value_name = "PATTERN")]

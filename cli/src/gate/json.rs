@@ -8,6 +8,7 @@ use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::columns::StatColumn;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_quantities::sample::RequestOutcome::{Conflict, NotFound};
+use fwit_run_file::flows::FlowResult;
 use serde_json::{Map, Value, json};
 
 use crate::exit::ExitOutcome;
@@ -64,7 +65,24 @@ fn summary_json(run: &RunView) -> Value {
     let mut summary = figures_json(&run.total);
     summary["status_codes"] = json!(Some(&run.file.statuses).filter(|counts| !counts.is_empty()));
     summary["operations"] = Map::from_iter(operations).into();
+    if !run.flows.is_empty() {
+        let flows = run.file.flows.iter().zip(&run.flows);
+        summary["flows"] =
+            Map::from_iter(flows.map(|(flow, row)| (flow.name.clone(), flow_json(flow, row))))
+                .into();
+    }
     summary
+}
+
+fn flow_json(flow: &FlowResult, row: &StatsRow) -> Value {
+    json!({
+        "completed": flow.completed,
+        "failed": flow.failed(),
+        "cut_off": flow.cut_off,
+        "passes_per_s": row.rate_per_s,
+        "duration_ms": figures_json(row)["latency_ms"],
+        "steps": flow.steps,
+    })
 }
 
 /// A latency is null if there are too few samples, or if timeouts leave only a lower bound.

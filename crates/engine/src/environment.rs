@@ -158,7 +158,12 @@ impl TransportResponse {
     }
 
     pub(crate) fn as_protocol_response(&self) -> ProtocolResponse<'_> {
-        ProtocolResponse { status: self.status, bytes: self.bytes, text: self.text.as_deref() }
+        ProtocolResponse {
+            status: self.status,
+            bytes: self.bytes,
+            text: self.text.as_deref(),
+            headers: &self.headers,
+        }
     }
 }
 

@@ -9,9 +9,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use futures_channel::mpsc::Receiver;
-use futures_util::StreamExt;
 use futures_util::future::{Either, join, select};
 use futures_util::stream::FuturesUnordered;
+use futures_util::{FutureExt as _, StreamExt};
 
 use super::environment::{Clock, Transport};
 use super::environment::{next_or_never, with_timeout};
@@ -99,10 +99,6 @@ pub struct LiveRun<T, C> {
     pub phase: Cell<LiveRunPhase>,
     /// The result of the check after the load.
     pub read_back: RefCell<Option<ReadBackResult>>,
-    /// Arrivals of an open load that were due so far.
-    pub due: Cell<u64>,
-    /// Those of them that were due in the measured window.
-    pub due_measured: Cell<u64>,
     /// Arrivals that were dropped when they were due, because the queue was full.
     pub dropped: Cell<u64>,
     /// Those of them that were due in the measured window.
@@ -157,8 +153,6 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             shared,
             clients,
             phase: Cell::new(LiveRunPhase::Starting),
-            due: Cell::new(0),
-            due_measured: Cell::new(0),
             dropped: Cell::new(0),
             dropped_measured: Cell::new(0),
             calibration: RefCell::default(),
@@ -564,8 +558,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             };
             next = schedule.next();
             let measured = u64::from(due >= measured_from);
-            self.due.set(self.due.get() + 1);
-            self.due_measured.set(self.due_measured.get() + measured);
+            shared.workload.count_due_request(due >= measured_from);
             let waiting =
                 in_flight.len().saturating_sub(shared.routing.permits.permits_in_use() as usize);
             if waiting >= shared.plan.load.queue_max as usize {
@@ -574,7 +567,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
                 continue;
             }
             shared.workload.request_limit.record_begin();
-            in_flight.push(Box::pin(client.execute_request(due, shared.clock.now())));
+            in_flight.push(Box::pin(client.execute_pass(due, shared.clock.now()).map(drop)));
         }
         while in_flight.next().await.is_some() {}
     }

@@ -11,11 +11,11 @@ use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use hdrhistogram::Histogram;
 
-use crate::histograms::{self, MergedLatencies};
+use crate::histograms;
 use crate::timestamps;
 
 /// Name, type, labels and help of each metric. A name ends with its unit.
-pub const METRIC_FAMILIES: [[&str; 4]; 16] = [
+pub const METRIC_FAMILIES: [[&str; 4]; 18] = [
     ["fwit_run", "info", "id, name, started_at, dialect, fwit, tool", "The run."],
     ["fwit_measured_seconds", "gauge", "", "Length of the measured window."],
     ["fwit_warmup_seconds", "gauge", "", "Length of the warm-up."],
@@ -35,6 +35,8 @@ pub const METRIC_FAMILIES: [[&str; 4]; 16] = [
         "op, node, part",
         "Sum of each part of the response times.",
     ],
+    ["fwit_flow_passes", "counter", "flow, outcome", "Completed, failed and cut-off passes."],
+    ["fwit_flow_duration_seconds", "histogram", "flow", "Completed passes, without think times."],
     ["fwit_requests_in_flight", "gauge", "", "Mean number of requests in flight."],
     ["fwit_requests_waiting", "gauge", "", "Mean number of requests that wait for a connection."],
     ["fwit_health", "stateset", "fwit_health", "Whether fwit trusts its numbers."],
@@ -129,6 +131,7 @@ fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     write_request_counters(w, file);
     write_latency_metrics(w, file);
     write_latency_breakdown(w, file);
+    write_flow_metrics(w, file);
     w.write_gauge("fwit_requests_in_flight", file.concurrency.effective);
     w.write_gauge("fwit_requests_waiting", file.concurrency.waiting);
     if file.source.is_none() {
@@ -149,6 +152,33 @@ fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
     write_event_counters(w, file);
     write_peak_memory(w, file);
+}
+
+fn write_flow_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
+    for flow in &file.flows {
+        w.select_family("fwit_flow_passes");
+        for (outcome, count) in
+            [("completed", flow.completed), ("failed", flow.failed()), ("cut_off", flow.cut_off)]
+        {
+            w.write_sample(
+                "fwit_flow_passes_total",
+                &vec![("flow", &flow.name), ("outcome", outcome)],
+                count as f64,
+            );
+        }
+    }
+    for flow in &file.flows {
+        w.select_family("fwit_flow_duration_seconds");
+        let histogram = flow.durations.to_histogram();
+        let sum_us = histogram.mean() * histogram.len() as f64;
+        write_histogram(
+            w,
+            "fwit_flow_duration_seconds",
+            &vec![("flow", &flow.name)],
+            &histogram,
+            sum_us,
+        );
+    }
 }
 
 /// The end of the run, seconds since 1970. `None` if the file does not have it.
@@ -196,7 +226,7 @@ fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
         for ((op, node), merged) in all.into_iter().filter(|(_, a)| !a.histogram.is_empty()) {
             let labels: SampleLabels =
                 vec![("op", &op), ("node", &node), ("measure", measure.name())];
-            write_latency_histogram(w, &labels, &merged);
+            write_histogram(w, "fwit_latency_seconds", &labels, &merged.histogram, merged.sum_us);
             longest.push((op, node, measure, merged.max_us));
         }
     }
@@ -220,12 +250,13 @@ fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
 }
 
-fn write_latency_histogram(
+fn write_histogram(
     w: &mut OpenMetricsWriter,
+    family: &str,
     labels: &SampleLabels,
-    merged: &MergedLatencies,
+    h: &Histogram<u64>,
+    sum_us: f64,
 ) {
-    let h: &Histogram<u64> = &merged.histogram;
     let mut below = 0;
     for bound in BUCKET_BOUNDS_US {
         // Values in the same bucket as the bound are counted as below it, which is wrong by at most
@@ -234,11 +265,11 @@ fn write_latency_histogram(
         let le = bound as f64 / 1e6;
         // Includes bounds above the longest latency, so that all series have the same ones and can
         // be summed.
-        w.write_bucket(labels, &format_float(le), below);
+        w.write_bucket(family, labels, &format_float(le), below);
     }
-    w.write_bucket(labels, "+Inf", h.len());
-    w.write_sample("fwit_latency_seconds_count", labels, h.len() as f64);
-    w.write_sample("fwit_latency_seconds_sum", labels, merged.sum_us / 1e6);
+    w.write_bucket(family, labels, "+Inf", h.len());
+    w.write_sample(&format!("{family}_count"), labels, h.len() as f64);
+    w.write_sample(&format!("{family}_sum"), labels, sum_us / 1e6);
 }
 
 fn write_latency_breakdown(w: &mut OpenMetricsWriter, file: &RunFile) {
@@ -347,10 +378,10 @@ impl OpenMetricsWriter {
         self.write_sample(name, &Vec::new(), value);
     }
 
-    fn write_bucket(&mut self, labels: &SampleLabels, le: &str, n: u64) {
+    fn write_bucket(&mut self, family: &str, labels: &SampleLabels, le: &str, n: u64) {
         let mut all = labels.clone();
         all.push(("le", le));
-        self.write_sample("fwit_latency_seconds_bucket", &all, n as f64);
+        self.write_sample(&format!("{family}_bucket"), &all, n as f64);
     }
 
     fn write_sample(&mut self, name: &str, labels: &SampleLabels, value: f64) {

@@ -47,7 +47,8 @@ pub(crate) fn export_summary_csv(run: &RunView) -> Result<String, ExportError> {
             .map(move |measure| summary_row_cells(run, scope, row, *measure))
             .collect::<Vec<_>>()
     });
-    csv_writer::rows_to_csv_text(&header, rows)
+    let flows = run.flows.iter().map(|row| summary_row_cells(run, "flow", row, Measure::Response));
+    csv_writer::rows_to_csv_text(&header, rows.chain(flows))
 }
 
 /// The column name for a percentile: `p50`, `p99_9`.

@@ -141,8 +141,12 @@ fn script_builds_and_classifies_like_engine_in_every_protocol() {
             }
             for (i, status) in STATUSES.into_iter().enumerate() {
                 for (j, text) in RESPONSE_BODIES.into_iter().enumerate() {
-                    let response =
-                        ProtocolResponse { status, bytes: text.len() as u64, text: Some(text) };
+                    let response = ProtocolResponse {
+                        status,
+                        bytes: text.len() as u64,
+                        text: Some(text),
+                        headers: &[],
+                    };
                     let outcome = found["judged"][op][i][j].as_str();
                     assert_eq!(
                         outcome,

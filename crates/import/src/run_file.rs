@@ -232,6 +232,7 @@ impl RunDraft {
                 (self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(), sums.clone())
             });
             seconds.push(PerSecondRecord {
+                flows: Default::default(),
                 t_s: u32::try_from(at).unwrap_or_default(),
                 in_flight: second.in_flight.unwrap_or_default(),
                 reported_us: second.reported_us,

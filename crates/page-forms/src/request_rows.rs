@@ -24,18 +24,29 @@ const ID_IN_PATH: &str = "{id}";
 pub enum RequestRole {
     Login,
     Setup,
+    ClientSetup,
     Operation,
+    ClientTeardown,
     Teardown,
 }
 
 impl RequestRole {
-    pub const ALL: [RequestRole; 4] = [Self::Operation, Self::Login, Self::Setup, Self::Teardown];
+    pub const ALL: [RequestRole; 6] = [
+        Self::Operation,
+        Self::Login,
+        Self::Setup,
+        Self::ClientSetup,
+        Self::ClientTeardown,
+        Self::Teardown,
+    ];
 
     pub fn label(self) -> &'static str {
         match self {
             Self::Login => "Login",
             Self::Setup => "Setup",
+            Self::ClientSetup => "Setup of each client",
             Self::Operation => "Load",
+            Self::ClientTeardown => "Teardown of each client",
             Self::Teardown => "Teardown",
         }
     }
@@ -84,7 +95,9 @@ pub fn row_ids(file: &ProtocolFile) -> Vec<RowId> {
     let counts = [
         (RequestRole::Login, file.login.iter().count()),
         (RequestRole::Setup, file.setup.len()),
+        (RequestRole::ClientSetup, file.client_setup.len()),
         (RequestRole::Operation, file.operations.len()),
+        (RequestRole::ClientTeardown, file.client_teardown.len()),
         (RequestRole::Teardown, file.teardown.len()),
     ];
     counts
@@ -99,6 +112,8 @@ pub fn row_field_prefix((role, index): RowId) -> String {
         RequestRole::Login => "cluster.custom.login.".into(),
         RequestRole::Setup => format!("cluster.custom.setup.{index}."),
         RequestRole::Operation => format!("cluster.custom.operations.{index}."),
+        RequestRole::ClientSetup => format!("cluster.custom.client_setup.{index}."),
+        RequestRole::ClientTeardown => format!("cluster.custom.client_teardown.{index}."),
         RequestRole::Teardown => format!("cluster.custom.teardown.{index}."),
     }
 }
@@ -111,6 +126,8 @@ pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestR
         }
         RequestRole::Setup => (&file.setup.get(index)?.request, None),
         RequestRole::Operation => (&operation?.request, operation?.key_from.as_ref()),
+        RequestRole::ClientSetup => (&file.client_setup.get(index)?.request, None),
+        RequestRole::ClientTeardown => (&file.client_teardown.get(index)?.request, None),
         RequestRole::Teardown => (&file.teardown.get(index)?.request, None),
     };
     let provider = operation.and_then(|spec| {
@@ -123,7 +140,7 @@ pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestR
             format!("ID from {}", provider.request.label())
         }
         _ if request.path.contains("${key") => "fwit generates the ID".into(),
-        _ => String::new(),
+        _ => operation.map(describe_captures).unwrap_or_default(),
     };
     let content_type = request.content_type.iter().map(|kind| format!("Content-Type: {kind}"));
     let headers: Vec<String> = content_type
@@ -145,19 +162,48 @@ pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestR
     })
 }
 
+fn describe_captures(spec: &OperationSpec) -> String {
+    let names = spec.capture.keys().map(|name| format!("${{{name}}}"));
+    names
+        .reduce(|all, name| all + ", " + &name)
+        .map(|names| format!("captures {names}"))
+        .unwrap_or_default()
+}
+
+/// `Step 2 of “buy”`, if the operation is a step of a flow with a weight.
+pub fn describe_steps(draft: &PlanDraft, file: &ProtocolFile, operation: &str) -> Option<String> {
+    let has_weight =
+        |flow: &str| draft.mix.iter().any(|(name, weight)| name == flow && weight.trim() != "0");
+    let flows = file.flows.iter().filter(|(name, _)| has_weight(name));
+    let descriptions = flows.filter_map(|(name, steps)| {
+        let own = (1..).zip(steps).filter(|(_, step)| step.operation() == operation);
+        let numbers = Vec::from_iter(own.map(|(number, _): (usize, _)| number.to_string()));
+        let noun = if numbers.len() == 1 { "Step" } else { "Steps" };
+        (!numbers.is_empty()).then(|| format!("{noun} {} of “{name}”", numbers.join(", ")))
+    });
+    descriptions.reduce(|all, text| all + ". " + &text)
+}
+
 /// A row's part in the load, or why it is off.
 pub fn describe_row_use(draft: &PlanDraft, file: &ProtocolFile, (role, index): RowId) -> String {
     let spec = match (role, file.operations.get(index)) {
         (RequestRole::Operation, Some(spec)) => spec,
         (RequestRole::Teardown, _) => return "After the load".into(),
+        (RequestRole::ClientSetup, _) => return "Each client, before the load".into(),
+        (RequestRole::ClientTeardown, _) => return "Each client, after the load".into(),
         _ => return "Before the load".into(),
     };
+    let steps = describe_steps(draft, file, &spec.name);
     let weight_of =
         |(_, weight): &(String, String)| weight.trim().parse::<f64>().unwrap_or_default();
     let weight = draft.mix.iter().find(|(name, _)| *name == spec.name).map_or(0.0, weight_of);
     if weight > 0.0 {
         let share = 100.0 * weight / draft.mix.iter().map(weight_of).sum::<f64>();
-        return format!("{:.0} % of the load", share.max(1.0));
+        let steps = steps.map(|steps| format!(". {steps}")).unwrap_or_default();
+        return format!("{:.0} % of the load{steps}", share.max(1.0));
+    }
+    if let Some(steps) = steps {
+        return steps;
     }
     match (draft.to_plan(), &spec.off_by_default) {
         (Ok(plan), _) if plan.operations_in_mix().any(|sent| sent.name == spec.name) => {
@@ -188,7 +234,7 @@ pub fn edit_row(draft: &mut PlanDraft, row: RowId, edit: RowEdit) {
             (RowEdit::Remove, _) => drop(remove_request(file, row)),
             (RowEdit::Role(role), _) => change_role(file, row, role),
             (RowEdit::Capture(text), _) => set_capture(file, row, text.trim()),
-            (RowEdit::Name(name), Some(index)) => file.operations[index].name = name.trim().into(),
+            (RowEdit::Name(name), Some(index)) => rename_operation(file, index, name.trim()),
             (RowEdit::IsRead(is_read), Some(index)) => {
                 set_kind(&mut file.operations[index], is_read);
                 update_key_selection(file, index);
@@ -224,6 +270,8 @@ fn request_mut(file: &mut ProtocolFile, (role, index): RowId) -> Option<&mut Req
         RequestRole::Login => &mut file.login.as_mut()?.request,
         RequestRole::Setup => &mut file.setup.get_mut(index)?.request,
         RequestRole::Operation => &mut file.operations.get_mut(index)?.request,
+        RequestRole::ClientSetup => &mut file.client_setup.get_mut(index)?.request,
+        RequestRole::ClientTeardown => &mut file.client_teardown.get_mut(index)?.request,
         RequestRole::Teardown => &mut file.teardown.get_mut(index)?.request,
     })
 }
@@ -234,12 +282,25 @@ fn remove_request(file: &mut ProtocolFile, row: RowId) -> Option<RequestSpec> {
         (RequestRole::Login, _) => file.login = None,
         (RequestRole::Setup, index) => drop(file.setup.remove(index)),
         (RequestRole::Teardown, index) => drop(file.teardown.remove(index)),
+        (RequestRole::ClientSetup, index) => drop(file.client_setup.remove(index)),
+        (RequestRole::ClientTeardown, index) => drop(file.client_teardown.remove(index)),
         (RequestRole::Operation, index) => {
             let removed = file.operations.remove(index);
+            file.flows.retain(|_, steps| {
+                steps.retain(|step| step.operation() != removed.name);
+                !steps.is_empty()
+            });
             release_unfilled_pool(file, &removed.pool);
         }
     }
     Some(request)
+}
+
+fn rename_operation(file: &mut ProtocolFile, index: usize, name: &str) {
+    let old_name = std::mem::replace(&mut file.operations[index].name, name.into());
+    for step in file.flows.values_mut().flatten().filter(|step| step.operation() == old_name) {
+        *step.operation_mut() = name.into();
+    }
 }
 
 /// Gives the operations of a pool generated keys, if nothing fills it any more.
@@ -267,6 +328,8 @@ fn change_role(file: &mut ProtocolFile, row: RowId, role: RequestRole) {
     match role {
         RequestRole::Setup => file.setup.push(StepSpec::new(request)),
         RequestRole::Teardown => file.teardown.push(StepSpec::new(request)),
+        RequestRole::ClientSetup => file.client_setup.push(StepSpec::new(request)),
+        RequestRole::ClientTeardown => file.client_teardown.push(StepSpec::new(request)),
         RequestRole::Operation => add_operation(file, request),
         RequestRole::Login => {
             add_operation(file, request);
@@ -281,12 +344,14 @@ fn change_role(file: &mut ProtocolFile, row: RowId, role: RequestRole) {
 
 /// No header's name has a colon.
 const REGEX_PREFIX: &str = "regex:";
+const LOCATION_PREFIX: &str = "location:";
 const COOKIE_PREFIX: &str = "cookie:";
 
 fn format_capture(place: &CaptureSpec) -> String {
     match place {
         CaptureSpec::Pointer(text) | CaptureSpec::Header(text) => text.clone(),
         CaptureSpec::Regex(pattern) => format!("{REGEX_PREFIX}{}", pattern.as_str()),
+        CaptureSpec::Location(pattern) => format!("{LOCATION_PREFIX}{}", pattern.as_str()),
         CaptureSpec::Cookie(name) => format!("{COOKIE_PREFIX}{name}"),
     }
 }
@@ -294,6 +359,9 @@ fn format_capture(place: &CaptureSpec) -> String {
 fn parse_capture(text: &str) -> CaptureSpec {
     if let Some(pattern) = text.strip_prefix(REGEX_PREFIX) {
         return CaptureSpec::Regex(pattern.to_owned().into());
+    }
+    if let Some(pattern) = text.strip_prefix(LOCATION_PREFIX) {
+        return CaptureSpec::Location(pattern.to_owned().into());
     }
     match text.strip_prefix(COOKIE_PREFIX) {
         Some(name) => CaptureSpec::Cookie(name.into()),
@@ -334,15 +402,14 @@ fn edit_operation_request(file: &mut ProtocolFile, index: usize, edit: RowEdit) 
     if spec.request.method != before.method && spec.kind != OperationKind::Publish {
         set_kind(spec, !spec.request.method.has_body());
     }
-    if spec.request.label() != before.label()
+    let request = spec.request.clone();
+    if request.label() != before.label()
         && spec.name.starts_with(&unique_operation_name("", &before, &mut BTreeSet::new()))
     {
         names.remove(&spec.name);
-        spec.name = unique_operation_name("", &spec.request, &mut names);
+        rename_operation(file, index, &unique_operation_name("", &request, &mut names));
     }
-    if spec.request.label() != before.label()
-        || spec.request.contains("${key") != before.contains("${key")
-    {
+    if request.label() != before.label() || request.contains("${key") != before.contains("${key") {
         update_key_selection(file, index);
     }
 }

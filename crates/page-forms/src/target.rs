@@ -4,11 +4,11 @@
 
 use fwit_plan::json::to_pretty_string;
 use fwit_plan::plan::address_list::{AddressListEntry, parse_address_list};
-use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, default_nodes};
+use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft, RowOrder, default_nodes};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_request_import::{
-    ImportedProtocol, PastedCookies, TypedUrl, auth_spec_from_header, import_requests,
-    import_selected_operations,
+    ImportOptions, ImportedProtocol, PastedCookies, RequestOrder, TypedUrl, USERS_FILE,
+    auth_spec_from_header, import_requests, import_selected_operations,
 };
 use fwit_view_model::page::plan_form::{
     edit_draft_updating_name, next_unused_node_name, select_protocol,
@@ -158,10 +158,15 @@ impl Target {
     }
 
     /// `only` selects operations of an OpenAPI document.
-    pub fn apply_text(&mut self, text: &str, only: &[String]) -> Result<AppliedText, String> {
+    pub fn apply_text(
+        &mut self,
+        text: &str,
+        only: &[String],
+        order: RequestOrder,
+    ) -> Result<AppliedText, String> {
         let mut changed = self.clone();
         let applied = match has_requests(text) {
-            true => changed.apply_requests(text, only),
+            true => changed.apply_requests(text, only, order),
             false => changed.apply_addresses(text),
         }?;
         edit_draft_updating_name(&mut self.draft, |draft| *draft = changed.draft);
@@ -169,10 +174,16 @@ impl Target {
         Ok(applied)
     }
 
-    fn apply_requests(&mut self, text: &str, only: &[String]) -> Result<AppliedText, String> {
+    fn apply_requests(
+        &mut self,
+        text: &str,
+        only: &[String],
+        order: RequestOrder,
+    ) -> Result<AppliedText, String> {
         let cookies =
             if self.draft.native.is_some() { PastedCookies::Kept } else { PastedCookies::LeftOut };
-        let imported = import_requests(text, only, cookies)?;
+        let imported =
+            import_requests(text, &ImportOptions { only: only.to_vec(), cookies, order })?;
         self.use_import(&imported);
         Ok(AppliedText::from_import(imported, text))
     }
@@ -261,6 +272,9 @@ impl Target {
         draft.mix.clear();
         draft.adapt_to_new_protocol();
         draft.trusted_origins.clear();
+        if imported.needs_users() {
+            draft.data.entry(USERS_FILE.into()).or_default().order = RowOrder::PerClient;
+        }
         let entry = |url: &String| AddressListEntry { name: None, address: url.clone() };
         self.replace_nodes(imported.nodes.iter().map(entry).collect());
     }
@@ -310,7 +324,7 @@ pub(crate) mod tests {
     pub(crate) fn target_with(text: &str) -> Target {
         let draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
         let mut target = Target { choice: ProtocolChoice::from_draft(&draft), draft };
-        target.apply_text(text, &[]).unwrap();
+        target.apply_text(text, &[], RequestOrder::Ignored).unwrap();
         target
     }
 
@@ -343,12 +357,16 @@ pub(crate) mod tests {
         assert_eq!(target_with("a:1/x").draft.name, "GET http://a:1/x");
         assert!(target_with("http://a:1/x?ids=1,2").draft.custom.contains("/x?ids=1,2"));
         for named in ["auth=http://a:1/x", "token=b:1 auth:2"] {
-            assert_eq!(target_with("").apply_text(named, &[]).unwrap().masked_text, named);
+            assert_eq!(
+                target_with("").apply_text(named, &[], RequestOrder::Ignored).unwrap().masked_text,
+                named
+            );
         }
         for text in ["a:1/x b:1/y", "ftp://a/x", "no command", "curl"] {
             let mut target = target_with("a:1");
             assert!(
-                target.apply_text(text, &[]).is_err() && target == target_with("a:1"),
+                target.apply_text(text, &[], RequestOrder::Ignored).is_err()
+                    && target == target_with("a:1"),
                 "{text}"
             );
         }
@@ -365,7 +383,7 @@ pub(crate) mod tests {
             ("curl -d x a:1", "POST / n1=a:1"),
             ("http://b:1", "etcd n2=b:1"),
         ] {
-            target.apply_text(text, &[]).unwrap();
+            target.apply_text(text, &[], RequestOrder::Ignored).unwrap();
             assert_eq!(describe(&target), expected);
             assert_eq!(target.draft.is_switch_on("cleanup"), expected.starts_with("etcd"));
         }
@@ -376,13 +394,13 @@ pub(crate) mod tests {
     fn a_protocol_that_is_chosen_first_is_for_the_next_addresses() {
         let mut target = target_with("");
         target.choose_protocol("etcd", "");
-        target.apply_text("a:1", &[]).unwrap();
+        target.apply_text("a:1", &[], RequestOrder::Ignored).unwrap();
         target.choice.bind_to_text("a:1");
         assert_eq!(describe(&target), "etcd n1=a:1");
-        target.apply_text("b:1", &[]).unwrap();
+        target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
         assert_eq!(describe(&target), "GET / n1=b:1");
         target.choose_protocol(CUSTOM_PROTOCOL, "127.0.0.1:7101");
-        target.apply_text("127.0.0.1:7101", &[]).unwrap();
+        target.apply_text("127.0.0.1:7101", &[], RequestOrder::Ignored).unwrap();
         assert_eq!(describe(&target), "GET / n1=127.0.0.1:7101");
     }
 
@@ -392,14 +410,14 @@ pub(crate) mod tests {
         assert!(!target.draft.custom.contains("s3cret"));
         target.draft.trusted_origins = "http://trusted:1".into();
         target.choice = ProtocolChoice::from_draft(&target.draft);
-        let applied = target.apply_text("b:1", &[]).unwrap();
+        let applied = target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
         assert!(applied.notes[0].contains("choose it under Protocol"));
         assert_eq!(
             (describe(&target), &*target.draft.trusted_origins),
             ("GET / n1=b:1".into(), "")
         );
         target.choose_protocol(OWN_PROTOCOL, "b:1");
-        target.apply_text("b:1", &[]).unwrap();
+        target.apply_text("b:1", &[], RequestOrder::Ignored).unwrap();
         assert_eq!(describe(&target), "POST /items n1=b:1");
     }
 }

@@ -18,14 +18,6 @@ pub(crate) fn cookie_auth() -> AuthSpec {
     AuthSpec { header: COOKIE.into(), prefix: String::new(), basic: false, sigv4: false }
 }
 
-/// A CSRF token is useless without its cookie, so a protocol may contain it.
-pub(crate) fn is_csrf_name(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    ["csrf", "xsrf", "authenticity_token", "requestverificationtoken"]
-        .iter()
-        .any(|part| name.contains(part))
-}
-
 /// Replaces each request's cookies by [`ImportedRequest::has_cookies`]. Returns those of the last
 /// request, because a recording may begin before the login.
 pub(crate) fn take_cookies(requests: &mut [ImportedRequest]) -> Option<ImportedCredentials> {
@@ -45,7 +37,11 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::import_requests;
+    use crate::{ImportOptions, ImportedProtocol};
+
+    fn import_requests(text: &str, cookies: PastedCookies) -> Result<ImportedProtocol, String> {
+        crate::import_requests(text, &ImportOptions { cookies, ..ImportOptions::default() })
+    }
 
     #[test]
     fn cookies_become_the_credentials_and_their_csrf_token_stays() {
@@ -55,7 +51,7 @@ mod tests {
              curl a:1/admin/add -b 'shop=SECRET1; seen=12:30; csrftoken={token}' -b id=SECRET2 \
              -H 'X-CSRFToken: {token}' -d 'csrfmiddlewaretoken={token}&name=a'"
         );
-        let imported = import_requests(&text, &[], PastedCookies::Kept).unwrap();
+        let imported = import_requests(&text, PastedCookies::Kept).unwrap();
         let cookies = format!("shop=SECRET1; seen=12:30; csrftoken={token}; id=SECRET2");
         assert_eq!(imported.credentials, ImportedCredentials::new(&cookies));
         let file = json!(imported.file);
@@ -65,10 +61,10 @@ mod tests {
         assert_eq!(post["body"], format!("csrfmiddlewaretoken={token}&name=a"));
         let masked = imported.mask_secrets(&text);
         assert!(!format!("{file}{masked}").contains("SECRET"), "{masked}");
-        let again = import_requests(&masked, &[], PastedCookies::Kept).unwrap();
+        let again = import_requests(&masked, PastedCookies::Kept).unwrap();
         assert_eq!((again.file, again.credentials), (imported.file, None));
 
-        let for_browser = import_requests(&text, &[], PastedCookies::LeftOut).unwrap();
+        let for_browser = import_requests(&text, PastedCookies::LeftOut).unwrap();
         assert!(
             !format!("{}{}", json!(for_browser.file), for_browser.mask_secrets(&text))
                 .contains("SECRET")

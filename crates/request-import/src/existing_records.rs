@@ -10,10 +10,11 @@ use fwit_plan::protocol::existing_records_addressed_by;
 use fwit_plan::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
 use fwit_plan::protocol::{ExistingRecords, HttpMethod, OperationKind};
 
-const LOGIN_WORDS: [&str; 6] = ["authenticate", "login", "logon", "session", "signin", "token"];
+pub(super) const LOGIN_WORDS: [&str; 6] =
+    ["authenticate", "login", "logon", "session", "signin", "token"];
 const LOGOUT_WORDS: [&str; 5] = ["endsession", "logoff", "logout", "revokeself", "signout"];
 /// Fields by which an upsert may find a record.
-const IDENTIFYING_FIELDS: [&str; 11] =
+pub(super) const IDENTIFYING_FIELDS: [&str; 11] =
     ["_id", "code", "email", "id", "key", "name", "sku", "slug", "uid", "username", "uuid"];
 
 pub(super) const CHANGES_SELECTED_RECORDS: &str =
@@ -162,11 +163,19 @@ pub(super) fn protect_existing_records(
         if is_generated {
             replace_example_ids(spec);
         }
-        let fields = fixed_identifying_fields(spec);
-        if !fields.is_empty() {
-            fixed_bodies.push(format!("“{}” ({})", spec.name, fields.join(", ")));
-        }
+        fixed_bodies.push((spec.name.clone(), fixed_identifying_fields(spec)));
     }
+    note_fixed_bodies(fixed_bodies.into_iter(), notes);
+}
+
+/// `creates` has the name of each create, and its identifying fields with fixed values.
+pub(super) fn note_fixed_bodies(
+    creates: impl Iterator<Item = (String, Vec<String>)>,
+    notes: &mut Notes,
+) {
+    let creates = creates.filter(|(_, fields)| !fields.is_empty());
+    let fixed_bodies =
+        Vec::from_iter(creates.map(|(name, fields)| format!("“{name}” ({})", fields.join(", "))));
     if !fixed_bodies.is_empty() {
         notes.push(format!("Fixed values in these bodies may overwrite an existing record: {}. Write ${{uuid}} into them to avoid that.", fixed_bodies.join(", ")));
     }
@@ -203,17 +212,19 @@ pub(super) fn note_operations_that_are_off(file: &mut ProtocolFile, notes: &mut 
     }
 }
 
-fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {
+pub(super) fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {
     let (mut has_new_password, mut has_empty_password) = (false, false);
     edit_body_fields(&mut spec.request, &mut |name, value| {
         has_empty_password |= value.is_empty() && letters_in_lower_case(name).contains("pass");
         has_new_password |= ["newpassword", "oldpassword", "currentpassword"]
             .contains(&letters_in_lower_case(name).as_str());
     });
+    if has_new_password {
+        return Some("changes a password");
+    }
     let path = letters_in_lower_case(&spec.request.path);
     let fails_to_log_in = has_empty_password && LOGIN_WORDS.iter().any(|word| path.contains(word));
     let account_risk = find_account_risk(spec.request.method, &spec.request.path)
-        .or(has_new_password.then_some("changes a password"))
         .or(fails_to_log_in.then_some("logs in without the password, which may lock the account"));
     let is_own_item = spec.has_named_pool() && !spec.fills_named_pool();
     account_risk.filter(|_| !is_own_item).or_else(|| match existing_records_addressed_by(spec)? {
@@ -246,7 +257,7 @@ fn replace_example_ids(spec: &mut OperationSpec) {
     }
 }
 
-fn fixed_identifying_fields(spec: &mut OperationSpec) -> Vec<String> {
+pub(super) fn fixed_identifying_fields(spec: &mut OperationSpec) -> Vec<String> {
     let fixed = record_fields(spec).filter(|(_, value)| literal_text(value).is_some());
     let mut names: Vec<String> = fixed.map(|(name, _)| name.clone()).collect();
     edit_body_fields(&mut spec.request, &mut |name, value| {

@@ -1,16 +1,20 @@
 //! Imports HAR files (HTTP Archive 1.2), which a browser's developer tools save.
 
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::har_responses::{ResponseValues, connect_responses, list_response_values};
+use super::har_responses::{ResponseValues, connect_responses, find_login, list_response_values};
 use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use super::urls::split_origin_and_path;
 use super::{
-    ImportedRequest, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
+    ImportedRequest, RequestOrder, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, service_filter,
 };
+use crate::flow::recording::{RecordedResponse, merge_redirects};
 use crate::notes::Notes;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::encode_query_value;
@@ -48,7 +52,7 @@ const ASSET_EXTENSIONS: [&str; 25] = [
 ];
 
 /// Reads all requests of an archive, except those for page assets.
-pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
+pub(super) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is not a list.")?;
     let (mut requests, mut notes) = (Vec::new(), Notes::default());
@@ -74,6 +78,7 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             }
             "xhr" | "fetch" => false,
             kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
+            "document" | "" | "other" if is_page && order == RequestOrder::Kept => false,
             "" | "other" => method == "GET" && is_page_asset(mime, url),
             _ => method == "GET",
         };
@@ -113,6 +118,7 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             headers,
             body,
             is_recorded: true,
+            response: Some(Rc::new(recorded_response(entry, is_page, order))),
             ..ImportedRequest::default()
         });
         responses.push(if method == HttpMethod::Post {
@@ -121,25 +127,78 @@ pub(super) fn import_har(json: &Value) -> Result<RequestsAndNotes, String> {
             Vec::new()
         });
     }
+    if order == RequestOrder::Kept {
+        let login = find_login(&requests, &responses);
+        merge_redirects(&mut requests);
+        let requests = service_filter::keep_page_service_requests(requests, &pages, &mut notes);
+        let login = login.filter(|login| requests.iter().all(|other| other.origin != login.origin));
+        return Ok((login.into_iter().chain(requests).collect(), notes));
+    }
     // The login may be at another service.
     let login = connect_responses(&mut requests, &responses);
     let requests = service_filter::keep_page_service_requests(requests, &pages, &mut notes);
     Ok((login.into_iter().chain(requests).collect(), notes))
 }
 
+/// Notes the requests that never succeeded in the recording.
+pub(super) fn note_failed_requests(requests: &[ImportedRequest], notes: &mut Notes) {
+    let failure = |request: &ImportedRequest| {
+        Some(request.response.as_ref().filter(|response| response.has_failed())?.status)
+    };
+    let succeeded = requests.iter().filter(|request| failure(request).is_none());
+    let succeeded = BTreeSet::from_iter(succeeded.map(|request| (request.label(), &request.body)));
+    for request in
+        requests.iter().filter(|request| !succeeded.contains(&(request.label(), &request.body)))
+    {
+        notes.extend(failure(request).map(|status| {
+            format!(
+                "{} got the status {status} in the recording, so it will probably fail.",
+                request.label()
+            )
+        }));
+    }
+}
+
+fn recorded_response(entry: &Value, is_page: bool, order: RequestOrder) -> RecordedResponse {
+    let status = entry.pointer("/response/status").and_then(Value::as_u64).unwrap_or_default();
+    if order == RequestOrder::Ignored {
+        return RecordedResponse { status, ..RecordedResponse::default() };
+    }
+    let start =
+        entry["startedDateTime"].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
+    let start_ms = start.map(|start| start.as_millisecond() as f64);
+    let duration_ms = entry["time"].as_f64().unwrap_or_default().max(0.0);
+    let redirect = entry.pointer("/response/redirectURL").and_then(Value::as_str);
+    let redirect = redirect.filter(|url| !url.is_empty()).map(|url| ("Location", url));
+    let headers = response_headers(entry).into_iter().chain(redirect);
+    let response = RecordedResponse {
+        status,
+        is_page,
+        headers: headers.map(|(name, value)| (name.into(), value.into())).collect(),
+        period_ms: start_ms.map(|start_ms| (start_ms, start_ms + duration_ms)),
+        ..RecordedResponse::default()
+    };
+    response.with_body(response_body(entry))
+}
+
 fn response_values(entry: &Value) -> ResponseValues {
+    list_response_values(&response_body(entry), &response_headers(entry))
+}
+
+fn response_body(entry: &Value) -> String {
     let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str).unwrap_or_default();
     let text = get_str("/response/content/text");
     let decoded =
         STANDARD.decode(text).ok().filter(|_| get_str("/response/content/encoding") == "base64");
+    String::from_utf8_lossy(decoded.as_deref().unwrap_or(text.as_bytes())).into()
+}
+
+fn response_headers(entry: &Value) -> Vec<(&str, &str)> {
     let headers =
         entry.pointer("/response/headers").and_then(Value::as_array).into_iter().flatten();
-    let headers =
-        headers.filter_map(|header| Some((header["name"].as_str()?, header["value"].as_str()?)));
-    list_response_values(
-        &String::from_utf8_lossy(decoded.as_deref().unwrap_or(text.as_bytes())),
-        &Vec::from_iter(headers),
-    )
+    headers
+        .filter_map(|header| Some((header["name"].as_str()?, header["value"].as_str()?)))
+        .collect()
 }
 
 /// The value of a request's header. `name` is in lower case.

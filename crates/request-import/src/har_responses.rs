@@ -58,26 +58,35 @@ pub(super) fn connect_responses(
     requests: &mut Vec<ImportedRequest>,
     responses: &[ResponseValues],
 ) -> Option<ImportedRequest> {
-    let mut login = None;
+    let login = find_login(requests, responses);
     for (index, values) in responses.iter().enumerate() {
         let Some((request, later)) = requests[index..].split_first_mut() else { continue };
         let later = later.split_at_mut(later.len().min(MAX_LATER_REQUESTS)).0;
-        if request.method != Some(HttpMethod::Post) {
-            continue;
+        if request.method == Some(HttpMethod::Post) {
+            request.id_place = link_items(request, values, later);
+            link_references(request, values, later);
         }
-        // A request that has a token itself renews it.
-        if login.is_none() && !request.headers.iter().any(|(_, value)| value.starts_with("Bearer "))
-        {
-            login = find_token(values, later)
-                .map(|token| ImportedRequest { token: Some(token), ..request.clone() });
-        }
-        request.id_place = link_items(request, values, later);
-        link_references(request, values, later);
     }
     if let Some(login) = &login {
         requests.retain(|request| (&request.origin, &request.path) != (&login.origin, &login.path));
     }
     login
+}
+
+/// The first request whose response has the token of later ones, with its `token` set.
+pub(super) fn find_login(
+    requests: &[ImportedRequest],
+    responses: &[ResponseValues],
+) -> Option<ImportedRequest> {
+    requests.iter().zip(responses).enumerate().find_map(|(index, (request, values))| {
+        // A request that has a token itself renews it.
+        let has_token = request.headers.iter().any(|(_, value)| value.starts_with("Bearer "));
+        if request.method != Some(HttpMethod::Post) || has_token {
+            return None;
+        }
+        let later = &requests[index + 1..requests.len().min(index + 1 + MAX_LATER_REQUESTS)];
+        Some(ImportedRequest { token: Some(find_token(values, later)?), ..request.clone() })
+    })
 }
 
 fn find_token(values: &ResponseValues, later: &[ImportedRequest]) -> Option<CaptureSpec> {

@@ -7,6 +7,7 @@ mod auth;
 mod cookies;
 mod curl;
 mod existing_records;
+mod flow;
 mod graphql;
 mod har;
 mod har_responses;
@@ -21,17 +22,21 @@ mod request;
 mod response_variables;
 mod service_filter;
 mod shell;
+mod source_comparison;
 mod urls;
 #[cfg(test)]
 mod workflow_tests;
 
 use crate::notes::{NoteKind, Notes};
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use serde_json::Value;
 
 pub use auth::{ImportedCredentials, auth_spec_from_header};
 pub use cookies::PastedCookies;
+pub use flow::USERS_FILE;
+use flow::recording::RecordedResponse;
 use fwit_plan::protocol::MAX_OPERATIONS;
 use fwit_plan::protocol::edit::{is_literal_id, known_key_selection, unique_operation_name};
 use fwit_plan::protocol::file::{
@@ -45,7 +50,7 @@ use fwit_plan::yaml;
 pub use mask::SECRET_MASK;
 pub use openapi::OperationChoice;
 pub use plain_urls::{TypedUrl, is_url, protocol_for_paths};
-use response_variables::{RESPONSE_VARIABLE_PREFIX, ResponseVariable};
+use response_variables::{FixedValue, RESPONSE_VARIABLE_PREFIX, ResponseVariable};
 pub use urls::{UNENCODED_PASSWORD_ADVICE, has_unencoded_password};
 
 /// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
@@ -78,7 +83,50 @@ pub struct ImportedProtocol {
     pub notes_for_form: Vec<String>,
 }
 
+/// What an import makes of the order of commands or recorded requests.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RequestOrder {
+    /// Each distinct request is an operation of the mix.
+    #[default]
+    Ignored,
+    /// The requests are the steps of one flow.
+    Kept,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct ImportOptions {
+    /// Selects operations of an OpenAPI document, as in [`import_selected_operations`].
+    pub only: Vec<String>,
+    pub cookies: PastedCookies,
+    pub order: RequestOrder,
+}
+
 impl ImportedProtocol {
+    fn new(
+        file: ProtocolFile,
+        nodes: Vec<String>,
+        mut notes: Notes,
+        credentials: Option<ImportedCredentials>,
+    ) -> ImportedProtocol {
+        request::merge_header_notes(&mut notes);
+        let all_notes = notes.texts();
+        notes.take(NoteKind::AsksForCredentials);
+        notes.take(NoteKind::AboutOperation);
+        ImportedProtocol {
+            file,
+            nodes,
+            notes: all_notes,
+            notes_for_form: notes.texts(),
+            credentials,
+        }
+    }
+
+    /// Whether each client logs in with a row of the data file [`USERS_FILE`].
+    pub fn needs_users(&self) -> bool {
+        let placeholder = format!("${{{USERS_FILE}.");
+        self.file.client_setup.iter().any(|step| step.request.contains(&placeholder))
+    }
+
     /// The writes that a run would send. fwit can't know what they do, so the user has to look.
     pub fn describe_writes(&self) -> String {
         let is_on = |spec: &&OperationSpec| spec.default_weight() > 0;
@@ -86,7 +134,7 @@ impl ImportedProtocol {
         if operations.is_empty() {
             return "All operations are off. To switch one on, set its weight to 1: in its row of the form, or in the plan's “mix”.".into();
         }
-        let steps = self.file.setup.iter().chain(&self.file.teardown).map(|step| &step.request);
+        let steps = self.file.steps().map(|step| &step.request);
         let steps = steps.filter(|request| !is_read(request.method, &request.path));
         let writes = operations.iter().filter(|spec| spec.kind != OperationKind::Read);
         let mut seen = BTreeSet::new();
@@ -133,6 +181,46 @@ struct ImportedRequest {
     has_cookies: bool,
     /// The indices of the notes about it, while the commands are read.
     notes: std::ops::Range<usize>,
+    /// Of a recording. It has headers and a body only for a flow.
+    response: Option<Rc<RecordedResponse>>,
+    /// Whether it is a step of a flow, whose headers may have the values of its pass.
+    is_step: bool,
+    /// Whether the command reads or writes a file of cookies.
+    uses_cookie_jar: bool,
+    /// For a flow, values that are generated once for this request and the later ones.
+    fixed_values: Vec<FixedValue>,
+}
+
+impl ImportedRequest {
+    /// Without a method in the source, curl's.
+    fn method_or_default(&self) -> HttpMethod {
+        self.method.unwrap_or(if self.body.is_some() { HttpMethod::Post } else { HttpMethod::Get })
+    }
+
+    /// Method and path, without the query, which may have secrets.
+    fn label(&self) -> String {
+        let path = self.path.split(['?', ';']).next().unwrap_or_default();
+        format!("{} {path}", self.method_or_default().name())
+    }
+
+    fn header(&self, name: &str) -> Option<&str> {
+        let found = self.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name));
+        found.map(|(_, value)| value.as_str())
+    }
+
+    /// Whether its path, headers or body contain this text.
+    fn contains(&self, text: &str) -> bool {
+        let headers = self.headers.iter().map(|(_, value)| value);
+        headers.chain([&self.path]).chain(&self.body).any(|part| part.contains(text))
+    }
+
+    fn texts_mut(&mut self) -> impl Iterator<Item = &mut String> {
+        self.headers
+            .iter_mut()
+            .map(|(_, value)| value)
+            .chain([&mut self.path])
+            .chain(&mut self.body)
+    }
 }
 
 /// Builds a protocol from curl commands, a HAR file's JSON, or an OpenAPI document (JSON or YAML).
@@ -144,33 +232,33 @@ struct ImportedRequest {
 /// # Errors
 /// The text has none of these formats, or no request. The error is a full sentence.
 pub fn import_selected_operations(text: &str, only: &[String]) -> Result<ImportedProtocol, String> {
-    import_requests(text, only, PastedCookies::LeftOut)
+    import_requests(text, &ImportOptions { only: only.to_vec(), ..ImportOptions::default() })
 }
 
-/// Like [`import_selected_operations`], with a choice about cookies.
-pub fn import_requests(
-    text: &str,
-    only: &[String],
-    cookies: PastedCookies,
-) -> Result<ImportedProtocol, String> {
-    match detect_input(text)? {
+/// Like [`import_selected_operations`], with more options.
+pub fn import_requests(text: &str, options: &ImportOptions) -> Result<ImportedProtocol, String> {
+    let ImportOptions { ref only, cookies, order } = *options;
+    let (title, requests) = match detect_input(text)? {
+        ImportInput::OpenApi(_) if order == RequestOrder::Kept => {
+            return Err(
+                "An OpenAPI document has no order. A flow needs curl commands or a HAR file."
+                    .into(),
+            );
+        }
         ImportInput::OpenApi(document) => {
             let title = document.pointer("/info/title").and_then(Value::as_str).unwrap_or("My API");
-            build_protocol(
-                title,
-                openapi::collect_openapi_requests(&document, only)?,
-                PastedCookies::LeftOut,
-            )
+            let requests = openapi::collect_openapi_requests(&document, only)?;
+            return build_protocol(title, requests, PastedCookies::LeftOut);
         }
         _ if !only.is_empty() => {
-            Err("Operations can only be selected from an OpenAPI document.".into())
+            return Err("Operations can only be selected from an OpenAPI document.".into());
         }
-        ImportInput::Har(archive) => {
-            build_protocol("From a HAR file", har::import_har(&archive)?, cookies)
-        }
-        ImportInput::Commands(text) => {
-            build_protocol("From curl", curl::import_curl_commands(text)?, cookies)
-        }
+        ImportInput::Har(archive) => ("From a HAR file", har::import_har(&archive, order)?),
+        ImportInput::Commands(text) => ("From curl", curl::import_curl_commands(text, order)?),
+    };
+    match order {
+        RequestOrder::Ignored => build_protocol(title, requests, cookies),
+        RequestOrder::Kept => flow::build_flow(title, requests, cookies),
     }
 }
 
@@ -286,36 +374,19 @@ fn build_protocol(
     let login =
         requests.iter().position(|raw| raw.token.is_some()).map(|index| requests.remove(index));
     if requests.is_empty() {
-        request::merge_header_notes(&mut notes);
-        let error = notes.texts().join(" ").chars().take(400).collect::<String>();
-        return Err(format!("It contains no request that a page can send. {error}").trim().into());
+        return Err(no_request_error(notes));
     }
-    let mut nodes = Vec::new();
+    let nodes = distinct_origins(&requests);
     let mut keys = auth::AuthHeaderCounts::default();
     let (mut names, mut seen) = (BTreeSet::new(), BTreeSet::new());
     let mut operations: Vec<OperationSpec> = Vec::new();
     let (mut outputs, mut id_places, mut creates) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
     let is_generated = requests.iter().any(|raw| raw.is_generated);
     let all_headers = Vec::from_iter(requests.iter().flat_map(|raw| raw.headers.clone()));
-    for raw in requests {
-        if !raw.origin.is_empty() && !nodes.contains(&raw.origin) {
-            nodes.push(raw.origin.clone());
-        }
-        let has_body = raw.body.as_ref().is_some_and(|body| !body.is_empty());
-        let last = last_path_segment(&raw.path);
-        let is_search = SEARCH_ENDPOINTS.contains(&last);
-        let method = match raw.method {
-            Some(HttpMethod::Get) if has_body && is_search && last.starts_with('_') => {
-                notes.push(format!(
-                    "A browser sends no body with GET: {} is sent with POST instead. With --native, you can set its method to GET.",
-                    raw.path
-                ));
-                HttpMethod::Post
-            }
-            Some(method) => method,
-            None if raw.body.is_some() => HttpMethod::Post,
-            None => HttpMethod::Get,
-        };
+    har::note_failed_requests(&requests, &mut notes);
+    let mut repeated = Vec::new();
+    for raw in requests.iter().cloned() {
+        let method = method_to_send(&raw, &mut notes);
         // Recordings often have the same request several times.
         let headers =
             raw.headers.iter().filter(|(name, _)| !raw.is_recorded && !is_secret_name(name));
@@ -326,6 +397,7 @@ fn build_protocol(
             Vec::from_iter(headers.cloned()),
         )) && raw.outputs.is_empty()
         {
+            repeated.push(raw.label());
             continue;
         }
         if operations.len() == MAX_OPERATIONS {
@@ -367,7 +439,7 @@ fn build_protocol(
     let auth = keys.into_most_common(&mut notes);
 
     let title = if title.trim().is_empty() { "My API" } else { title };
-    let mut file = ProtocolFile { auth, ..ProtocolFile::new(title, operations) };
+    let mut file = ProtocolFile { auth, ..ProtocolFile::new(title, operations.clone()) };
     response_variables::connect_operations(&mut file, outputs, &mut notes);
     if !is_generated {
         existing_records::replace_client_chosen_ids(&mut file, &mut notes);
@@ -400,18 +472,37 @@ fn build_protocol(
     references::create_referenced_records(&mut file, &creates, &mut notes);
     references::turn_off_unresolved_references(&mut file, &variables, &mut notes);
     existing_records::note_operations_that_are_off(&mut file, &mut notes);
-    request::merge_header_notes(&mut notes);
+    source_comparison::note_different_credentials(&requests, &file, &mut notes);
+    if !is_generated {
+        source_comparison::note_changed_operations(&operations, &repeated, &file, &mut notes);
+    }
+    Ok(ImportedProtocol::new(file, nodes, notes, credentials.filter(|_| !is_generated)))
+}
 
-    let all_notes = notes.texts();
-    notes.take(NoteKind::AsksForCredentials);
-    notes.take(NoteKind::AboutOperation);
-    Ok(ImportedProtocol {
-        file,
-        nodes,
-        notes: all_notes,
-        notes_for_form: notes.texts(),
-        credentials: credentials.filter(|_| !is_generated),
-    })
+fn no_request_error(mut notes: Notes) -> String {
+    request::merge_header_notes(&mut notes);
+    let reasons = notes.texts().join(" ").chars().take(400).collect::<String>();
+    format!("It contains no request that a page can send. {reasons}").trim().into()
+}
+
+fn method_to_send(raw: &ImportedRequest, notes: &mut Notes) -> HttpMethod {
+    let has_body = raw.body.as_ref().is_some_and(|body| !body.is_empty());
+    let last = last_path_segment(&raw.path);
+    let accepts_both = SEARCH_ENDPOINTS.contains(&last) && last.starts_with('_');
+    if raw.method != Some(HttpMethod::Get) || !has_body || !accepts_both {
+        return raw.method_or_default();
+    }
+    notes.push(format!(
+        "A browser sends no body with GET: {} is sent with POST instead. With --native, you can set its method to GET.",
+        raw.path
+    ));
+    HttpMethod::Post
+}
+
+fn distinct_origins(requests: &[ImportedRequest]) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    let origins = requests.iter().map(|raw| &raw.origin);
+    origins.filter(|origin| !origin.is_empty() && seen.insert(*origin)).cloned().collect()
 }
 
 fn is_read(method: HttpMethod, path: &str) -> bool {

@@ -44,6 +44,22 @@ pub(super) fn take_login_request(
     Some(login)
 }
 
+/// Like [`take_login_request`], if no other request goes to the login's server.
+pub(super) fn take_foreign_login(
+    requests: &mut Vec<ImportedRequest>,
+    notes: &mut Notes,
+) -> Option<ImportedRequest> {
+    let (index, _) = find_token_variable(requests)?;
+    let at_server = requests
+        .iter()
+        .filter(|request| server_of(&request.origin) == server_of(&requests[index].origin));
+    (at_server.count() == 1).then(|| take_login_request(requests, notes)).flatten()
+}
+
+fn server_of(origin: &str) -> String {
+    origin.replace("//localhost", "//127.0.0.1")
+}
+
 /// The last variable from a response that a header sends as a secret, and its request.
 fn find_token_variable(requests: &[ImportedRequest]) -> Option<(usize, ResponseVariable)> {
     let is_token = |variable: &ResponseVariable| {
@@ -83,8 +99,7 @@ pub(super) fn add_login(
     nodes: &[String],
     notes: &mut Notes,
 ) {
-    let method =
-        raw.method.unwrap_or(if raw.body.is_some() { HttpMethod::Post } else { HttpMethod::Get });
+    let method = raw.method_or_default();
     let redacted =
         ImportedRequest { path: urls::encode_and_redact_path(&raw.path, notes), ..raw.clone() };
     let mut own_notes = Notes::default();
@@ -131,8 +146,8 @@ pub(super) fn add_login(
         );
     }
     added.extend(emptied.map(|name| format!("The value of {name} in the login was left out.")));
-    let server = |origin: &str| origin.replace("//localhost", "//127.0.0.1");
-    if !raw.origin.is_empty() && !nodes.iter().any(|node| server(node) == server(&raw.origin)) {
+    if !raw.origin.is_empty() && !nodes.iter().any(|node| server_of(node) == server_of(&raw.origin))
+    {
         added.push(format!("The login is at {}, which you will be asked to trust.", raw.origin));
         login.origin = Some(raw.origin.clone());
     }

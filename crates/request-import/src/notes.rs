@@ -8,6 +8,7 @@ pub(crate) enum NoteKind {
     /// The form has a row for each operation instead.
     AboutOperation,
     RemovedSecret,
+    CookieFile,
     /// The text is only the header's name.
     OmittedHeader,
     Other,

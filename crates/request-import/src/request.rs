@@ -9,12 +9,13 @@ use serde_json::Value;
 
 use super::ImportedRequest;
 use super::auth::{AuthHeaderCounts, auth_spec_from_header};
-use crate::cookies::{cookie_auth, is_csrf_name};
+use crate::cookies::cookie_auth;
 use crate::notes::{NoteKind, Notes};
+use crate::response_variables::RESPONSE_VARIABLE_PREFIX;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::RequestSpec;
 use fwit_plan::protocol::is_forbidden_header;
-use fwit_plan::secret::{is_literal_secret, is_secret_name};
+use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 
 /// Headers that a browser adds by itself, so they are left out of its recordings. Conditional
 /// headers are included, because their responses have no content.
@@ -48,6 +49,8 @@ pub(super) fn to_redacted_request_spec(
         let lower = name.to_ascii_lowercase();
         if lower == "content-type" {
             content_type = Some(value.to_string()).filter(|kind| !kind.is_empty());
+        } else if raw.is_step && is_template(value) && lower != "cookie" {
+            headers.insert(name.into(), value.into());
         } else if lower == "cookie" {
             notes.push(
                 "A page can't set cookies: they were left out. Paste the requests into the page of `fwit serve --native`, or pass the cookies with -H."
@@ -125,6 +128,11 @@ pub(super) fn to_redacted_request_spec(
     }
     redact_body_secrets(&mut request, raw.has_cookies, notes);
     request
+}
+
+/// Whether a header has a value of its pass, or the run's key.
+fn is_template(value: &str) -> bool {
+    value.contains(&format!("${{{RESPONSE_VARIABLE_PREFIX}")) || value.contains("${api_key")
 }
 
 /// Removes the values of secrets from a body.

@@ -34,6 +34,14 @@ pub(super) struct ResponseVariable {
     pub place: Option<CaptureSpec>,
 }
 
+/// A value of a flow that is generated once for each pass.
+#[derive(Clone, Debug)]
+pub(super) struct FixedValue {
+    pub name: String,
+    pub marker: String,
+    pub template: String,
+}
+
 /// The current marker of each variable, while the commands are read in order.
 #[derive(Debug, Default)]
 pub(super) struct ResponseVariables {
@@ -72,13 +80,23 @@ impl ResponseVariables {
         })
     }
 
+    /// Makes all later uses of a variable the same generated value.
+    pub fn fix(&mut self, name: String, template: String) -> FixedValue {
+        self.count += 1;
+        let marker = reference_marker(&format!("fixed-{}", self.count));
+        self.markers.insert(name.clone(), marker.clone());
+        self.collections.remove(&name);
+        FixedValue { name, marker, template }
+    }
+
     /// Adds the variable to the last request, or to the one whose response is in its source.
     pub fn record(
         &mut self,
         assignment: Option<OutputAssignment>,
         requests: &mut [ImportedRequest],
     ) {
-        let Some(OutputAssignment { variable: name, pointer, header, cookie, source }) = assignment
+        let Some(OutputAssignment { variable: name, pointer, header, cookie, source, for_flow }) =
+            assignment
         else {
             return;
         };
@@ -99,7 +117,8 @@ impl ResponseVariables {
             let place = cookie
                 .map(CaptureSpec::Cookie)
                 .or(header.map(CaptureSpec::Header))
-                .or(pointer.map(CaptureSpec::Pointer));
+                .or(pointer.map(CaptureSpec::Pointer))
+                .or(for_flow);
             request.outputs.push(ResponseVariable { name, marker, place });
         }
     }
@@ -228,6 +247,24 @@ pub(super) fn connect_operations(
         .collect();
 }
 
+/// Creates that differ only in their bodies return their IDs alike.
+fn share_pool_with_equal_creates(file: &mut ProtocolFile, provider: usize) {
+    let create = file.operations[provider].clone();
+    if create.kind != OperationKind::Write || create.key_from.is_none() {
+        return;
+    }
+    let is_equal = |spec: &&mut OperationSpec| {
+        (spec.kind, spec.request.method, &spec.request.path)
+            == (create.kind, create.request.method, &create.request.path)
+            && !spec.has_named_pool()
+            && !spec.request.contains("${key")
+    };
+    for spec in file.operations.iter_mut().filter(is_equal) {
+        (spec.key, spec.pool) = (create.key, create.pool.clone());
+        (spec.key_from, spec.capture) = (create.key_from.clone(), create.capture.clone());
+    }
+}
+
 pub(super) fn replace_in_request(request: &mut RequestSpec, from: &str, to: &str) {
     let json = fwit_plan::json::to_compact_string(request).replace(from, to);
     if let Ok(replaced) = fwit_plan::json::parse_json(json.as_bytes()) {
@@ -264,6 +301,7 @@ pub(super) fn connect_collections(
             make_key_provider(file, provider, place);
             link_item_operations(file, provider);
         }
+        share_pool_with_equal_creates(file, provider);
     }
     // Requests that differed only in their IDs are equal now.
     let operations = std::mem::take(&mut file.operations);

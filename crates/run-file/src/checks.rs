@@ -31,6 +31,8 @@ pub enum CheckKind {
     Counters,
     Linearizable,
     EventsDelivered,
+    /// Passes through a flow were completed.
+    Flow,
     /// The server accepted every login.
     Login,
     /// The credentials of each revoked client stopped working within five seconds.

@@ -9,7 +9,8 @@ pub fn format_integer(n: u64) -> String {
 
 /// A count with its noun: `1 request`, `2 requests`.
 pub fn format_count_with_noun(n: u64, noun: &str) -> String {
-    format!("{} {noun}{}", format_integer(n), if n == 1 { "" } else { "s" })
+    let plural_ending = if noun.ends_with("ss") { "es" } else { "s" };
+    format!("{} {noun}{}", format_integer(n), if n == 1 { "" } else { plural_ending })
 }
 
 /// Formats a fraction (0 to 1) as a percentage.

@@ -11,6 +11,7 @@ use crate::browsers::BrowserResult;
 use crate::capacity::CapacityResult;
 use crate::checks::Check;
 use crate::faults::FaultResult;
+use crate::flows::FlowResult;
 use crate::health::{GeneratorHealth, ThresholdResult};
 use crate::import_source::{ImportSource, ReportedSummary};
 use crate::labels::UserLabels;
@@ -121,6 +122,9 @@ pub struct RunFile {
     /// The same if the times count in which fwit itself did not run. Absent unless it is longer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub longest_outage_with_pauses_us: Option<u64>,
+    /// The flows that have a weight.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub flows: Vec<FlowResult>,
     /// The logins, if the protocol has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub login: Option<LoginResult>,
@@ -204,6 +208,7 @@ impl RunFile {
             verification: None,
             longest_outage_us: None,
             longest_outage_with_pauses_us: None,
+            flows: Vec::new(),
             login: None,
             cleanup: None,
             leadership: None,
@@ -256,6 +261,7 @@ impl RunFile {
             verification: self.verification.clone(),
             longest_outage_us: self.longest_outage_us,
             longest_outage_with_pauses_us: self.longest_outage_with_pauses_us,
+            flows: self.flows.clone(),
             login: self.login.clone(),
             cleanup: self.cleanup.clone(),
             leadership: self.leadership.clone(),
@@ -551,6 +557,9 @@ pub struct PerSecondRecord {
     pub reported_us: Option<[u32; 2]>,
     /// Operations with requests that ended in this second.
     pub ops: BTreeMap<String, OperationSecondStats>,
+    /// The passes that were completed in this second, by flow.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub flows: BTreeMap<String, FlowSecondStats>,
     /// Requests that ended in this second, by the node of their first hop: successes, failures, and
     /// mean latency at the cluster, µs. Absent in older files.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -562,6 +571,12 @@ pub struct PerSecondRecord {
     /// Zeros in older files.
     #[serde(default, skip_serializing_if = "is_all_zeros")]
     pub parts: [u64; 9],
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FlowSecondStats {
+    #[serde(with = "gap_encoding")]
+    pub durations: SparseHistogram,
 }
 
 impl PerSecondRecord {

@@ -15,6 +15,7 @@ pub mod count_format;
 pub mod faults;
 #[cfg(any(test, feature = "sample"))]
 pub mod fixtures;
+pub mod flows;
 pub mod format;
 pub mod gzip;
 pub mod health;

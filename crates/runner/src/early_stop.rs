@@ -108,22 +108,18 @@ impl ThresholdCheckInput<'_> {
         batches: &mut BatchedRatioEstimator,
     ) -> Option<ConfidenceBounds> {
         let empty_row = StatsRow::default();
-        let row = match &threshold.op {
-            None => &self.live.view.total,
-            Some(op) => self
-                .live
-                .view
-                .by_op
-                .iter()
-                .find(|r| r.op.as_ref() == Some(op))
-                .unwrap_or(&empty_row),
-        };
+        let row = self.live.view.row(threshold.op.as_deref()).unwrap_or(&empty_row);
         match threshold.metric {
             ThresholdMetric::Latency(measure, stat) => {
                 let matches_op =
                     |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
-                let histogram =
-                    self.recorder.measurements().success_latency_histogram(measure, &matches_op);
+                let mut flows = self.live.view.file.flows.iter();
+                let histogram = match flows.find(|flow| threshold.op.as_ref() == Some(&flow.name)) {
+                    Some(flow) => std::borrow::Cow::Owned(flow.durations.to_histogram()),
+                    None => {
+                        self.recorder.measurements().success_latency_histogram(measure, &matches_op)
+                    }
+                };
                 let n = histogram.len() as f64;
                 match stat {
                     // The maximum can only grow.

@@ -217,6 +217,11 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             errors: self.error_groups(&recorder),
             concurrency: self.concurrency_stats(&recorder, to),
             subscribers,
+            flows: shared
+                .plan
+                .flows_in_mix()
+                .map(|(index, flow)| recorder.flow_result(index, flow))
+                .collect(),
             health,
             leadership: cluster_events::collect_leadership(self.run, to),
             timeline: cluster_events::collect_timeline(self.run, to),
@@ -229,7 +234,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         };
         let nodes = run.nodes.iter();
         let by_node = nodes.map(|node| row(&[Measure::Cluster], None, Some(&node.name))).collect();
-        RunView { total, by_op, by_node, ..RunView::new(run) }
+        let flows = fwit_analysis::run::flows::build_flow_rows(&run);
+        RunView { total, by_op, by_node, flows, ..RunView::new(run) }
     }
 
     /// Returns a snapshot of the run so far. `from_second` is the first second that the page does
@@ -346,7 +352,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             littles_law_ratio: self.littles_law_ratio(recorder, to).map(round_to_three_decimals),
             offered_per_s: self.offered_load_per_s(recorder, to).map(round_to_three_decimals),
             dropped: self.run.dropped.get(),
-            due: matches!(load.model, LoadModel::Open { .. }).then(|| self.run.due.get()),
+            due: matches!(load.model, LoadModel::Open { .. })
+                .then(|| self.run.shared.workload.due.get()),
         }
     }
 

@@ -17,8 +17,8 @@ use fwit_engine::recorder::{Recorder, SecondTally};
 use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::PerSecondRecord;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::format::{FlowSecondStats, PerSecondRecord};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::traffic::TrafficCounts;
 
@@ -35,7 +35,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             recorder,
             instrument: &self.run.shared.recording.disturbances.borrow(),
             now,
-            due: self.run.due_measured.get(),
+            due: self.run.shared.workload.due_measured.get(),
             dropped: self.run.dropped_measured.get(),
             service_p50_us: if total.service.count > 0 {
                 total.service.at_us[Percentile::P50]
@@ -69,7 +69,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         traffic.scheduled = if is_closed && traffic.unsent > 0 {
             recorder.issued_count()
         } else {
-            self.run.due.get()
+            self.run.shared.workload.due.get()
         };
         let never_issued = traffic.scheduled.saturating_sub(recorder.issued_count());
         let without_resources = traffic.unsent.min(traffic.scheduled);
@@ -158,7 +158,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
         let seconds = now.min(to).since(from).as_secs();
         let open = matches!(self.run.shared.plan.load.model, LoadModel::Open { .. });
-        (open && seconds > 0.0).then(|| self.run.due_measured.get() as f64 / seconds)
+        (open && seconds > 0.0)
+            .then(|| self.run.shared.workload.due_measured.get() as f64 / seconds)
     }
 
     /// The results of the thresholds so far; without values before the measured window.
@@ -176,7 +177,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         // The warm-up is not part of the measurement.
         let (total, by_op) = if measured_s > 0.0 { (total, by_op) } else { (&empty, &none[..]) };
         let longest_outage = self.run.shared.longest_outage();
+        let flows = fwit_analysis::run::flows::build_flow_rows(file);
         let input = ThresholdInput {
+            flows: &flows,
             total,
             by_op,
             events: &file.subscribers,
@@ -232,6 +235,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let (littles_law_ratio, target) = self.littles_law_ratio_and_target_load(recorder, second);
         let ops = measured.operations.iter().cloned().zip(cell.ops.iter().cloned());
         let nodes = measured.nodes.iter().zip(&cell.nodes);
+        let flows = self.run.shared.protocol.flows().iter().zip(&cell.flows);
         let slowest = || {
             let SlowestSample { latency: took, op, node } = cell.slowest;
             let op = measured.operations.get(usize::from(op))?.clone();
@@ -250,6 +254,12 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             littles_law_ratio,
             target,
             reported_us: None,
+            flows: flows
+                .filter(|(_, durations)| !durations.is_empty())
+                .map(|(flow, durations)| {
+                    (flow.name.clone(), FlowSecondStats { durations: durations.clone() })
+                })
+                .collect(),
             ops: ops.filter(|(_, op)| !op.is_empty()).collect(),
             nodes: nodes
                 .filter(|(_, node)| node.successes + node.errors > 0)

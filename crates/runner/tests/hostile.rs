@@ -227,7 +227,7 @@ proptest! {
             for op in 0..=protocol.operations().len() {
                 let request = protocol.build_request(op, &choice);
                 prop_assert!(request.path.starts_with('/'), "{request:?}");
-                let response = ProtocolResponse { status: 200, bytes: 1, text: Some(&any) };
+                let response = ProtocolResponse { status: 200, bytes: 1, text: Some(&any), headers: &[] };
                 let _ = protocol.classify_response(protocol.operations().get(op), &response);
             }
             let _ = (protocol.parse_node_status(&any), protocol.extract_published_events(&any), protocol.subscription(&any, None));
@@ -248,7 +248,7 @@ proptest! {
                 let _ = protocol.extract_published_events(text);
                 let _ = protocol.extract_leader_hint(Some(text));
                 for op in 0..protocol.operations().len() {
-                    let response = ProtocolResponse { status, bytes: text.len() as u64, text: Some(text) };
+                    let response = ProtocolResponse { status, bytes: text.len() as u64, text: Some(text), headers: &[] };
                     let _ = protocol.classify_response(protocol.operations().get(op), &response);
                     let _ = (protocol.extract_value(op, text), protocol.extract_version(op, Some(text)));
                 }

@@ -203,6 +203,8 @@ define_queries! {
         only: Vec<String>,
         /// Whether the native engine sends the load, so that cookies can be kept.
         is_native: bool,
+        /// Whether the requests become one flow.
+        is_in_order: bool,
     } -> String;
     /// Write a plan as a k6 script. The reply also has what the script leaves out.
     ExportK6Script {

@@ -1,7 +1,7 @@
 //! The requests of an HTTP API as editable rows.
 
 use fwit_page_forms::request_rows::{
-    RequestRole, RequestRow, RowEdit, RowId, add_row, describe_row_use, edit_row,
+    RequestRole, RequestRow, RowEdit, RowId, add_row, describe_row_use, describe_steps, edit_row,
     parse_draft_protocol, request_row, row_field_prefix, row_ids,
 };
 use fwit_plan::protocol::HttpMethod;
@@ -17,6 +17,8 @@ pub fn RequestRows(form: PlanFormState) -> impl IntoView {
     let engine = expect_context::<EngineClient>();
     let protocol = Memo::new(move |_| form.draft.with(parse_draft_protocol));
     let notices = expect_context::<crate::page::state::NoticeQueue>();
+    let flow_names =
+        move || Vec::from_iter(protocol.read().iter().flat_map(|file| file.flows.keys().cloned()));
     view! {
         <section class="requests" aria-label="Requests">
             <div class="row">
@@ -30,7 +32,52 @@ pub fn RequestRows(form: PlanFormState) -> impl IntoView {
             <For each=move || protocol.read().as_ref().map(row_ids).unwrap_or_default() key=|id| *id let:id>
                 <RequestRowFields form protocol id />
             </For>
+            <For each=flow_names key=Clone::clone let:name><FlowRow form name /></For>
         </section>
+    }
+}
+
+/// A flow's weight, and the problems of its steps.
+#[component]
+fn FlowRow(form: PlanFormState, name: String) -> impl IntoView {
+    let (weight_path, field) =
+        (StoredValue::new(format!("mix.{name}")), format!("cluster.custom.flows.{name}"));
+    let weight =
+        move || form.draft.read().field_text(&weight_path.read_value()).unwrap_or_default();
+    let set_weight = move |text: String| {
+        form.edit_draft(|draft| draft.set_field_text(&weight_path.read_value(), text));
+    };
+    let is_on = move || weight().trim() != "0";
+    let problems = move || {
+        let all = form.validation.problems.read();
+        let own = all
+            .iter()
+            .filter(|problem| format!("{}.", problem.field).starts_with(&format!("{field}.")));
+        own.map(|problem| view! { <p>{problem.message.clone()}</p> }).collect_view()
+    };
+    view! {
+        <div class="request" class:is-off=move || !is_on()>
+            <input
+                type="checkbox"
+                role="switch"
+                aria-label=format!("Send the flow {name}")
+                prop:checked=is_on
+                on:change:target=move |event| set_weight(u8::from(event.target().checked()).to_string())
+            />
+            <code><b>"Flow"</b>{name.clone()}</code>
+            <span>"Weight "{weight}</span>
+            <details class="menu">
+                <summary>"Edit"<span class="visually-hidden">{name}</span></summary>
+                <div class="request-fields">
+                    <label class="field">
+                        "Weight"
+                        <input type="text" inputmode="numeric" prop:value=weight on:input:target=move |event| set_weight(event.target().value()) />
+                    </label>
+                    <ManualLink page="flows.html" text="Steps, pauses and captured values" />
+                </div>
+            </details>
+            <div class="problems">{problems}</div>
+        </div>
     }
 }
 
@@ -73,7 +120,14 @@ fn RequestRowFields(
     let set_weight = move |text: String| {
         form.edit_draft(|draft| draft.set_field_text(&untrack(weight_path), text));
     };
-    let is_on = move || !is_operation || weight().trim() != "0";
+    // A step is switched off with its flow, whose later steps may need its values.
+    let is_step = Memo::new(move |_| {
+        let file = protocol.read();
+        file.as_ref().is_some_and(|file| {
+            describe_steps(&form.draft.read(), file, &row.read().name).is_some()
+        })
+    });
+    let is_on = move || !is_operation || is_step.get() || weight().trim() != "0";
     let usage =
         move || protocol.read().as_ref().map(|file| describe_row_use(&form.draft.read(), file, id));
     let title = move || format!("{} {}", row.read().method, row.read().path);
@@ -82,7 +136,7 @@ fn RequestRowFields(
             <input
                 type="checkbox"
                 role="switch"
-                disabled=!is_operation
+                disabled=move || !is_operation || is_step.get()
                 aria-label=move || format!("Send {}", title())
                 prop:checked=is_on
                 on:change:target=move |event| set_weight(u8::from(event.target().checked()).to_string())

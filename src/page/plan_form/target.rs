@@ -8,6 +8,7 @@ use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_view_model::page::plan_form::{control_id, simulated_cluster_preset_name};
 use leptos::prelude::*;
 
+use super::field::ToggleField;
 use super::network_access::NetworkAccessNotes;
 use super::operation_chooser::OperationChooser;
 use super::protocol::ProtocolMenu;
@@ -70,6 +71,11 @@ pub fn TargetFields(form: PlanFormState, asks_for_key: RwSignal<bool>) -> impl I
             <ProtocolMenu form />
         </div>
         <Show when=move || target.status.get() == BoxStatus::Choosing><OperationChooser form /></Show>
+        <Show when=move || target.has_order.get() && !is_simulated.get()>
+            <ToggleField id="f-in-order" label="In this order" on=target.is_in_order set=move |on| form.set_in_order(on)>
+                "Each client sends the requests as one flow, and passes IDs and tokens from step to step."
+            </ToggleField>
+        </Show>
         <div class="target-details" hidden=move || !is_applied.get()>
             <p class="wrong" id="node-problem" role="status">{problem}</p>
             <NetworkAccessNotes form />

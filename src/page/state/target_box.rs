@@ -39,6 +39,10 @@ pub struct TargetBox {
     /// The operations of an OpenAPI document, and whether each is chosen.
     pub operations: RwSignal<Vec<(OperationChoice, bool)>>,
     pub choice: RwSignal<ProtocolChoice>,
+    /// Whether commands or a recording become one flow.
+    pub is_in_order: RwSignal<bool>,
+    /// Whether the requests come from commands or a recording that is still at hand.
+    pub has_order: RwSignal<bool>,
     masked_text: RwSignal<String>,
     /// Whether the user has finished the text that the worker reads.
     is_finished: StoredValue<bool>,
@@ -62,6 +66,8 @@ impl TargetBox {
             notes: RwSignal::default(),
             operations: RwSignal::default(),
             choice: RwSignal::new(choice),
+            is_in_order: RwSignal::new(false),
+            has_order: RwSignal::new(false),
             masked_text: RwSignal::new(text),
             is_finished: StoredValue::new(false),
             source: StoredValue::default(),
@@ -111,6 +117,12 @@ impl PlanFormState {
         self.read_text(Source { text: text.into(), is_file: true });
     }
 
+    /// Imports the same commands or recording again.
+    pub fn set_in_order(self, is_in_order: bool) {
+        self.target.is_in_order.set(is_in_order);
+        self.apply_text(Vec::new());
+    }
+
     /// Chooses an item of the protocol menu for the addresses in the box.
     pub fn choose_protocol(self, name: &str) {
         self.restore_own_cluster();
@@ -138,6 +150,7 @@ impl PlanFormState {
         let target = self.target;
         let text = format_node_list(&draft.nodes);
         target.source.set_value(Source::default());
+        target.has_order.set(false);
         target.status.set(BoxStatus::Applied);
         target.notes.write().clear();
         target.choice.set(ProtocolChoice::from_draft(&draft));
@@ -181,12 +194,15 @@ impl PlanFormState {
     pub fn apply_text(self, only: Vec<String>) {
         let source = self.target.source.get_value();
         let before = self.current_target();
+        let has_order = only.is_empty() && has_requests(&source.text);
         let request = ApplyText {
             target_json: json::to_compact_string(&before),
             text: source.text.to_string(),
             only: only.clone(),
             is_native: before.draft.native.is_some(),
+            is_in_order: has_order && self.target.is_in_order.get_untracked(),
         };
+        self.target.has_order.set(has_order);
         self.target.status.set(BoxStatus::Reading);
         self.engine.get_value().send_request(request, move |reply| {
             if !self.target.is_reading(&source) {
@@ -216,7 +232,13 @@ impl PlanFormState {
         }
         self.replace_draft(target.draft);
         if source.is_file {
+            let has_order = self.target.has_order.get_untracked();
             self.show_nodes_in_box();
+            // The switch for the order needs the file again.
+            if has_order {
+                self.target.source.set_value(source.clone());
+                self.target.has_order.set(true);
+            }
         } else {
             self.target.choice.set(target.choice);
             self.target.masked_text.set(applied.masked_text);

@@ -250,3 +250,52 @@ fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
         "Basic bWU6aHVudGVyMg=="
     );
 }
+
+#[test]
+fn commands_in_this_order_run_as_a_flow() {
+    let api = RestApi::default();
+    let url = api.serve();
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
+    browser.open(&page.url("#/")).unwrap();
+    browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
+    let wait_for_text = |text: &str| {
+        browser
+            .wait_for(&format!("document.body.innerText.includes('{text}')"), RUN_TIMEOUT)
+            .unwrap();
+    };
+    let commands = format!(
+        "ID=$(curl {url}/items --json '{{}}' | jq -r .id)\ncurl {url}/items/$ID\ncurl {url}/items/$ID\n\
+         curl -X DELETE {url}/items/999999\ncurl -X DELETE {url}/items/$ID"
+    );
+    fill_field(&browser, BOX, &commands);
+    browser
+        .wait_for(
+            "document.querySelector('.request') && document.getElementById('f-in-order')",
+            RUN_TIMEOUT,
+        )
+        .unwrap();
+    browser.eval("document.getElementById('f-in-order').click();", &[]).unwrap();
+    wait_for_text("Steps 2, 3 of");
+    wait_for_text("Left out, because it updates or deletes by a fixed ID");
+    click_button(&browser, "Send one of each");
+    wait_for_text("All 4 ");
+    for (id, text) in
+        [("f-load-duration_s", "4"), ("f-load-warmup_s", "0"), ("f-load-entities", "3")]
+    {
+        fill_field(&browser, id, text);
+    }
+    browser.eval("document.getElementById('f-cleanup').click();", &[]).unwrap();
+    api.state().requests.clear();
+    let (file, _) =
+        fwit_analysis::run::read_run_with_view(run_from_form(&browser).as_bytes()).unwrap();
+    wait_for_text("main (4 steps)");
+    let (flow, server) = (&file.flows[0], api.state());
+    assert!(flow.completed > 0 && flow.failed() == 0, "{flow:?}");
+    let reads = server.requests_to("GET", "/items/").len() as u64;
+    assert!(
+        (2 * flow.completed..=2 * (flow.completed + flow.cut_off)).contains(&reads),
+        "{reads} {flow:?}"
+    );
+    assert!(server.items.is_empty() && server.requests.iter().all(|request| request.status < 300));
+}

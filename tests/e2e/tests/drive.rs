@@ -448,3 +448,23 @@ fn grid_of_two_and_of_four_browsers() {
     }
     cluster.stop().unwrap();
 }
+
+#[test]
+fn the_passes_of_several_browsers_add_up() {
+    let api = fwit_test_support::rest_api::RestApi::default();
+    let mut plan = fwit_test_support::rest_api::read_plan(&api.serve(), "/items/${id}", 6);
+    let create = json!({ "name": "create", "kind": "write", "request": { "method": "POST", "path": "/items" },
+        "capture": { "id": { "pointer": "/id" } } });
+    let protocol = &mut plan["cluster"]["custom"];
+    protocol["operations"].as_array_mut().unwrap().push(create);
+    protocol["flows"] = json!({ "both": ["create", "get"] });
+    let plan = serialization::parse_plan(&plan.to_string()).unwrap();
+    let page = PageServer::serve().unwrap();
+    let settings = local_browser_settings(&page, 2);
+    let outcome =
+        run_in_browsers(&plan, &settings, &BrowserStopHandle::default(), &mut |_| {}).unwrap();
+    let flow = &outcome.file.flows[0];
+    let reads = api.state().requests_to("GET", "/items/").len() as u64;
+    assert!(flow.completed > 0 && flow.failed() == 0, "{flow:?}");
+    assert!((flow.completed..=flow.completed + flow.cut_off).contains(&reads), "{reads} {flow:?}");
+}

@@ -289,6 +289,7 @@ impl Transport for RestApi {
         Ok(TransportResponse {
             status,
             location: path.map(|path| format!("{}{path}", call.base)),
+            bytes: body_text(&body).len() as u64,
             text: (call.wants_text)(status).then(|| body_text(&body)),
             redirect,
             leader: target.clone().filter(|_| path.is_none()),

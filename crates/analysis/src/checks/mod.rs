@@ -7,6 +7,7 @@
 
 mod correctness;
 mod events;
+mod flows;
 mod nodes;
 mod planned;
 mod redirects;
@@ -67,6 +68,11 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
             fault.map(|fault| evaluate_fault_injection(fault, file.ended))
         }
         CheckKind::LoadCompleted => Some(evaluate_load_completed(file)),
+        CheckKind::Flow => {
+            let flow =
+                file.flows.iter().find(|flow| flows::flow_check(&flow.name).name == check.name);
+            flow.map(flows::evaluate_flow)
+        }
         CheckKind::Login => file.login.as_ref().map(workload::evaluate_login),
         CheckKind::Revocation => revocation::evaluate_revocations(file),
         CheckKind::Cleanup => file.cleanup.as_ref().map(workload::evaluate_cleanup),

@@ -15,6 +15,7 @@ pub fn planned_checks(plan: &Plan) -> Vec<Check> {
     if plan.cluster.nodes.len() > 1 {
         checks.push(check_with_default_name(CheckKind::Nodes));
     }
+    checks.extend(plan.flows_in_mix().map(|(_, flow)| super::flows::flow_check(&flow.name)));
     if plan.verify {
         checks.extend(applicable_correctness_kinds(plan).map(check_with_default_name));
     }
@@ -49,6 +50,7 @@ pub fn check_with_default_name(kind: CheckKind) -> Check {
         CheckKind::Bisection => "the commit is confirmed",
         // These are named after their text in the plan or on the command line.
         CheckKind::Fault
+        | CheckKind::Flow
         | CheckKind::Threshold
         | CheckKind::CapacityLimit
         | CheckKind::BaselineRule

@@ -85,7 +85,12 @@ fn evaluate_variant_checks(
     };
     // Earlier releases did not verify periods, and the list of checks must show that.
     run.plan.verify = plan.verify;
-    let ops: Vec<&str> = run.operations.iter().map(|op| op.name.as_str()).collect();
+    let ops: Vec<&str> = run
+        .operations
+        .iter()
+        .map(|op| op.name.as_str())
+        .chain(run.flows.iter().map(|flow| flow.name.as_str()))
+        .collect();
     let thresholds: Vec<_> =
         plan.thresholds.iter().filter_map(|t| parse_threshold(t, &ops).ok()).collect();
     if !thresholds.is_empty() {

@@ -24,7 +24,7 @@ pub(super) struct PeriodMetrics {
     pub throughput: f64,
     /// In the order of [`OperationGroup::IN_ORDER`].
     pub groups: [LatencyDistribution; 3],
-    /// One entry per operation.
+    /// One entry per operation and per flow.
     pub by_op: BTreeMap<String, LatencyDistribution>,
     /// Fraction of requests that failed.
     pub error_share: f64,
@@ -318,6 +318,12 @@ pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodM
         }
         latencies.add_to(&mut groups[2][side]);
         latencies.add_to(&mut by_op.entry(op.clone()).or_insert_with(empty)[side]);
+    }
+    for flow in &run.flows {
+        by_op.insert(
+            flow.name.clone(),
+            [flow.durations.to_histogram(), flow.timed_out.to_histogram()],
+        );
     }
     let [successes, errors] = count_successes_and_errors(run);
     let completed =

@@ -70,12 +70,15 @@ impl<'a> EvidenceBuilder<'a> {
             () if estimate.limits.contains(&ValueLimit::AtLeast) => Some(Reason::LowerBound),
             () => Some(Reason::Rounding),
         };
+        // A flow's duration is a sum of response times, each with the load generator's error.
+        let flow = estimate.metric.operation().filter(|_| estimate.metric.is_latency());
+        let steps = flow.and_then(|name| self.candidate.first()?.steps_by_flow.get(name));
         estimate.error = GeneratorError::between(
             &generators(&self.baseline),
             &generators(&self.candidate),
             &estimate.metric,
-            self.measure,
-            estimate.values,
+            steps.map_or(self.measure, |_| Measure::Response),
+            estimate.values.map(|value| value / steps.map_or(1.0, |steps| (*steps).max(1) as f64)),
         );
         estimate
     }

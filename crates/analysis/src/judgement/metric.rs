@@ -172,9 +172,7 @@ impl Metric {
                 cluster: run.by_kind.iter().find(|(known, _)| known == kind)?.1,
                 ..StatsRow::default()
             }),
-            Scope::Operation(op) => {
-                of_row(run.by_op.iter().find(|row| row.op.as_ref() == Some(op))?)
-            }
+            Scope::Operation(op) => of_row(run.row(Some(op))?),
         };
         found.filter(|found| found.value.is_finite())
     }

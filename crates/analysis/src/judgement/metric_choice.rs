@@ -158,10 +158,14 @@ pub(super) fn for_groups(
             list.add(Role::Main, tail, scope);
         }
     }
+    let flows = runs.iter().flat_map(|run| &run.file.flows);
+    let flows = Vec::from_iter(flows.map(|flow| Scope::Operation(flow.name.clone())));
+    list.add_each(Role::Main, typical, &flows);
     list.add_each(Role::Supplementary, typical, &rare);
     if displayed != typical {
         list.add_each(Role::Selected, displayed, &available.broad_scopes(displayed));
         list.add_each(Role::Selected, displayed, &frequent);
+        list.add_each(Role::Selected, displayed, &flows);
     }
     list.0
 }

@@ -28,6 +28,8 @@ pub struct RunProfile {
     /// At [`Percentile::ALL`], µs. Periods and stored profiles have none.
     #[serde(skip)]
     pub(super) percentiles_by_op: BTreeMap<String, [Option<u64>; Percentile::ALL.len()]>,
+    #[serde(default)]
+    pub(super) steps_by_flow: BTreeMap<String, usize>,
 }
 
 struct RedirectCounts<'a> {
@@ -69,6 +71,12 @@ impl RunProfile {
             ),
             latencies_include_failures: run.latencies_include_failures()
                 && run.total.error_share() > MIN_ERROR_RISE,
+            steps_by_flow: run
+                .file
+                .flows
+                .iter()
+                .map(|flow| (flow.name.clone(), flow.steps.len()))
+                .collect(),
             percentiles_by_op: percentiles.collect(),
             ..RunProfile::from_metadata(&run.file)
         }

@@ -440,10 +440,10 @@ impl MetricBuilder<'_> {
     }
 }
 
-/// All operations of all runs, in the order of the first run that has them.
+/// All operations and then all flows of all runs, in the order of the first run that has them.
 fn all_operation_names(runs: &[&RunView]) -> Vec<String> {
     let mut ops: Vec<String> = Vec::new();
-    for row in runs.iter().flat_map(|r| &r.by_op) {
+    for row in runs.iter().flat_map(|r| &r.by_op).chain(runs.iter().flat_map(|r| &r.flows)) {
         if let Some(op) = row.op.as_ref().filter(|op| !ops.contains(op)) {
             ops.push(op.clone());
         }

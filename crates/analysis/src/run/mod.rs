@@ -7,6 +7,7 @@ pub mod compare;
 pub mod event_impact;
 mod exact_figures;
 pub mod fault_phases;
+pub mod flows;
 pub mod headline_warnings;
 pub mod intervals;
 pub mod latency_groups;

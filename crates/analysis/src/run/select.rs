@@ -125,6 +125,10 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     part.checks.clear();
     part.traffic.other_pages = Default::default();
     part.capacity = None;
+    if !selection.is_whole_run() {
+        part.flows.clear();
+        part.series.seconds.iter_mut().for_each(|second| second.flows.clear());
+    }
     let ops = selection.selected_operations(file);
     let includes_op = |op: &str| ops.as_ref().is_none_or(|ops| ops.iter().any(|name| name == op));
     for second in &mut part.series.seconds {

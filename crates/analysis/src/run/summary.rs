@@ -148,6 +148,7 @@ fn build_overview(
             .collect(),
         total,
         by_op: used.iter().map(|(op, _)| row(Some(op), None)).collect(),
+        flows: super::flows::build_flow_rows(file),
         by_node: with_last_hops_of_older_file(
             file,
             nodes.iter().map(|node| row(None, Some(node))).collect(),

@@ -21,6 +21,7 @@ const MIN_REQUESTS_FOR_ERROR_SHARE: u64 = 20;
 pub struct ThresholdInput<'a> {
     pub total: &'a StatsRow,
     pub by_op: &'a [StatsRow],
+    pub flows: &'a [StatsRow],
     pub events: &'a SubscriberResults,
     pub health: HealthVerdict,
     /// The time that was measured so far, s.
@@ -40,6 +41,7 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
         ThresholdInput {
             total: &run.total,
             by_op: &run.by_op,
+            flows: &run.flows,
             events: &run.file.subscribers,
             health: run.file.health.verdict,
             measured_s: run.file.window.measured_s,
@@ -59,7 +61,7 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
     let expected_events = Some(events.total_delivered() as f64 + lost).filter(|count| *count > 0.0);
     let row = match &threshold.op {
         None => Some(total),
-        Some(op) => by_op.iter().find(|row| row.op.as_ref() == Some(op)),
+        Some(op) => by_op.iter().chain(input.flows).find(|row| row.op.as_ref() == Some(op)),
     };
     let min_requests = if input.is_final { 1 } else { MIN_REQUESTS_FOR_ERROR_SHARE };
     let value = row.and_then(|row| match threshold.metric {
@@ -238,6 +240,7 @@ mod tests {
                     longest_outage_with_pauses: None,
                     total: &total,
                     by_op: std::slice::from_ref(&get),
+                    flows: &[],
                     events: &events,
                     health: HealthVerdict::Doubtful,
                     measured_s: 5.0,
@@ -276,6 +279,7 @@ mod tests {
                     longest_outage_with_pauses: None,
                     total: &row,
                     by_op: &[],
+                    flows: &[],
                     events: &SubscriberResults::default(),
                     health: HealthVerdict::Healthy,
                     measured_s: 20.0,

@@ -365,6 +365,9 @@ pub struct RunView {
     pub intervals: Option<RunIntervalEstimates>,
     /// One row per operation.
     pub by_op: Vec<StatsRow>,
+    /// One row for each of the file's flows, with its name as `op`.
+    #[serde(default)]
+    pub flows: Vec<StatsRow>,
     /// One row per target node.
     pub by_node: Vec<StatsRow>,
     /// One row per operation and node.
@@ -418,7 +421,9 @@ impl RunView {
 
     /// The row of an operation, or the total.
     pub fn row(&self, op: Option<&str>) -> Option<&StatsRow> {
-        op.map_or(Some(&self.total), |_| self.by_op.iter().find(|row| row.op.as_deref() == op))
+        op.map_or(Some(&self.total), |_| {
+            self.by_op.iter().chain(&self.flows).find(|row| row.op.as_deref() == op)
+        })
     }
 
     pub fn op_names(&self) -> Vec<&str> {

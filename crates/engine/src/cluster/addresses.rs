@@ -51,9 +51,9 @@ pub struct ExtraAddressSearchResult {
 pub fn max_clients_per_node(plan: &Plan) -> u32 {
     let all = plan.load.clients;
     let operations = plan.cluster.protocol.operations();
-    let mut mix = operations.iter().zip(&plan.mix);
-    let writes =
-        mix.any(|(operation, (_, weight))| *weight > 0 && operation.kind != OperationKind::Read);
+    let weighted = (0..operations.len()).filter(|op| plan.has_weight(*op));
+    let mut sent = weighted.chain(plan.steps_in_mix().map(|step| step.op));
+    let writes = sent.any(|op| operations[op].kind != OperationKind::Read);
     if !plan.disable_leader_stickiness || writes {
         return all;
     }

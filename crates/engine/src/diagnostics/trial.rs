@@ -17,12 +17,15 @@ use crate::start_error::RunStartError;
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::created_items::{MIN_REFUSALS, Permission, SharedPoolItem};
 use crate::workload::journal::WriteJournal;
+use crate::workload::pass::{Pass, step_outcome};
 use crate::workload::session::WorkloadSession;
 use crate::workload::setup::StepResult;
 use crate::workload::upsert_check::EXISTING_RECORDS_ADVICE;
 use futures_util::future::join_all;
 use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, KeySelection, Operation, OperationKind, SET_COOKIE};
+use fwit_plan::protocol::{
+    CUSTOM_PROTOCOL, Flow, KeySelection, Operation, OperationKind, SET_COOKIE,
+};
 use serde::{Deserialize, Serialize};
 use std::rc::Rc;
 
@@ -116,7 +119,8 @@ pub enum TrialRole {
     Step,
 }
 
-/// Logs in, and sends the setup, one request for every operation with a weight, and the teardown.
+/// Logs in, and sends the setup, one request for every operation with a weight, each flow once, and
+/// the teardown.
 /// They go to the leader, or else to the first node that responds. The other nodes get one read.
 ///
 /// # Errors
@@ -170,8 +174,13 @@ struct Trial<'a, T, C> {
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
     fn into_report(self) -> TrialReport {
         let shown = |op: &str| {
-            self.results.iter().filter(|step| step.op == op && !step.request.is_empty()).count()
-                as u64
+            let is_of_operation =
+                |step: &&TrialRequestResult| step.op.split(' ').next() == Some(op);
+            self.results
+                .iter()
+                .filter(is_of_operation)
+                .filter(|step| !step.request.is_empty())
+                .count() as u64
         };
         let mut notes =
             describe_writes(&self.shared.session.journal.take().unwrap_or_default(), shown);
@@ -347,7 +356,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let keys = ClientKeys::new(shared.plan.seed, 0);
         let mut generator = RequestGenerator::new(&shared.plan, 0, &shared.run_id);
         for &op in &order {
-            let mut reserved = keys.reserve(shared, || op);
+            let mut reserved = keys.reserve(shared, op);
             let provider = reserved.op;
             let has_failed = |results: &[TrialRequestResult]| {
                 results.iter().any(|step| {
@@ -359,14 +368,14 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 && reserved.permission.is_none()
                 && !has_failed(&self.results)
             {
-                self.send_operation(&keys, &mut generator, &reserved).await;
-                reserved = keys.reserve(shared, || op);
+                self.send_operation(&keys, &mut generator, &reserved, None).await;
+                reserved = keys.reserve(shared, op);
             }
             for _ in 0..MIN_REFUSALS {
                 if reserved.permission == Some(Permission::Undecided) {
                     let items = shared.send_additional_create(reserved.op, self.node).await;
                     self.adopt_additional_items(&keys, items);
-                    reserved = keys.reserve(shared, || op);
+                    reserved = keys.reserve(shared, op);
                 }
             }
             let provider_name = &operations[provider].name;
@@ -377,7 +386,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 ),
             };
             match reserved.sent_for {
-                None => self.send_operation(&keys, &mut generator, &reserved).await,
+                None => _ = self.send_operation(&keys, &mut generator, &reserved, None).await,
                 Some(_) => self.results.push(TrialRequestResult {
                     op: operations[op].name.clone(),
                     role: TrialRole::Operation(op),
@@ -388,18 +397,61 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 }),
             }
         }
+        for (_, flow) in shared.plan.flows_in_mix() {
+            self.send_flow(flow, &keys, &mut generator).await;
+        }
         // The items of additional creates are deleted too. Only failures of that are shown.
         for pool in std::mem::take(&mut self.additional_items) {
             let delete = order
                 .iter()
                 .find(|op| operations[**op].is_delete() && operations[**op].named_pool() == pool);
             if let Some(reserved) = delete
-                .map(|op| keys.reserve(shared, || *op))
+                .map(|op| keys.reserve(shared, *op))
                 .filter(|reserved| reserved.sent_for.is_none())
             {
-                self.send_operation(&keys, &mut generator, &reserved).await;
+                self.send_operation(&keys, &mut generator, &reserved, None).await;
                 self.results.pop_if(|step| !step.is_error);
             }
+        }
+    }
+
+    /// A failed step ends it.
+    async fn send_flow(
+        &mut self,
+        flow: &Flow,
+        keys: &ClientKeys,
+        generator: &mut RequestGenerator,
+    ) {
+        let (shared, pass) = (self.shared, Pass::default());
+        let operations = shared.protocol.operations();
+        for (index, step) in flow.steps.iter().enumerate() {
+            let name =
+                format!("{} (step {} of {})", operations[step.op].name, index + 1, flow.name);
+            pass.fix_values(
+                shared,
+                step,
+                &keys.values(shared, shared.identities.of_client(0), None),
+            );
+            let Some(reserved) = pass.reserve(shared, step).await else {
+                return self.results.push(TrialRequestResult {
+                    op: name,
+                    role: TrialRole::Operation(step.op),
+                    class: "not sent".into(),
+                    is_error: true,
+                    problem: Some(format!("it may delete an existing record, because there is no evidence for a new ID. {EXISTING_RECORDS_ADVICE}")),
+                    ..TrialRequestResult::default()
+                });
+            };
+            let has_failed = self.send_operation(keys, generator, &reserved, Some(&pass)).await
+                != RequestOutcome::Ok;
+            let Some(result) = self.results.last_mut() else { return };
+            result.op = name;
+            if has_failed {
+                result.is_error = true;
+                result.problem.get_or_insert_with(|| "it ends the flow".into());
+                return;
+            }
+            pass.delete_additional_items(shared, step, self.node).await;
         }
     }
 
@@ -413,7 +465,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         keys: &ClientKeys,
         generator: &mut RequestGenerator,
         reserved: &ReservedOperation,
-    ) {
+        pass: Option<&Pass>,
+    ) -> RequestOutcome {
         let (shared, op) = (self.shared, reserved.op);
         let (protocol, operations) = (&shared.protocol, shared.protocol.operations());
         let mut chosen = GeneratedRequest::default();
@@ -429,7 +482,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             let _ = shared.read_initial_counter(self.node, &chosen.key).await;
         }
         let identity = shared.identities.of_client(0);
-        let values = keys.prepare(shared, identity, reserved, &mut chosen);
+        let values = keys.prepare(shared, identity, reserved, &mut chosen).in_pass(pass);
         let mut request = OperationRequest::new(
             &operations[op],
             identity,
@@ -445,14 +498,16 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let (mut result, items) = shared
             .send_unmeasured_operation(&chosen, &request, self.node, RetryPolicy::AtMostOnce)
             .await;
-        keys.complete(shared, reserved, &mut result, &items);
+        match pass {
+            Some(pass) => pass.complete_step(shared, op, &request, &mut result, &items),
+            None => keys.complete(shared, reserved, &mut result, &items),
+        }
         let mut step = TrialRequestResult {
             op: operations[op].name.clone(),
             role: TrialRole::Operation(op),
             ..self.describe_exchange(&request, &result)
         };
-        step.captured =
-            items.first().map(|item| format!("ID {}", self.excerpt(&item.borrow().key)));
+        step.captured = self.describe_captures(&operations[op], &result, &items);
         if lacks_captured_value(&result) {
             step.class = "no ID".into();
         }
@@ -465,7 +520,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             step.version = version.as_deref().map(|version| self.excerpt(version));
             generator.remember_key_after_success(operations, &chosen, version);
         }
-        if !may_return_id && !operations[op].fills_pool {
+        if pass.is_some() || !may_return_id && !operations[op].fills_pool {
             step.fields.clear();
         }
         self.results.push(step);
@@ -477,8 +532,32 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         }
         if let Some(item) = items.first().filter(|item| shared.must_repeat_create(op, item)) {
             let repeated = shared.repeat_create(&mut chosen, request, item, result.node).await;
-            self.adopt_additional_items(keys, repeated);
+            match pass {
+                Some(pass) => pass.add_additional_items(op, repeated),
+                None => self.adopt_additional_items(keys, repeated),
+            }
         }
+        step_outcome(&result)
+    }
+
+    /// `ID 17`, or the names of the values that a pass keeps.
+    fn describe_captures(
+        &self,
+        operation: &Operation,
+        result: &Exchange,
+        items: &[SharedPoolItem],
+    ) -> Option<String> {
+        if !operation.picks_at_random {
+            return items
+                .first()
+                .filter(|_| operation.create.id_name.is_none())
+                .map(|item| format!("ID {}", self.excerpt(&item.borrow().key)));
+        }
+        let captured =
+            result.captured.as_ref().ok().filter(|_| result.outcome == RequestOutcome::Ok)?;
+        let values =
+            captured.values.iter().map(|(name, value)| format!("{name} = {}", self.excerpt(value)));
+        Some(Vec::from_iter(values).join(", "))
     }
 
     fn excerpt(&self, text: &str) -> String {

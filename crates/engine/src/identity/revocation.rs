@@ -155,7 +155,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let is_probe = |op: &usize| {
             let operation = &operations[*op];
             operation.kind == OperationKind::Read
-                && self.plan.has_weight(*op)
+                && (self.plan.has_weight(*op)
+                    || self.plan.steps_in_mix().any(|step| step.op == *op))
+                && operation.pass_names.is_empty()
                 && (operation.named_pool().is_none() || operation.fills_pool)
         };
         let Some(op) = (0..operations.len()).find(is_probe) else { return };

@@ -71,6 +71,12 @@ impl CapacityOptions {
     /// # Errors
     /// If the limit or the rate is invalid. The message says what to write instead.
     pub fn prepare_search(&self, mut plan: Plan) -> Result<(Plan, CapacitySearch), String> {
+        if let Some((_, flow)) = plan.flows_in_mix().next() {
+            return Err(format!(
+                "A capacity search counts requests, but “{}” is a flow. Compare several rates instead: --vary rate=10,20,40.",
+                flow.name
+            ));
+        }
         let ops: Vec<&str> = plan.mix.iter().map(|(op, _)| op.as_str()).collect();
         let limit =
             threshold::parse_threshold(&self.limit, &ops).map_err(|error| error.to_string())?;

@@ -1,8 +1,9 @@
-//! One simulated client. In a loop it chooses an operation, waits for a connection permit, sends
-//! the request, records the result, and waits for its think time.
+//! One simulated client. In a loop it chooses an operation or a flow, and for each request waits for
+//! a connection permit, sends it, records the result, and waits for its think time.
 
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
-use crate::workload::client_keys::ClientKeys;
+use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::pass::{Pass, step_outcome};
 use crate::workload::request_values::SharedPoolItem;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -18,7 +19,7 @@ use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::run_state::SharedRunState;
 use crate::run_windows::RunWindows;
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{LoadModel, Plan};
 use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
@@ -39,6 +40,14 @@ struct LeaderLoss {
     leader: Option<u16>,
 }
 
+/// How a request has ended, for its pass.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RequestEnd {
+    pub outcome: RequestOutcome,
+    pub response_time: Micros,
+    pub node: u16,
+}
+
 /// The plan's seed determines it.
 pub(crate) fn home_node(plan: &Plan, client: u32) -> u16 {
     let nodes = plan.cluster.nodes.len() as u32;
@@ -47,7 +56,7 @@ pub(crate) fn home_node(plan: &Plan, client: u32) -> u16 {
 
 #[derive(Debug)]
 pub struct VirtualClient<T, C> {
-    shared: Rc<SharedRunState<T, C>>,
+    pub(super) shared: Rc<SharedRunState<T, C>>,
     pub number: u32,
     /// The node that it chose at random when it was created. It never changes.
     pub home: u16,
@@ -68,7 +77,7 @@ pub struct VirtualClient<T, C> {
     backoff_rng: RefCell<RandomStream>,
     generator: RefCell<RequestGenerator>,
     /// Only for protocols with generated values, data files or keys from responses.
-    keys: Option<Box<ClientKeys>>,
+    pub(super) keys: Option<Box<ClientKeys>>,
     /// The previous request's parameters, kept to reuse their string buffers.
     reusable_request: RefCell<GeneratedRequest>,
     /// The address that it uses at each node.
@@ -127,7 +136,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             }
             shared.workload.request_limit.record_begin();
             // `due` is the latest reading of the clock.
-            self.execute_request(due, due).await;
+            let own_think_time = self.execute_pass(due, due).await;
             if shared.routing.permits.is_closed_to_new_requests() {
                 return;
             }
@@ -138,20 +147,29 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
                 active_guard = ActiveClientGuard::new(shared);
                 think_start = shared.clock.now();
             }
-            let next = think_start + self.generator.borrow_mut().next_think_time();
-            let (until, cause) = self.not_before.get();
-            if until > next {
-                let RunWindows { measured_from: from, measured_to: to, .. } =
-                    shared.recording.windows.get();
-                self.pauses.record_pause(next, until, cause, (from, to));
-            }
+            let next = self.end_of_pause(think_start, own_think_time);
             // Without a pause, one reading of the clock is enough.
             due = think_start;
-            if next.max(until) > think_start {
-                shared.clock.sleep_until(next.max(until)).await;
+            if next > think_start {
+                shared.clock.sleep_until(next).await;
                 due = shared.clock.now();
             }
         }
+    }
+
+    /// When the next request may follow one that has ended at `now`. `think` replaces the plan's
+    /// think time.
+    pub(super) fn end_of_pause(&self, now: Micros, think: Option<Micros>) -> Micros {
+        let next = now + think.unwrap_or_else(|| self.generator.borrow_mut().next_think_time());
+        let (until, cause) = self.not_before.get();
+        // A fixed rate does not back off.
+        if until <= next || matches!(self.shared.plan.load.model, LoadModel::Open { .. }) {
+            return next;
+        }
+        let RunWindows { measured_from: from, measured_to: to, .. } =
+            self.shared.recording.windows.get();
+        self.pauses.record_pause(next, until, cause, (from, to));
+        until
     }
 
     /// Before a request, switches back to an abandoned node that responds again, or to the current
@@ -213,15 +231,35 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         self.sticky_node.get().unwrap_or(self.home)
     }
 
-    /// Sends one request that is due at `due`.
-    pub async fn execute_request(&self, due: Micros, now: Micros) {
+    /// Sends the next operation or flow, whose first request is due at `due`. Returns the think time
+    /// of a flow's last step, if that has its own.
+    pub async fn execute_pass(&self, due: Micros, now: Micros) -> Option<Micros> {
+        let shared = &*self.shared;
+        let deferred = self.keys.as_ref().and_then(|keys| keys.take_deferred());
+        let picked = deferred.unwrap_or_else(|| self.generator.borrow_mut().pick_operation());
+        if let Some(flow) = picked.checked_sub(shared.protocol.operations().len()) {
+            return Box::pin(self.execute_flow(flow, due, now)).await;
+        }
+        let reserved = match &self.keys {
+            Some(keys) => keys.reserve(shared, picked),
+            None => ReservedOperation::new(picked, None),
+        };
+        self.execute_request(&reserved, None, due, now).await;
+        None
+    }
+
+    /// Sends one request that is due at `due`. `None` if the load has ended before it did.
+    pub(super) async fn execute_request(
+        &self,
+        reserved: &ReservedOperation,
+        pass: Option<&Pass>,
+        due: Micros,
+        now: Micros,
+    ) -> Option<RequestEnd> {
         let shared = &*self.shared;
         let identity = shared.identities.of_client(self.number);
         self.update_sticky_node();
-        let operations = shared.protocol.operations();
-        let pick = || self.generator.borrow_mut().pick_operation(operations);
-        let reserved = self.keys.as_deref().map(|keys| (keys, keys.reserve(shared, pick)));
-        let op = reserved.as_ref().map_or_else(pick, |(_, reserved)| reserved.op);
+        let (operations, op) = (shared.protocol.operations(), reserved.op);
         shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
         let mut pending = PendingRequest::new(
             shared,
@@ -236,7 +274,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         let node = self.target_node();
         pending.sample.first_node = node;
-        let Some(permit) = pending.acquire_permit(node, false).await else { return };
+        let permit = pending.acquire_permit(node, false).await?;
 
         if shared.login().is_some() {
             Box::pin(shared.auth_for(identity).wait_for_token()).await;
@@ -254,8 +292,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         {
             chosen.version.clone_from(version);
         }
-        let values = reserved.as_ref().map(|(keys, reserved)| {
-            Box::new(keys.prepare(shared, identity, reserved, &mut chosen))
+        let values = self.keys.as_ref().map(|keys| {
+            Box::new(keys.prepare(shared, identity, reserved, &mut chosen).in_pass(pass))
         });
         let mut request =
             OperationRequest::new(&operations[op], identity, &chosen.as_operation_args(), values);
@@ -280,10 +318,12 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             shared.recording.ledger.borrow_mut().record_published(self.number, seq);
         }
         let hop = Hop { node, permit, sent: issued };
-        let Some(mut exchange) = shared.exchange(&request, hop, &mut pending).await else { return };
+        let mut exchange = shared.exchange(&request, hop, &mut pending).await?;
         let items = shared.record_operation_end(&chosen, &request, write, &mut exchange);
-        if let Some((keys, reserved)) = &reserved {
-            keys.complete(shared, reserved, &mut exchange, &items);
+        match (pass, &self.keys) {
+            (Some(pass), _) => pass.complete_step(shared, op, &request, &mut exchange, &items),
+            (None, Some(keys)) => keys.complete(shared, reserved, &mut exchange, &items),
+            (None, None) => {}
         }
         self.finish_request(&mut pending, &chosen, &request, &exchange, items.last());
         shared.record_in_history(&pending.sample, &chosen, history_entry, &exchange);
@@ -292,9 +332,17 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         {
             let repeated =
                 Box::pin(shared.repeat_create(&mut chosen, request, item, exchange.node)).await;
-            keys.adopt_items(repeated, shared.plan.keys.known);
+            match pass {
+                Some(pass) => pass.add_additional_items(op, repeated),
+                None => keys.adopt_items(repeated, shared.plan.keys.known),
+            }
         }
         self.reusable_request.replace(chosen);
+        Some(RequestEnd {
+            outcome: step_outcome(&exchange),
+            response_time: pending.sample.response_time(),
+            node: exchange.node,
+        })
     }
 
     /// Records the outcome of a request, and updates the client's keys, leader and back-off.

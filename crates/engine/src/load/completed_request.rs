@@ -73,7 +73,13 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
 
     /// A redirect's target without secrets, and with a placeholder for the record's key.
     fn label_for_target(&self, target: &str) -> String {
-        let masked = self.shared.mask_for_request(self.request, target);
+        // Otherwise each new ID would be a target of its own.
+        let captured = self.exchange.captured.iter().flat_map(|captured| &captured.values);
+        let is_captured = |segment: &str| captured.clone().any(|(_, value)| value == segment);
+        let segments =
+            target.split('/').map(|segment| if is_captured(segment) { "…" } else { segment });
+        let masked =
+            self.shared.mask_for_request(self.request, &Vec::from_iter(segments).join("/"));
         let new_key = self.new_item.map(|item| item.borrow().key.clone());
         let key = self.shared.session.mask(new_key.as_deref().unwrap_or(self.key));
         // A “key” from the address of a login page is one of its words.

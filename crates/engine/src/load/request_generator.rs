@@ -164,13 +164,13 @@ impl RequestGenerator {
         )
     }
 
-    /// The index of the next operation. It is chosen when the request is due.
-    pub fn pick_operation(&mut self, operations: &[Operation]) -> usize {
+    /// The index of the next operation or flow in the mix. It is chosen when the request is due.
+    pub fn pick_operation(&mut self) -> usize {
         let total = self.cumulative_weights.last().copied().unwrap_or_default();
         let roll = self.operation_rng.uniform_below(total);
         self.cumulative_weights
             .partition_point(|sum| *sum <= roll)
-            .min(operations.len().saturating_sub(1))
+            .min(self.cumulative_weights.len().saturating_sub(1))
     }
 
     /// Chooses key and value of the picked operation, when it is sent. Events contain `now`, so
@@ -397,7 +397,7 @@ mod tests {
         let mut chosen = GeneratedRequest::default();
         (0..300)
             .map(|_| {
-                chosen.op = c.pick_operation(ops);
+                chosen.op = c.pick_operation();
                 c.fill_key_and_value(ops, "topic", || Micros(5), &mut chosen);
                 if succeeds {
                     c.remember_key_after_success(ops, &chosen, None);
@@ -450,7 +450,7 @@ mod tests {
         let mut chosen = GeneratedRequest::default();
         for _ in 0..2_000 {
             let empty = c.value_keys.keys.is_empty();
-            chosen.op = c.pick_operation(ops);
+            chosen.op = c.pick_operation();
             c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
             match ops[chosen.op].name.as_str() {
                 "set" => written.push(chosen.key.clone()),
@@ -505,7 +505,7 @@ mod tests {
         let mut chosen = GeneratedRequest::default();
         let mut seqs = Vec::new();
         while seqs.len() < 3 {
-            chosen.op = c.pick_operation(ops);
+            chosen.op = c.pick_operation();
             c.fill_key_and_value(ops, "t", || Micros(42), &mut chosen);
             if let Some(seq) = chosen.event {
                 let data: serde_json::Value = serde_json::from_str(&chosen.value).unwrap();

@@ -18,6 +18,7 @@ use hdrhistogram::Histogram;
 
 use self::earlier_hops::EarlierHop;
 pub use self::earlier_hops::HopOverhead;
+pub use self::passes::PassSample;
 pub use self::tallies::{ClientTally, NodeConnectionTally, SecondTally, SlowestSample};
 use fwit_quantities::sample::{
     HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
@@ -53,6 +54,8 @@ pub struct Recorder {
     /// The first second with a latency that was not recorded because of [`MAX_SERIES_BUCKETS`].
     full_from_s: Option<u32>,
     clients: Vec<ClientTally>,
+    /// Up to the last flow that had a pass.
+    flows: Vec<passes::FlowTally>,
     nodes: Vec<NodeConnectionTally>,
     pending_timings: HashMap<u64, SampleAwaitingTiming>,
     pending_hops: HashMap<u64, EarlierHop>,
@@ -105,6 +108,7 @@ impl Recorder {
             cells: 0,
             full_from_s: None,
             clients: vec![ClientTally { ops: vec![Moments::default(); ops], errors: 0 }; clients],
+            flows: Vec::new(),
             nodes: Vec::new(),
             pending_timings: HashMap::new(),
             pending_hops: HashMap::new(),
@@ -570,6 +574,7 @@ impl Recorder {
 mod accessors;
 mod earlier_hops;
 mod nodes;
+mod passes;
 mod tallies;
 #[cfg(test)]
 mod tests;

@@ -6,12 +6,15 @@ use fwit_run_file::format::{NodeSecondStats, OperationSecondStats};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_stats::gauge::WindowedGauge;
 use fwit_stats::moments::Moments;
+use fwit_stats::sparse::SparseHistogram;
 
 /// One second of the run.
 #[derive(Clone, Debug, Default)]
 pub struct SecondTally {
     /// One entry per operation.
     pub ops: Vec<OperationSecondStats>,
+    /// The durations of completed passes, up to the last flow that has one.
+    pub flows: Vec<SparseHistogram>,
     /// One entry per node (of the first hop), up to the last node with a request that ended in this
     /// second.
     pub nodes: Vec<NodeSecondStats>,

@@ -6,7 +6,8 @@ use std::rc::Rc;
 
 use futures_util::future::{Either, select};
 use fwit_plan::protocol::{
-    CapturedValues, Operation, OperationArgs, OperationKind, ProtocolRequest, SET_COOKIE,
+    CapturedValues, DynamicValues as _, Operation, OperationArgs, OperationKind, ProtocolRequest,
+    SET_COOKIE,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
@@ -68,6 +69,14 @@ impl<'a> OperationRequest<'a> {
         let headers = self.http.headers.to_mut();
         headers.index = None;
         headers.captured.push(name.into());
+    }
+
+    /// A value that only an earlier step of a flow could have supplied.
+    pub fn missing_pass_value(&self) -> Option<&str> {
+        let is_missing = |name: &&String| {
+            self.values.as_ref().is_none_or(|values| values.named_value(name).is_none())
+        };
+        self.operation.pass_names.iter().find(is_missing).map(String::as_str)
     }
 
     /// The item of a named pool that it addresses.
@@ -174,7 +183,8 @@ impl Exchange {
         Some(&self.followed.as_deref()?.target)
     }
 
-    fn has_reached_interstitial(&self) -> bool {
+    /// Whether it was sent to a page that comes before the requested one, such as a login form.
+    pub fn has_reached_interstitial(&self) -> bool {
         self.followed.as_ref().is_some_and(|followed| followed.page == ReachedPage::Interstitial)
     }
 
@@ -402,7 +412,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 let cookies = identity.cookies.borrow().list().into_iter();
                 reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
             }
-            exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers);
+            let random = || request.values.as_ref().map_or(0, |values| values.random_number());
+            exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers, random);
         } else if exchange.outcome.is_error()
             && let Some(login) = self.auth_for(identity).login()
             && login.is_token_rejection(&reply.as_protocol_response())

@@ -145,6 +145,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         request: &OperationRequest<'_>,
         node: u16,
     ) -> Exchange {
+        // With an empty ID, a delete would address the whole collection.
+        if let Some(name) = request.missing_pass_value() {
+            let mut exchange = Exchange::new(node, self.clock.now());
+            exchange.outcome = RequestOutcome::Rejected;
+            exchange.problem =
+                Some(format!("it was not sent, because no step had captured “{name}”"));
+            return exchange;
+        }
         let mut hops = UnmeasuredHops(self, request.identity);
         let attempt =
             async { self.exchange(request, hops.begin_next_hop(node).await?, &mut hops).await };

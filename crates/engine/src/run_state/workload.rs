@@ -24,6 +24,9 @@ pub struct WorkloadState {
     pub request_limit: RequestLimit,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
+    /// The requests of an open load that were due, and those of them in the measured window.
+    pub due: Cell<u64>,
+    pub due_measured: Cell<u64>,
 }
 
 impl WorkloadState {
@@ -35,6 +38,13 @@ impl WorkloadState {
             parking: ClientParking::default(),
             request_limit: RequestLimit::new(plan.load.requests),
             load_override: Cell::default(),
+            due: Cell::default(),
+            due_measured: Cell::default(),
         }
+    }
+
+    pub(crate) fn count_due_request(&self, is_measured: bool) {
+        self.due.update(|count| count + 1);
+        self.due_measured.update(|count| count + u64::from(is_measured));
     }
 }

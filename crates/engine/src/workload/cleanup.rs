@@ -318,7 +318,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         created: &CreatedKey,
         page: &str,
     ) -> Result<DeleteResult, String> {
-        let Some(op) = delete.key.pool().and_then(|pool| self.read_back_operation(pool)) else {
+        let of_pool = delete.key.pool().and_then(|pool| self.read_back_operation(pool));
+        let Some(op) = of_pool.or(self.protocol.operations()[created.op].create.read) else {
             return Ok(DeleteResult::Unconfirmed);
         };
         let read =
@@ -330,6 +331,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             (Some(of_read), _) if of_read == page => Err(redirected("like a read of the record")),
             (Some(_), _) | (None, RequestOutcome::NotFound) => Ok(DeleteResult::Deleted),
             (None, RequestOutcome::Ok) => Err(redirected("and the record still exists")),
+            // For the step of a flow, a 404 is an error.
+            (None, _)
+                if of_pool.is_none()
+                    && exchange.reply().is_some_and(|reply| reply.status == 404) =>
+            {
+                Ok(DeleteResult::Deleted)
+            }
             (None, _) => Ok(DeleteResult::Unconfirmed),
         }
     }

@@ -42,6 +42,13 @@ pub(crate) struct ReservedOperation {
     pub permission: Option<Permission>,
 }
 
+impl ReservedOperation {
+    pub fn new(op: usize, item: Option<SharedPoolItem>) -> ReservedOperation {
+        let permission = item.is_some().then_some(Permission::Allowed);
+        ReservedOperation { op, item, sent_for: None, permission }
+    }
+}
+
 impl ClientKeys {
     pub fn new(seed: u64, client: u32) -> ClientKeys {
         let stream = |label| RefCell::new(RandomStream::new(seed, label, client.into()));
@@ -53,17 +60,17 @@ impl ClientKeys {
         }
     }
 
-    /// Takes a key for the next operation. Without one that it may use, returns the operation that
+    /// The operation that has waited for a key, and is sent next.
+    pub fn take_deferred(&self) -> Option<usize> {
+        self.deferred.take()
+    }
+
+    /// Takes a key for an operation. Without one that it may use, returns the operation that
     /// provides it.
-    pub fn reserve<T, C>(
-        &self,
-        shared: &SharedRunState<T, C>,
-        pick: impl FnOnce() -> usize,
-    ) -> ReservedOperation {
-        let op = self.deferred.take().unwrap_or_else(pick);
+    pub fn reserve<T, C>(&self, shared: &SharedRunState<T, C>, op: usize) -> ReservedOperation {
         let operation = &shared.protocol.operations()[op];
         let Some(pool) = operation.named_pool().filter(|_| !operation.fills_pool) else {
-            return ReservedOperation { op, item: None, sent_for: None, permission: None };
+            return ReservedOperation::new(op, None);
         };
         let mut pools = self.pools.borrow_mut();
         let items = pools.entry(pool).or_default();
@@ -76,12 +83,7 @@ impl ClientKeys {
         if let Some(index) =
             candidates.find(|index| permission_at(*index) == Some(Permission::Allowed))
         {
-            return ReservedOperation {
-                op,
-                item: items.remove(index),
-                sent_for: None,
-                permission: Some(Permission::Allowed),
-            };
+            return ReservedOperation::new(op, items.remove(index));
         }
         let (provider, permission) = (
             shared.plan.key_provider(pool).unwrap_or(op),
@@ -106,13 +108,23 @@ impl ClientKeys {
             chosen.tracked_key.clone_from(&item.borrow().tracked_key);
             chosen.version.clone_from(&item.borrow().version);
         }
+        self.values(shared, identity, reserved.item.clone())
+    }
+
+    pub fn values<'a, T: Transport, C: Clock>(
+        &'a self,
+        shared: &'a SharedRunState<T, C>,
+        identity: &'a Identity,
+        item: Option<SharedPoolItem>,
+    ) -> RequestValues<'a> {
+        let unix_time_ms = shared.clock.unix_time_ms();
         RequestValues::new(
             &shared.plan,
             &shared.session,
             identity,
             &self.value_rng,
-            shared.clock.unix_time_ms(),
-            reserved.item.clone(),
+            unix_time_ms,
+            item,
         )
     }
 

@@ -35,6 +35,8 @@ pub(crate) struct PoolItem {
     pub version: String,
     /// Names and values.
     pub captured: Vec<(String, String)>,
+    /// The data files and rows for its later requests.
+    pub rows: Vec<(String, usize)>,
 }
 
 pub(crate) type SharedPoolItem = Rc<RefCell<PoolItem>>;
@@ -50,6 +52,8 @@ pub(crate) struct ItemId {
     pub owner: u32,
     /// The key, or the captured values by which a delete addresses the record.
     pub text: String,
+    /// The other values of a pass by which a delete addresses it, such as a parent's ID.
+    pub parents: Vec<String>,
     /// The data files and rows that were in the path or the headers when it was created.
     pub rows: Vec<(String, usize)>,
 }

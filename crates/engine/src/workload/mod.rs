@@ -7,6 +7,7 @@ pub(crate) mod created_items;
 mod created_keys;
 pub(crate) mod journal;
 pub(crate) mod key_owners;
+pub(crate) mod pass;
 pub(crate) mod request_values;
 pub mod session;
 pub(crate) mod setup;

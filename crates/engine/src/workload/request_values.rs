@@ -13,6 +13,7 @@ use fwit_stats::random::RandomStream;
 
 use super::created_items::ColumnSet;
 pub(crate) use super::created_items::SharedPoolItem;
+use super::pass::Pass;
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
 use crate::identity::state::Identity;
@@ -32,6 +33,7 @@ pub(crate) struct RequestValues<'a> {
     rng: &'a RefCell<RandomStream>,
     unix_time_ms: i64,
     pub item: Option<SharedPoolItem>,
+    pass: Option<&'a Pass>,
     /// For a login, the names and values of the key's parts.
     pub credentials: Vec<(&'static str, &'a str)>,
     /// The data files that the request has used, and their rows.
@@ -58,9 +60,8 @@ impl<'a> RequestValues<'a> {
         unix_time_ms: i64,
         item: Option<SharedPoolItem>,
     ) -> RequestValues<'a> {
-        let rows = RefCell::new(
-            item.as_ref().map(|item| item.borrow().id.rows.clone()).unwrap_or_default(),
-        );
+        let rows =
+            RefCell::new(item.as_ref().map(|item| item.borrow().rows.clone()).unwrap_or_default());
         RequestValues {
             plan,
             session,
@@ -69,11 +70,41 @@ impl<'a> RequestValues<'a> {
             credentials: Vec::new(),
             unix_time_ms,
             item,
+            pass: None,
             rows,
             filled_columns: Cell::default(),
             cells: RefCell::default(),
             unique_values: RefCell::default(),
             files: RefCell::default(),
+        }
+    }
+
+    /// The values of a step of this pass.
+    pub fn in_pass(self, pass: Option<&'a Pass>) -> RequestValues<'a> {
+        self.rows.borrow_mut().extend(pass.iter().flat_map(|pass| pass.rows.borrow().clone()));
+        RequestValues { pass, ..self }
+    }
+
+    /// Names and values. Empty outside a flow.
+    pub fn pass_values(&self) -> Vec<(String, String)> {
+        self.pass.map(|pass| pass.values.borrow().clone()).unwrap_or_default()
+    }
+
+    pub fn is_in_pass(&self) -> bool {
+        self.pass.is_some()
+    }
+
+    pub fn random_number(&self) -> u64 {
+        self.rng.borrow_mut().next_u64()
+    }
+
+    /// The first write that sends a fixed UUID treats it like one of its own.
+    fn adopt_unique_values(&self, pass: &Pass, text: &str) {
+        let mut own = self.unique_values.borrow_mut();
+        for value in pass.unsent_unique_values.borrow().iter() {
+            if text.contains(value.as_str()) && !own.contains(value) {
+                own.push(value.clone());
+            }
         }
     }
 
@@ -84,7 +115,7 @@ impl<'a> RequestValues<'a> {
             if let Some(table) = table.filter(|_| self.plan.row_order(file) != RowOrder::PerClient)
             {
                 let row = hash_value(key) % table.row_count() as u64;
-                self.rows.borrow_mut().push((file.clone(), row as usize));
+                self.rows.borrow_mut().insert(0, (file.clone(), row as usize));
             }
         }
     }
@@ -107,12 +138,13 @@ impl<'a> RequestValues<'a> {
     pub fn private_texts(&self) -> Vec<String> {
         let (item, setup) =
             (self.item.as_ref().map(|item| item.borrow()), self.session.setup_values.borrow());
-        let of_client = self.identity.values.borrow();
+        let (of_client, of_pass) = (self.identity.values.borrow(), self.pass_values());
         let captured = item
             .iter()
             .flat_map(|item| &item.captured)
             .chain(setup.iter())
             .chain(of_client.iter())
+            .chain(&of_pass)
             .map(|(_, value)| value.as_str());
         let (cells, files) = (self.cells.borrow(), self.files.borrow());
         let files = files.iter().filter_map(|bytes| {
@@ -202,12 +234,17 @@ impl DynamicValues for RequestValues<'_> {
         let find = |values: &[(String, String)]| {
             values.iter().rev().find(|(other, _)| other == name).map(|(_, value)| value.clone())
         };
+        let of_pass = || {
+            let pass = self.pass?;
+            find(&pass.values.borrow()).inspect(|value| self.adopt_unique_values(pass, value))
+        };
         match name {
             RUN_PLACEHOLDER => Some(self.session.id.clone()),
             _ => self
                 .item
                 .as_ref()
                 .and_then(|item| find(&item.borrow().captured))
+                .or_else(of_pass)
                 .or_else(|| find(&self.identity.values.borrow()))
                 .or_else(|| find(&self.session.setup_values.borrow()))
                 .or_else(|| {

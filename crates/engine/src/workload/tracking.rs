@@ -222,14 +222,26 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             item.version = version.unwrap_or_else(|| std::mem::take(&mut item.version));
             return Vec::new();
         }
-        let keys = match request.operation.key_source() {
-            Some(_) => &captured.keys,
-            None => std::slice::from_ref(&chosen.key),
+        let traits = &request.operation.create;
+        let all_values = [values.pass_values(), captured.values.clone()].concat();
+        let value_of = |name: &String| {
+            all_values.iter().rfind(|(other, _)| other == name).map(|(_, value)| value)
+        };
+        let keys = match (&traits.id_name, request.operation.key_source()) {
+            (Some(name), _) => value_of(name).map(std::slice::from_ref).unwrap_or_default(),
+            (None, Some(_)) => &captured.keys,
+            (None, None) => std::slice::from_ref(&chosen.key),
         };
         let mut rows = values.rows.borrow().clone();
         rows.retain(|(file, _)| request.operation.addresses_row_of(file));
-        let id_captures = &request.operation.create.id_captures;
-        let ids = captured.values.iter().filter(|(name, _)| id_captures.contains(name));
+        let is_parent = |name: &&String| traits.id_name.as_ref().is_some_and(|id| id != *name);
+        let parents = Vec::from_iter(
+            traits.id_captures.iter().filter(is_parent).filter_map(value_of).cloned(),
+        );
+        let ids = captured
+            .values
+            .iter()
+            .filter(|(name, _)| traits.id_name.is_none() && traits.id_captures.contains(name));
         let captured_id = ids.map(|(_, value)| value.clone()).reduce(|a, b| a + "/" + &b);
         let owner = request.identity.index();
         // Each user may have IDs of its own, so a new record can have the ID of another user's. If a
@@ -248,12 +260,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     pool: request.operation.named_pool(),
                     owner,
                     text,
+                    parents: parents.clone(),
                     rows: rows.clone(),
                 },
                 is_duplicate: false,
                 is_cell: values.has_cell(key),
                 version: version.clone().unwrap_or_else(|| "0".into()),
-                captured: captured.values.clone(),
+                captured: all_values.clone(),
+                rows: if values.is_in_pass() { values.rows.borrow().clone() } else { rows.clone() },
             }
         };
         // Of a list, a client remembers only the last keys.

@@ -13,7 +13,7 @@ use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
 /// What to do if a create's IDs can't be proven to be new.
-pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check its “key_from”, and give each record a unique value such as ${uuid}, or set “always_creates”";
+pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from, and give each record a unique value such as ${uuid}, or set “always_creates”";
 
 /// Ends an operation's repetition, also if it is cancelled.
 struct RepetitionGuard<'a>(&'a RefCell<CreatedItems>, usize);
@@ -103,6 +103,26 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         items
     }
 
+    /// Deletes an item that was created only to detect an upsert, if it has proven to be new.
+    pub(crate) async fn delete_additional_item(&self, op: usize, item: SharedPoolItem, node: u16) {
+        if self.session.items.borrow().permission_by_evidence(&item.borrow()) != Permission::Allowed
+        {
+            return;
+        }
+        self.session.items.borrow_mut().repeating.push(op);
+        let _guard = RepetitionGuard(&self.session.items, op);
+        let mut chosen = self.generate_unmeasured(op);
+        chosen.key.clone_from(&item.borrow().key);
+        chosen.tracked_key.clone_from(&item.borrow().tracked_key);
+        chosen.version.clone_from(&item.borrow().version);
+        let request = self.build_unmeasured(
+            &self.protocol.operations()[op],
+            &chosen.as_operation_args(),
+            Some(item),
+        );
+        self.send_unmeasured_operation(&chosen, &request, node, RetryPolicy::AtMostOnce).await;
+    }
+
     /// Gets the missing evidence for the cleanup, for example if the load has sent only one create.
     pub(super) async fn decide_about_created_items(&self) {
         for _ in 0..MIN_REFUSALS {
@@ -116,7 +136,14 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// A warning for each operation whose requests the load has withheld.
     pub fn describe_withheld_requests(&self) -> Vec<String> {
         let describe = |((op, provider), count): (&(usize, usize), &u64)| {
+            let is_step = !self.plan.has_weight(*op);
             let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[*op].name);
+            if is_step {
+                return format!(
+                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {EXISTING_RECORDS_ADVICE}.",
+                    format_count_with_noun(*count, "pass")
+                );
+            }
             format!(
                 "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
                 format_count_with_noun(*count, "request")

@@ -243,7 +243,7 @@ fn parse_revocation(protocol: &Protocol, has_options: bool) -> Result<ChaosActio
         return Err("a revoked client does not return: write only “revoke a client”".into());
     }
     if protocol.client_steps().teardown.is_empty() {
-        return Err("the clients have nothing to revoke: set “key_per_client” for insi, or add “client_teardown” to your protocol".into());
+        return Err("the clients have nothing to revoke: add “key_per_client: true” to a plan for insi, or “client_teardown” to your protocol".into());
     }
     Ok(ChaosAction::RevokeClient)
 }

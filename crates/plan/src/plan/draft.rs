@@ -218,15 +218,14 @@ impl PlanDraft {
     pub fn sync_mix_with_protocol(&mut self) {
         let Some(protocol) = self.resolve_protocol() else { return };
         let old = std::mem::take(&mut self.mix);
-        let same_count = old.len() == protocol.operations().len();
-        let weight = |(index, name): (usize, &str)| {
-            let known = old.iter().find(|(other, _)| other == name);
-            let default = protocol.source_file().operations[index].default_weight();
+        let defaults = protocol.source_file().default_mix();
+        let same_count = old.len() == defaults.len();
+        let with_weight = |(index, (name, default)): (usize, (String, u32))| {
+            let known = old.iter().find(|(other, _)| *other == name);
             let known = known.or_else(|| old.get(index).filter(|_| same_count && default > 0));
-            known.map_or_else(|| default.to_string(), |(_, weight)| weight.clone())
+            (name, known.map_or_else(|| default.to_string(), |(_, weight)| weight.clone()))
         };
-        let names = protocol.operations().iter().map(|o| o.name.as_str()).enumerate();
-        self.mix = names.map(|o| (o.1.to_string(), weight(o))).collect();
+        self.mix = defaults.into_iter().enumerate().map(with_weight).collect();
     }
 
     /// Like [`PlanDraft::sync_mix_with_protocol`], for when the user has chosen another protocol.

@@ -1,7 +1,10 @@
 //! Parses the parts of a plan that are lines of text: thresholds and chaos rules.
 
+use fwit_quantities::sample::Measure;
+
 use super::file::PlanFile;
 use super::problem::ProblemCollector;
+use super::threshold::ThresholdMetric;
 use super::{ChaosRule, NodeConfig, Threshold, chaos, threshold};
 use crate::protocol::Protocol;
 
@@ -15,13 +18,25 @@ pub(super) fn parse_thresholds(
 ) -> Vec<Threshold> {
     // Without the protocol's operations, the lines can't be checked.
     let Some(protocol) = protocol else { return Vec::new() };
-    let ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
+    let flows = Vec::from_iter(protocol.flows().iter().map(|flow| flow.name.as_str()));
+    let mut ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
+    ops.extend(&flows);
     if texts.len() > MAX_LINES {
         problems.add("thresholds", format!("{} thresholds are too many: up to 50", texts.len()));
     }
     let mut list = Vec::new();
     for (i, text) in texts.iter().enumerate().filter(|(_, text)| !text.trim().is_empty()) {
         match threshold::parse_threshold(text, &ops) {
+            Ok(Threshold {
+                op: Some(name), metric: ThresholdMetric::Latency(measure, _), ..
+            }) if flows.contains(&name.as_str())
+                && !matches!(measure, Measure::Cluster | Measure::Response) =>
+            {
+                problems.add(
+                    &format!("thresholds.{i}"),
+                    format!("a flow has only its duration: write {name}.p95"),
+                );
+            }
             Ok(threshold) => list.push(threshold),
             Err(error) => problems.add(&format!("thresholds.{i}"), error.to_string()),
         }

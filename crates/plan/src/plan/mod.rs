@@ -56,7 +56,7 @@ pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
 pub use validate::validate_plan;
 
-use crate::protocol::{ExistingRecords, KeyPool, Login, OperationKind};
+use crate::protocol::{ExistingRecords, Flow, FlowStep, KeyPool, Login, OperationKind};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -77,7 +77,7 @@ pub struct Plan {
     pub cluster: ClusterConfig,
     /// How much load, for how long.
     pub load: LoadConfig,
-    /// Weight of each operation, in the protocol's order; at least one is above zero.
+    /// Weight of each operation and then of each flow, in the protocol's order; at least one is above zero.
     pub mix: Vec<(String, u32)>,
     /// Keys and values.
     pub keys: KeyValueConfig,
@@ -102,8 +102,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The operations that the load sends: those with a weight above zero, and those that provide
-    /// their keys.
+    /// The operations that the load sends: those with a weight above zero, those that provide
+    /// their keys, and the steps of flows.
     pub fn operations_in_mix(&self) -> impl Iterator<Item = &Operation> {
         let operations = self.cluster.protocol.operations();
         let pools = operations
@@ -112,9 +112,26 @@ impl Plan {
             .filter(|(op, _)| self.has_weight(*op))
             .filter_map(|(_, operation)| operation.named_pool());
         let providers: Vec<usize> = pools.filter_map(|pool| self.key_provider(pool)).collect();
-        let is_sent =
-            move |(op, _): &(usize, &Operation)| self.has_weight(*op) || providers.contains(op);
+        let is_sent = move |(op, _): &(usize, &Operation)| {
+            self.has_weight(*op)
+                || providers.contains(op)
+                || self.steps_in_mix().any(|step| step.op == *op)
+        };
         operations.iter().enumerate().filter(is_sent).map(|(_, operation)| operation)
+    }
+
+    /// The flows with a weight above zero, and their indices.
+    pub fn flows_in_mix(&self) -> impl Iterator<Item = (usize, &Flow)> {
+        let protocol = &self.cluster.protocol;
+        protocol
+            .flows()
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| self.has_weight(protocol.operations().len() + index))
+    }
+
+    pub fn steps_in_mix(&self) -> impl Iterator<Item = &FlowStep> {
+        self.flows_in_mix().flat_map(|(_, flow)| &flow.steps)
     }
 
     /// The names of the load's operations that may update or delete existing records.
@@ -127,7 +144,13 @@ impl Plan {
             .filter(|(_, operation)| sent.iter().any(|other| other.name == operation.name));
         operations
             .filter_map(|(op, operation)| {
-                Some((operation.name.as_str(), protocol.existing_records_changed_by(op, &sent)?))
+                let steps = self.steps_in_mix().filter(|step| step.op == op);
+                let in_flows = steps.filter_map(|step| step.records.existing).min();
+                let records = in_flows
+                    .into_iter()
+                    .chain(protocol.existing_records_changed_by(op, &sent))
+                    .min()?;
+                Some((operation.name.as_str(), records))
             })
             .collect()
     }
@@ -141,8 +164,14 @@ impl Plan {
                     && other.named_pool() == create.named_pool()
                     && self.has_weight(op)
             })
+            || self.steps_in_mix().any(|step| {
+                let operations = self.cluster.protocol.operations();
+                operations[step.op].is_delete()
+                    && step.records.item_of.is_some_and(|op| operations[op].name == create.name)
+            })
     }
 
+    /// `op` is an index of the mix.
     pub fn has_weight(&self, op: usize) -> bool {
         self.mix.get(op).is_some_and(|(_, weight)| *weight > 0)
     }
@@ -151,8 +180,11 @@ impl Plan {
     /// with a weight is preferred, and then a write.
     pub fn key_provider(&self, pool: u8) -> Option<usize> {
         let operations = self.cluster.protocol.operations().iter().enumerate();
-        let providers = operations
-            .filter(|(_, operation)| operation.fills_pool && operation.named_pool() == Some(pool));
+        let providers = operations.filter(|(_, operation)| {
+            operation.fills_pool
+                && operation.named_pool() == Some(pool)
+                && operation.pass_names.is_empty()
+        });
         providers
             .min_by_key(|(op, operation)| {
                 (!self.has_weight(*op), operation.kind == OperationKind::Read)

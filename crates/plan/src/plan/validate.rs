@@ -345,21 +345,35 @@ fn validate_mix(
     problems: &mut ProblemCollector,
 ) -> Vec<(String, u32)> {
     let Some(protocol) = protocol else { return Vec::new() };
-    let operations = protocol.operations();
+    let mut weights = protocol.source_file().default_mix();
     for (name, weight) in &file.mix {
-        if !operations.iter().any(|op| op.name == *name) {
-            let known: Vec<_> = operations.iter().map(|op| op.name.as_str()).collect();
+        if !weights.iter().any(|(known, _)| known == name) {
+            let known: Vec<_> = weights.iter().map(|(name, _)| name.as_str()).collect();
             let text =
                 format!("is not an operation of {}; it has: {}", protocol.name(), known.join(", "));
             problems.add(&format!("mix.{name}"), text);
         }
         problems.check_field_range(&format!("mix.{name}"), f64::from(*weight));
     }
-    let weights = protocol.source_file().operations.iter().map(|op| match file.mix.is_empty() {
-        true => (op.name.clone(), op.default_weight()),
-        false => (op.name.clone(), file.mix.get(&op.name).copied().unwrap_or_default()),
-    });
-    let weights: Vec<_> = weights.collect();
+    for (name, weight) in weights.iter_mut().filter(|_| !file.mix.is_empty()) {
+        *weight = file.mix.get(name).copied().unwrap_or_default();
+    }
+    let operations = protocol.operations();
+    for (operation, (name, _)) in
+        operations.iter().zip(&weights).filter(|(_, (_, weight))| *weight > 0)
+    {
+        let has_provider = operations.iter().any(|other| {
+            other.fills_pool
+                && other.named_pool() == operation.named_pool()
+                && other.pass_names.is_empty()
+        });
+        let missing = match operation.pass_names.first() {
+            Some(value) => format!("${{{value}}}"),
+            None if operation.named_pool().is_some() && !has_provider => "a key of its pool".into(),
+            None => continue,
+        };
+        problems.add(&format!("mix.{name}"), format!("“{name}” needs {missing} from an earlier step: put it into a flow, and give only that a weight"));
+    }
     if weights.iter().all(|(_, weight)| *weight == 0) {
         problems.add("mix", "every weight is 0: give at least one operation a weight");
     }
@@ -375,8 +389,11 @@ fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<Validation
         Vec::new()
     };
     for (index, spec) in protocol.operations.iter().enumerate() {
+        let has_listed_value = plan
+            .steps_in_mix()
+            .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
         if changing.contains(&(&spec.name, ExistingRecords::Listed))
-            && spec.changes_pool_item()
+            && (spec.changes_pool_item() || has_listed_value)
             && !spec.changes_listed_records
         {
             problems.add(&format!("cluster.custom.operations.{index}"), format!(r#"“{}” would update or delete existing records, whose IDs come from a list. Add "changes_listed_records": true to allow that, or take the IDs from a create"#, spec.name));

@@ -27,7 +27,7 @@ fn classify_response(protocol: &Protocol, op: &str, status: u16, text: &str) -> 
     let body_text = protocol.needs_body_text(&protocol.operations()[op], status).then_some(text);
     protocol.classify_response(
         protocol.operations().get(op),
-        &ProtocolResponse { status, bytes: text.len() as u64, text: body_text },
+        &ProtocolResponse { status, bytes: text.len() as u64, text: body_text, headers: &[] },
     )
 }
 

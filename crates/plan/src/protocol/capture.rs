@@ -7,6 +7,7 @@ use super::response_rules::{JsonPointer, ResponseBody};
 use crate::json::{parse_keeping_digits, text_of_value};
 
 pub const SET_COOKIE: &str = "Set-Cookie";
+pub(super) const LOCATION: &str = "Location";
 
 /// Maximum length of a key from a response, bytes.
 const MAX_KEY_BYTES: usize = 1_024;
@@ -28,16 +29,20 @@ pub struct CapturedValues {
 pub(super) struct CaptureSource<'a> {
     body: ResponseBody<'a>,
     headers: &'a [(String, String)],
+    /// Of several values at a place, the one with this index is taken, modulo their number.
+    pub choice: u64,
 }
 
 impl<'a> CaptureSource<'a> {
     pub fn new(text: Option<&'a str>, headers: &'a [(String, String)]) -> CaptureSource<'a> {
-        CaptureSource { body: ResponseBody::new(0, text), headers }
+        CaptureSource { body: ResponseBody::new(0, text), headers, choice: 0 }
     }
 
     /// The value at a place. `purpose` names it in the error: `token`.
     pub fn capture_value(&mut self, place: &CaptureSpec, purpose: &str) -> Result<String, String> {
-        let found = self.find_all(place).into_iter().flatten().next();
+        let all = self.find_all(place).unwrap_or_default();
+        let index = self.choice.checked_rem(all.len() as u64).unwrap_or_default();
+        let found = all.into_iter().nth(index as usize);
         let is_usable =
             |value: &String| !is_unsafe_path_segment(value) && value.len() <= MAX_VALUE_BYTES;
         found.filter(is_usable).ok_or_else(|| missing_value_message(place, purpose))
@@ -87,6 +92,11 @@ impl<'a> CaptureSource<'a> {
             CaptureSpec::Regex(pattern) => {
                 return Some(vec![pattern.find(self.body.text()?)?.into()]);
             }
+            CaptureSpec::Location(pattern) => {
+                let (_, url) =
+                    self.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case(LOCATION))?;
+                return Some(vec![percent_decode(pattern.find(url)?)]);
+            }
             CaptureSpec::Cookie(name) => {
                 // As scripts read it, for example for the header `X-XSRF-TOKEN`.
                 return Some(vec![percent_decode(find_cookie(self.headers, name)?)]);
@@ -126,7 +136,7 @@ fn find_cookie<'a>(headers: &'a [(String, String)], name: &str) -> Option<&'a st
 fn missing_value_message(place: &CaptureSpec, purpose: &str) -> String {
     match place {
         CaptureSpec::Pointer(_) => format!("the response has no {purpose} at {place}"),
-        CaptureSpec::Regex(_) | CaptureSpec::Cookie(_) => {
+        CaptureSpec::Regex(_) | CaptureSpec::Cookie(_) | CaptureSpec::Location(_) => {
             format!("the response has no {purpose} in {place}")
         }
         CaptureSpec::Header(name) => format!(

@@ -55,7 +55,7 @@ impl CapturePattern {
     }
 
     /// The first group of the first match.
-    pub(super) fn find<'a>(&self, text: &'a str) -> Option<&'a str> {
+    pub fn find<'a>(&self, text: &'a str) -> Option<&'a str> {
         Some(self.regex().ok()?.captures(text)?.get(1)?.as_str())
     }
 }

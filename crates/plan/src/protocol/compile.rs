@@ -9,6 +9,8 @@ use super::file::{
     OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile, RequestSpec, ResponseRuleSpec,
     ValueExtractorSpec, protocol_format_name,
 };
+use super::flow::pass_value_names;
+use super::flow_records::FlowRecords;
 use super::operation::{CleanupRule, CreateTraits, Operation};
 use super::placeholder::{PlaceholderScope, TemplateVariable, is_identifier};
 use super::record_ids::assign_create_traits;
@@ -76,6 +78,8 @@ pub(super) struct ProtocolCompiler {
     pub(super) setup_names: Vec<String>,
     /// The names that only a client's own requests can fill.
     pub(super) client_names: Vec<String>,
+    /// The names that the steps of flows supply, while the operations are compiled.
+    pub(super) pass_names: Vec<String>,
     pub(super) keeps_cookies: bool,
     /// The placeholders that the current request may have.
     pub(super) scope: PlaceholderScope,
@@ -154,10 +158,13 @@ impl ProtocolCompiler {
         let setup = self.compile_steps("setup", &file.setup, &shared);
         let run_name_count = self.setup_names.len();
         let client_setup = self.compile_client_setup(&file, &shared);
-        self.collect_named_pools(file.operations.get(..MAX_OPERATIONS).unwrap_or(&file.operations));
+        let flow_records = FlowRecords::new(&file);
+        let specs = &flow_records.specs;
+        self.collect_named_pools(specs.get(..MAX_OPERATIONS).unwrap_or(specs));
+        self.pass_names = pass_value_names(&file);
         let mut names = BTreeSet::new();
         let mut operations = Vec::new();
-        for (i, operation) in file.operations.iter().enumerate().take(MAX_OPERATIONS) {
+        for (i, operation) in specs.iter().enumerate().take(MAX_OPERATIONS) {
             let field_path = format!("operations.{i}");
             if !names.insert(&operation.name) {
                 self.add_problem(
@@ -167,10 +174,11 @@ impl ProtocolCompiler {
             }
             operations.extend(self.compile_operation(&field_path, operation, &shared));
         }
-        self.assign_cleanup_rules(&file.operations, &mut operations);
-        let cleanup_requests =
-            self.compile_cleanup_requests(&file.operations, &mut operations, &shared);
-        assign_create_traits(&file.operations, &mut operations);
+        self.pass_names.clear();
+        self.assign_cleanup_rules(specs, &mut operations);
+        let cleanup_requests = self.compile_cleanup_requests(specs, &mut operations, &shared);
+        assign_create_traits(specs, &mut operations);
+        let flows = self.compile_flows(&file, &flow_records, &mut operations);
         let client_teardown = self.compile_steps("client_teardown", &file.client_teardown, &shared);
         let client_steps = ClientSteps::new(client_setup, client_teardown, login.as_ref());
         self.setup_names.truncate(run_name_count);
@@ -213,7 +221,8 @@ impl ProtocolCompiler {
         Some(Protocol {
             name,
             file,
-            is_dynamic: operations.iter().any(Operation::is_dynamic),
+            is_dynamic: !flows.is_empty() || operations.iter().any(Operation::is_dynamic),
+            flows,
             operations,
             login,
             setup,
@@ -297,11 +306,12 @@ impl ProtocolCompiler {
         rules.extend_from_slice(shared_rules);
         let captures: Vec<&CaptureSpec> =
             spec.key_from.iter().chain(spec.capture.values()).collect();
+        let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
         self.enter_operation_scope(spec);
         let request = self.compile_capturing_request(
             &format!("{field_path}.request"),
             &spec.request,
-            &captures,
+            &Vec::from_iter(captures.iter().copied().chain(&tested_headers)),
         );
         self.leave_scope();
         let value = spec
@@ -339,6 +349,8 @@ impl ProtocolCompiler {
             is_404_an_error: false,
             is_client_step: false,
             is_sent_to_admin: false,
+            pass_names: Vec::new(),
+            picks_at_random: false,
             row_files: request.files_in_head(),
             key_from: spec.key_from.clone(),
             captures: spec.capture.clone(),
@@ -363,6 +375,12 @@ impl ProtocolCompiler {
         }
         let mut rules = Vec::new();
         for (i, spec) in specs.iter().enumerate().take(MAX_RULES) {
+            if let Some(header) = spec.when.as_ref().and_then(|when| when.header.as_ref()) {
+                let problems = super::header_problems(header, "");
+                problems.into_iter().for_each(|problem| {
+                    self.add_problem(&format!("{field_path}.{i}.when.header"), problem);
+                });
+            }
             match ResponseRule::compile(spec) {
                 Ok(rule) => rules.push(rule),
                 Err((field, message)) => {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::capture::SET_COOKIE;
+use super::capture::{LOCATION, SET_COOKIE};
 use super::compile::ProtocolCompiler;
 use super::encoding::{PlaceholderEncoding, encode_query_value, is_url_safe_char};
 use super::file::{CaptureSpec, MultipartSpec, RequestSpec};
@@ -223,6 +223,7 @@ impl ProtocolCompiler {
         }
         let captured = captures.iter().filter_map(|place| match place {
             CaptureSpec::Header(name) => Some(name.clone()),
+            CaptureSpec::Location(_) => Some(LOCATION.into()),
             CaptureSpec::Cookie(_) => Some(SET_COOKIE.into()),
             CaptureSpec::Pointer(_) | CaptureSpec::Regex(_) => None,
         });

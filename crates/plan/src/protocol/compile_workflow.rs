@@ -68,6 +68,7 @@ impl ProtocolCompiler {
             .setup_names
             .iter()
             .chain(pool.into_iter().flat_map(|pool| &pool.captures))
+            .chain(&self.pass_names)
             .cloned();
         self.scope = PlaceholderScope {
             is_dynamic: true,
@@ -85,7 +86,7 @@ impl ProtocolCompiler {
     /// Checks `key_from` and `capture` of an operation.
     pub(super) fn check_operation_captures(&mut self, field_path: &str, spec: &OperationSpec) {
         self.check_captures(field_path, &spec.capture);
-        if !spec.has_named_pool() && (spec.key_from.is_some() || !spec.capture.is_empty()) {
+        if !spec.has_named_pool() && spec.key_from.is_some() {
             let text = "captured values need a pool of their own: write a name such as “items” here, and in the operations that use them";
             self.add_problem(&format!("{field_path}.pool"), text);
         }
@@ -117,10 +118,14 @@ impl ProtocolCompiler {
     fn check_captures(&mut self, field_path: &str, captures: &BTreeMap<String, CaptureSpec>) {
         for (name, place) in captures {
             let field_path = format!("{field_path}.capture.{name}");
-            if !is_identifier(name) || is_reserved_name(name) {
-                self.add_problem(&field_path, format!("“{name}” can't name a captured value: use a-z, 0-9 and _, and no built-in placeholder"));
-            }
+            self.check_value_name(&field_path, name);
             self.check_capture_place(&field_path, place);
+        }
+    }
+
+    pub(super) fn check_value_name(&mut self, field_path: &str, name: &str) {
+        if !is_identifier(name) || is_reserved_name(name) {
+            self.add_problem(field_path, format!("“{name}” can't name a captured value: use a-z, 0-9 and _, and no built-in placeholder"));
         }
     }
 
@@ -130,7 +135,9 @@ impl ProtocolCompiler {
                 drop(self.ok_or_report(field_path, JsonPointer::parse(pointer)));
             }
             CaptureSpec::Header(name) => self.check_header(field_path, name, ""),
-            CaptureSpec::Regex(pattern) => drop(self.ok_or_report(field_path, pattern.regex())),
+            CaptureSpec::Regex(pattern) | CaptureSpec::Location(pattern) => {
+                self.ok_or_report(field_path, pattern.regex());
+            }
             CaptureSpec::Cookie(_) => self.add_cookie_problem(field_path),
         }
     }
@@ -262,10 +269,12 @@ impl ProtocolCompiler {
         // Shared headers with placeholders may need values that exist only after the setup.
         let common = self.common.clone();
         self.common.retain(|_, value| !value.contains("${"));
+        let rules = self.compile_response_rules("login.answers", &spec.response_rules);
+        let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
         let request = self.compile_capturing_request(
             "login.request",
             &spec.request,
-            &Vec::from_iter(&spec.token),
+            &Vec::from_iter(spec.token.iter().chain(&tested_headers)),
         );
         self.common = common;
         self.leave_scope();
@@ -281,14 +290,13 @@ impl ProtocolCompiler {
             );
             self.add_problem("login.request", text);
         }
-        let rules = spec.renew_on.iter().map(|rejection| ResponseRuleSpec {
+        let rejections = spec.renew_on.iter().map(|rejection| ResponseRuleSpec {
             status: Some(rejection.status.clone()),
             when: rejection.when.clone(),
             class: RequestOutcome::Rejected.name().into(),
         });
         let token_rejections =
-            self.compile_response_rules("login.renew_on", &rules.collect::<Vec<_>>());
-        let rules = self.compile_response_rules("login.answers", &spec.response_rules);
+            self.compile_response_rules("login.renew_on", &rejections.collect::<Vec<_>>());
         Some(Login { spec: spec.clone(), request, rules, token_rejections })
     }
 

@@ -22,6 +22,8 @@ pub enum ProtocolFeature {
     SetupOrTeardown,
     ClientSteps,
     Cookies,
+    Flows,
+    HeaderOrSizeRules,
     NamedPools,
     DataFiles,
     RepeatedItems,
@@ -37,6 +39,8 @@ impl ProtocolFeature {
             ProtocolFeature::SetupOrTeardown => "setup or teardown requests",
             ProtocolFeature::ClientSteps => "a setup or teardown for each client",
             ProtocolFeature::Cookies => "cookies",
+            ProtocolFeature::Flows => "flows or their captures",
+            ProtocolFeature::HeaderOrSizeRules => "rules for headers or sizes",
             ProtocolFeature::NamedPools => "IDs from responses (named pools)",
             ProtocolFeature::DataFiles => "data files",
             ProtocolFeature::RepeatedItems => "repeated items ($repeat)",
@@ -72,7 +76,12 @@ impl Protocol {
                 !self.file.client_setup.is_empty() || !self.file.client_teardown.is_empty(),
             ),
             (ProtocolFeature::Cookies, self.file.cookies),
-            (ProtocolFeature::NamedPools, !self.named_pools.is_empty()),
+            (ProtocolFeature::Flows, has_flows(&self.file)),
+            (ProtocolFeature::HeaderOrSizeRules, tests_header_or_size(&self.file)),
+            (
+                ProtocolFeature::NamedPools,
+                self.file.operations.iter().any(|spec| spec.has_named_pool()),
+            ),
             (ProtocolFeature::DataFiles, !self.data_file_uses().is_empty()),
             (
                 ProtocolFeature::RepeatedItems,
@@ -193,6 +202,24 @@ pub(super) fn needs_version_2(file: &ProtocolFile) -> bool {
         || request_specs(file).any(is_new_request)
 }
 
+fn has_flows(file: &ProtocolFile) -> bool {
+    !file.flows.is_empty()
+        || file.operations.iter().any(|spec| !spec.has_named_pool() && !spec.capture.is_empty())
+}
+
+fn tests_header_or_size(file: &ProtocolFile) -> bool {
+    let of_operations = file.operations.iter().flat_map(|spec| &spec.response_rules);
+    let rules = file
+        .steps()
+        .flat_map(|step| &step.response_rules)
+        .chain(of_operations)
+        .chain(&file.response_rules);
+    let renewals =
+        file.login.iter().flat_map(|login| &login.renew_on).flat_map(|rejection| &rejection.when);
+    let mut conditions = rules.flat_map(|rule| &rule.when).chain(renewals);
+    conditions.any(|when| when.header.is_some() || when.larger_than.or(when.smaller_than).is_some())
+}
+
 /// Whether a protocol has anything that version 3 lacks.
 pub(super) fn needs_version_4(file: &ProtocolFile) -> bool {
     let of_operations =
@@ -201,9 +228,11 @@ pub(super) fn needs_version_4(file: &ProtocolFile) -> bool {
     let mut captures =
         of_operations.chain(of_steps).chain(file.login.iter().flat_map(|login| &login.token));
     file.has_client_state()
+        || has_flows(file)
+        || tests_header_or_size(file)
         || file.steps().any(|step| step.at.is_some())
         || file.login.as_ref().is_some_and(|login| !login.response_rules.is_empty())
-        || captures.any(|place| matches!(place, CaptureSpec::Regex(_) | CaptureSpec::Cookie(_)))
+        || captures.any(|place| !matches!(place, CaptureSpec::Pointer(_) | CaptureSpec::Header(_)))
 }
 
 fn is_dynamic_body(body: &Value) -> bool {

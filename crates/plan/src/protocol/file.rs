@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use super::capture_pattern::CapturePattern;
+pub use super::flow_file::{FlowStepOptions, FlowStepSpec};
 use super::types::{EventStreamKind, HttpMethod, OperationKind};
 
 /// The newest version of the format.
@@ -63,6 +64,9 @@ pub struct ProtocolFile {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spare_parameter: Option<String>,
     pub operations: Vec<OperationSpec>,
+    /// Operations in a fixed order, by the names that a plan's mix gives a weight.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub flows: BTreeMap<String, Vec<FlowStepSpec>>,
     /// Rules that apply to all operations, after their own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[serde(rename = "answers")]
@@ -156,6 +160,7 @@ pub struct AuthSpec {
 pub struct OperationSpec {
     pub name: String,
     pub kind: OperationKind,
+    #[serde(default)]
     pub key: KeySelectionSpec,
     /// The pool of keys that it uses.
     #[serde(default = "default_pool", skip_serializing_if = "is_default_pool")]
@@ -185,7 +190,8 @@ pub struct OperationSpec {
     /// Allows it to update or delete the records that a read has listed. Version 3 requires that.
     #[serde(default, skip_serializing_if = "is_false")]
     pub changes_listed_records: bool,
-    /// Other values of the response that stay with the key, by the names of their placeholders.
+    /// Values of the response, by the names of their placeholders. They stay with the key of a pool,
+    /// and with the pass of a flow.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub capture: BTreeMap<String, CaptureSpec>,
     /// The operation with which cleanup deletes this one's keys, if they are in no pool.
@@ -229,7 +235,7 @@ impl OperationSpec {
         }
     }
 
-    /// Its weight in a plan without a mix.
+    /// Its weight in a plan without a mix, unless it is a step of a flow.
     pub fn default_weight(&self) -> u32 {
         self.off_by_default.is_none().into()
     }
@@ -271,6 +277,8 @@ pub enum CaptureSpec {
     Regex(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
     /// The value of the cookie with this name.
     Cookie(String),
+    /// The first group of a regular expression's first match in the header `Location`.
+    Location(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
 }
 
 impl std::fmt::Display for CaptureSpec {
@@ -280,6 +288,9 @@ impl std::fmt::Display for CaptureSpec {
             CaptureSpec::Pointer(pointer) => f.write_str(pointer),
             CaptureSpec::Header(name) => write!(f, "the header {name}"),
             CaptureSpec::Regex(pattern) => write!(f, "the pattern {}", pattern.as_str()),
+            CaptureSpec::Location(pattern) => {
+                write!(f, "the pattern {} of the header Location", pattern.as_str())
+            }
             CaptureSpec::Cookie(name) => write!(f, "the cookie {name}"),
         }
     }
@@ -366,10 +377,11 @@ pub struct MultipartSpec {
 }
 
 /// The key that an operation uses.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum KeySelectionSpec {
+    #[default]
     Any,
     Known,
     Forget,
@@ -452,6 +464,7 @@ impl ProtocolFile {
             client_teardown: Vec::new(),
             spare_parameter: None,
             operations,
+            flows: BTreeMap::new(),
             response_rules: Vec::new(),
             hint: None,
             request_id: None,
@@ -461,6 +474,19 @@ impl ProtocolFile {
             vitals: None,
             faults: Vec::new(),
         }
+    }
+
+    pub fn is_in_flow(&self, operation: &str) -> bool {
+        self.flows.values().flatten().any(|step| step.operation() == operation)
+    }
+
+    /// The weights of a plan without a mix: those of the operations, then those of the flows.
+    pub fn default_mix(&self) -> Vec<(String, u32)> {
+        let weight = |spec: &OperationSpec| {
+            if self.is_in_flow(&spec.name) { 0 } else { spec.default_weight() }
+        };
+        let operations = self.operations.iter().map(|spec| (spec.name.clone(), weight(spec)));
+        operations.chain(self.flows.keys().map(|name| (name.clone(), 1))).collect()
     }
 
     /// The requests of all setups and teardowns.
@@ -499,7 +525,7 @@ pub struct ResponseRuleSpec {
     pub class: String,
 }
 
-/// A condition on a body: on its whole text, or on the value at a pointer in its JSON.
+/// A condition on a body's whole text, on the value at a pointer in its JSON, or on a header.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
@@ -522,6 +548,14 @@ pub struct BodyConditionSpec {
     /// Whether the body must be empty.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub empty: Option<bool>,
+    /// The name of a header, which is tested instead of the body.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+    /// The uncompressed body must have more bytes than this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub larger_than: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub smaller_than: Option<u64>,
 }
 
 /// Where a value is in a response.

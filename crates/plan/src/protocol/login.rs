@@ -79,7 +79,7 @@ impl Login {
     pub fn classify(&self, response: &ProtocolResponse) -> Option<RequestOutcome> {
         let statuses =
             if response.status == 0 { 301..=303 } else { response.status..=response.status };
-        let body = &mut ResponseBody::new(response.bytes, response.text);
+        let body = &mut ResponseBody::of_response(response);
         self.rules
             .iter()
             .find_map(|rule| statuses.clone().find_map(|status| rule.classify(status, body)))
@@ -98,7 +98,7 @@ impl Login {
 
     /// Whether a response to another request means that a new token is needed.
     pub fn is_token_rejection(&self, response: &ProtocolResponse) -> bool {
-        let body = &mut ResponseBody::new(response.bytes, response.text);
+        let body = &mut ResponseBody::of_response(response);
         response.status == 401
             || self
                 .token_rejections

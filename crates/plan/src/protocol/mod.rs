@@ -20,6 +20,9 @@ mod events;
 mod faults;
 mod features;
 pub mod file;
+mod flow;
+mod flow_file;
+mod flow_records;
 mod generated;
 mod headers;
 mod json_lookup;
@@ -56,6 +59,8 @@ pub use events::StreamPosition;
 pub use faults::{ProtocolFault, validate_fault_name};
 pub use features::{DataFileUse, ProtocolFeature};
 use file::{AuthSpec, ProtocolFile};
+pub use flow::{Flow, FlowStep, MAX_FLOW_STEPS};
+pub use flow_records::existing_records_of_steps;
 pub use generated::GeneratedValue;
 pub use headers::{header_problems, is_forbidden_header};
 pub use json_text::with_json_encoders;
@@ -92,6 +97,7 @@ pub struct Protocol {
     setup: Vec<Operation>,
     teardown: Vec<Operation>,
     client_steps: ClientSteps,
+    flows: Vec<Flow>,
     cleanup_requests: Vec<Operation>,
     named_pools: Vec<NamedPool>,
     is_dynamic: bool,
@@ -251,6 +257,10 @@ impl Protocol {
         &self.teardown
     }
 
+    pub fn flows(&self) -> &[Flow] {
+        &self.flows
+    }
+
     pub fn client_steps(&self) -> &ClientSteps {
         &self.client_steps
     }
@@ -302,6 +312,7 @@ impl Protocol {
             let stores = |op: &Operation| {
                 op.kind == OperationKind::Write
                     && op.key == key
+                    && op.pass_names.is_empty()
                     && op.request.uses_variable(placeholder::TemplateVariable::Key)
             };
             self.operations.iter().position(stores).zip(key.pool())
@@ -324,7 +335,7 @@ impl Protocol {
         operation: Option<&Operation>,
         response: &ProtocolResponse,
     ) -> RequestOutcome {
-        let mut body = ResponseBody::new(response.bytes, response.text);
+        let mut body = ResponseBody::of_response(response);
         let rules = operation.map(|o| o.rules.as_slice()).unwrap_or_default();
         let plain = || match outcome_for_http_status(response.status) {
             // The operation needs no existing key, so it is the path that does not exist.
@@ -358,7 +369,7 @@ impl Protocol {
     ) -> Option<RequestOutcome> {
         let statuses =
             if response.status == 0 { 301..=303 } else { response.status..=response.status };
-        let mut body = ResponseBody::new(response.bytes, response.text);
+        let mut body = ResponseBody::of_response(response);
         let mut rules = operation
             .rules
             .iter()
@@ -549,15 +560,20 @@ impl Protocol {
 
     /// The index of the operation with which `verify` reads the keys of a pool after the load.
     pub fn read_back_operation_index(&self, pool: KeyPool) -> Option<usize> {
-        self.operations
-            .iter()
-            .position(|op| op.kind == OperationKind::Read && op.key == KeySelection::Known(pool))
+        self.operations.iter().position(|op| {
+            op.kind == OperationKind::Read
+                && op.key == KeySelection::Known(pool)
+                && op.pass_names.is_empty()
+        })
     }
 
     /// The reads that may stand in for that operation, because they send a key of the pool.
     pub fn any_key_reads(&self, pool: KeyPool) -> impl Iterator<Item = usize> {
         let is_candidate = move |op: &Operation| {
-            op.key == KeySelection::Any(pool) && op.read_key_pool().is_some() && op.sends_key()
+            op.key == KeySelection::Any(pool)
+                && op.read_key_pool().is_some()
+                && op.sends_key()
+                && op.pass_names.is_empty()
         };
         (0..self.operations.len()).filter(move |index| is_candidate(&self.operations[*index]))
     }

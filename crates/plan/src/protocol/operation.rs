@@ -28,6 +28,10 @@ pub struct CreateTraits {
     pub supplies_id: bool,
     /// The captured values by which a delete addresses its items, if that does not use the key.
     pub id_captures: Vec<String>,
+    /// The one of them that is an item's key, if a flow deletes its items.
+    pub id_name: Option<String>,
+    /// In a flow, the operation that reads one of its records.
+    pub read: Option<usize>,
     /// The segments before `${key}` in the paths of its pool.
     pub(super) collections: Vec<String>,
 }
@@ -64,6 +68,10 @@ pub struct Operation {
     /// The data files whose cells are in its headers or its path. Such a row usually identifies a
     /// user or a tenant.
     pub row_files: Vec<String>,
+    /// The values in its request that only an earlier step of a flow can supply.
+    pub pass_names: Vec<String>,
+    /// Whether a capture with `*` takes a random item, instead of the first.
+    pub picks_at_random: bool,
     pub(super) request: RequestTemplate,
     pub(super) rules: Vec<ResponseRule>,
     /// Statuses whose responses can only be classified with their body text.
@@ -195,7 +203,7 @@ impl Operation {
 
     /// Whether one of its rules decides about a response.
     pub fn has_rule_for(&self, response: &ProtocolResponse) -> bool {
-        let body = &mut ResponseBody::new(response.bytes, response.text);
+        let body = &mut ResponseBody::of_response(response);
         self.rules.iter().any(|rule| rule.classify(response.status, body).is_some())
     }
 
@@ -216,8 +224,11 @@ impl Operation {
         &self,
         text: Option<&str>,
         headers: &[(String, String)],
+        random: impl FnOnce() -> u64,
     ) -> Result<CapturedValues, String> {
         let mut response = CaptureSource::new(text, headers);
+        // One number for all captures, so that they are of the same item.
+        response.choice = if self.picks_at_random { random() } else { 0 };
         let keys = self
             .key_from
             .as_ref()
@@ -244,6 +255,7 @@ impl Operation {
     /// Whether it needs more than a key, a value and a version.
     pub fn is_dynamic(&self) -> bool {
         self.named_pool().is_some()
+            || !self.captures.is_empty()
             || !self.request.header_templates.is_empty()
             || self.request.body.has_repetition()
             || self

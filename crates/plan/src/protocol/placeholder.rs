@@ -96,7 +96,7 @@ impl Placeholder {
                 Err(format!(
                     "“{text}” is not known. Placeholders here are key, value, version, {names}uuid, \
                      int(1,9), float(0,1), choice(a,b), text(20), now, FILE.COLUMN and file(FILE). A \
-                     captured value must be captured by every operation that fills this pool. Write \
+                     captured value must come from a step of a flow, or from every operation that fills this pool. Write \
                      ${{$}} for a plain $"
                 ))
             }

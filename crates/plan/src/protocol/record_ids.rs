@@ -11,7 +11,7 @@ use super::placeholder::{Placeholder, TemplateVariable, parse_dynamic};
 use super::template::TextTemplate;
 use super::{HttpMethod, Operation, OperationKind, Protocol};
 use crate::secret::fields::edit_query_fields;
-use crate::secret::split_into_lowercase_words;
+use crate::secret::{is_csrf_name, is_secret_name, split_into_lowercase_words};
 
 /// Final path segments of requests that change an item with POST.
 const UPDATING_ENDPOINTS: [&str; 8] =
@@ -44,8 +44,8 @@ const READING_WORDS: [&str; 20] = [
     "suggest",
 ];
 
-/// How a write addresses records that may have existed before the run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// How a write addresses records that may have existed before the run. The first needs consent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ExistingRecords {
     Listed,
     Numbered,
@@ -146,6 +146,8 @@ pub(super) fn assign_create_traits(specs: &[OperationSpec], operations: &mut [Op
             }),
             supplies_id: supplies_id(spec),
             id_captures: id_captures.collect(),
+            id_name: None,
+            read: None,
             collections: collections.collect(),
         };
         operations[op].create = traits;
@@ -192,6 +194,21 @@ impl Protocol {
     }
 }
 
+/// Whether a word of the path's last segment begins with one of these verbs.
+fn ends_with_action(path: &str, verbs: &[&str]) -> bool {
+    let last = strip_query(path).rsplit(['/', ':']).find(|segment| !segment.is_empty());
+    last.unwrap_or_default().split(['_', '-', '.']).any(|word| {
+        verbs.iter().any(|verb| word.to_ascii_lowercase().starts_with(verb) && !word.ends_with('s'))
+    })
+}
+
+pub(super) fn is_delete_request(spec: &OperationSpec) -> bool {
+    spec.key == KeySelectionSpec::Forget
+        || spec.request.method == HttpMethod::Delete
+        || spec.kind == OperationKind::Write
+            && ends_with_action(&spec.request.path, &REMOVING_ENDPOINTS)
+}
+
 /// Whether an operation's own request may update or delete existing records.
 pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRecords> {
     let RequestSpec { method, path, body, .. } = &spec.request;
@@ -210,32 +227,32 @@ pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRec
             || source_of(segment) == ValueSource::Supplied
     };
     let last = segments.last().map_or("", |last| last.trim_start_matches('_'));
-    let has_word = |words: &[&str]| {
-        last.split(['_', '-', '.']).any(|word| {
-            words
-                .iter()
-                .any(|known| word.to_ascii_lowercase().starts_with(known) && !word.ends_with('s'))
-        })
-    };
     // `/users/5/ban` changes the user, but `/users/5/notes` adds a note.
     let is_action = matches!(segments[..], [.., collection, id, _] if collection != "api" && is_foreign_id(id))
         && !spec.fills_named_pool()
         && (!last.ends_with('s') || last == "status");
-    let removes = spec.key == KeySelectionSpec::Forget
-        || *method == HttpMethod::Delete
-        || has_word(&REMOVING_ENDPOINTS)
-        || is_changing_call;
+    let removes = is_delete_request(spec) || is_changing_call;
     let overwrites = matches!(method, HttpMethod::Put | HttpMethod::Patch) && last != "create";
-    let changes =
-        removes || overwrites || is_action || has_word(&UPDATING_ENDPOINTS) || is_foreign_id(last);
+    let changes = removes
+        || overwrites
+        || is_action
+        || ends_with_action(path, &UPDATING_ENDPOINTS)
+        || is_foreign_id(last);
     let body = body.as_ref().map(crate::json::to_compact_string).unwrap_or_default();
     let uses_items = spec.has_named_pool() && !spec.fills_named_pool();
     let has_own_id = body.contains("${key")
         || id_field_source(spec) == Some(ValueSource::Own)
-        || (uses_items || removes) && source_of(&body) == ValueSource::Own;
+        || uses_items && source_of(&body) == ValueSource::Own
+        || removes && !is_action && source_of(&without_tokens(&body)) == ValueSource::Own;
     // A server may ignore the parent in `/owners/${key}/pets/5`.
-    let target = if (removes || overwrites) && is_foreign_id(last) { last } else { path };
-    match source_of(target) {
+    let (route, query) = path.split_at(strip_query(path).len());
+    let target = match segments[..] {
+        _ if (removes || overwrites) && is_foreign_id(last) => last.into(),
+        _ if uses_items || path.contains("${key") => path.clone(),
+        [.., id, _] if removes && is_action => id.into(),
+        _ => route.to_owned() + &without_tokens(query),
+    };
+    match source_of(&target) {
         ValueSource::Own => None,
         _ if spec.request.contains("${key|number") => Some(ExistingRecords::Numbered),
         _ if supplies_id(spec) => Some(ExistingRecords::Supplied),
@@ -252,6 +269,20 @@ pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRec
         }
         ValueSource::Literal => Some(ExistingRecords::Fixed),
     }
+}
+
+/// A template without the placeholders of CSRF tokens and credentials, which select no record.
+fn without_tokens(template: &str) -> String {
+    let mut parts = template.split("${");
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |text, part| match part.split_once('}') {
+        Some((name, rest))
+            if !name.contains('.') && (is_csrf_name(name) || is_secret_name(name)) =>
+        {
+            text + rest
+        }
+        _ => text + "${" + part,
+    })
 }
 
 /// Whether a POST with these parameters and top-level fields changes the records that a query, a
@@ -320,7 +351,7 @@ fn is_random_id(segment: &str) -> bool {
 }
 
 /// Whether a request names an update or a delete outside its path, as RPC, GraphQL and SQL do.
-fn is_changing_call(request: &RequestSpec) -> bool {
+pub(super) fn is_changing_call(request: &RequestSpec) -> bool {
     const CALL_FIELDS: [&str; 8] =
         ["action", "cmd", "command", "method", "op", "operation", "soapaction", "x-amz-target"];
     let mut is_changing = false;

@@ -4,8 +4,11 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::Value;
 
-use super::file::{BodyConditionSpec, ResponseRuleSpec, ValueEncoding, ValueExtractorSpec};
+use super::file::{
+    BodyConditionSpec, CaptureSpec, ResponseRuleSpec, ValueEncoding, ValueExtractorSpec,
+};
 use super::json_lookup::{find_in_text, pointer_steps};
+use super::types::ProtocolResponse;
 use fwit_quantities::sample::RequestOutcome;
 
 /// A JSON pointer (RFC 6901), as `serde_json` follows it. A step `*` matches all items of a list.
@@ -67,13 +70,17 @@ enum BodyPredicate {
     Contains(String),
     /// Whether the body is empty.
     Empty(bool),
+    LargerThan(u64),
+    SmallerThan(u64),
 }
 
-/// A condition on a body.
+/// A condition on a body or a header.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BodyCondition {
     /// The value that is tested. `None`: the whole text.
     pointer: Option<JsonPointer>,
+    /// It is tested instead of the body.
+    header: Option<String>,
     test: BodyPredicate,
 }
 
@@ -83,12 +90,20 @@ pub struct ResponseBody<'a> {
     bytes: u64,
     text: Option<&'a str>,
     json: Option<Option<Value>>,
+    headers: &'a [(String, String)],
 }
 
 impl<'a> ResponseBody<'a> {
     /// `bytes`: the body's size; `text`: the body's text, if it was read.
     pub fn new(bytes: u64, text: Option<&'a str>) -> ResponseBody<'a> {
-        ResponseBody { bytes, text, json: None }
+        ResponseBody { bytes, text, json: None, headers: &[] }
+    }
+
+    pub fn of_response(response: &ProtocolResponse<'a>) -> ResponseBody<'a> {
+        ResponseBody {
+            headers: response.headers,
+            ..ResponseBody::new(response.bytes, response.text)
+        }
     }
 
     /// The body's text, if it was read.
@@ -108,6 +123,13 @@ impl<'a> ResponseBody<'a> {
 impl BodyCondition {
     /// Compiles a condition from its definition in the file.
     pub fn compile(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
+        if spec.header.is_some() {
+            return Err("only a rule for responses can test a header".into());
+        }
+        BodyCondition::compile_for_rule(spec)
+    }
+
+    fn compile_for_rule(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
         let pointer = spec.pointer.as_deref().map(JsonPointer::parse).transpose()?;
         let mut tests = Vec::new();
         tests.extend(spec.present.map(BodyPredicate::Present));
@@ -118,31 +140,58 @@ impl BodyCondition {
         tests.extend(spec.starts_with.clone().map(BodyPredicate::StartsWith));
         tests.extend(spec.contains.clone().map(BodyPredicate::Contains));
         tests.extend(spec.empty.map(BodyPredicate::Empty));
+        tests.extend(spec.larger_than.map(BodyPredicate::LargerThan));
+        tests.extend(spec.smaller_than.map(BodyPredicate::SmallerThan));
         let (Some(test), true) = (tests.pop(), tests.is_empty()) else {
             return Err(
-                "needs one test: present, is, same_as, starts_with, contains or empty".into()
+                "needs one test: present, is, same_as, starts_with, contains, empty, larger_than or smaller_than".into()
             );
         };
+        let header = spec.header.clone();
         match (&pointer, &test) {
+            (None, BodyPredicate::Present(_) | BodyPredicate::Is(Value::String(_) | Value::Number(_)) | BodyPredicate::StartsWith(_) | BodyPredicate::Contains(_)) if header.is_some() => Ok(BodyCondition { pointer, header, test }),
+            _ if header.is_some() => Err("a header has no pointer, and one of these tests: present, is, starts_with or contains".into()),
+            (Some(_), BodyPredicate::LargerThan(_) | BodyPredicate::SmallerThan(_)) => {
+                Err("a size is that of the whole body: leave out the pointer".into())
+            }
             (Some(_), BodyPredicate::Empty(_)) => {
                 Err("“empty” looks at the whole body: leave out the pointer".into())
             }
             (None, BodyPredicate::Present(_) | BodyPredicate::SameAs(_)) => {
                 Err("“present” and “same_as” need a pointer".into())
             }
-            _ => Ok(BodyCondition { pointer, test }),
+            _ => Ok(BodyCondition { pointer, header, test }),
         }
     }
 
-    /// Whether the condition needs the body's text.
+    /// Whether the condition needs the body's text. A size does, because the body is not
+    /// decompressed otherwise.
     pub fn needs_text(&self) -> bool {
-        !matches!(self.test, BodyPredicate::Empty(_))
+        self.header.is_none() && !matches!(self.test, BodyPredicate::Empty(_))
+    }
+
+    fn matches_header(&self, value: Option<&str>) -> bool {
+        match (&self.test, value) {
+            (BodyPredicate::Present(present), _) => value.is_some() == *present,
+            (BodyPredicate::Is(expected), Some(value)) => {
+                crate::json::text_of_value(expected).0 == value
+            }
+            (BodyPredicate::StartsWith(start), Some(value)) => value.starts_with(start.as_str()),
+            (BodyPredicate::Contains(part), Some(value)) => value.contains(part.as_str()),
+            _ => false,
+        }
     }
 
     /// Whether the condition is met. If the body is not JSON, no condition with a pointer is met.
     pub fn matches(&self, body: &mut ResponseBody) -> bool {
+        if let Some(name) = &self.header {
+            let found = body.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name));
+            return self.matches_header(found.map(|(_, value)| value.as_str()));
+        }
         match &self.pointer {
             None => match (&self.test, body.text) {
+                (BodyPredicate::LargerThan(bytes), _) => body.bytes > *bytes,
+                (BodyPredicate::SmallerThan(bytes), _) => body.bytes < *bytes,
                 (BodyPredicate::Empty(empty), _) => (body.bytes == 0) == *empty,
                 (BodyPredicate::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
                 (BodyPredicate::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
@@ -163,7 +212,9 @@ impl BodyCondition {
                         texts.any(|text| text.starts_with(start.as_str()))
                     }
                     BodyPredicate::Contains(part) => texts.any(|text| text.contains(part.as_str())),
-                    BodyPredicate::Empty(_) => false,
+                    BodyPredicate::Empty(_)
+                    | BodyPredicate::LargerThan(_)
+                    | BodyPredicate::SmallerThan(_) => false,
                 }
             }),
         }
@@ -238,8 +289,12 @@ impl ResponseRule {
     pub fn compile(spec: &ResponseRuleSpec) -> Result<ResponseRule, (&'static str, String)> {
         let statuses =
             HttpStatusRanges::parse(spec.status.as_deref()).map_err(|e| ("status", e))?;
-        let when =
-            spec.when.as_ref().map(BodyCondition::compile).transpose().map_err(|e| ("when", e))?;
+        let when = spec
+            .when
+            .as_ref()
+            .map(BodyCondition::compile_for_rule)
+            .transpose()
+            .map_err(|e| ("when", e))?;
         let class =
             RULE_OUTCOMES.into_iter().find(|c| c.name() == spec.class).ok_or_else(|| {
                 let known: Vec<&str> = RULE_OUTCOMES.iter().map(|c| c.name()).collect();
@@ -251,6 +306,11 @@ impl ResponseRule {
     /// Whether the rule needs the body text for responses with this status.
     pub fn needs_body_text(&self, status: u16) -> bool {
         self.statuses.contains(status) && self.when.as_ref().is_some_and(BodyCondition::needs_text)
+    }
+
+    /// The header that it tests, as a capture, so that the transport returns it.
+    pub(super) fn tested_header(&self) -> Option<CaptureSpec> {
+        self.when.as_ref()?.header.clone().map(CaptureSpec::Header)
     }
 
     pub fn names_statuses(&self) -> bool {

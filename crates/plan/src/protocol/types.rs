@@ -252,6 +252,8 @@ pub struct ProtocolResponse<'a> {
     pub bytes: u64,
     /// The body's text, if [`super::Protocol::needs_body_text`] returned true.
     pub text: Option<&'a str>,
+    /// The headers that the request captures, or that its rules test.
+    pub headers: &'a [(String, String)],
 }
 
 /// The content of an event: `{"run": …, "publisher": …, "seq": …, "sent_us": …}`.

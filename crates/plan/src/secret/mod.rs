@@ -119,6 +119,14 @@ pub fn invalid_api_key_message(key: &str) -> Option<String> {
     ))
 }
 
+/// Whether it names a CSRF token, which is useless without its cookie, and selects no record.
+pub fn is_csrf_name(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
+    ["csrf", "xsrf", "authenticity_token", "requestverificationtoken"]
+        .iter()
+        .any(|part| name.contains(part))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -4,17 +4,24 @@ mod arguments;
 mod options;
 mod variables;
 
+use fwit_plan::protocol::file::CaptureSpec;
+
 use self::options::parse_curl_args;
-use self::variables::{ShellVariables, record_variable_assignments, variables_in_urls};
-use crate::notes::Notes;
+use self::variables::{
+    ShellVariables, record_variable_assignments, substitute_non_secret_variables, variables_in_urls,
+};
+use crate::notes::{NoteKind, Notes};
 use crate::plain_urls::is_url;
-use crate::response_variables::ResponseVariables;
-use crate::shell::{self, ShellCommand, is_curl_program};
+use crate::response_variables::{FixedValue, ResponseVariables};
+use crate::shell::{self, OutputAssignment, ShellCommand, is_curl_program};
 use crate::urls::looks_like_url;
-use crate::{RequestsAndNotes, login, service_filter};
+use crate::{RequestOrder, RequestsAndNotes, VARIABLE_MARKERS, login, service_filter};
 
 /// Reads all curl commands of a text.
-pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, String> {
+pub(super) fn import_curl_commands(
+    text: &str,
+    order: RequestOrder,
+) -> Result<RequestsAndNotes, String> {
     // A line with only a URL is a GET. It is not for a shell, so `&` needs no quotes.
     let as_command = |line: &str| match line.trim() {
         url if is_url(url) && !url.contains([' ', '\'', '"']) => Some(format!("curl -g '{url}'\n")),
@@ -22,11 +29,11 @@ pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, Strin
         _ => None,
     };
     let commands: Option<String> = text.lines().map(as_command).collect();
-    if let Some(found) = collect_curl_requests(commands.as_deref().unwrap_or(text))? {
+    if let Some(found) = collect_curl_requests(commands.as_deref().unwrap_or(text), order)? {
         return Ok(found);
     }
     // The root prompt `#` looks like the start of a comment.
-    if let Some(found) = collect_curl_requests(&text.replace("# curl ", "curl "))? {
+    if let Some(found) = collect_curl_requests(&text.replace("# curl ", "curl "), order)? {
         return Ok(found);
     }
     Err(if text.contains("Invoke-WebRequest") || text.contains("Invoke-RestMethod") {
@@ -43,7 +50,10 @@ pub(super) fn import_curl_commands(text: &str) -> Result<RequestsAndNotes, Strin
 }
 
 /// The requests of all commands. `None` if there is no command.
-fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String> {
+fn collect_curl_requests(
+    text: &str,
+    order: RequestOrder,
+) -> Result<Option<RequestsAndNotes>, String> {
     let (mut requests, mut notes) = (Vec::new(), Notes::default());
     let mut variables = ShellVariables::new();
     let mut has_command = false;
@@ -51,12 +61,21 @@ fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String>
     let commands = shell::parse_shell_commands(text)?;
     notes.extend(shell::describe_unusual_shell(text).map(String::from));
     let in_urls = variables_in_urls(&commands);
+    let mut fixed_values = Vec::new();
     for ShellCommand { args: words, stdin, assignment, .. } in commands {
+        let assignment = assignment.and_then(|assignment| assignment.for_order(order));
+        let notes_before = notes.0.len();
         let mut mark =
             |word: &str| shell::explain_generators(&outputs.mark_uses(word), text, &mut notes);
         let words: Vec<String> = words.iter().map(|word| mark(word)).collect();
         let stdin = stdin.map(|text| mark(&text));
         record_variable_assignments(&words, &mut variables);
+        if order == RequestOrder::Kept {
+            let fixed = fix_generated_variables(&mut variables, &mut outputs);
+            // They say that the value is new in each place.
+            notes.0.truncate(if fixed.is_empty() { notes.0.len() } else { notes_before });
+            fixed_values.extend(fixed);
+        }
         // An ID that several requests share must not be generated anew for each.
         variables.retain(|name, value| !in_urls.contains(name) || !shell::is_generator(value));
         let Some(options) = extract_curl_args(&words) else {
@@ -73,14 +92,50 @@ fn collect_curl_requests(text: &str) -> Result<Option<RequestsAndNotes>, String>
         }
         if let Some(request) = requests.get_mut(request_count..).and_then(<[_]>::last_mut) {
             request.notes = note_count..notes.0.len();
+            request.fixed_values = std::mem::take(&mut fixed_values);
             outputs.record(assignment, &mut requests);
         }
     }
     // The login may be at another service.
-    let login = login::take_login_request(&mut requests, &mut notes);
+    let login = match order {
+        RequestOrder::Ignored => login::take_login_request(&mut requests, &mut notes),
+        RequestOrder::Kept => login::take_foreign_login(&mut requests, &mut notes),
+    };
+    if order == RequestOrder::Kept {
+        notes.take(NoteKind::CookieFile);
+        notes
+            .0
+            .retain(|(kind, text)| *kind != NoteKind::NewPlaceholder || !text.contains("${key}"));
+    }
     let requests =
         login.into_iter().chain(service_filter::keep_main_service_requests(requests, &mut notes));
     Ok(has_command.then(|| (requests.collect(), notes)))
+}
+
+/// In a flow, a variable with a generated value keeps it for a pass, as it does in a script.
+fn fix_generated_variables(
+    variables: &mut ShellVariables,
+    outputs: &mut ResponseVariables,
+) -> Vec<FixedValue> {
+    let values = variables
+        .iter()
+        .map(|(name, value)| (name.clone(), substitute_non_secret_variables(value, variables)));
+    let is_generated = |value: &str| {
+        shell::is_generator(value) && !value.contains(VARIABLE_MARKERS[0]) && !value.contains("${~")
+    };
+    let generated = Vec::from_iter(values.filter(|(_, value)| is_generated(value)));
+    variables.retain(|name, _| generated.iter().all(|(other, _)| other != name));
+    generated.into_iter().map(|(name, template)| outputs.fix(name, template)).collect()
+}
+
+impl OutputAssignment {
+    fn for_order(self, order: RequestOrder) -> Option<OutputAssignment> {
+        match (order, &self.for_flow) {
+            (RequestOrder::Kept, _) => Some(self),
+            (RequestOrder::Ignored, Some(CaptureSpec::Cookie(_))) => None,
+            (RequestOrder::Ignored, _) => Some(OutputAssignment { for_flow: None, ..self }),
+        }
+    }
 }
 
 /// The arguments of a curl command. A prompt, `sudo`, `time`, variables or `docker exec web` may

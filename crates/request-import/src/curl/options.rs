@@ -11,7 +11,7 @@ use super::variables::{
 };
 use crate::auth::basic_authorization;
 use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
-use crate::notes::Notes;
+use crate::notes::{NoteKind, Notes};
 use crate::plain_urls::TypedUrl;
 use crate::urls::{
     expand_globs_and_mark_placeholders, is_id_or_key_name, looks_like_url, mark_postman_variables,
@@ -219,7 +219,8 @@ impl CurlOptions {
                 if cookies.contains('=') || cookies.contains(crate::SECRET_MASK) {
                     self.add_header("Cookie", &cookies);
                 } else if !cookies.is_empty() {
-                    notes.push(r#"A file with cookies can't be read. Paste the cookies themselves, or set "cookies": true and add a login."#.into());
+                    self.raw.uses_cookie_jar = true;
+                    notes.add(NoteKind::CookieFile, r#"A file with cookies can't be read. Paste the cookies themselves, or set "cookies": true and add a login."#.into());
                 }
             }
             "-d" | "--data" | "--data-ascii" => {

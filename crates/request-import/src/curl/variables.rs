@@ -99,6 +99,15 @@ pub(super) fn resolve_origin_and_path(
     split_origin_and_path(&url)
 }
 
+/// Whether a value consists of words such as `shelf/top`, so that it is no secret.
+fn is_plain_path(value: &str) -> bool {
+    let is_word = |word: &str| {
+        word.len() <= 16
+            && word.bytes().all(|byte| byte.is_ascii_lowercase() || b"-_".contains(&byte))
+    };
+    value.contains('/') && value.split('/').all(is_word)
+}
+
 /// Replaces the variables that are set in the text by their values, except secrets.
 pub(super) fn substitute_non_secret_variables(text: &str, variables: &ShellVariables) -> String {
     let mut text = text.to_string();
@@ -109,9 +118,9 @@ pub(super) fn substitute_non_secret_variables(text: &str, variables: &ShellVaria
             match part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) {
                 None => out.push_str(part),
                 Some((name, after)) => {
-                    let value = variables
-                        .get(name)
-                        .filter(|value| !is_secret_name(name) || is_generator(value));
+                    let value = variables.get(name).filter(|value| {
+                        !is_secret_name(name) || is_generator(value) || is_plain_path(value)
+                    });
                     // Without the output of a command, the value is not known.
                     match value.filter(|value| !value.contains(shell::COMMAND_OUTPUT_NAME)) {
                         Some(value) => out.push_str(value),

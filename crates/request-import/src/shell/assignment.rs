@@ -1,5 +1,7 @@
 //! Recognizes a variable that gets a value from a response: `ID=$(curl … | jq -r .id)`.
 
+use fwit_plan::protocol::file::CaptureSpec;
+
 use super::{OutputAssignment, ShellCommand, VARIABLE_MARKERS, is_curl_program};
 
 /// Marks the first command of a substitution that follows `NAME=`, if it has a response.
@@ -24,12 +26,40 @@ pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCo
             input.strip_prefix(VARIABLE_MARKERS[0])?.strip_suffix(VARIABLE_MARKERS[1])?.to_string(),
         )
     });
-    if let Some(command) =
-        pipeline.get_mut(curl.unwrap_or(0)).filter(|_| curl.is_some() || source.is_some())
-    {
+    let for_flow = match curl {
+        Some(curl) => find_grep_pattern(&pipeline[curl + 1..]),
+        None => find_cookie_in_jar(pipeline),
+    };
+    let has_response = curl.is_some() || source.is_some() || for_flow.is_some();
+    if let Some(command) = pipeline.get_mut(curl.unwrap_or(0)).filter(|_| has_response) {
+        let variable = variable.into();
         command.assignment =
-            Some(OutputAssignment { variable: variable.into(), pointer, header, cookie, source });
+            Some(OutputAssignment { variable, pointer, header, cookie, source, for_flow });
     }
+}
+
+/// `id=([0-9]+)` for `grep -oP 'id=\K[0-9]+'`, or for the same with a look-behind.
+fn find_grep_pattern(filters: &[ShellCommand]) -> Option<CaptureSpec> {
+    let grep = filters.first().filter(|filter| filter.args[0] == "grep")?;
+    let (before, value) = grep.args.iter().find_map(|arg| {
+        arg.split_once(r"\K").or_else(|| arg.strip_prefix("(?<=")?.split_once(')'))
+    })?;
+    let has_other_group = before.contains('(') || value.contains("(?");
+    (!has_other_group).then(|| CaptureSpec::Regex(format!("{before}({value})").into()))
+}
+
+/// `csrftoken` for `awk '/csrftoken/ {print $7}' jar`. In curl's file, the value is the last of
+/// seven columns.
+fn find_cookie_in_jar(pipeline: &[ShellCommand]) -> Option<CaptureSpec> {
+    let args = || pipeline.iter().flat_map(|command| &command.args);
+    let prints_value = args()
+        .any(|arg| ["$7", "$NF", "-f7"].iter().any(|column| arg.contains(column)) || arg == "7");
+    let filter =
+        pipeline.iter().find(|command| ["awk", "grep"].contains(&command.args[0].as_str()))?;
+    let pattern = filter.args.iter().skip(1).find(|arg| !arg.starts_with('-'))?;
+    let mut words = pattern.split(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c));
+    let name = words.find(|word| word.len() > 2 && *word != "print")?;
+    prints_value.then(|| CaptureSpec::Cookie(name.into()))
 }
 
 /// `location` for `curl -i … | grep -i '^location:'`, or for `curl -w '%header{location}'`.

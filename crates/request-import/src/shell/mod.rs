@@ -9,6 +9,8 @@ mod generators;
 mod posix;
 mod windows;
 
+use fwit_plan::protocol::file::CaptureSpec;
+
 use super::VARIABLE_MARKERS;
 pub(super) use generators::{explain_generators, is_generator};
 
@@ -40,6 +42,8 @@ pub(super) struct OutputAssignment {
     pub cookie: Option<String>,
     /// The variable that has the response, if the command is not curl.
     pub source: Option<String>,
+    /// A place that only a flow can use: a pattern, or a cookie in curl's file of cookies.
+    pub for_flow: Option<CaptureSpec>,
 }
 
 /// The variable name that stands for a command's unknown output.

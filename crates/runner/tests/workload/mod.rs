@@ -4,6 +4,7 @@
 mod cleanup;
 mod client_keys;
 mod data;
+mod flows;
 mod form_login;
 mod ids;
 mod login;

@@ -42,7 +42,11 @@ pub struct LiveInput<'a> {
 impl LiveInput<'_> {
     fn is_split(&self) -> bool {
         let file = &self.live.view.file;
-        let is_sent = |name: &String| file.plan.mix.get(name).is_some_and(|weight| *weight > 0);
+        let is_sent = |name: &String| {
+            let mut steps = file.flows.iter().flat_map(|flow| &flow.steps);
+            file.plan.mix.get(name).is_some_and(|weight| *weight > 0)
+                || steps.any(|step| step.op == *name)
+        };
         OPERATION_KINDS
             .iter()
             .all(|(kind, _)| file.operations.iter().any(|op| op.kind == *kind && is_sent(&op.name)))

@@ -10,6 +10,7 @@ mod board;
 pub mod comparison;
 mod events;
 pub mod experiment;
+pub mod flows;
 pub mod frame_html;
 pub mod html;
 mod latency_groups;

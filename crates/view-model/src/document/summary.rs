@@ -48,8 +48,11 @@ pub fn run_summary(run: &RunView) -> RunSummary {
     let is_repeated = |line: &&String| {
         has_fault_verdict && run.outages.iter().any(|outage| outage.to_warning() == **line)
     };
-    let warnings =
-        run.headlines.iter().filter(|line| !is_repeated(line)).chain(&run.warnings).cloned();
+    let unsent_kinds = [WarningKind::UnclearNumber, WarningKind::RequestsWithheld];
+    let not_sent_as_planned =
+        health.warnings.iter().filter(|warning| unsent_kinds.contains(&warning.kind));
+    let warnings = run.headlines.iter().filter(|line| !is_repeated(line)).chain(&run.warnings);
+    let warnings = warnings.chain(not_sent_as_planned.map(|warning| &warning.text)).cloned();
     let passed = |kind| {
         run.file
             .checks
@@ -110,6 +113,7 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
     });
     let mut blocks = vec![table.into_block()];
     blocks.extend(lacks_p99.then(|| hint_block(MIN_SAMPLES_NOTE)));
+    blocks.extend(super::flows::flow_blocks(run));
     add_rough_value_legend(&mut blocks);
     blocks.extend(requests::describe_status_counts(run).map(text_block));
     let nodes = status::node_status_blocks(run, false)
@@ -141,8 +145,9 @@ pub fn describe_remaining_data(run: &RunView) -> Option<String> {
         .any(|row| row.issued > 0 && writes.iter().any(|op| Some(&op.name) == row.op.as_ref()));
     let can_clean_up = writes.iter().any(|op| matches!(op.cleanup, CleanupRule::DeleteWith(_)));
     let advice = if can_clean_up { " With --cleanup, a run deletes what it created." } else { "" };
+    let has_teardown = !protocol.teardown_requests().is_empty() || protocol.has_key_per_client();
     match protocol.name() {
-        _ if !has_written && !plan.keys.preload || !protocol.teardown_requests().is_empty() => None,
+        _ if !has_written && !plan.keys.preload || has_teardown => None,
         CUSTOM_PROTOCOL => {
             Some(format!("Left behind: whatever the writes created or changed.{advice}"))
         }

@@ -7,6 +7,7 @@ use fwit_analysis::run::view::{
 };
 use fwit_analysis::sweep::{SweepRun, total_duration};
 use fwit_plan::plan::Plan;
+use fwit_plan::protocol::Operation;
 pub use fwit_quantities::units::format_planned_duration;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::connection_settings::{CONNECTION_SETTINGS, ConnectionSetting};
@@ -47,9 +48,13 @@ pub fn describe_unmeasured_requests(plan: &Plan) -> Vec<String> {
     });
     let setup = protocol.setup_requests().iter().map(|step| step.name.clone());
     let teardown = protocol.teardown_requests().iter().map(|step| step.name.clone());
+    let of_each_client = |step: &Operation| format!("{} for each client", step.name);
+    let client_setup = protocol.client_steps().setup.iter().map(of_each_client);
+    let client_teardown =
+        protocol.client_steps().teardown.iter().map(|step| of_each_client(&step.operation));
     let lists: [(&str, Vec<String>); 2] = [
-        ("Before", login.into_iter().chain(setup).chain(preload).collect()),
-        ("After", teardown.collect()),
+        ("Before", login.into_iter().chain(setup).chain(client_setup).chain(preload).collect()),
+        ("After", client_teardown.chain(teardown).collect()),
     ];
     lists
         .into_iter()

@@ -9,6 +9,7 @@ use web_sys::Blob;
 use super::PagePort;
 use crate::browser::blob::BlobReader;
 use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
+use fwit_request_import::RequestOrder;
 use fwit_worker_protocol::{ApplyText, FromWorker, OpenedExperiment, OpenedItem};
 
 /// Sends the page each item of the file, and a last message at the end. A page that needs no more
@@ -62,12 +63,13 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
 }
 
 pub(super) fn apply_text_to_target(
-    ApplyText { target_json, text, only, is_native }: &ApplyText,
+    ApplyText { target_json, text, only, is_native, is_in_order }: &ApplyText,
 ) -> Result<String, String> {
     let mut target: Target =
         fwit_plan::json::parse_json(target_json.as_bytes()).map_err(|error| error.to_string())?;
     target.draft.native = is_native.then(Default::default);
-    let applied = target.apply_text(text, only)?;
+    let order = if *is_in_order { RequestOrder::Kept } else { RequestOrder::Ignored };
+    let applied = target.apply_text(text, only, order)?;
     Ok(fwit_plan::json::to_compact_string(&(target, applied)))
 }
 

@@ -34,8 +34,10 @@ const MAX_SECONDS: usize = 90_000;
 /// A run's latencies over the measured seconds: a sparse histogram per operation and second.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct PerSecondLatencies {
-    /// Each operation, with its histogram for each second.
+    /// Each operation and each flow, with its histogram for each second.
     ops: Vec<(String, Vec<SparseHistogram>)>,
+    /// The names of the flows, whose passes are no requests.
+    flows: Vec<String>,
     count: usize,
     /// See [`fwit_run_file::format::SeriesResolution::bucket_step`].
     bucket_step: u16,
@@ -85,14 +87,17 @@ impl PerSecondLatencies {
             shared: Vec::new(),
             kinds: file.operations.iter().map(|op| (op.name.clone(), op.kind)).collect(),
             ops: Vec::new(),
+            flows: file.flows.iter().map(|flow| flow.name.clone()).collect(),
             count,
             bucket_step: file.series.resolution().bucket_step,
         };
         for second in file.series.seconds.iter().filter(|s| inside(s.t_s)) {
             let i = (second.t_s - first) as usize;
-            for (name, cell) in &second.ops {
-                let latencies =
-                    if measure == Measure::Cluster { &cell.cluster } else { &cell.response };
+            let of_operations = second.ops.iter().map(|(name, cell)| {
+                (name, if measure == Measure::Cluster { &cell.cluster } else { &cell.response })
+            });
+            let of_flows = second.flows.iter().map(|(name, cell)| (name, &cell.durations));
+            for (name, latencies) in of_operations.chain(of_flows) {
                 let op_index = match out.ops.iter().position(|o| o.0 == *name) {
                     Some(op_index) => op_index,
                     None => {
@@ -147,7 +152,7 @@ impl PerSecondLatencies {
 
     fn includes(&self, scope: &Scope, op: &str) -> bool {
         match scope {
-            Scope::All => true,
+            Scope::All => self.flows.iter().all(|flow| flow != op),
             Scope::Kind(kind) => self.kinds.iter().any(|(name, other)| name == op && other == kind),
             Scope::Operation(name) => name == op,
         }

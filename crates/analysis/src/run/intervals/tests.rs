@@ -18,6 +18,7 @@ fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLa
         })
         .collect();
     PerSecondLatencies {
+        flows: Vec::new(),
         shared: Vec::new(),
         kinds: Vec::new(),
         ops: vec![("get".into(), cells)],
@@ -104,6 +105,7 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
         cell
     });
     let drifting = PerSecondLatencies {
+        flows: Vec::new(),
         shared: Vec::new(),
         kinds: Vec::new(),
         ops: vec![("get".into(), cells.collect())],

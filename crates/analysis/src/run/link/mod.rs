@@ -172,6 +172,9 @@ fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedVi
         for scope in seconds.scopes() {
             let stored = match &scope {
                 Scope::Kind(kind) => RequestScope::Kind(*kind),
+                Scope::Operation(flow) if file.flows.iter().any(|known| known.name == *flow) => {
+                    continue;
+                }
                 Scope::Operation(op) => scope_of_operation(file, Some(op)),
                 Scope::All => RequestScope::All,
             };

@@ -101,6 +101,7 @@ pub(super) fn strip_undisplayed_data(run: &mut RunFile) {
         }
     }
     run.parts = parts;
+    run.series.seconds.iter_mut().for_each(|second| second.flows.clear());
     // These results are computed again when the link is opened.
     run.checks.iter_mut().for_each(|check| check.detail.clear());
     for (_, estimates) in run.shared_view.iter_mut().flat_map(|shared| &mut shared.estimates) {

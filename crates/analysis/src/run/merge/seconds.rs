@@ -8,7 +8,9 @@ use std::collections::BTreeMap;
 use super::fixed_point::to_thousandths;
 use fwit_plan::plan::LoadConfig;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::{NodeSecondStats, OperationSecondStats, PerSecondRecord, RunFile};
+use fwit_run_file::format::{
+    FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, RunFile,
+};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_run_file::slowest::SlowestRequestOfSecond;
 
@@ -27,6 +29,7 @@ struct PerSecondSums {
     /// For Little's law: recorded time, and counted time.
     littles_law: [u64; 2],
     ops: BTreeMap<String, OperationSecondStats>,
+    flows: BTreeMap<String, FlowSecondStats>,
     nodes: BTreeMap<String, NodeSecondStats>,
     parts: LatencyBreakdownSums,
     slowest: Option<SlowestRequestOfSecond>,
@@ -59,6 +62,7 @@ fn per_second_sums(run: &RunFile) -> impl Iterator<Item = (u32, PerSecondSums)> 
             waiting: to_thousandths(f64::from(file.waiting)),
             littles_law: littles_law.unwrap_or_default(),
             ops: file.ops.clone(),
+            flows: file.flows.clone(),
             nodes: nodes.collect(),
             parts: LatencyBreakdownSums::from_array(file.parts),
             slowest: file.slowest.clone(),
@@ -99,6 +103,9 @@ impl PerSecondSums {
         for (name, op) in more.ops {
             self.ops.entry(name).or_default().merge(&op);
         }
+        for (name, flow) in more.flows {
+            self.flows.entry(name).or_default().durations.merge(&flow.durations);
+        }
         for (name, node) in more.nodes {
             self.nodes.entry(name).or_default().merge(node);
         }
@@ -115,6 +122,7 @@ impl PerSecondSums {
         let ratio = recorded as f64 / counted as f64;
         PerSecondRecord {
             t_s,
+            flows: self.flows,
             in_flight: (self.in_flight as f64 / 1e3) as f32,
             waiting: (self.waiting as f64 / 1e3) as f32,
             littles_law_ratio: (counted > 0)

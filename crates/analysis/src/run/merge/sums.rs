@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::faults::{FaultResult, merge_fault_results};
+use fwit_run_file::flows::{FlowResult, merge_flow_results};
 use fwit_run_file::format::{ClientRecord, RunFile, WindowDurations};
 use fwit_run_file::health::GeneratorHealth;
 use fwit_run_file::latencies::EncodedHistogram;
@@ -61,6 +62,7 @@ pub(crate) struct RunSums {
     faults: Vec<FaultResult>,
     longest_outage_us: Option<u64>,
     longest_outage_with_pauses_us: Option<u64>,
+    flows: Vec<FlowResult>,
     login: Option<LoginResult>,
     pub(super) cleanup: Option<CleanupResult>,
 }
@@ -82,6 +84,7 @@ impl RunSums {
             faults: Vec::new(),
             longest_outage_us: None,
             longest_outage_with_pauses_us: None,
+            flows: Vec::new(),
             login: None,
             cleanup: None,
         }
@@ -103,6 +106,7 @@ impl RunSums {
             faults,
             longest_outage_us,
             longest_outage_with_pauses_us,
+            flows,
             login,
             cleanup,
             clients,
@@ -167,6 +171,7 @@ impl RunSums {
         self.longest_outage_us = self.longest_outage_us.max(longest_outage_us);
         self.longest_outage_with_pauses_us =
             self.longest_outage_with_pauses_us.max(longest_outage_with_pauses_us);
+        merge_flow_results(&mut self.flows, flows);
         if let Some(login) = login {
             self.login.get_or_insert_default().merge(login);
         }
@@ -202,6 +207,7 @@ impl RunSums {
         merged.faults = self.faults;
         merged.longest_outage_us = self.longest_outage_us;
         merged.longest_outage_with_pauses_us = self.longest_outage_with_pauses_us;
+        merged.flows = self.flows;
         merged.login = self.login;
         merged.cleanup = self.cleanup;
     }

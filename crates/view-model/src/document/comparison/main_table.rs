@@ -10,6 +10,7 @@ use super::{Compared, Shape};
 use crate::comparison::change::unit_label;
 use crate::comparison::figures::{Figures, error_metric};
 use crate::document::board::kind_heading;
+use crate::document::flows::{flow_heading, step_heading};
 use crate::document::table::interval_column;
 use crate::document::{
     CheckStatus, ColumnHeader, DocumentTable, MetricTile, RowKind, TableCell, number_column,
@@ -251,11 +252,39 @@ impl<'a> PairColumns<'a> {
 
     /// The worst change first. Reads or writes follow if the headline names them.
     fn endpoint_rows(&self, operations: &[(String, OperationKind)]) -> Vec<Vec<TableCell>> {
-        let mut ranked = Vec::from_iter(operations.iter().map(|(op, _)| (self.severity(op), op)));
+        let runs = self.compared.input.runs;
+        let mut flows = Vec::from_iter(runs.iter().rev().flat_map(|run| &run.file.flows));
+        flows.sort_by_key(|flow| &flow.name);
+        flows.dedup_by_key(|flow| &flow.name);
+        let is_lone = |op: &&String| {
+            let has_weight =
+                runs.iter().any(|run| run.file.plan.mix.get(*op).is_some_and(|weight| *weight > 0));
+            has_weight || flows.iter().flat_map(|flow| &flow.steps).all(|step| step.op != **op)
+        };
+        let names = operations
+            .iter()
+            .map(|(op, _)| op)
+            .filter(is_lone)
+            .chain(flows.iter().map(|flow| &flow.name));
+        let mut ranked = Vec::from_iter(names.map(|name| (self.severity(name), name)));
         ranked.sort_by(|a, b| b.0.partial_cmp(&a.0).unwrap_or(std::cmp::Ordering::Equal));
-        let mut rows = Vec::from_iter(ranked.into_iter().map(|(_, op)| {
-            self.row(TableCell::endpoint(op, &self.compared.labels), &Scope::Operation(op.clone()))
-        }));
+        let mut rows = Vec::new();
+        for (_, name) in ranked {
+            let (scope, labels) = (Scope::Operation(name.clone()), &self.compared.labels);
+            let Some(flow) = flows.iter().find(|flow| flow.name == *name) else {
+                rows.push(self.row(TableCell::endpoint(name, labels), &scope));
+                continue;
+            };
+            let is_step_named = named_metrics(self.compared)
+                .any(|metric| flow.steps.iter().any(|step| metric.operation() == Some(&step.op)));
+            rows.push(self.row(flow_heading(name, flow.steps.len(), is_step_named), &scope));
+            for (index, step) in flow.steps.iter().enumerate() {
+                rows.push(self.row(
+                    step_heading(index, &step.op, labels),
+                    &Scope::Operation(step.op.clone()),
+                ));
+            }
+        }
         for (kind, name) in OPERATION_KINDS {
             if named_metrics(self.compared).any(|metric| metric.scope == Scope::Kind(kind)) {
                 rows.push(self.row(format!("All {name}").into(), &Scope::Kind(kind)));

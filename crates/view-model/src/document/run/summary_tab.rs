@@ -43,6 +43,9 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     if blocks.is_empty() {
         blocks.push(operations_table(shown).into_block());
     }
+    if selection.is_whole_run() {
+        blocks.extend(crate::document::flows::flow_blocks(whole));
+    }
     let is_in_text = !selected.faults.is_empty()
         || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
     // Errors are counted for the whole run.
@@ -88,7 +91,12 @@ pub(super) fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
         || all.iter().any(|check| !check.kind.applies_to_every_run() && !listed.contains(&check));
     // A search expects some of its steps to fail.
     let total = (has_more && search.is_none()).then(|| text_block(checks::summarize_checks(all)));
-    [table.into_block()].into_iter().chain(items).chain(total).collect()
+    [table.into_block()]
+        .into_iter()
+        .chain(crate::document::flows::flow_blocks(run))
+        .chain(items)
+        .chain(total)
+        .collect()
 }
 
 /// The endpoints of an API, or else reads and writes with their single operations below them.

@@ -1,0 +1,303 @@
+//! Finds the record that each step of a flow changes, and where its ID comes from.
+//!
+//! If a step deletes what an earlier write has returned, the two get a pool. So the same evidence
+//! protects existing records as without a flow, and cleanup knows what an unfinished pass created.
+
+use std::collections::BTreeMap;
+
+use super::edit::{REMOVING_ENDPOINTS, strip_query};
+use super::file::{FlowStepSpec, KeySelectionSpec, OperationSpec, ProtocolFile, RequestSpec};
+use super::placeholder::{Placeholder, parse_dynamic};
+use super::record_ids::{
+    ExistingRecords, existing_records_addressed_by, is_changing_call, is_delete_request,
+};
+use super::types::OperationKind;
+use crate::json::{parse_json, to_compact_string};
+use crate::secret::{is_csrf_name, is_secret_name, split_into_lowercase_words};
+
+/// Words in the names of values that accompany an ID without selecting a record.
+const VERSION_WORDS: [&str; 5] = ["etag", "nonce", "rev", "revision", "version"];
+/// Any placeholder that may be the ID of an existing record.
+const FOREIGN_ID: &str = "${int(1,9)}";
+
+/// The name of the write follows.
+pub(super) const IMPLIED_POOL_PREFIX: &str = "the records of ";
+
+/// What a step does to records.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct StepRecords {
+    /// The operation of an earlier step whose item it addresses.
+    pub item_of: Option<usize>,
+    pub existing: Option<ExistingRecords>,
+}
+
+/// How the records of a write are identified and deleted.
+#[derive(Clone, Debug)]
+pub(super) struct CreatedRecords {
+    /// The value that is their ID.
+    pub id_name: String,
+    /// It, and the other values that the delete addresses them by, such as a parent's ID.
+    pub identifying_names: Vec<String>,
+    pub delete: usize,
+    /// A step that reads such a record, and needs no other value of the pass.
+    pub read: Option<usize>,
+}
+
+#[derive(Debug)]
+pub(super) struct FlowRecords {
+    /// The operations, with the pools that the flows imply.
+    pub specs: Vec<OperationSpec>,
+    /// By the index of the write.
+    pub creates: BTreeMap<usize, CreatedRecords>,
+    /// For each step of each flow.
+    pub steps: Vec<Vec<StepRecords>>,
+}
+
+#[derive(Clone, Debug)]
+enum Origin {
+    Read,
+    Write(usize),
+    /// From `set`. `writer` is the first write that sends it.
+    Fixed {
+        template: String,
+        writer: Option<usize>,
+    },
+}
+
+/// The values of a pass, the latest last.
+type KnownValues = Vec<(String, Origin)>;
+
+/// The names of a text's placeholders, without their encoders.
+fn placeholder_names(text: &str) -> impl Iterator<Item = &str> {
+    text.split("${").skip(1).filter_map(|rest| rest.split(['}', '|']).next()).map(str::trim)
+}
+
+fn is_unique(template: &str) -> bool {
+    placeholder_names(template).any(|name| {
+        matches!(parse_dynamic(name), Some(Ok(Placeholder::Generated(value))) if value.is_unique())
+    })
+}
+
+fn origin_of<'a>(known: &'a KnownValues, name: &str) -> Option<&'a Origin> {
+    known.iter().find(|(other, _)| other == name).map(|(_, origin)| origin)
+}
+
+/// The values of the pass that a request has in these two places.
+struct Target {
+    /// Before the query, in their order.
+    in_path: Vec<String>,
+    /// The latest last, and without CSRF tokens.
+    elsewhere: Vec<String>,
+}
+
+impl Target {
+    fn of(request: &RequestSpec, known: &KnownValues) -> Target {
+        let path = strip_query(&request.path);
+        let in_path = placeholder_names(path)
+            .filter(|name| *name == "key" || origin_of(known, name).is_some());
+        let rest = to_compact_string(&RequestSpec {
+            path: request.path[path.len()..].into(),
+            ..request.clone()
+        });
+        let is_in_rest = |name: &&String| {
+            !is_csrf_name(name) && placeholder_names(&rest).any(|used| used == *name)
+        };
+        Target {
+            in_path: in_path.map(String::from).collect(),
+            elsewhere: known.iter().map(|(name, _)| name).filter(is_in_rest).cloned().collect(),
+        }
+    }
+
+    /// The last one is the record's ID.
+    fn identifying_names(&self) -> &[String] {
+        if self.in_path.is_empty() { &self.elsewhere } else { &self.in_path }
+    }
+
+    fn has_listed_id(&self, known: &KnownValues) -> bool {
+        let accompanies_id = |name: &String| {
+            let is_version = split_into_lowercase_words(name)
+                .iter()
+                .any(|word| VERSION_WORDS.contains(&word.as_str()));
+            !self.in_path.is_empty() && (is_version || is_secret_name(name))
+        };
+        let others = self.elsewhere.iter().filter(|name| !accompanies_id(name));
+        self.in_path
+            .last()
+            .into_iter()
+            .chain(others)
+            .any(|name| matches!(origin_of(known, name), Some(Origin::Read)))
+    }
+}
+
+/// Whether the request deletes the record of its last value, and not only a part of it.
+fn deletes_whole_record(request: &RequestSpec) -> bool {
+    let Some((_, tail)) = strip_query(&request.path).rsplit_once('}') else { return true };
+    match Vec::from_iter(tail.split(['/', ':']).skip(1).filter(|segment| !segment.is_empty()))[..] {
+        [] => true,
+        [action] => REMOVING_ENDPOINTS.contains(&action.trim_start_matches('_')),
+        _ => false,
+    }
+}
+
+/// What the request addresses if the placeholders that `replace` returns a text for are replaced.
+fn existing_records_with(
+    spec: &OperationSpec,
+    known: &KnownValues,
+    replace: fn(&Origin) -> Option<&str>,
+) -> Option<ExistingRecords> {
+    let text = to_compact_string(&spec.request);
+    let mut parts = text.split("${");
+    let mut replaced = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (placeholder, rest) = part.split_once('}').unwrap_or((part, ""));
+        let name = placeholder.split('|').next().unwrap_or_default().trim();
+        match origin_of(known, name).filter(|_| !is_csrf_name(name)).and_then(replace) {
+            Some(text) => replaced.extend([to_compact_string(&text).trim_matches('"'), rest]),
+            None => replaced.extend(["${", part]),
+        }
+    }
+    let request = parse_json(replaced.as_bytes()).unwrap_or_else(|_| spec.request.clone());
+    existing_records_addressed_by(&OperationSpec { request, ..spec.clone() })
+}
+
+fn fixed_template(origin: &Origin) -> Option<&str> {
+    if let Origin::Fixed { template, .. } = origin { Some(template) } else { None }
+}
+
+fn existing_records_of(spec: &OperationSpec, known: &KnownValues) -> Option<ExistingRecords> {
+    let removes = is_delete_request(spec) || is_changing_call(&spec.request);
+    if removes && Target::of(&spec.request, known).has_listed_id(known) {
+        return Some(ExistingRecords::Listed);
+    }
+    let with_listed_ids = || {
+        existing_records_with(spec, known, |origin| match origin {
+            Origin::Read => Some(FOREIGN_ID),
+            other => fixed_template(other),
+        })
+    };
+    existing_records_with(spec, known, fixed_template)
+        .or_else(|| with_listed_ids().map(|_| ExistingRecords::Listed))
+}
+
+impl FlowRecords {
+    pub fn new(file: &ProtocolFile) -> FlowRecords {
+        let mut records = FlowRecords {
+            specs: file.operations.clone(),
+            creates: BTreeMap::new(),
+            steps: Vec::new(),
+        };
+        for steps in file.flows.values() {
+            let steps = records.follow_flow(&file.operations, steps);
+            records.steps.push(steps);
+        }
+        records
+    }
+
+    fn follow_flow(
+        &mut self,
+        written: &[OperationSpec],
+        steps: &[FlowStepSpec],
+    ) -> Vec<StepRecords> {
+        let mut known = KnownValues::new();
+        let mut pool_fillers = BTreeMap::new();
+        let (mut found, mut reads) = (Vec::new(), Vec::new());
+        let learn = |known: &mut KnownValues, name: &String, origin| {
+            known.retain(|(other, _)| other != name);
+            known.push((name.clone(), origin));
+        };
+        for step in steps {
+            let Some(op) = written.iter().position(|spec| spec.name == step.operation()) else {
+                found.push(StepRecords::default());
+                continue;
+            };
+            let spec = &written[op];
+            for (name, template) in step.fixed_values() {
+                learn(&mut known, name, Origin::Fixed { template: template.clone(), writer: None });
+            }
+            let mut records =
+                StepRecords { item_of: None, existing: existing_records_of(spec, &known) };
+            if spec.fills_named_pool() {
+                pool_fillers.insert(&spec.pool, op);
+            } else if spec.has_named_pool() {
+                records.item_of = pool_fillers.get(&spec.pool).copied();
+                pool_fillers
+                    .retain(|pool, _| **pool != spec.pool || spec.key != KeySelectionSpec::Forget);
+            } else if is_delete_request(spec) && !spec.request.contains("${key") {
+                self.link_delete(written, op, &known, &mut records);
+                if let Some(created) = records.item_of.and_then(|op| self.creates.get_mut(&op)) {
+                    let read = reads.iter().find(|(_, names)| *names == created.identifying_names);
+                    created.read = created.read.or(read.map(|(op, _)| *op));
+                }
+            } else if spec.kind == OperationKind::Read {
+                let Target { in_path, elsewhere } = Target::of(&spec.request, &known);
+                reads.extend(elsewhere.is_empty().then_some((op, in_path)));
+            }
+            found.push(records);
+
+            let is_write = spec.kind == OperationKind::Write;
+            let text = to_compact_string(&spec.request);
+            for (name, origin) in known.iter_mut().filter(|_| is_write && !is_delete_request(spec))
+            {
+                if let Origin::Fixed { writer: writer @ None, .. } = origin {
+                    *writer = placeholder_names(&text).any(|used| used == name).then_some(op);
+                }
+            }
+            for name in spec.capture.keys() {
+                learn(&mut known, name, if is_write { Origin::Write(op) } else { Origin::Read });
+            }
+        }
+        found
+    }
+
+    fn link_delete(
+        &mut self,
+        written: &[OperationSpec],
+        delete: usize,
+        known: &KnownValues,
+        records: &mut StepRecords,
+    ) {
+        let target = Target::of(&written[delete].request, known);
+        let Some(id_name) = target.identifying_names().last() else { return };
+        let (create, is_generated) = match origin_of(known, id_name) {
+            Some(Origin::Write(create)) => (*create, false),
+            Some(Origin::Fixed { template, writer: Some(create) }) if is_unique(template) => {
+                (*create, true)
+            }
+            _ => return,
+        };
+        if !deletes_whole_record(&written[delete].request) {
+            return;
+        }
+        let has_other_key = written[create].has_named_pool()
+            || written[create].request.contains("${key")
+            || is_delete_request(&written[create])
+            || self.creates.get(&create).is_some_and(|created| created.id_name != *id_name);
+        if has_other_key {
+            // Nothing would show that the record with this further ID is new.
+            records.existing =
+                if is_generated { records.existing } else { Some(ExistingRecords::Listed) };
+            return;
+        }
+        let pool = format!("{IMPLIED_POOL_PREFIX}{}", written[create].name);
+        self.creates.entry(create).or_insert_with(|| CreatedRecords {
+            id_name: id_name.clone(),
+            identifying_names: target.identifying_names().to_vec(),
+            delete,
+            read: None,
+        });
+        (self.specs[create].key, self.specs[create].pool) = (KeySelectionSpec::Fresh, pool.clone());
+        let spec = &mut self.specs[delete];
+        (spec.kind, spec.key, spec.pool) = (OperationKind::Write, KeySelectionSpec::Forget, pool);
+        records.item_of = Some(create);
+    }
+}
+
+/// What each step of a flow may do to records that existed before the run.
+pub fn existing_records_of_steps(
+    file: &ProtocolFile,
+    steps: &[FlowStepSpec],
+) -> Vec<Option<ExistingRecords>> {
+    let mut records =
+        FlowRecords { specs: file.operations.clone(), creates: BTreeMap::new(), steps: Vec::new() };
+    records.follow_flow(&file.operations, steps).iter().map(|step| step.existing).collect()
+}

@@ -1,0 +1,137 @@
+//! Turns commands or a recording into one flow.
+//!
+//! Until the protocol is written, each value of a pass is a marker that no other value shares.
+
+mod fields;
+mod links;
+mod login;
+mod places;
+mod protocol;
+pub(crate) mod recording;
+#[cfg(test)]
+mod tests;
+mod unique_values;
+
+use fwit_plan::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile};
+use fwit_plan::protocol::{MAX_FLOW_STEPS, OperationKind};
+
+pub use self::login::USERS_FILE;
+use self::protocol::{FlowDraft, Step};
+use crate::auth::{AuthHeaderCounts, ImportedCredentials, remove_header_secrets_elsewhere};
+use crate::notes::Notes;
+use crate::response_variables::{FixedValue, reference_marker};
+use crate::source_comparison::note_different_credentials;
+use crate::{
+    ImportedProtocol, ImportedRequest, PastedCookies, RequestsAndNotes, cookies, graphql, is_read,
+    request, urls,
+};
+
+pub(crate) fn build_flow(
+    title: &str,
+    (mut requests, mut notes): RequestsAndNotes,
+    pasted_cookies: PastedCookies,
+) -> Result<ImportedProtocol, String> {
+    // Only `login` can go to another service.
+    let foreign_login =
+        requests.iter().position(|raw| raw.token.is_some()).map(|index| requests.remove(index));
+    recording::leave_out_failed_requests(&mut requests, &mut notes);
+    if requests.len() > MAX_FLOW_STEPS {
+        requests.truncate(MAX_FLOW_STEPS);
+        notes.push(format!("Only the first {MAX_FLOW_STEPS} requests were taken."));
+    }
+    links::link_values(&mut requests, &mut notes);
+    let login = foreign_login.is_none().then(|| login::prepare_login(&mut requests)).flatten();
+    let has_jar = login::needs_cookie_jar(&requests, login.as_ref());
+    let cookies = (has_jar || pasted_cookies == PastedCookies::Kept)
+        .then(|| cookies::take_cookies(&mut requests))
+        .flatten();
+    let setup = login.as_ref().map(|login| login.setup_requests(&requests)).unwrap_or_default();
+    unique_values::make_names_unique(&mut requests, &setup);
+    share_one_key(&mut requests);
+    remove_header_secrets_elsewhere(&mut requests, &mut notes);
+
+    let mut keys = AuthHeaderCounts::default();
+    let mut draft = FlowDraft::default();
+    for (index, raw) in requests.iter_mut().enumerate() {
+        raw.has_cookies &= !has_jar;
+        let mut step = Step::new(to_operation(raw, &mut keys, &mut notes), raw);
+        // Frameworks such as Django refuse a form over https that names no origin.
+        if has_jar && raw.origin.starts_with("https:") && raw.header("origin").is_some() {
+            step.operation.request.headers.insert("Origin".into(), raw.origin.clone());
+        }
+        draft.fixed_values.extend(raw.fixed_values.iter().cloned());
+        if setup.contains(&index) { &mut draft.setup } else { &mut draft.steps }.push(step);
+    }
+    draft.leave_out_unsafe_steps(&mut notes);
+    if draft.steps.is_empty() {
+        return Err(crate::no_request_error(notes));
+    }
+
+    let mut file = draft.to_protocol(title, &mut notes);
+    share_common_headers(&mut file);
+    (file.auth, file.cookies) = (keys.into_most_common(&mut notes), has_jar);
+    let nodes = crate::distinct_origins(&requests);
+    let credentials = match &foreign_login {
+        Some(raw @ ImportedRequest { token: Some(token), .. }) => {
+            crate::login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
+            crate::login::find_credentials(&file, raw)
+        }
+        _ if file.auth == Some(cookies::cookie_auth()) => cookies,
+        _ => file.auth.as_ref().and_then(|auth| {
+            requests.iter().find_map(|raw| ImportedCredentials::from_headers(&raw.headers, auth))
+        }),
+    };
+    note_different_credentials(&requests, &file, &mut notes);
+    if has_jar {
+        notes.push("Each client keeps its own cookies, which needs the native engine.".into());
+    }
+    if let Some(login) = login {
+        notes.push_front(login.describe());
+    }
+    Ok(ImportedProtocol::new(file, nodes, notes, credentials))
+}
+
+/// The operation has no name yet.
+fn to_operation(
+    raw: &ImportedRequest,
+    keys: &mut AuthHeaderCounts,
+    notes: &mut Notes,
+) -> OperationSpec {
+    let method = crate::method_to_send(raw, notes);
+    let path = urls::encode_and_redact_path(&raw.path, notes);
+    let step = ImportedRequest { path, is_step: true, ..raw.clone() };
+    let request = request::to_redacted_request_spec(method, &step, keys, notes);
+    let kind = if is_read(method, &raw.path) { OperationKind::Read } else { OperationKind::Write };
+    let mut operation =
+        OperationSpec::new(String::new(), kind, KeySelectionSpec::Any, NO_POOL, request);
+    graphql::adapt_operation(&mut operation, notes);
+    operation
+}
+
+/// Writes the literal headers that all requests have only once.
+fn share_common_headers(file: &mut ProtocolFile) {
+    let operations = file.operations.iter_mut().map(|operation| &mut operation.request.headers);
+    let setup = file.client_setup.iter_mut().map(|step| &mut step.request.headers);
+    let all = Vec::from_iter(operations.chain(setup));
+    let [first, others @ ..] = &all[..] else { return };
+    let is_common = |(name, value): &(&String, &String)| {
+        !value.contains("${") && others.iter().all(|headers| headers.get(*name) == Some(value))
+    };
+    file.headers =
+        first.iter().filter(is_common).map(|(name, value)| (name.clone(), value.clone())).collect();
+    for headers in all {
+        headers.retain(|name, _| !file.headers.contains_key(name));
+    }
+}
+
+/// Each step would choose its own `${key}`, but commands in order mean the same record.
+fn share_one_key(requests: &mut [ImportedRequest]) {
+    let marker = reference_marker("key");
+    for text in requests.iter_mut().flat_map(ImportedRequest::texts_mut) {
+        *text = text.replace("${key", &marker);
+    }
+    let value = FixedValue { name: "id".into(), marker, template: "fwit-${uuid}".into() };
+    if let Some(first) = requests.first_mut() {
+        first.fixed_values.push(value);
+    }
+}

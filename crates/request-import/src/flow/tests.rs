@@ -1,0 +1,342 @@
+use fwit_plan::protocol::compile_protocol;
+use proptest::prelude::*;
+use serde_json::{Value, json};
+
+use crate::{ImportOptions, ImportedProtocol, RequestOrder, import_requests};
+
+fn try_import(text: &str) -> Result<ImportedProtocol, String> {
+    import_requests(text, &ImportOptions { order: RequestOrder::Kept, ..ImportOptions::default() })
+}
+
+fn import(text: &str) -> ImportedProtocol {
+    let imported = try_import(text).unwrap();
+    compile_protocol("custom", imported.file.clone()).unwrap();
+    imported
+}
+
+/// One line for each request of the setup and each step, with its headers and captures.
+fn describe(imported: &ImportedProtocol) -> Vec<String> {
+    let file = &imported.file;
+    let setup = file.client_setup.iter().map(|step| ("setup ", &step.request, &step.capture));
+    let steps = file.flows["main"].iter().map(|step| {
+        let spec = file.operations.iter().find(|spec| spec.name == step.operation()).unwrap();
+        ("", &spec.request, &spec.capture)
+    });
+    let lines = setup.chain(steps).map(|(role, request, captures)| {
+        let body = request
+            .body
+            .iter()
+            .map(|body| format!(" {}", body.as_str().map_or(body.to_string(), Into::into)));
+        let headers = request
+            .headers
+            .iter()
+            .filter(|(name, _)| *name != "Accept")
+            .map(|(name, value)| format!(" [{name}: {value}]"));
+        let captures = captures.iter().map(|(name, place)| format!(" -> {name} from {place}"));
+        format!(
+            "{role}{} {}{}",
+            request.method.name(),
+            request.path,
+            String::from_iter(body.chain(headers).chain(captures))
+        )
+    });
+    lines.collect()
+}
+
+/// `request` is `METHOD PATH BODY`. A response that is a string is a page.
+fn entry(request: &str, status: u16, response: &Value) -> Value {
+    let mut parts = request.splitn(3, ' ');
+    let (method, path) = (parts.next().unwrap(), parts.next().unwrap());
+    let mut request = json!({ "method": method, "url": format!("http://a{path}"), "headers": [] });
+    if let Some(body) = parts.next() {
+        let kind = if body.starts_with('{') {
+            "application/json"
+        } else {
+            "application/x-www-form-urlencoded"
+        };
+        request["postData"] = json!({ "mimeType": kind, "text": body });
+    }
+    let content = match response.as_str() {
+        Some(page) => json!({ "mimeType": "text/html", "text": page }),
+        None => json!({ "mimeType": "application/json", "text": response.to_string() }),
+    };
+    json!({ "request": request, "response": { "status": status, "content": content } })
+}
+
+fn redirect(request: &str, target: &str) -> Value {
+    let mut entry = entry(request, 302, &json!(""));
+    entry["response"]["headers"] = json!([{ "name": "Location", "value": target }]);
+    entry
+}
+
+fn with_header(mut entry: Value, name: &str, value: &str) -> Value {
+    entry["request"]["headers"] = json!([{ "name": name, "value": value }]);
+    entry
+}
+
+fn har(entries: &[Value]) -> String {
+    json!({ "log": { "entries": entries } }).to_string()
+}
+
+fn form(token: &str) -> Value {
+    json!(format!("<form>\n<input type=\"hidden\" name=\"csrf_token\" value=\"{token}\">"))
+}
+
+fn admin_recording() -> Vec<Value> {
+    let list = json!("<a href=\"/groups/1/change/\">old</a>");
+    let added = json!(
+        "<a href=\"/groups/2/change/\">x</a>\n<li>Added <a href=\"/groups/14/change/\">Editors</a>"
+    );
+    vec![
+        redirect("GET /", "/login?next=/"),
+        entry("GET /login?next=/", 200, &form("SECRETa1b2c3")),
+        redirect("POST /login csrf_token=SECRETa1b2c3&username=ann&password=SECRET", "/"),
+        entry("GET /", 200, &json!("Welcome")),
+        entry("GET /groups/", 200, &list),
+        entry("GET /groups/add/", 200, &form("SECRETd4e5f6")),
+        redirect("POST /groups/add/ csrf_token=SECRETd4e5f6&name=Editors", "http://a/groups/"),
+        entry("GET /groups/", 200, &added),
+        entry("GET /groups/14/change/", 200, &form("SECRETg7h8i9")),
+        entry("POST /groups/1/delete/ csrf_token=SECRETg7h8i9", 200, &json!("")),
+        entry("POST /groups/14/delete/ csrf_token=SECRETg7h8i9", 200, &json!("")),
+        entry("GET /groups/", 200, &list),
+        entry("GET /missing", 404, &json!("")),
+        entry("POST /logout csrf_token=SECRETg7h8i9", 200, &json!("")),
+    ]
+}
+
+#[test]
+fn a_recording_of_forms_becomes_a_login_and_steps() {
+    let imported = import(&har(&admin_recording()));
+    let field = r#"the pattern <input type="hidden" name="csrf_token" value="([^"]+)"#;
+    assert_eq!(
+        describe(&imported),
+        [
+            format!("setup GET / -> csrf from {field}"),
+            "setup POST /login csrf_token=${csrf}&username=${users.name}&password=${users.password}".into(),
+            "GET /groups/".into(),
+            format!("GET /groups/add/ -> csrf_2 from {field}"),
+            r#"POST /groups/add/ csrf_token=${csrf_2}&name=${name} -> group_id from the pattern <li>Added <a href="/groups/(\d+)"#.into(),
+            format!("GET /groups/${{group_id}}/change/ -> csrf_2 from {field}"),
+            "POST /groups/${group_id}/delete/ csrf_token=${csrf_2}".into(),
+            "GET /groups/".into(),
+        ]
+    );
+    assert!(imported.file.cookies && imported.needs_users() && imported.file.operations.len() == 5);
+    assert_eq!(json!(imported.file.flows)["main"][2]["set"], json!({ "name": "Editors-${uuid}" }));
+    let notes = imported.notes.join("\n");
+    for expected in [
+        "${group_id} in GET /groups/${group_id}/change/ and 1 more comes from",
+        "Left out, because it logs out: POST /logout.",
+        "Left out, because it got the status 404 in the recording: GET /missing.",
+        ": POST /groups/",
+    ] {
+        assert!(notes.contains(expected), "{notes}");
+    }
+    assert!(!format!("{imported:?}").contains("SECRET"));
+}
+
+#[test]
+fn without_recorded_pages_a_token_is_looked_for_in_the_form() {
+    let mut entries = admin_recording();
+    entries.iter_mut().for_each(|entry| entry["response"]["content"]["text"] = json!(""));
+    let lines = describe(&import(&har(&entries)));
+    assert!(lines[0].ends_with(r#"name="csrf_token"[^>]*? value="([^"]+)""#), "{lines:#?}");
+    assert!(!lines.concat().contains("delete/"), "{lines:#?}");
+}
+
+#[test]
+fn a_token_and_ids_of_an_api_become_captures() {
+    let call = |request: &str, status, response: Value| {
+        with_header(entry(request, status, &response), "Authorization", "Bearer SECRET-token")
+    };
+    let products =
+        json!({ "items": [{ "id": 11 }, { "id": 12, "sku": "SKU-00012" }, { "id": 13 }] });
+    let imported = import(&har(&[
+        entry(
+            r#"POST /auth {"email":"a@b","password":"SECRET"}"#,
+            200,
+            &json!({ "jwt": "SECRET-token" }),
+        ),
+        call("GET /products", 200, products),
+        call("GET /products/12", 200, json!({})),
+        call("GET /products/13", 200, json!({})),
+        call(
+            r#"POST /checkout {"product_id":12,"sku":"SKU-00012","count":12}"#,
+            201,
+            json!({ "order_id": 7 }),
+        ),
+        call(r#"POST /orders/7/pay {"coupon_id":11}"#, 200, json!({})),
+    ]));
+    let lines = describe(&imported);
+    assert_eq!(
+        lines.iter().filter(|line| line.contains("[Authorization: Bearer ${token}]")).count(),
+        5
+    );
+    assert_eq!(
+        Vec::from_iter(
+            lines.iter().map(|line| line.replace(" [Authorization: Bearer ${token}]", ""))
+        ),
+        [
+            r#"setup POST /auth {"email":"${users.name}","password":"${users.password}"} -> token from /jwt"#,
+            "GET /products -> product_id from /items/*/id -> product_id_2 from /items/2/id -> sku from /items/*/sku",
+            "GET /products/${product_id}",
+            "GET /products/${product_id_2}",
+            r#"POST /checkout {"product_id":"${product_id|typed}","sku":"${sku}","count":12} -> order_id from /order_id"#,
+            r#"POST /orders/${order_id}/pay {"coupon_id":11}"#,
+        ]
+    );
+    assert!(imported.notes.concat().contains("by chance: coupon_id = 11"));
+    assert!(
+        !imported.file.cookies
+            && imported.file.auth.is_none()
+            && !format!("{imported:?}").contains("SECRET")
+    );
+}
+
+#[test]
+fn only_the_record_that_a_create_returned_is_deleted() {
+    const UUID: &str = "3f2b8c1e-0000-4000-8000-123456789abc";
+    let note = json!({ "id": 5, "user_id": 6, "owner": { "id": 7 }, "board": UUID });
+    for (earlier, response, delete, is_kept) in [
+        ("POST /notes {}", &note, "/notes/5".into(), true),
+        ("POST /notes {}", &note, "/notes/9".into(), false),
+        ("POST /notes {}", &note, "/users/5".into(), false),
+        ("POST /notes {}", &note, "/users/6".into(), false),
+        ("POST /notes {}", &note, "/notes/7".into(), false),
+        ("POST /notes {}", &note, format!("/boards/{UUID}"), false),
+        ("POST /users/1/notes {}", &note, "/users/5".into(), false),
+        ("GET /notes", &json!([{ "id": 5 }]), "/notes/5".into(), false),
+        ("POST /notes/search {}", &json!([{ "id": UUID }]), format!("/notes/{UUID}"), false),
+        ("POST /notes {}", &json!({ "data": { "id": UUID } }), format!("/notes/{UUID}"), true),
+    ] {
+        let item = |method: &str| entry(&format!("{method} {delete}"), 200, &json!({}));
+        for is_read_first in [false, true] {
+            let entries = [
+                Some(entry(earlier, 200, response)),
+                is_read_first.then(|| item("GET")),
+                Some(item("DELETE")),
+            ];
+            let imported = import(&har(&Vec::from_iter(entries.into_iter().flatten())));
+            let lines = describe(&imported);
+            assert_eq!(
+                lines.last().unwrap().starts_with("DELETE"),
+                is_kept,
+                "{earlier} {delete}: {lines:?}"
+            );
+            assert_eq!(imported.notes.concat().contains("Left out"), !is_kept);
+        }
+    }
+}
+
+#[test]
+fn a_token_does_not_make_a_fixed_record_the_own() {
+    for request in [
+        "POST /groups/1/delete _token=SECRETa1b2c3",
+        "POST /groups/1/delete?proof=SECRETa1b2c3 a=b",
+        "POST /account/delete _token=SECRETa1b2c3",
+        "POST /account/delete?csrf=SECRETa1b2c3 a=b",
+    ] {
+        let entries = [&admin_recording()[..5], &[entry(request, 200, &json!({}))]].concat();
+        let lines = describe(&import(&har(&entries).replace("csrf_token", "_token")));
+        assert!(!lines.concat().contains("delete"), "{lines:#?}");
+    }
+}
+
+#[test]
+fn pauses_last_from_a_response_to_the_next_step() {
+    let timed = |request: &str, start: &str, time: u32| {
+        let mut entry = entry(request, 200, &json!({}));
+        (entry["startedDateTime"], entry["time"]) =
+            (json!(format!("2026-01-01T10:00:{start}+01:00")), json!(time));
+        entry
+    };
+    let entries = [
+        timed("GET /a", "00.000", 100),
+        timed("DELETE /b/1", "01.000", 10),
+        timed("GET /a", "02.500", 900),
+        timed("GET /c", "02.600", 1),
+    ];
+    assert_eq!(
+        json!(import(&har(&entries)).file.flows["main"]),
+        json!([{ "do": "get_a", "think": "2400ms" }, { "do": "get_a", "think": "0ms" }, "get_c"])
+    );
+}
+
+#[test]
+fn the_variables_of_a_script_become_values_of_the_pass() {
+    let imported = import(
+        r#"curl -c jar http://a/login
+CSRF=$(awk '/csrftoken/ {print $7}' jar)
+curl -b jar -c jar http://a/login -d "csrf=$CSRF" -d "user=$USER" -d "password=$PASSWORD"
+NAME="load-$(uuidgen)"
+ID=$(curl -b jar -w '%{redirect_url}' http://a/groups/add -d "name=$NAME" | grep -oP 'groups/\K[0-9]+')
+REV=$(curl -b jar "http://a/groups/$ID?q=$NAME" | grep -oP 'data-rev="\K[^"]+')
+curl -b jar -X DELETE "http://a/groups/$ID" -H "If-Match: $REV"
+OTHER=$(curl -b jar -X PUT http://a/groups/1 -d a=b | jq -r .id)
+curl -b jar http://a/groups/$OTHER"#,
+    );
+    assert_eq!(
+        describe(&imported),
+        [
+            "setup GET /login -> csrf from the cookie csrftoken",
+            "setup POST /login csrf=${csrf}&user=${users.name}&password=${users.password}",
+            "POST /groups/add name=${name} -> id from the pattern groups/([^/?#]+) of the header Location",
+            r#"GET /groups/${id}?q=${name} -> rev from the pattern data-rev="([^"]+)"#,
+            "DELETE /groups/${id} [If-Match: ${rev}]",
+        ]
+    );
+    assert_eq!(json!(imported.file.flows)["main"][0]["set"], json!({ "name": "load-${uuid}" }));
+    assert!(imported.notes.concat().contains("no remaining step supplies: GET /groups/"));
+}
+
+#[test]
+fn commands_without_variables_address_what_they_created() {
+    for (commands, expected) in [
+        (
+            "curl a:1/docs -d a=b\ncurl a:1/docs/7\ncurl -X DELETE a:1/docs/7\ncurl -X DELETE a:1/docs/8",
+            "DELETE /docs/${doc_id}",
+        ),
+        (
+            "curl a:1/docs -d id=intro\ncurl a:1/docs/intro\ncurl -X DELETE a:1/docs/intro",
+            "DELETE /docs/${id}",
+        ),
+        (
+            "curl -X PUT a:1/kv/$KEY -d a\ncurl a:1/kv/$KEY\ncurl -X DELETE a:1/kv/$KEY",
+            "DELETE /kv/${id}",
+        ),
+    ] {
+        assert_eq!(describe(&import(commands))[2..], [expected]);
+    }
+}
+
+#[test]
+fn a_login_at_another_service_stays_a_login() {
+    let imported = import(
+        "T=$(curl https://id.test/token -d 'user=a&password=b' | jq -r .token)\n\
+         curl http://a:1/x -H \"Authorization: Bearer $T\"",
+    );
+    assert_eq!(imported.file.login.unwrap().origin.unwrap(), "https://id.test");
+    assert_eq!(imported.nodes, ["http://a:1"]);
+}
+
+#[test]
+fn an_api_description_has_no_order() {
+    assert!(try_import("openapi: 3.0.3\npaths: {/a: {get: {}}}").unwrap_err().contains("no order"));
+}
+
+proptest! {
+    #[test]
+    fn any_part_of_a_recording_gives_a_valid_flow_without_secrets(
+        indices in prop::collection::vec(0..14_usize, 0..20),
+        page in "(groups/|14|SECRETd4e5f6|é|[<>\"(\\\\\n ]|http://|Editors){0,12}",
+    ) {
+        let mut recording = admin_recording();
+        recording[4]["response"]["content"]["text"] = json!(page);
+        let entries = Vec::from_iter(indices.iter().map(|index| recording[*index].clone()));
+        if let Ok(imported) = try_import(&har(&entries)) {
+            prop_assert!(!json!(imported.file).to_string().contains("SECRET"));
+            prop_assert_eq!(compile_protocol("custom", imported.file).err(), None);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Gives each pass its own names for what it creates. With the recorded name, a create would fail
+//! from the second pass on, or overwrite a record.
+
+use std::collections::BTreeSet;
+
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::edit::{is_literal_id, strip_query};
+use fwit_plan::protocol::percent_decode;
+
+use super::fields::{FieldPlace, list_fields, replace_fields};
+use crate::existing_records::IDENTIFYING_FIELDS;
+use crate::response_variables::{FixedValue, reference_marker};
+use crate::{ImportedRequest, is_read};
+
+/// Other identifying fields, such as `sku`, more often refer to an existing record.
+const NAME_FIELDS: [&str; 4] = ["email", "name", "slug", "username"];
+
+/// `setup` has the indices of the requests that are no steps.
+pub(super) fn make_names_unique(requests: &mut [ImportedRequest], setup: &BTreeSet<usize>) {
+    let mut count = 0;
+    for index in (0..requests.len()).filter(|index| !setup.contains(index)) {
+        let (earlier, later) = requests.split_at_mut(index);
+        for (name, value) in list_fields(&later[0], FieldPlace::Body) {
+            let is_known = |request: &ImportedRequest| {
+                request
+                    .response
+                    .as_ref()
+                    .is_some_and(|response| response.json.iter().any(|found| found.text == value))
+            };
+            // Rails has `group[name]`.
+            let name = name
+                .trim_end_matches(']')
+                .rsplit('[')
+                .next()
+                .unwrap_or_default()
+                .to_ascii_lowercase();
+            if value.is_empty()
+                || !is_repeatable(&value)
+                || !names_new_record(&name, &value, later)
+                || earlier.iter().any(is_known)
+            {
+                continue;
+            }
+            count += 1;
+            let marker = reference_marker(&format!("unique-{count}"));
+            later.iter_mut().for_each(|request| replace_value(request, &value, &marker));
+            // Only literal fields are replaced above.
+            later[0].body = later[0].body.take().map(|body| match value.contains("${") {
+                true => body.replacen(&value, &format!("{marker}}}"), 1),
+                false => body,
+            });
+            later[0].fixed_values.push(FixedValue {
+                name,
+                marker,
+                template: unique_template(&value),
+            });
+        }
+    }
+}
+
+/// Whether it is a literal, or has only small random numbers and times.
+fn is_repeatable(value: &str) -> bool {
+    value.split("${").skip(1).all(|rest| rest.starts_with("int(") || rest.starts_with("now"))
+}
+
+/// `requests` begin with the one that has the field.
+fn names_new_record(name: &str, value: &str, requests: &[ImportedRequest]) -> bool {
+    let Some((create, later)) = requests.split_first() else { return false };
+    let method = create.method_or_default();
+    if method != HttpMethod::Post
+        || is_read(method, &create.path)
+        || !IDENTIFYING_FIELDS.contains(&name)
+        || value.parse::<f64>().is_ok()
+    {
+        return false;
+    }
+    let item = format!("{}/{value}/", strip_query(&create.path).trim_end_matches('/'));
+    let is_addressed = later.iter().any(|request| {
+        format!("{}/", percent_decode(strip_query(&request.path))).starts_with(&item)
+    });
+    let returns_id = create
+        .outputs
+        .iter()
+        .any(|output| later.iter().any(|request| request.path.contains(&output.marker)));
+    let reports_creation = create
+        .response
+        .as_ref()
+        .is_some_and(|response| response.status == 201 || response.location().is_some());
+    is_addressed || NAME_FIELDS.contains(&name) && (returns_id || reports_creation)
+}
+
+fn unique_template(value: &str) -> String {
+    match value.split_once('@') {
+        _ if is_literal_id(value) => "${uuid}".into(),
+        Some((user, domain)) => format!("{user}-${{uuid}}@{domain}"),
+        None => format!("{value}-${{uuid}}"),
+    }
+}
+
+fn replace_value(request: &mut ImportedRequest, value: &str, marker: &str) {
+    replace_fields(request, &mut |field| {
+        (field.place != FieldPlace::Header && field.value == value).then(|| marker.into())
+    });
+    let path = strip_query(&request.path);
+    // The first segment is no record's name.
+    let segments = path.split('/').enumerate().map(|(index, segment)| {
+        match index > 1 && percent_decode(segment) == value {
+            true => format!("{marker}}}"),
+            false => segment.into(),
+        }
+    });
+    request.path = Vec::from_iter(segments).join("/") + &request.path[path.len()..];
+}

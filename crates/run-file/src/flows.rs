@@ -1,0 +1,52 @@
+//! The results of flows. A pass is never counted as a request.
+
+use serde::{Deserialize, Serialize};
+
+use crate::latencies::EncodedHistogram;
+
+/// The passes through a flow that began in the measured window.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FlowResult {
+    pub name: String,
+    pub steps: Vec<FlowStepResult>,
+    pub completed: u64,
+    /// They have neither failed nor sent all their steps, usually because the load ended.
+    pub cut_off: u64,
+    /// Of the completed passes: the sums of their response times.
+    pub durations: EncodedHistogram,
+    /// The same for the failed passes that ended with a timeout. These are lower bounds.
+    pub timed_out: EncodedHistogram,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FlowStepResult {
+    pub op: String,
+    /// The passes that failed at this step.
+    pub failed: u64,
+}
+
+impl FlowResult {
+    pub fn failed(&self) -> u64 {
+        self.steps.iter().map(|step| step.failed).fold(0, u64::saturating_add)
+    }
+}
+
+/// Adds the results of another browser or period.
+pub fn merge_flow_results(sums: &mut Vec<FlowResult>, more: Vec<FlowResult>) {
+    let add = |a: &EncodedHistogram, b: &EncodedHistogram| {
+        EncodedHistogram::from_histogram(&EncodedHistogram::sum_histograms([a, b]))
+    };
+    for flow in more {
+        let Some(sum) = sums.iter_mut().find(|sum| sum.name == flow.name) else {
+            sums.push(flow);
+            continue;
+        };
+        sum.completed = sum.completed.saturating_add(flow.completed);
+        sum.cut_off = sum.cut_off.saturating_add(flow.cut_off);
+        sum.durations = add(&sum.durations, &flow.durations);
+        sum.timed_out = add(&sum.timed_out, &flow.timed_out);
+        for (sum, step) in sum.steps.iter_mut().zip(&flow.steps) {
+            sum.failed = sum.failed.saturating_add(step.failed);
+        }
+    }
+}

@@ -1,0 +1,349 @@
+//! Flows against a shop. Expected values come from the shop's log, in which a header names each pass.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fwit_analysis::run::summary::build_run_view;
+use fwit_request_import::{ImportOptions, RequestOrder, import_requests};
+use fwit_test_support::rest_api::ApiRequest;
+
+use super::*;
+
+const PRODUCTS: [&str; 3] = ["p1", "p2", "p3"];
+const STEPS: [&str; 3] = ["browse", "order", "pay"];
+/// The shop responds after this time.
+const RESPONSE_US: u64 = 2_000;
+const THINK_US: u64 = 200_000;
+
+fn step_of(request: &ApiRequest) -> Option<usize> {
+    match (request.method.as_str(), request.path.as_str()) {
+        ("GET", "/products") => Some(0),
+        ("POST", "/orders") => Some(1),
+        ("POST", path) if path.ends_with("/pay") => Some(2),
+        _ => None,
+    }
+}
+
+/// `failing` is a step, and how often it fails: 3 for every third request.
+fn start_shop(failing: Option<(usize, u32)>) -> RestApi {
+    let (api, mut counts) = (RestApi::default(), [0; 3]);
+    api.respond_instead(move |request, orders| {
+        if request.method == "DELETE" {
+            let removed = orders.remove(request.path.rsplit('/').next()?);
+            return Some((if removed.is_some() { 200 } else { 404 }, json!({})));
+        }
+        let step = step_of(request)?;
+        counts[step] += 1;
+        Some(match step {
+            _ if failing.is_some_and(|(at, every)| at == step && counts[step] % every == 0) => (400, json!({})),
+            0 => (200, json!({ "items": PRODUCTS.map(|id| json!({ "id": id, "price": format!("price-{id}") })) })),
+            1 => {
+                let id = format!("order-{}", counts[step]);
+                orders.insert(id.clone(), json!(request.headers.get("x-pass")));
+                (201, json!({ "id": id }))
+            }
+            _ => (200, json!({})),
+        })
+    });
+    api
+}
+
+fn shop_scenario() -> Scenario {
+    let headers = json!({ "X-Pass": "${pass}" });
+    let customer = "${customers.name}";
+    let listed = json!({ "product": { "pointer": "/items/*/id" }, "price": { "pointer": "/items/*/price" } });
+    let order = json!({ "product": "${product}", "price": "${price}", "customer": customer });
+    let mut scenario = Scenario::with_protocol(&json!({
+        "version": 3, "title": "Shop", "no_status_requests": true,
+        "operations": [
+            operation("browse", "any", "GET /products", &json!({ "headers": headers, "capture": listed })),
+            operation("order", "any", "POST /orders", &json!({ "headers": headers, "body": order, "capture": { "order": { "pointer": "/id" } } })),
+            operation("pay", "any", "POST /orders/${order}/pay", &json!({ "headers": headers, "body": { "customer": customer } })),
+            operation("home", "any", "GET /home", &json!({})),
+        ],
+        "flows": { "buy": [{ "do": "browse", "think": "200ms", "set": { "pass": "${uuid}" } }, "order", "pay"] },
+    }));
+    scenario.add_file("customers", b"name\nann\nbob\ncem\ndee\neve\n");
+    scenario.plan["mix"] = json!({ "home": 1, "buy": 3 });
+    scenario.plan["cleanup"] = json!(false);
+    scenario
+}
+
+fn problems_of(scenario: &Scenario) -> String {
+    format!("{:?}", serialization::parse_plan(&scenario.plan.to_string()).unwrap_err())
+}
+
+fn passes_in(requests: &[ApiRequest]) -> Vec<Vec<&ApiRequest>> {
+    let mut passes = BTreeMap::<_, Vec<_>>::new();
+    for request in requests {
+        if let Some(pass) = request.headers.get("x-pass") {
+            passes.entry(pass).or_default().push(request);
+        }
+    }
+    passes.into_values().collect()
+}
+
+fn loads() -> [Value; 4] {
+    [
+        json!({ "entities": 6, "think_ms": 50, "warmup_s": 0, "duration_s": 3 }),
+        json!({ "entities": 3, "think_ms": 0, "warmup_s": 0, "duration_s": 60, "requests": 101 }),
+        // Each client has several passes under way.
+        json!({ "model": "open", "entities": 2, "rate_per_s": 100, "warmup_s": 0, "duration_s": 3 }),
+        json!({ "model": "open", "entities": 2, "rate_per_s": 100, "warmup_s": 0, "duration_s": 60, "requests": 101 }),
+    ]
+}
+
+/// Checks the order and the values of a pass.
+fn assert_pass(pass: &[&ApiRequest], orders: &BTreeMap<String, Value>, case: &str) {
+    let steps = Vec::from_iter(pass.iter().map(|request| step_of(request).unwrap()));
+    assert_eq!(steps, [0, 1, 2][..pass.len()], "{case}");
+    assert!(pass[..pass.len() - 1].iter().all(|request| request.status < 300), "{case}");
+    let [browse, order, rest @ ..] = pass else { return };
+    assert!(order.at.0 - browse.at.0 >= THINK_US, "{case}");
+    let body = order.json();
+    assert_eq!(body["price"], format!("price-{}", body["product"].as_str().unwrap()), "{case}");
+    let [pay] = rest else { return };
+    assert_eq!(orders[pay.path.split('/').nth(2).unwrap()], pay.headers["x-pass"], "{case}");
+    assert_eq!(pay.json()["customer"], body["customer"], "{case}");
+}
+
+#[test]
+fn order_values_and_counts_equal_the_log_of_the_server() {
+    let failures = [None, Some((0, 4)), Some((1, 3)), Some((2, 2))];
+    for (load, failing) in
+        loads().into_iter().flat_map(|load| failures.map(|failing| (load.clone(), failing)))
+    {
+        let (api, mut scenario, case) =
+            (start_shop(failing), shop_scenario(), format!("{load} {failing:?}"));
+        scenario.plan["load"] = load.clone();
+        let file = scenario.run(&api).unwrap();
+        let server = api.state();
+        let passes = passes_in(&server.requests);
+        passes.iter().for_each(|pass| assert_pass(pass, &server.items, &case));
+
+        let failed_at = |step: usize| {
+            passes
+                .iter()
+                .filter(|pass| pass.get(step).is_some_and(|request| request.status == 400))
+                .count() as u64
+        };
+        let completed =
+            passes.iter().filter(|pass| pass.get(2).is_some_and(|pay| pay.status == 200)).count()
+                as u64;
+        let [flow] = &file.flows[..] else { panic!("{case}") };
+        let steps = Vec::from_iter(flow.steps.iter().map(|step| (step.op.as_str(), step.failed)));
+        assert_eq!(steps, [0, 1, 2].map(|step| (STEPS[step], failed_at(step))), "{case}");
+        assert_eq!(
+            (flow.completed, flow.completed + flow.failed() + flow.cut_off),
+            (completed, passes.len() as u64),
+            "{case}"
+        );
+        assert!(completed > 5 && failing.is_none_or(|(step, _)| failed_at(step) > 0), "{case}");
+        let durations = flow.durations.to_histogram();
+        assert_eq!(durations.len(), completed, "{case}");
+        assert!(durations.max().abs_diff(3 * RESPONSE_US) < 100, "{case}: {}", durations.max());
+
+        let view = build_run_view(&file);
+        assert_eq!(view.total.issued, server.requests.len() as u64, "{case}");
+        assert!(load["requests"].as_u64().is_none_or(|limit| limit == view.total.issued), "{case}");
+        let orders = server.requests.iter().filter(|request| step_of(request) == Some(1));
+        let products = BTreeSet::from_iter(orders.map(|order| order.json()["product"].to_string()));
+        assert_eq!(products.len(), PRODUCTS.len(), "{case}");
+        assert_check(&file, CheckKind::Flow, CheckStatus::Passed, "completed");
+    }
+}
+
+#[test]
+fn an_arrival_starts_a_pass() {
+    let (api, mut scenario) = (start_shop(None), shop_scenario());
+    scenario.plan["mix"] = json!({ "buy": 1 });
+    scenario.plan["load"] = json!({ "model": "open", "arrivals": "constant", "rate_per_s": 50, "warmup_s": 0, "duration_s": 4 });
+    scenario.run(&api).unwrap();
+    assert!(passes_in(&api.state().requests).len().abs_diff(200) <= 1);
+}
+
+#[test]
+fn the_check_fails_without_a_completed_pass_and_is_inconclusive_if_all_were_cut_off() {
+    let file = shop_scenario().run(&start_shop(Some((2, 1)))).unwrap();
+    assert_check(&file, CheckKind::Flow, CheckStatus::Failed, "at step 3, “pay”");
+
+    let mut scenario = shop_scenario();
+    scenario.protocol()["flows"]["buy"][0]["think"] = json!("1m");
+    let file = scenario.run(&start_shop(None)).unwrap();
+    assert_check(&file, CheckKind::Flow, CheckStatus::Inconclusive, "before the last step");
+    assert_eq!(file.flows[0].failed(), 0);
+}
+
+#[test]
+fn a_response_without_the_value_fails_its_step() {
+    let api = RestApi::default();
+    api.respond_instead(|request, _| {
+        (request.path == "/products").then(|| (200, json!({ "items": [] })))
+    });
+    assert_check(
+        &shop_scenario().run(&api).unwrap(),
+        CheckKind::Flow,
+        CheckStatus::Failed,
+        "“browse”",
+    );
+    assert!(api.state().requests_to("POST", "/orders").is_empty());
+}
+
+#[test]
+fn thresholds_apply_to_passes() {
+    for (threshold, status) in [
+        ("buy.p50 < 7ms", CheckStatus::Passed),
+        ("buy.p50 < 5ms", CheckStatus::Failed),
+        ("buy.errors < 40%", CheckStatus::Failed),
+        ("buy.errors < 60%", CheckStatus::Passed),
+    ] {
+        let mut scenario = shop_scenario();
+        scenario.plan["thresholds"] = json!([threshold]);
+        scenario.plan["load"]["duration_s"] = json!(30);
+        assert_check(
+            &scenario.run(&start_shop(Some((2, 2)))).unwrap(),
+            CheckKind::Threshold,
+            status,
+            "",
+        );
+    }
+}
+
+#[test]
+fn a_value_that_no_earlier_step_supplies_is_an_error_in_the_plan() {
+    let first = json!({ "do": "browse", "set": { "pass": "a" } });
+    for (steps, expected) in [
+        (json!([first, "pay", "order"]), "“pay” needs ${order}"),
+        (json!([first, "checkout"]), "“checkout” is not an operation"),
+        (json!([{ "do": "browse", "think": "soon" }]), "flows.buy.0.think"),
+        (json!([{ "do": "browse", "repeat": 3 }]), "repeat"),
+        (json!([]), "needs 1 to"),
+    ] {
+        let mut scenario = shop_scenario();
+        scenario.protocol()["flows"]["buy"] = steps;
+        assert!(problems_of(&scenario).contains(expected), "{}", problems_of(&scenario));
+    }
+    let mut scenario = shop_scenario();
+    scenario.plan["mix"] = json!({ "pay": 1 });
+    assert!(problems_of(&scenario).contains("from an earlier step"));
+}
+
+fn add_delete(scenario: &mut Scenario, request: &str) {
+    let protocol = scenario.protocol();
+    protocol["operations"].as_array_mut().unwrap().push(operation(
+        "delete",
+        "any",
+        request,
+        &json!({}),
+    ));
+    protocol["flows"]["buy"].as_array_mut().unwrap().push(json!("delete"));
+}
+
+#[test]
+fn a_listed_record_is_deleted_only_with_permission() {
+    let mut scenario = shop_scenario();
+    add_delete(&mut scenario, "DELETE /products/${product}");
+    assert!(problems_of(&scenario).contains("changes_listed_records"));
+    scenario.protocol()["operations"][4]["changes_listed_records"] = json!(true);
+    let api = start_shop(None);
+    scenario.run(&api).unwrap();
+    assert!(!api.state().requests_to("DELETE", "/products/p").is_empty());
+}
+
+#[test]
+fn cleanup_deletes_what_failed_and_unfinished_passes_created() {
+    for (load, failing) in
+        loads().into_iter().flat_map(|load| [(load.clone(), None), (load, Some((2, 3)))])
+    {
+        let (api, mut scenario) = (start_shop(failing), shop_scenario());
+        add_delete(&mut scenario, "DELETE /orders/${order}");
+        scenario.protocol()["flows"]["buy"][1] = json!({ "do": "order", "think": "300ms" });
+        (scenario.plan["load"], scenario.plan["cleanup"]) = (load.clone(), json!(true));
+        api.state().items.insert("existing".into(), Value::Null);
+        let file = scenario.run(&api).unwrap();
+        assert!(file.flows[0].cut_off > 0, "{load}");
+        assert_eq!(Vec::from_iter(api.state().items.keys()), ["existing"], "{load} {failing:?}");
+        assert_check(&file, CheckKind::Cleanup, CheckStatus::Passed, "");
+    }
+}
+
+#[test]
+fn a_step_that_reads_the_record_confirms_a_redirected_delete_of_the_cleanup() {
+    for (deletes, status) in [(true, CheckStatus::Passed), (false, CheckStatus::NotChecked)] {
+        let api = RestApi::default();
+        api.respond_instead(move |request, items| {
+            let id = request.path.strip_prefix("/items/")?.strip_suffix("/delete")?;
+            items.retain(|other, _| other != id || !deletes);
+            Some((302, json!({ "location": "/list" })))
+        });
+        let mut scenario = Scenario::with_operations(&json!([
+            operation(
+                "create",
+                "any",
+                "POST /items",
+                &json!({ "capture": { "id": { "pointer": "/id" } } })
+            ),
+            operation("open", "any", "GET /items/${id}", &json!({})),
+            operation("delete", "any", "POST /items/${id}/delete", &json!({})),
+        ]));
+        scenario.protocol()["flows"] =
+            json!({ "edit": ["create", { "do": "open", "think": "1m" }, "delete"] });
+        assert_check(&scenario.run(&api).unwrap(), CheckKind::Cleanup, status, "");
+        assert_eq!(api.state().items.is_empty(), deletes);
+    }
+}
+
+#[test]
+fn a_record_that_an_upsert_returns_is_never_deleted() {
+    for load in loads() {
+        let (api, mut scenario) = (RestApi::default(), shop_scenario());
+        api.respond_instead(|_, _| {
+            Some((200, json!({ "id": "existing", "items": [{ "id": "p1", "price": 1 }] })))
+        });
+        add_delete(&mut scenario, "DELETE /orders/${order}");
+        (scenario.plan["load"], scenario.plan["cleanup"]) = (load, json!(true));
+        let file = scenario.run(&api).unwrap();
+        assert!(api.state().requests_to("DELETE", "/").is_empty());
+        assert_eq!(file.flows[0].completed, 0);
+    }
+}
+
+#[test]
+fn rules_test_a_header_and_the_size_of_the_body() {
+    // The response has a cookie, and 20 bytes.
+    let body = json!({ "cookies": ["a=bc"] });
+    assert_eq!(body.to_string().len(), 20);
+    for (when, matches) in [
+        (json!({ "larger_than": 19 }), true),
+        (json!({ "larger_than": 20 }), false),
+        (json!({ "smaller_than": 21 }), true),
+        (json!({ "smaller_than": 20 }), false),
+        (json!({ "header": "set-cookie", "contains": "=b" }), true),
+        (json!({ "header": "Set-Cookie", "is": "a=b" }), false),
+        (json!({ "header": "X-Cache", "present": false }), true),
+        (json!({ "header": "X-Cache", "starts_with": "" }), false),
+    ] {
+        let rules = json!({ "answers": [{ "when": when, "class": "rejected" }] });
+        let (api, body) = (RestApi::default(), body.clone());
+        api.respond_instead(move |_, _| Some((200, body.clone())));
+        let file = Scenario::with_operations(&json!([operation("get", "any", "GET /a", &rules)]))
+            .run(&api)
+            .unwrap();
+        let total = build_run_view(&file).total;
+        assert_eq!(total.errors(), if matches { total.issued } else { 0 }, "{when}");
+    }
+}
+
+#[test]
+fn imported_commands_log_in_for_each_client_and_leave_nothing() {
+    let options = ImportOptions { order: RequestOrder::Kept, ..ImportOptions::default() };
+    let imported = import_requests(&curl_commands("http://a:1"), &options).unwrap();
+    let mut scenario = Scenario::with_protocol(&json!(imported.file));
+    scenario.add_file("users", b"name,password\nalice,correct-horse\n");
+    scenario.plan["data"] = json!({ "users": { "order": "per_client" } });
+    let api = RestApi::with_tokens_for(600.0);
+    let file = scenario.run(&api).unwrap();
+    assert_check(&file, CheckKind::Flow, CheckStatus::Passed, "");
+    assert_eq!((file.flows[0].failed(), api.state().requests_to("POST", "/login").len()), (0, 6));
+    assert_eq!(api.state().items, BTreeMap::new());
+    assert!(!json!(file).to_string().contains(fwit_test_support::rest_api::TOKEN_PREFIX));
+}
