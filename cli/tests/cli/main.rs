@@ -18,6 +18,7 @@ mod contract;
 mod curl;
 mod earlier_scripts;
 mod faults;
+mod flows;
 #[cfg(unix)]
 mod folders;
 mod help;

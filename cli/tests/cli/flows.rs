@@ -1,0 +1,105 @@
+//! Runs the example of docs/flows.md over HTTP, and reads its flow in every output.
+
+use std::fs;
+
+use fwit_test_support::rest_api::RestApi;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::run_line;
+
+const RUN: &str = "run shop.yaml --native -c 4 --set think=0";
+
+/// Every `failing`th payment fails.
+fn start_shop(folder: &TempDir, failing: u32) -> RestApi {
+    let (api, mut payments) = (RestApi::default(), 0);
+    api.respond_instead(move |request, _| match request.path.as_str() {
+        "/products" => Some((200, json!({ "items": [{ "id": "lamp" }] }))),
+        "/orders" => Some((201, json!({ "id": "o-77" }))),
+        "/orders/o-77/pay" => {
+            payments += 1;
+            Some((if payments % failing == 0 { 402 } else { 200 }, json!({})))
+        }
+        _ => None,
+    });
+    let (_, example) =
+        include_str!("../../../docs/flows.md").split_once(" example=shop\n").unwrap();
+    let plan = example.split_once("```").unwrap().0.replace("https://api.example", &api.serve());
+    // Only the thresholds' presence is tested, not this machine's speed.
+    let plan = plan.replace("2s", "0ms").replace("300ms", "60s").replace("< 1s", "< 60s");
+    fs::write(folder.path().join("shop.yaml"), plan + "load: {warmup: 0}\n").unwrap();
+    api
+}
+
+#[test]
+fn a_trial_sends_one_pass_and_names_its_values() {
+    let folder = TempDir::new().unwrap();
+    let api = start_shop(&folder, u32::MAX);
+    let trial = run_line(folder.path(), "run shop.yaml --native --trial");
+    assert_eq!(trial.code, 0, "{trial:?}");
+    assert!(trial.text.contains("product = …") && trial.text.contains("order = …"), "{trial:?}");
+    let writes = Vec::from_iter(
+        api.state().requests_to("POST", "/").iter().map(|request| request.path.clone()),
+    );
+    assert_eq!(writes, ["/orders", "/orders/o-77/pay"]);
+
+    start_shop(&folder, 1);
+    assert_eq!(run_line(folder.path(), "run shop.yaml --native --trial").code, 99);
+}
+
+#[test]
+fn every_output_has_the_passes_that_the_server_saw() {
+    let folder = TempDir::new().unwrap();
+    let api = start_shop(&folder, 4);
+    let run = run_line(folder.path(), &format!("{RUN} -n 3000 -o a.json"));
+    assert!(run.code == 0 && run.text.contains("✓ buy.cluster.p95"), "{run:?}");
+    let count = |status| {
+        api.state()
+            .requests_to("POST", "/orders/")
+            .iter()
+            .filter(|request| request.status == status)
+            .count()
+    };
+    let (completed, failed) = (count(200), count(402));
+    assert!(run.text.contains(&format!("buy (3 steps) {completed} {failed} ")), "{run:?}");
+
+    let shown: Value =
+        serde_json::from_str(&run_line(folder.path(), "show a.json --json").text).unwrap();
+    let flow = &shown["summary"]["flows"]["buy"];
+    assert_eq!(
+        (&flow["completed"], &flow["steps"][2]["failed"]),
+        (&json!(completed), &json!(failed))
+    );
+    assert_eq!(shown["requests"]["issued"], 3_000);
+    for (file, expected) in [
+        (
+            "a.openmetrics.txt",
+            format!("fwit_flow_passes_total{{flow=\"buy\",outcome=\"failed\"}} {failed}"),
+        ),
+        ("a.summary.csv", ",flow,buy,".into()),
+        ("a.md", "buy (3 steps)".into()),
+        ("a.html", "buy (3 steps)".into()),
+    ] {
+        assert_eq!(run_line(folder.path(), &format!("convert a.json -o {file}")).code, 0);
+        let text = fs::read_to_string(folder.path().join(file)).unwrap();
+        assert!(text.contains(&expected), "{file}");
+    }
+
+    start_shop(&folder, 1);
+    let broken = run_line(folder.path(), &format!("{RUN} -n 3000 -o b.json"));
+    assert!(broken.code == 99 && broken.text.contains("at step 3, “pay”"), "{broken:?}");
+    let compared = run_line(folder.path(), "compare a.json b.json");
+    assert!(compared.text.contains("buy (3 steps)"), "{compared:?}");
+}
+
+#[test]
+fn the_summary_names_a_point_that_may_separate_thousands() {
+    let folder = TempDir::new().unwrap();
+    start_shop(&folder, u32::MAX);
+    let plan = fs::read_to_string(folder.path().join("shop.yaml")).unwrap();
+    let body = r#"body: {price: "${rows.price|typed}", count: "${rows.count|typed}", "#;
+    fs::write(folder.path().join("shop.yaml"), plan.replace("body: {", body)).unwrap();
+    fs::write(folder.path().join("rows.csv"), "price;count\n12,5;15\n3,5;1.200\n").unwrap();
+    let run = run_line(folder.path(), &format!("{RUN} -n 20 --no-save --data rows=rows.csv"));
+    assert!(run.text.contains("In line 3 of the data file “rows”, “count” has a point"), "{run:?}");
+}
