@@ -88,8 +88,10 @@ fn every_output_has_the_passes_that_the_server_saw() {
     start_shop(&folder, 1);
     let broken = run_line(folder.path(), &format!("{RUN} -n 3000 -o b.json"));
     assert!(broken.code == 99 && broken.text.contains("at step 3, “pay”"), "{broken:?}");
-    let compared = run_line(folder.path(), "compare a.json b.json");
-    assert!(compared.text.contains("buy (3 steps)"), "{compared:?}");
+    for (flags, row) in [("", "“buy” p50, ms"), ("--details", "buy (3 steps)")] {
+        let compared = run_line(folder.path(), &format!("compare a.json b.json {flags}"));
+        assert!(compared.text.contains(row), "{compared:?}");
+    }
 }
 
 #[test]
