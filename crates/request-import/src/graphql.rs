@@ -3,7 +3,7 @@
 use crate::notes::Notes;
 use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::edit::strip_query;
-use fwit_plan::protocol::file::{BodyConditionSpec, OperationSpec, ResponseRuleSpec};
+use fwit_plan::protocol::file::{BodyConditionSpec, OperationSpec, RequestSpec, ResponseRuleSpec};
 use serde_json::Value;
 
 pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
@@ -44,4 +44,15 @@ pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
     notes.push(
         "A GraphQL response with “errors” counts as failed, also with the status 200.".into(),
     );
+}
+
+/// The name that a request gives its query or mutation.
+pub(super) fn operation_name(request: &RequestSpec) -> Option<String> {
+    let body = request.body.as_ref()?;
+    let mut words = body.get("query")?.as_str()?.split(|c: char| c.is_whitespace() || c == '(');
+    let declared =
+        words.next().filter(|word| ["query", "mutation"].contains(word)).and(words.next());
+    let name = body.get("operationName").and_then(Value::as_str).or(declared)?;
+    let name = name.split(|c: char| !c.is_alphanumeric() && c != '_').next()?;
+    (!name.is_empty()).then(|| name.into())
 }

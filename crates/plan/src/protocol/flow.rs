@@ -83,7 +83,8 @@ impl ProtocolCompiler {
             // The next step can't wait for another create, so the first one is repeated at once.
             operation.create.has_supplied_values |= file.is_in_flow(&spec.name);
             if let Some(created) = records.creates.get(&op) {
-                operation.cleanup = CleanupRule::DeleteWith(created.delete);
+                operation.cleanup =
+                    created.delete.map_or(CleanupRule::NoDeleteOperation, CleanupRule::DeleteWith);
                 operation.create.read = created.read;
                 operation.create.id_name = Some(created.id_name.clone());
                 operation.create.id_captures.clone_from(&created.identifying_names);

@@ -1,6 +1,6 @@
 //! Finds the record that each step of a flow changes, and where its ID comes from.
 //!
-//! If a step deletes what an earlier write has returned, the two get a pool. So the same evidence
+//! If a step deletes or overwrites what an earlier write has returned, the two get a pool. So the same evidence
 //! protects existing records as without a flow, and cleanup knows what an unfinished pass created.
 
 use std::collections::BTreeMap;
@@ -11,7 +11,7 @@ use super::placeholder::{Placeholder, parse_dynamic};
 use super::record_ids::{
     ExistingRecords, existing_records_addressed_by, is_changing_call, is_delete_request,
 };
-use super::types::OperationKind;
+use super::types::{HttpMethod, OperationKind};
 use crate::json::{parse_json, to_compact_string};
 use crate::secret::{is_csrf_name, is_secret_name, split_into_lowercase_words};
 
@@ -38,7 +38,8 @@ pub(super) struct CreatedRecords {
     pub id_name: String,
     /// It, and the other values that the delete addresses them by, such as a parent's ID.
     pub identifying_names: Vec<String>,
-    pub delete: usize,
+    /// `None` if steps only update them.
+    pub delete: Option<usize>,
     /// A step that reads such a record, and needs no other value of the pass.
     pub read: Option<usize>,
 }
@@ -179,6 +180,19 @@ fn existing_records_of(spec: &OperationSpec, known: &KnownValues) -> Option<Exis
         .or_else(|| with_listed_ids().map(|_| ExistingRecords::Listed))
 }
 
+/// The values that the reads of a setup capture, except tokens.
+fn values_read_in_setup(file: &ProtocolFile) -> KnownValues {
+    let reads =
+        file.setup.iter().chain(&file.client_setup).filter(|step| !step.request.method.has_body());
+    let names = reads.flat_map(|step| step.capture.keys());
+    let names = names.filter(|name| !is_csrf_name(name) && !is_secret_name(name));
+    names.map(|name| (name.clone(), Origin::Read)).collect()
+}
+
+fn has_own_key(spec: &OperationSpec) -> bool {
+    spec.has_named_pool() || spec.request.contains("${key") || is_delete_request(spec)
+}
+
 impl FlowRecords {
     pub fn new(file: &ProtocolFile) -> FlowRecords {
         let mut records = FlowRecords {
@@ -187,18 +201,14 @@ impl FlowRecords {
             steps: Vec::new(),
         };
         for steps in file.flows.values() {
-            let steps = records.follow_flow(&file.operations, steps);
+            let steps = records.follow_flow(file, steps);
             records.steps.push(steps);
         }
         records
     }
 
-    fn follow_flow(
-        &mut self,
-        written: &[OperationSpec],
-        steps: &[FlowStepSpec],
-    ) -> Vec<StepRecords> {
-        let mut known = KnownValues::new();
+    fn follow_flow(&mut self, file: &ProtocolFile, steps: &[FlowStepSpec]) -> Vec<StepRecords> {
+        let (written, mut known) = (&file.operations[..], values_read_in_setup(file));
         let mut pool_fillers = BTreeMap::new();
         let (mut found, mut reads) = (Vec::new(), Vec::new());
         let learn = |known: &mut KnownValues, name: &String, origin| {
@@ -231,6 +241,8 @@ impl FlowRecords {
             } else if spec.kind == OperationKind::Read {
                 let Target { in_path, elsewhere } = Target::of(&spec.request, &known);
                 reads.extend(elsewhere.is_empty().then_some((op, in_path)));
+            } else if matches!(spec.request.method, HttpMethod::Put | HttpMethod::Patch) {
+                records.item_of = self.link_update(written, op, &known);
             }
             found.push(records);
 
@@ -268,27 +280,65 @@ impl FlowRecords {
         if !deletes_whole_record(&written[delete].request) {
             return;
         }
-        let has_other_key = written[create].has_named_pool()
-            || written[create].request.contains("${key")
-            || is_delete_request(&written[create])
-            || self.creates.get(&create).is_some_and(|created| created.id_name != *id_name);
-        if has_other_key {
+        let deleted = self.creates.get(&create).filter(|created| created.delete.is_some());
+        if has_own_key(&written[create])
+            || deleted.is_some_and(|created| created.id_name != *id_name)
+        {
             // Nothing would show that the record with this further ID is new.
             records.existing =
                 if is_generated { records.existing } else { Some(ExistingRecords::Listed) };
             return;
         }
-        let pool = format!("{IMPLIED_POOL_PREFIX}{}", written[create].name);
-        self.creates.entry(create).or_insert_with(|| CreatedRecords {
-            id_name: id_name.clone(),
-            identifying_names: target.identifying_names().to_vec(),
-            delete,
-            read: None,
-        });
-        (self.specs[create].key, self.specs[create].pool) = (KeySelectionSpec::Fresh, pool.clone());
-        let spec = &mut self.specs[delete];
-        (spec.kind, spec.key, spec.pool) = (OperationKind::Write, KeySelectionSpec::Forget, pool);
+        if deleted.is_none() {
+            self.creates.insert(create, CreatedRecords::new(&target, id_name, Some(delete)));
+        }
+        self.specs[delete].kind = OperationKind::Write;
+        self.share_pool(create, delete, KeySelectionSpec::Forget);
         records.item_of = Some(create);
+    }
+
+    /// Returns the write whose record it overwrites.
+    fn link_update(
+        &mut self,
+        written: &[OperationSpec],
+        update: usize,
+        known: &KnownValues,
+    ) -> Option<usize> {
+        let target = Target::of(&written[update].request, known);
+        let id_name = target.in_path.last()?;
+        let &Origin::Write(create) = origin_of(known, id_name)? else { return None };
+        let is_plain = |op: usize| !has_own_key(&written[op]);
+        let provides_ids =
+            self.creates.contains_key(&update) || !written[update].capture.is_empty();
+        if !is_plain(create)
+            || !is_plain(update)
+            || provides_ids
+            || written[update].changes_listed_records
+        {
+            return None;
+        }
+        let created = self
+            .creates
+            .entry(create)
+            .or_insert_with(|| CreatedRecords::new(&target, id_name, None));
+        if created.id_name != *id_name {
+            return None;
+        }
+        self.share_pool(create, update, KeySelectionSpec::Known);
+        Some(create)
+    }
+
+    fn share_pool(&mut self, create: usize, user: usize, key: KeySelectionSpec) {
+        let pool = format!("{IMPLIED_POOL_PREFIX}{}", self.specs[create].name);
+        (self.specs[create].key, self.specs[create].pool) = (KeySelectionSpec::Fresh, pool.clone());
+        (self.specs[user].key, self.specs[user].pool) = (key, pool);
+    }
+}
+
+impl CreatedRecords {
+    fn new(target: &Target, id_name: &str, delete: Option<usize>) -> CreatedRecords {
+        let identifying_names = target.identifying_names().to_vec();
+        CreatedRecords { id_name: id_name.into(), identifying_names, delete, read: None }
     }
 }
 
@@ -299,5 +349,5 @@ pub fn existing_records_of_steps(
 ) -> Vec<Option<ExistingRecords>> {
     let mut records =
         FlowRecords { specs: file.operations.clone(), creates: BTreeMap::new(), steps: Vec::new() };
-    records.follow_flow(&file.operations, steps).iter().map(|step| step.existing).collect()
+    records.follow_flow(file, steps).iter().map(|step| step.existing).collect()
 }

@@ -8,7 +8,9 @@ use std::ops::Range;
 
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
 use fwit_plan::protocol::file::CaptureSpec;
-use fwit_plan::protocol::{HttpMethod, existing_records_addressed_by, percent_decode};
+use fwit_plan::protocol::{
+    HttpMethod, OperationKind, existing_records_addressed_by, percent_decode,
+};
 use fwit_plan::secret::{is_csrf_name, is_secret_name};
 
 use super::fields::{Field, FieldPlace, list_fields, replace_fields};
@@ -46,6 +48,10 @@ pub(super) fn link_values(requests: &mut [ImportedRequest], notes: &mut Notes) {
             }
             marker
         });
+        if changes_recorded_record(request, earlier) {
+            request.risk =
+                Some("writes to a fixed ID that an earlier response has, which is a real record");
+        }
     }
 }
 
@@ -381,6 +387,24 @@ fn guess_form(field: &Field<'_>, earlier: &[ImportedRequest]) -> Option<(usize, 
     let is_guess =
         field.place == FieldPlace::Body && is_csrf_name(field.name) && page.body.is_empty();
     is_guess.then(|| (index, hidden_field(field.name)))
+}
+
+/// Whether a write still has a literal `id` that a response has shown, whatever the write is called.
+fn changes_recorded_record(request: &ImportedRequest, earlier: &[ImportedRequest]) -> bool {
+    let fields = list_fields(request, FieldPlace::Body);
+    let was_returned = |id: &str| {
+        let mut values = recent_responses(earlier).flat_map(|(_, _, response)| &response.json);
+        values.any(|value| value.text == id && value.pointer.ends_with("/id"))
+    };
+    // The `id` of JSON-RPC is that of the request, and a path with a link names its record itself.
+    let has_other_target =
+        fields.iter().any(|(name, _)| name == "jsonrpc") || request.path.contains("${");
+    let kind = || {
+        super::to_operation(request, &mut AuthHeaderCounts::default(), &mut Notes::default()).kind
+    };
+    !has_other_target
+        && fields.iter().any(|(name, value)| name == "id" && was_returned(value))
+        && kind() == OperationKind::Write
 }
 
 /// A note for a short ID outside of a path, which an earlier write may have returned.

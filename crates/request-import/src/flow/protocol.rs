@@ -14,12 +14,12 @@ use fwit_plan::protocol::{
 };
 use fwit_plan::secret::is_csrf_name;
 
-use crate::ImportedRequest;
 use crate::existing_records::{find_risk, fixed_identifying_fields, note_fixed_bodies};
 use crate::notes::Notes;
 use crate::response_variables::{
     FixedValue, RESPONSE_VARIABLE_PREFIX, ResponseVariable, replace_in_request,
 };
+use crate::{ImportedRequest, graphql};
 
 const FLOW_NAME: &str = "main";
 /// Pauses are rounded to this, ms.
@@ -37,6 +37,8 @@ pub(super) struct Step {
     /// The markers in its request, without their closing braces.
     inputs: BTreeSet<String>,
     period_ms: Option<(f64, f64)>,
+    /// Why it must be left out, if only the source shows that.
+    risk: Option<&'static str>,
 }
 
 impl Step {
@@ -45,12 +47,17 @@ impl Step {
             (format!("${{{RESPONSE_VARIABLE_PREFIX}"), to_compact_string(&operation.request));
         let names =
             text.split(&start).skip(1).filter_map(|rest| rest.split_once(RESPONSE_VARIABLE_PREFIX));
+        let label = match graphql::operation_name(&operation.request) {
+            Some(name) => format!("{} ({name})", raw.label()),
+            None => raw.label(),
+        };
         Step {
             inputs: names
                 .map(|(name, _)| format!("{start}{name}{RESPONSE_VARIABLE_PREFIX}"))
                 .collect(),
             operation,
-            label: raw.label(),
+            label,
+            risk: raw.risk,
             outputs: raw.outputs.clone(),
             period_ms: raw.response.as_ref().and_then(|response| response.period_ms),
         }
@@ -145,7 +152,7 @@ impl FlowDraft {
             self.steps.retain(|step| {
                 let missing = (!step.inputs.is_subset(&supplied))
                     .then_some("needs a value that no remaining step supplies");
-                let Some(reason) = reasons.next().flatten().or(missing) else {
+                let Some(reason) = reasons.next().flatten().or(step.risk).or(missing) else {
                     supplied.extend(step.outputs.iter().map(|output| output.marker.clone()));
                     return true;
                 };
@@ -180,7 +187,13 @@ impl FlowDraft {
     /// Why each step must be left out, if it must.
     fn find_risks(&self, names: &Names) -> Vec<Option<&'static str>> {
         let (mut operations, steps) = self.to_operations(names);
-        let file = ProtocolFile::new("", operations.clone());
+        // A login creates nothing, so an ID in its response counts as listed too.
+        let as_read = |step| StepSpec {
+            capture: names.operation_of(step).capture,
+            ..StepSpec::new(RequestSpec::new(HttpMethod::Get, "/"))
+        };
+        let client_setup = self.setup.iter().map(as_read).collect();
+        let file = ProtocolFile { client_setup, ..ProtocolFile::new("", operations.clone()) };
         let existing = existing_records_of_steps(
             &file,
             &Vec::from_iter(steps.iter().cloned().map(Into::into)),
@@ -209,7 +222,9 @@ impl FlowDraft {
             });
             let known_name = same.map(|same| same.name.clone());
             let name = known_name.unwrap_or_else(|| {
-                operation.name = unique_operation_name("", &operation.request, &mut taken);
+                let source_name = graphql::operation_name(&operation.request).unwrap_or_default();
+                operation.name =
+                    unique_operation_name(&source_name, &operation.request, &mut taken);
                 let name = operation.name.clone();
                 operations.push(operation);
                 name

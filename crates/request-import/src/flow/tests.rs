@@ -244,6 +244,27 @@ fn a_token_does_not_make_a_fixed_record_the_own() {
 }
 
 #[test]
+fn a_record_from_the_login_or_with_a_listed_id_in_a_body_is_not_changed() {
+    let mutation = |name: &str, id: u8| {
+        let body = json!({ "query": format!("mutation {name}($id: ID) {{ a(id: $id) }}"), "variables": { "id": id.to_string() } });
+        entry(&format!("POST /graphql {body}"), 200, &json!({}))
+    };
+    let imported = import(&har(&[
+        redirect("POST /login user=ann&password=SECRET", "/posts"),
+        entry("GET /posts", 200, &json!("<a href=\"/posts/1\">")),
+        entry("GET /posts/1", 200, &json!({ "todos": [{ "id": 3 }] })),
+        entry("POST /posts/1 _method=delete", 200, &json!({})),
+        mutation("Complete", 3),
+        mutation("Add", 4),
+    ]));
+    assert_eq!(
+        Vec::from_iter(imported.file.operations.iter().map(|spec| &spec.name)),
+        ["get_posts", "add"]
+    );
+    assert!(imported.notes.concat().contains("real record: POST /graphql (Complete)."));
+}
+
+#[test]
 fn pauses_last_from_a_response_to_the_next_step() {
     let timed = |request: &str, start: &str, time: u32| {
         let mut entry = entry(request, 200, &json!({}));

@@ -347,3 +347,45 @@ fn imported_commands_log_in_for_each_client_and_leave_nothing() {
     assert_eq!(api.state().items, BTreeMap::new());
     assert!(!json!(file).to_string().contains(fwit_test_support::rest_api::TOKEN_PREFIX));
 }
+
+#[test]
+fn an_id_that_a_setup_has_read_counts_as_listed() {
+    for (field, request) in
+        [("setup", "DELETE /products/${first}"), ("client_setup", "PUT /products/${first}")]
+    {
+        let mut scenario = shop_scenario();
+        add_delete(&mut scenario, request);
+        let capture = json!({ "capture": { "first": { "pointer": "/items/0/id" } } });
+        scenario.protocol()[field] = json!([step("GET /products", &capture)]);
+        assert!(problems_of(&scenario).contains("changes_listed_records"));
+    }
+}
+
+#[test]
+fn updates_are_withheld_if_every_create_returns_the_same_id() {
+    for is_upsert in [false, true] {
+        let api = RestApi::default();
+        api.respond_instead(move |request, _| {
+            (is_upsert && request.method == "POST").then(|| (200, json!({ "id": 7 })))
+        });
+        let mut scenario = Scenario::with_operations(&json!([
+            operation(
+                "create",
+                "any",
+                "POST /items",
+                &json!({ "capture": { "id": { "pointer": "/id" } } })
+            ),
+            operation("edit", "any", "PUT /items/${id}", &json!({})),
+        ]));
+        scenario.protocol()["flows"] = json!({ "both": ["create", "edit"] });
+        let file = scenario.run(&api).unwrap();
+        let [creates, edits] =
+            ["POST", "PUT"].map(|method| api.state().requests_to(method, "/items").len());
+        // The first create has overwritten that record anyway.
+        assert!(
+            creates > 100 && if is_upsert { edits <= 1 } else { edits + 6 >= creates },
+            "{creates} {edits}"
+        );
+        assert_eq!(json!(file.health).to_string().contains("requests_withheld"), is_upsert);
+    }
+}

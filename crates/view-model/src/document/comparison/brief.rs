@@ -71,7 +71,8 @@ fn pair_table(compared: &Compared) -> DocumentTable {
     };
     let tail = tails_of(figures.table).next_back().cloned();
     let flows = compared.input.runs.iter().flat_map(|run| &run.file.flows);
-    let durations = flows.map(|flow| Metric::new(figures.table.displayed, Scope::Operation(flow.name.clone())));
+    let durations =
+        flows.map(|flow| Metric::new(figures.table.displayed, Scope::Operation(flow.name.clone())));
     let metrics = metrics_of(compared, tail.into_iter().chain(durations).chain([error_metric()]));
     DocumentTable::new("Changes", headers, metrics.iter().filter_map(row).collect())
 }
