@@ -530,6 +530,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 self.read_at_other_nodes(&request, result.node).await;
             }
         }
+        let outcome = step_outcome(&request, &result);
         if let Some(item) = items.first().filter(|item| shared.must_repeat_create(op, item)) {
             let repeated = shared.repeat_create(&mut chosen, request, item, result.node).await;
             match pass {
@@ -537,7 +538,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 None => self.adopt_additional_items(keys, repeated),
             }
         }
-        step_outcome(&result)
+        outcome
     }
 
     /// `ID 17`, or the names of the values that a pass keeps.

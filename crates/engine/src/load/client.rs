@@ -327,6 +327,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         self.finish_request(&mut pending, &chosen, &request, &exchange, items.last());
         shared.record_in_history(&pending.sample, &chosen, history_entry, &exchange);
+        let outcome = step_outcome(&request, &exchange);
         if let (Some(keys), Some(item)) = (&self.keys, items.first())
             && shared.must_repeat_create(op, item)
         {
@@ -339,7 +340,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         self.reusable_request.replace(chosen);
         Some(RequestEnd {
-            outcome: step_outcome(&exchange),
+            outcome,
             response_time: pending.sample.response_time(),
             node: exchange.node,
         })

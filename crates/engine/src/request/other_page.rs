@@ -17,6 +17,14 @@ pub(super) enum ReachedPage {
     Interstitial,
 }
 
+/// Whether a path has a word such as `login` or `sign_out`.
+pub(crate) fn is_login_or_logout_path(path: &str) -> bool {
+    let letters =
+        path.split('?').next().unwrap_or_default().to_ascii_lowercase().replace(['_', '-'], "");
+    let words = ["login", "logon", "signin", "logout", "logoff", "signout", "session", "sessions"];
+    letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
+}
+
 impl ReachedPage {
     /// Both arguments are paths with their queries.
     pub fn classify(requested: &str, reached: &str) -> Self {

@@ -13,6 +13,7 @@ use super::created_items::{Permission, SharedPoolItem};
 use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
 use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::other_page::is_login_or_logout_path;
 use crate::run_state::SharedRunState;
 
 const EVIDENCE_POLL_INTERVAL: Micros = Micros(2_000);
@@ -189,10 +190,20 @@ impl Pass {
 }
 
 /// What a request means for its pass, which continues only after `Ok`.
-pub(crate) fn step_outcome(exchange: &Exchange) -> RequestOutcome {
+pub(crate) fn step_outcome(request: &OperationRequest<'_>, exchange: &Exchange) -> RequestOutcome {
+    // A read with captures has found what the pass needs, for example in the login form.
+    let has_found_values =
+        request.operation.kind == OperationKind::Read && request.operation.has_captures();
+    let is_sent_to_login = || {
+        let is_login_page = exchange.other_page().is_some_and(is_login_or_logout_path);
+        exchange.has_reached_interstitial()
+            || is_login_page && !is_login_or_logout_path(&request.http.path)
+    };
     match exchange.outcome {
         _ if exchange.is_expected_refusal => RequestOutcome::Aborted,
-        RequestOutcome::Ok if exchange.has_reached_interstitial() => RequestOutcome::WrongAnswer,
+        RequestOutcome::Ok if !has_found_values && is_sent_to_login() => {
+            RequestOutcome::WrongAnswer
+        }
         outcome => outcome,
     }
 }

@@ -389,3 +389,23 @@ fn updates_are_withheld_if_every_create_returns_the_same_id() {
         assert_eq!(json!(file.health).to_string().contains("requests_withheld"), is_upsert);
     }
 }
+
+#[test]
+fn a_step_that_ends_on_a_login_page_fails_its_pass() {
+    for (request, target, fails) in [
+        ("POST /posts", "/users/sign_in", true),
+        ("GET /posts", "/gate?next=/posts", true),
+        ("POST /posts", "/posts/5", false),
+        ("POST /logout", "/login", false),
+    ] {
+        let api = RestApi::default();
+        api.respond_instead(move |sent, _| {
+            request.ends_with(&sent.path).then(|| (302, json!({ "location": target })))
+        });
+        let mut scenario =
+            Scenario::with_operations(&json!([operation("step", "any", request, &json!({}))]));
+        scenario.protocol()["flows"] = json!({ "main": ["step"] });
+        let flow = scenario.run(&api).unwrap().flows.remove(0);
+        assert_eq!((flow.completed == 0, flow.failed() > 0), (fails, fails), "{request} {target}");
+    }
+}
