@@ -152,6 +152,11 @@ pub(super) fn remove_header_secrets_elsewhere(requests: &mut [ImportedRequest], 
 
 #[cfg(test)]
 mod tests {
+    #[test]
+    fn a_json_web_token_is_a_secret_in_any_field() {
+        let command = r#"curl 'a:1/b?r=eyJhb.eyJzd.c2ln' --json '{"refresh":"eyJhb.eyJzd.c2ln"}'"#;
+        assert!(!format!("{:?}", crate::import_protocol(command).unwrap()).contains("eyJ"));
+    }
 
     #[test]
     fn secrets_are_removed_from_fields_with_any_name() {

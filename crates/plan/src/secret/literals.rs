@@ -102,7 +102,7 @@ impl Redactor {
 
     fn redact_body(&mut self, body: &mut Value) {
         edit_body_fields(body, &mut |name, value| {
-            if is_credential_name(name) {
+            if is_credential_name(name) || is_json_web_token(value) {
                 self.redact_field(name, value);
             }
         });
@@ -198,7 +198,17 @@ fn is_literal(value: &str) -> bool {
 }
 
 pub fn is_literal_secret(name: &str, value: &str) -> bool {
-    is_credential_name(name) && is_literal(value)
+    is_credential_name(name) && is_literal(value) || is_json_web_token(value)
+}
+
+/// Its three parts are Base64, and the first two encode JSON objects.
+fn is_json_web_token(value: &str) -> bool {
+    let is_base64 =
+        || value.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.=".contains(&byte));
+    value.starts_with("eyJ")
+        && value.contains(".eyJ")
+        && value.matches('.').count() == 2
+        && is_base64()
 }
 
 /// A parameter `key` is data, but a header `Key` is not.
