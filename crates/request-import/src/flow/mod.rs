@@ -18,12 +18,12 @@ use fwit_plan::protocol::{MAX_FLOW_STEPS, OperationKind};
 pub use self::login::USERS_FILE;
 use self::protocol::{FlowDraft, Step};
 use crate::auth::{AuthHeaderCounts, ImportedCredentials, remove_header_secrets_elsewhere};
-use crate::notes::Notes;
+use crate::notes::{NoteKind, Notes};
 use crate::response_variables::{FixedValue, reference_marker};
 use crate::source_comparison::note_different_credentials;
 use crate::{
-    ImportedProtocol, ImportedRequest, PastedCookies, RequestsAndNotes, cookies, graphql, is_read,
-    request, urls,
+    ImportedProtocol, ImportedRequest, PastedCookies, RequestsAndNotes, VALUE_PLACEHOLDER, cookies,
+    graphql, is_read, request, urls,
 };
 
 pub(crate) fn build_flow(
@@ -86,6 +86,12 @@ pub(crate) fn build_flow(
         notes.push("Each client keeps its own cookies, which needs the native engine.".into());
     }
     if let Some(login) = login {
+        // Its variables have become credentials instead.
+        if requests.iter().all(|raw| !raw.contains(VALUE_PLACEHOLDER)) {
+            notes.0.retain(|(kind, text)| {
+                *kind != NoteKind::NewPlaceholder || !text.contains(VALUE_PLACEHOLDER)
+            });
+        }
         notes.push_front(login.describe());
     }
     Ok(ImportedProtocol::new(file, nodes, notes, credentials))

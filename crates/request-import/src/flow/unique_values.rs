@@ -13,7 +13,7 @@ use crate::response_variables::{FixedValue, reference_marker};
 use crate::{ImportedRequest, is_read};
 
 /// Other identifying fields, such as `sku`, more often refer to an existing record.
-const NAME_FIELDS: [&str; 4] = ["email", "name", "slug", "username"];
+const NAME_FIELDS: [&str; 5] = ["email", "name", "slug", "title", "username"];
 
 /// `setup` has the indices of the requests that are no steps.
 pub(super) fn make_names_unique(requests: &mut [ImportedRequest], setup: &BTreeSet<usize>) {
@@ -69,7 +69,7 @@ fn names_new_record(name: &str, value: &str, requests: &[ImportedRequest]) -> bo
     let method = create.method_or_default();
     if method != HttpMethod::Post
         || is_read(method, &create.path)
-        || !IDENTIFYING_FIELDS.contains(&name)
+        || !(IDENTIFYING_FIELDS.contains(&name) || NAME_FIELDS.contains(&name))
         || value.parse::<f64>().is_ok()
     {
         return false;
