@@ -53,6 +53,7 @@ fn every_output_has_the_passes_that_the_server_saw() {
     let api = start_shop(&folder, 4);
     let run = run_line(folder.path(), &format!("{RUN} -n 3000 -o a.json"));
     assert!(run.code == 0 && run.text.contains("✓ buy.cluster.p95"), "{run:?}");
+    assert!(run.text.contains("of the passes through “buy” failed"), "{run:?}");
     let count = |status| {
         api.state()
             .requests_to("POST", "/orders/")
@@ -88,7 +89,7 @@ fn every_output_has_the_passes_that_the_server_saw() {
     start_shop(&folder, 1);
     let broken = run_line(folder.path(), &format!("{RUN} -n 3000 -o b.json"));
     assert!(broken.code == 99 && broken.text.contains("at step 3, “pay”"), "{broken:?}");
-    for (flags, row) in [("", "“buy” p50, ms"), ("--details", "buy (3 steps)")] {
+    for (flags, row) in [("", "“buy” p50, ms"), ("--details", "100 · 1. GET /products")] {
         let compared = run_line(folder.path(), &format!("compare a.json b.json {flags}"));
         assert!(compared.text.contains(row), "{compared:?}");
     }

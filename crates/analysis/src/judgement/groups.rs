@@ -1,5 +1,7 @@
 //! The typical values of each group of runs, and their judgement against the baseline of its row.
 
+use std::collections::BTreeMap;
+
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
 use serde::Serialize;
@@ -124,6 +126,9 @@ pub struct GroupCell {
     pub metrics: Vec<GroupValue>,
     /// Of the requests of all repeats. `None` without requests.
     pub error_share: Option<f64>,
+    /// For each flow, the share of its ended passes that failed.
+    #[serde(skip)]
+    pub failed_pass_shares: BTreeMap<String, f64>,
     /// The runs in which most requests failed. They count only in `error_share`.
     pub failed_runs: usize,
     /// Whether the repeats differ far more in the first metric than those of other cells.
@@ -143,6 +148,17 @@ fn has_load(runs: &[&RunView]) -> bool {
     runs.iter().any(|run| run.total.issued > 0 && run.file.capacity.is_none())
 }
 
+fn failed_pass_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
+    let mut counts = BTreeMap::<&String, (f64, f64)>::new();
+    for flow in runs.iter().flat_map(|run| &run.file.flows) {
+        let (failed, completed) = counts.entry(&flow.name).or_default();
+        *failed += flow.failed() as f64;
+        *completed += flow.completed as f64;
+    }
+    let ended = counts.into_iter().filter(|(_, (failed, completed))| failed + completed > 0.0);
+    ended.map(|(name, (failed, completed))| (name.clone(), failed / (failed + completed))).collect()
+}
+
 impl GroupCell {
     fn new(runs: &[&RunView], metrics: &[Metric], measure: Measure) -> GroupCell {
         let errors: f64 = runs.iter().map(|run| run.total.errors() as f64).sum();
@@ -150,6 +166,7 @@ impl GroupCell {
         GroupCell {
             metrics: metrics.iter().map(|metric| GroupValue::new(metric, runs, measure)).collect(),
             error_share: has_load(runs).then(|| errors / f64::max(errors + successes, 1.0)),
+            failed_pass_shares: failed_pass_shares(runs),
             failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
             is_disturbed: false,
             judgement: Judgement::default(),

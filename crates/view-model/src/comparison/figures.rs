@@ -44,7 +44,11 @@ impl Figures<'_> {
         match self.find(metric) {
             Some((table, index)) => table.cells[row][group].metrics[index].clone(),
             None => {
-                let typical = self.judged_share(row, group, metric);
+                let flow =
+                    metric.operation().filter(|_| metric.statistic == error_metric().statistic);
+                let of_flow =
+                    flow.and_then(|name| self.table.cells[row][group].failed_pass_shares.get(name));
+                let typical = of_flow.copied().or_else(|| self.judged_share(row, group, metric));
                 GroupValue { typical, has_enough_samples: true, ..GroupValue::default() }
             }
         }

@@ -58,18 +58,14 @@ pub(super) fn flow_blocks(run: &RunView) -> Vec<Block> {
             );
         }
     }
-    let counts = [
-        number_column("completed"),
-        number_column("failed"),
-        number_column("cut off").with_hide_priority(2),
-    ];
+    let counts = [number_column("completed"), number_column("failed"), number_column("cut off")];
     let time_column = |(column, priority): (StatColumn, u8)| {
         number_column(&column.heading()).with_unit("ms").with_hide_priority(priority)
     };
     let headers = [text_column("Flow")]
         .into_iter()
         .chain(counts)
-        .chain(columns.into_iter().zip([0, 0, 1]).map(time_column));
+        .chain(columns.into_iter().zip([0, 1, 2]).map(time_column));
     let mut note =
         "A flow's time is the sum of its steps' response times, without think times.".to_owned();
     if run.file.plan.load.is_open() {

@@ -179,11 +179,29 @@ pub fn verdict_blocks(run: &RunView) -> Vec<Block> {
                 format_percent(run.total.error_share())
             )
         });
+    let is_limited = |flow: &str| {
+        run.file
+            .thresholds
+            .iter()
+            .any(|threshold| threshold.text.contains(&format!("{flow}.errors")))
+    };
+    let mut unlimited = run
+        .flows
+        .iter()
+        .filter_map(|row| Some((row.op.as_ref()?, row)))
+        .filter(|(name, _)| !is_limited(name));
+    let failing = unlimited.find(|(_, row)| status == CheckStatus::Passed && row.errors() > 0);
+    let failed_passes = failing.map(|(name, row)| {
+        format!(
+            " But {} of the passes through “{name}” failed, and no threshold limits that.",
+            format_percent(row.error_share())
+        )
+    });
     let problem = checks::failed_check_headline(all).map(|text| format!(" {text}"));
     let line = format!(
         "{label}. {}{}",
         checks::summarize_checks(all),
-        problem.or(errors).unwrap_or_default()
+        problem.or(failed_passes).or(errors).unwrap_or_default()
     );
     let style = if status == CheckStatus::Failed { TextStyle::Error } else { TextStyle::Verdict };
     let listed = open.iter().map(|check| Block::Check(check.status, checks::describe_check(check)));
