@@ -89,7 +89,7 @@ fn every_output_has_the_passes_that_the_server_saw() {
     start_shop(&folder, 1);
     let broken = run_line(folder.path(), &format!("{RUN} -n 3000 -o b.json"));
     assert!(broken.code == 99 && broken.text.contains("at step 3, “pay”"), "{broken:?}");
-    for (flags, row) in [("", "“buy” p50, ms"), ("--details", "100 · 1. GET /products")] {
+    for (flags, row) in [("", "“buy” p50, ms"), ("--details", " 100 · 1. browse")] {
         let compared = run_line(folder.path(), &format!("compare a.json b.json {flags}"));
         assert!(compared.text.contains(row), "{compared:?}");
     }
