@@ -160,14 +160,17 @@ pub(super) fn note_failed_requests(requests: &[ImportedRequest], notes: &mut Not
 }
 
 fn recorded_response(entry: &Value, is_page: bool, order: RequestOrder) -> RecordedResponse {
-    let status = entry.pointer("/response/status").and_then(Value::as_u64).unwrap_or_default();
+    // Some recorders write numbers as text, or with a decimal point.
+    let number =
+        |value: &Value| value.as_f64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_default();
+    let status = number(&entry["response"]["status"]) as u64;
     if order == RequestOrder::Ignored {
         return RecordedResponse { status, ..RecordedResponse::default() };
     }
     let start =
         entry["startedDateTime"].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
     let start_ms = start.map(|start| start.as_millisecond() as f64);
-    let duration_ms = entry["time"].as_f64().unwrap_or_default().max(0.0);
+    let duration_ms = number(&entry["time"]).max(0.0);
     let redirect = entry.pointer("/response/redirectURL").and_then(Value::as_str);
     let redirect = redirect.filter(|url| !url.is_empty()).map(|url| ("Location", url));
     let headers = response_headers(entry).into_iter().chain(redirect);
