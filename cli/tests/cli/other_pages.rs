@@ -107,10 +107,12 @@ fn the_page_for_a_missing_record_is_not_that_record() {
         "{printed:?}"
     );
     assert!(api.state().items.is_empty());
-    // With the rule that the message suggests, everything is checked.
+    // With the rule that the message suggests, everything is checked. With more creates than
+    // deletes, records are left to verify in any order of the clients.
     let rule =
         r#"--set 'cluster.custom.operations.2.answers=[{"status":"301-303","class":"not_found"}]'"#;
-    assert_eq!(run_application(&url, &format!("--verify --cleanup {rule}")).code, 0);
+    let printed = run_application(&url, &format!("--verify --cleanup --set mix.create=3 {rule}"));
+    assert_eq!(printed.code, 0, "{printed:?}");
 }
 
 #[test]
