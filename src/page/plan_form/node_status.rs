@@ -9,6 +9,7 @@ use gloo_timers::callback::Timeout;
 use leptos::prelude::*;
 
 use super::extra_addresses::PROBE_DEBOUNCE;
+use crate::browser::click_guard::after_click;
 use crate::browser::document;
 use crate::page::state::{BoxStatus, EngineClient, EngineStatus, PlanFormState};
 use fwit_engine::diagnostics::connection_check::AddressProbeResult;
@@ -59,14 +60,13 @@ pub fn probe_nodes(
                         ..AddressProbeResult::default()
                     }),
                 };
-                form.node_statuses.write().record_result(
-                    &protocol,
-                    &url,
-                    probe_id,
-                    with_key,
-                    facts.unwrap_or_default(),
-                );
-                let _ = done.send(());
+                after_click(move || {
+                    let facts = facts.unwrap_or_default();
+                    form.node_statuses
+                        .write()
+                        .record_result(&protocol, &url, probe_id, with_key, facts);
+                    let _ = done.send(());
+                });
             },
         );
     }

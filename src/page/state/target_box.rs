@@ -12,6 +12,7 @@ use fwit_worker_protocol::{ApplyText, ListOperations};
 use leptos::prelude::*;
 
 use super::PlanFormState;
+use crate::browser::click_guard::after_click;
 
 /// The path under which the box shows problems.
 pub const BOX_FIELD: &str = "cluster.nodes";
@@ -204,7 +205,7 @@ impl PlanFormState {
         };
         self.target.has_order.set(has_order);
         self.target.status.set(BoxStatus::Reading);
-        self.engine.get_value().send_request(request, move |reply| {
+        let use_reply = move |reply: Result<String, String>| {
             if !self.target.is_reading(&source) {
                 return;
             }
@@ -218,7 +219,8 @@ impl PlanFormState {
                 Ok((target, applied)) => self.use_applied_text(&source, target, applied),
                 Err(error) => self.target.status.set(BoxStatus::Failed(error)),
             }
-        });
+        };
+        self.engine.get_value().send_request(request, |reply| after_click(|| use_reply(reply)));
     }
 
     fn use_applied_text(self, source: &Source, target: Target, applied: AppliedText) {

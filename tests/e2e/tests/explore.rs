@@ -183,7 +183,7 @@ fn the_selected_fault_has_its_figures() {
 #[test]
 fn the_first_click_after_pasting_is_not_lost() {
     let page = PageServer::serve().unwrap();
-    // Pasted text is read at once, and typed text when the box loses the focus.
+    // The server of pasted text is probed at once, and that of typed text when the box loses the focus.
     for is_pasted in [true, false] {
         let browser = start_browser(&page, "#/", 1280);
         click_with_mouse(&browser, &format!("#{BOX}"));
@@ -193,8 +193,12 @@ fn the_first_click_after_pasting_is_not_lost() {
             document.execCommand('insertText', false, args[0]);";
         browser.eval(enter, &[json!(text), json!(is_pasted)]).unwrap();
         let is_read = "document.querySelector('.requests') && !document.querySelector('form [aria-busy=true]')";
+        wait(
+            &browser,
+            &format!("{is_read} && document.querySelector('.found').innerText.includes('Token')"),
+        );
         if is_pasted {
-            wait(&browser, is_read);
+            wait(&browser, "document.querySelector('#node-problem').innerText");
         }
         let point = point_in(&browser, ".more > summary", 0.1);
         send_mouse(&browser, "mousePressed", point);
