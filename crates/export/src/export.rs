@@ -50,7 +50,7 @@ pub fn export_run(
 }
 
 /// Replaces control characters, which a terminal would execute, with their symbols: `␛` for ESC.
-fn control_characters_to_symbols(text: &str) -> String {
+pub(crate) fn control_characters_to_symbols(text: &str) -> String {
     const CONTROL_PICTURES: u32 = 0x2400;
     let symbol = |c: char| match c {
         '\t' | '\n' | '\r' => c,

@@ -75,5 +75,7 @@ pub fn render_groups_csv(table: &GroupTable) -> Result<String, ExportError> {
         }
     }
     let names = Vec::from_iter(dimensions.iter().map(|dimension| escape_formula(&dimension.name)));
-    rows_to_csv_text(&Vec::from_iter(names.iter().map(String::as_str).chain(COLUMNS)), lines)
+    let text =
+        rows_to_csv_text(&Vec::from_iter(names.iter().map(String::as_str).chain(COLUMNS)), lines)?;
+    Ok(crate::export::control_characters_to_symbols(&text))
 }

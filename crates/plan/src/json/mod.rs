@@ -73,13 +73,25 @@ pub fn from_value<T: DeserializeOwned>(value: &serde_json::Value) -> Result<T, J
 /// Returns JSON text without white space.
 pub fn to_compact_string<T: Serialize + ?Sized>(value: &T) -> String {
     // This fails only for maps whose keys are not strings. The types of fwit's files have none.
-    serde_json::to_string(value).unwrap_or_default()
+    escape_c1_controls(serde_json::to_string(value).unwrap_or_default())
 }
 
 /// Returns indented JSON text, with one field per line.
 pub fn to_pretty_string<T: Serialize + ?Sized>(value: &T) -> String {
     // As in `to_compact_string`.
-    serde_json::to_string_pretty(value).unwrap_or_default()
+    escape_c1_controls(serde_json::to_string_pretty(value).unwrap_or_default())
+}
+
+/// JSON allows U+0080 to U+009F in strings, but a terminal would execute them.
+fn escape_c1_controls(json: String) -> String {
+    /// The first byte of U+0080 to U+00BF in UTF-8.
+    const LEAD_BYTE: u8 = 0xc2;
+    let is_c1 = |c: char| ('\u{80}'..='\u{9f}').contains(&c);
+    if memchr::memchr(LEAD_BYTE, json.as_bytes()).is_none() || !json.contains(is_c1) {
+        return json;
+    }
+    let escape = |c: char| if is_c1(c) { format!("\\u{:04x}", u32::from(c)) } else { c.into() };
+    json.chars().map(escape).collect()
 }
 
 /// For `#[serde(with)]`: stores a value as a JSON string, for message formats without field names.
