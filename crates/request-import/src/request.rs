@@ -43,6 +43,7 @@ pub(super) fn to_redacted_request_spec(
             name.to_ascii_lowercase().starts_with("sec-fetch-")
                 || name.eq_ignore_ascii_case("sec-ch-ua")
         });
+    let mut spellings = BTreeMap::new();
     let mut secrets: Vec<_> = raw.auth.iter().cloned().collect();
     for (name, value) in &raw.headers {
         let (name, value) = (name.trim(), value.trim());
@@ -84,8 +85,9 @@ pub(super) fn to_redacted_request_spec(
                     "{name} is the same in all requests: the server may do only the first."
                 ));
             }
-            match headers.iter_mut().find(|(other, _)| other.eq_ignore_ascii_case(name)) {
-                Some((_, list)) => list.extend([", ", value]),
+            let first_spelling = spellings.entry(lower).or_insert(name);
+            match headers.get_mut(*first_spelling) {
+                Some(list) => list.extend([", ", value]),
                 None => drop(headers.insert(name.to_string(), value.to_string())),
             }
         }
