@@ -170,7 +170,7 @@ fn compare_urls(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInpu
         targets.iter().all(|other| other.inputs == first.inputs),
         "all URLs must have the same user and password"
     );
-    let variant = |Target { plan, .. }: &Target| {
+    let variant = |(position, Target { plan, .. }): (usize, &Target)| {
         let mut cluster = to_plan_file(plan).cluster;
         // Operations are compared by their names.
         let operations = cluster.custom.iter_mut().flat_map(|protocol| &mut protocol.operations);
@@ -178,10 +178,13 @@ fn compare_urls(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInpu
             .zip(&first.plan.mix)
             .for_each(|(operation, (name, _))| operation.name.clone_from(name));
         let changes = [("cluster".to_string(), serde_json::to_value(cluster)?)].into();
-        Ok(VariantSpec { name: plan.name.clone(), changes })
+        // URLs that differ only in a secret have the same name.
+        let is_shared = targets.iter().filter(|other| other.plan.name == plan.name).count() > 1;
+        let name = if is_shared { format!("URL {position}") } else { plan.name.clone() };
+        Ok(VariantSpec { name, changes })
     };
-    let variants = targets
-        .iter()
+    let variants = (1..)
+        .zip(&targets)
         .map(variant)
         .collect::<Result<_, serde_json::Error>>()
         .map_err(|error| anyhow!(error))?;
