@@ -40,5 +40,6 @@ pub use overrides::{ImportOverrides, ValueInterpretation};
 pub use unpack::{MAX_RESULT_FILES, MAX_SCANNED_FILES};
 
 pub use open::{
-    ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, import_file, import_file_with_overrides,
+    ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, begins_like_result, import_file,
+    import_file_with_overrides,
 };

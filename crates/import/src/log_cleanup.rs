@@ -137,6 +137,8 @@ fn strip_one_prefix(text: &str) -> Option<&str> {
 fn is_container_or_step_name(text: &str) -> bool {
     text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c))
         && text.contains(|c: char| c.is_ascii_alphabetic())
+        // k6 fills the names of its metrics with dots.
+        && !text.ends_with("..")
 }
 
 /// Strips a timestamp (`2026-11-27T21:27:08.37Z`, `21:27:08`) and the space after it.

@@ -7,6 +7,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_plan::plan::source::{self, WrittenKind};
 use fwit_run_file::format::RunFile;
+use fwit_run_file::import_source::UNREAD_DATA;
 use fwit_run_file::{RunFileError, gzip};
 
 use crate::csv_normalization::CsvStyle;
@@ -101,7 +102,8 @@ pub fn import_file_with_overrides(
                     let text = format!(
                         "The file has more runs: the first {MAX_RUNS_PER_FILE} were opened."
                     );
-                    source.warnings.push(text);
+                    source.warnings.push(text.clone());
+                    run.environment.insert(UNREAD_DATA.into(), text);
                 }
                 items.into_iter().for_each(&mut emit_item);
             }
@@ -122,6 +124,16 @@ pub fn import_file_with_overrides(
     while let Some(joined) = pending.join_oldest() {
         emit_joined_run(joined, &mut emit);
     }
+}
+
+/// Whether the start of an uncompressed file is that of a run, of fwit or of another tool.
+pub fn begins_like_result(head: &[u8]) -> bool {
+    matches!(FwitFileKind::from_first_field(head), Some(FwitFileKind::Run))
+        || detect_importer(head).is_some()
+}
+
+fn file_extension(name: &str) -> &str {
+    name.rsplit_once('.').map_or("", |(_, extension)| extension)
 }
 
 fn emit_joined_run(
@@ -215,7 +227,8 @@ fn parse_file_content(
     let is_list = importer.is_none() && input.head().trim_ascii_start().starts_with(b"[");
     if is_document && (is_list || json_extraction::needs_json_extraction(input.head())) {
         let unknown = unsupported_format_error(input.head());
-        let is_complete = input.head().len() < HEAD_BYTES;
+        // The scripts of a report begin with a comment, and have objects.
+        let is_complete = input.head().len() < HEAD_BYTES && file_extension(name) != "js";
         let unknown =
             if is_complete { prefer_json_syntax_error(unknown, input.head()) } else { unknown };
         return parse_embedded_json_results(overrides, name, input, unknown);

@@ -78,9 +78,16 @@ const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
     ),
     (
         &["Summary:", "Total:", "Slowest:"],
-        "This is a part of what hey or oha prints. Copy all of it.",
+        "This is a part of what hey or oha prints: it lacks “Details”, with “DNS-lookup”. Copy all of it.",
     ),
-    (&["Latency ", "Requests/sec:"], "This is a part of what wrk prints. Copy all of it."),
+    (
+        &["Latency ", "Req/Sec", "Requests/sec:"],
+        "This is a part of what wrk prints: it lacks the line with “requests in”. Copy all of it.",
+    ),
+    (
+        &["latency average", "tps = "],
+        "This is a part of what pgbench prints: it lacks “number of transactions actually processed”. Copy all of it.",
+    ),
     (
         &["Scenarios launched:", "Requests completed:", "Response time (msec):"],
         "This is what Artillery 1 prints. fwit reads reports of Artillery 2: run it with --output \
@@ -143,7 +150,7 @@ const ADVICE_BY_SIGNATURE: &[(&[&str], &str)] = &[
         "This is Nighthawk's own JSON. Run it with --output-format fortio.",
     ),
     (
-        &["RUN ", "REQUEST ", "simulation"],
+        &["RUN ", "\nREQUEST ", "simulation"],
         "This seems to be a log of Gatling whose tabs became spaces. Open the file simulation.log itself.",
     ),
     (
@@ -178,7 +185,15 @@ pub fn unsupported_format_error(head: &[u8]) -> ImportError {
     let text = String::from_utf8_lossy(head);
     let lower = text.to_lowercase();
     let has = |parts: &[&str]| parts.iter().all(|part| lower.contains(&part.to_lowercase()));
-    if let Some((_, advice)) = ADVICE_BY_SIGNATURE.iter().find(|(parts, _)| has(parts)) {
+    // A report has the words of its tool's output.
+    let is_page =
+        ["<!doctype html", "<html"].iter().any(|start| lower.trim_start().starts_with(start));
+    let is_about_pages = |advice: &str| {
+        ["This is a report of", "This is a web page"].iter().any(|start| advice.starts_with(start))
+    };
+    let mut candidates =
+        ADVICE_BY_SIGNATURE.iter().filter(|(_, advice)| !is_page || is_about_pages(advice));
+    if let Some((_, advice)) = candidates.find(|(parts, _)| has(parts)) {
         let is_unrelated = UNRELATED_KINDS.iter().any(|start| advice.starts_with(start));
         let error = if is_unrelated { ImportError::Unrelated } else { ImportError::Unsupported };
         return error((*advice).into());

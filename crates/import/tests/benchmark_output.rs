@@ -232,3 +232,27 @@ fn older_redis_benchmark_gives_upper_bounds() {
         serde_json::from_value(json!({ "p50_ms": 0.4, "p99_ms": 2 })).unwrap();
     figures.assert_matches_run("redis", &import(text)[0]);
 }
+
+#[test]
+fn a_tool_is_recognized_by_its_fields() {
+    let figures = |text: &str| {
+        let total = |run: &RunFile| build_run_view(run.clone()).unwrap().total;
+        let totals = import(text).into_iter().map(|run| total(&run));
+        Vec::from_iter(totals.map(|total| (total.issued, total.errors(), total.rate_per_s.round())))
+    };
+    let older_oha =
+        read_fixture("oha-ok").replace("Response time distribution", "Latency distribution");
+    assert_eq!(figures(&older_oha), [(200, 0, 506.0)]);
+
+    let k6 = read_fixture("k6-legacy-half-500");
+    let table = Vec::from_iter(k6.lines().filter(|line| line.contains("...:")));
+    assert_eq!(figures(&table.join("\n")), figures(&k6));
+
+    let older_redis = "SET: 50000.00 requests per second\nGET: 80000.00 requests per second\n";
+    assert_eq!(figures(older_redis), [(100_000, 0, 50_000.0), (100_000, 0, 80_000.0)]);
+
+    let ab = read_fixture("ab-half-500");
+    let without_details = ab.lines().filter(|line| !line.contains("(Connect:"));
+    let list = Vec::from_iter(without_details.map(|line| format!("- **{line}**")));
+    assert_eq!(figures(&list.join("\n")), figures(&ab));
+}

@@ -17,6 +17,9 @@ const HEADINGS: [&str; 9] = [
     r"((?i)before|after|old|new|baseline)$",
 ];
 
+/// A short line directly above an output. It counts only if each output has its own.
+const PLAIN_TITLE: &str = r"\w[\w .()+-]{0,40}$";
+
 type Outline<'a> = [&'a str; HEADINGS.len()];
 
 /// One name per run; empty without a heading. Each list has the lines from the start of the
@@ -24,7 +27,8 @@ type Outline<'a> = [&'a str; HEADINGS.len()];
 pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>) -> Vec<String> {
     let patterns = HEADINGS.map(Pattern::new);
     let mut outline = Outline::default();
-    let mut outlines = Vec::new();
+    let (mut outlines, mut titles) = (Vec::new(), Vec::new());
+    let plain_title = Pattern::new(PLAIN_TITLE);
     for above in lines_above {
         let after_results = above.rsplit(|line| line.usage.get() != LineUse::Ignored).next();
         for line in after_results.unwrap_or_default() {
@@ -40,6 +44,14 @@ pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>
             }
         }
         outlines.push(outline);
+        let last_line = after_results.and_then(<[Line]>::last);
+        titles.extend(
+            last_line.filter(|line| plain_title.matches(line)).map(|line| line.text.clone()),
+        );
+    }
+    let has_no_headings = outlines.iter().all(|outline| *outline == outlines[0]);
+    if has_no_headings && titles.len() > 1 && BTreeSet::from_iter(&titles).len() == outlines.len() {
+        return without_common_start(titles);
     }
     // Inner headings count only if they tell further runs apart.
     let distinct =

@@ -54,6 +54,8 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         return Err(ImportError::TooLarge(format!("{format} of more than 32 MB")));
     }
     let text = strip_terminal_codes(&text);
+    // pgbench prints list items itself.
+    let text = if tool.name == APACHE_BENCH.name { without_list_markup(&text) } else { text };
     let lines = split_lines(&text);
     let runs = split_runs(&text, &lines, MAX_RUNS_PER_FILE + 1);
     let results = runs.iter().map(|run| (run.tool.read)(&run.lines));
@@ -100,6 +102,21 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         without_results.iter().for_each(|loss| draft.warn_of_loss(loss));
     }
     Ok(drafts)
+}
+
+/// People turn the lines of an output into a Markdown list or headings, and make some of them bold.
+fn without_list_markup(text: &str) -> String {
+    let plain = text.lines().map(|line| {
+        let item =
+            ["- ", "* ", "<!-- "].iter().find_map(|bullet| line.trim_start().strip_prefix(bullet));
+        let heading = line.trim_start_matches(['#', ' ']);
+        let is_output = ["This is ApacheBench", "Finished ", "Percentage of the requests"]
+            .iter()
+            .any(|start| heading.starts_with(start));
+        let item = item.or(is_output.then_some(heading));
+        item.map_or_else(|| line.into(), |item| item.replace("**", ""))
+    });
+    Vec::<String>::from_iter(plain).join("\n")
 }
 
 /// One output of redis-benchmark has several tests.

@@ -334,6 +334,7 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     let (mut short_rows, mut last) = (SkippedLineCounter::default(), 1);
     let mut row = JtlSample::default();
     let (mut samples, mut has_aggregated_rows) = (None, false);
+    let mut server_readings = 0_u64;
     while rows.advance_row()? {
         last = rows.line_number();
         if has_header
@@ -357,11 +358,22 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         if !profile.transactions.is_transaction(&row) {
             profile.sub_samples.record_label(&row.label);
         }
-        if let Some(run) = runs.last_mut() {
-            run.add_sample(&row, last, &profile);
+        match runs.last_mut() {
+            _ if row.is_server_reading() => server_readings += 1,
+            Some(run) => run.add_sample(&row, last, &profile),
+            None => {}
         }
     }
+    if server_readings > 0 && runs.iter().all(|run| run.draft.is_empty()) {
+        let advice = "These are readings of a server, such as PerfMon writes. Open the file with the requests.";
+        return Err(ImportError::Unrelated(advice.into()));
+    }
     if let Some(run) = runs.last_mut() {
+        if server_readings > 0 {
+            run.draft.warn(format!(
+                "Readings of a server are not requests and were left out: {server_readings}."
+            ));
+        }
         if short_rows.take_truncated_last_line(last) {
             run.draft.warn("The file is cut off in its last row: the run may be longer.");
         }

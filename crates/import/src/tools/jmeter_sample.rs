@@ -86,6 +86,16 @@ pub(super) struct JtlSample {
     pub(super) idle: String,
 }
 
+impl JtlSample {
+    /// Plugins such as PerfMon write a server's readings in the columns of a result.
+    pub(super) fn is_server_reading(&self) -> bool {
+        self.active_threads == "0"
+            && self.thread.is_empty()
+            && self.code.is_empty()
+            && !self.url.contains("://")
+    }
+}
+
 /// The column names of a file without a header, inferred from the number of columns.
 pub(super) fn default_columns(column_count: usize) -> Vec<String> {
     let plain = if column_count == CURRENT_COLUMNS.len() {

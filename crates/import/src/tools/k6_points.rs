@@ -204,6 +204,8 @@ struct K6RunCollector {
     dropped_iterations: f64,
     /// The latest time in the current run.
     last_us: Option<i64>,
+    /// From the start of the current run's first request to the end of its last one.
+    requests_us: Option<(i64, i64)>,
     pending: Option<RequestAwaitingOutcome>,
     thresholds: K6Thresholds,
     format: &'static str,
@@ -216,6 +218,7 @@ impl K6RunCollector {
             current: new_k6_draft(format),
             dropped_iterations: 0.0,
             last_us: None,
+            requests_us: None,
             pending: None,
             thresholds: K6Thresholds::default(),
             format,
@@ -224,6 +227,11 @@ impl K6RunCollector {
 
     /// Adds a request. Returns `false` if its numbers are not valid.
     fn add_request(&mut self, point: &RequestPoint<'_>) -> bool {
+        if let (Some(ended), Some(latency)) = (point.ended_us, millis_to_micros(point.ms)) {
+            let began = ended.saturating_sub_unsigned(latency);
+            let (first, last) = self.requests_us.unwrap_or((began, ended));
+            self.requests_us = Some((first.min(began), last.max(ended)));
+        }
         if point.has_outcome_tag() {
             return add_request_to_draft(&mut self.current, point);
         }
@@ -274,11 +282,20 @@ impl K6RunCollector {
         self.finished.len() < MAX_RUNS_TO_PARSE
     }
 
+    /// k6's own rate counts the pause of the last iteration. That matters if it is most of the run.
+    fn include_final_pause(&mut self) {
+        let Some(((first, last), end)) = self.requests_us.take().zip(self.last_us) else { return };
+        if end.saturating_sub(last) > last.saturating_sub(first) {
+            self.current.duration_s.get_or_insert(end.saturating_sub(first) as f64 / 1e6);
+        }
+    }
+
     fn finish_current_run(&mut self) {
         self.resolve_pending_request("");
         warn_about_dropped_iterations(&mut self.current, self.dropped_iterations);
         self.dropped_iterations = 0.0;
         self.current.thresholds.extend(self.thresholds.take_results());
+        self.include_final_pause();
         k6_script::finish_script_run(&mut self.current, self.last_us.take());
         let finished = std::mem::replace(&mut self.current, new_k6_draft(self.format));
         if !finished.is_empty() {

@@ -32,9 +32,12 @@ fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
     let count = |label| compared.number(label).unwrap_or_default();
     let total = count("Complete requests:");
     // ApacheBench counts a body as failed if its length differs from that of the first one.
-    let other_lengths = count(r"\(Connect: .*Length:");
+    let other_lengths = compared.number(r"\(Connect: .*Length:");
     let rejected = count("Non-2xx responses:").min(total);
-    let lost = (count("Failed requests:") - other_lengths + count("Write errors:"))
+    // Without the line of details, the failures may be these same responses.
+    let not_lost = other_lengths.unwrap_or(count("Failed requests:").min(rejected));
+    let other_lengths = other_lengths.unwrap_or_default();
+    let lost = (count("Failed requests:") - not_lost + count("Write errors:"))
         .clamp(0.0, total - rejected);
     let rate = compared.number("Requests per second:");
     let mean = compared.except(".*across all concurrent").time_us("Time per request:");

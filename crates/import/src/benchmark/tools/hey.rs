@@ -24,7 +24,8 @@ pub(in crate::benchmark) const HEY: Tool = Tool {
 
 pub(in crate::benchmark) const OHA: Tool = Tool {
     name: "oha",
-    markers: &["Response time distribution:"],
+    // Older versions have the headings of hey.
+    markers: &["Response time distribution:", "Success rate: & DNS-lookup:"],
     signature: "Success rate: ",
     starts: "Summary:$",
     read: |lines| Ok(read_summary("oha", lines)),

@@ -25,7 +25,8 @@ const US_PER_MS: f64 = 1e3;
 /// Its patterns match the beginning of a line.
 pub(super) struct Tool {
     pub name: &'static str,
-    /// Texts of which its output has one. Searching for them is quick.
+    /// Texts of which its output has one; ` & ` joins those that it has together. Searching for
+    /// them is quick.
     markers: &'static [&'static str],
     /// Fields that only its results have, once in each run.
     pub signature: &'static str,
@@ -75,7 +76,7 @@ pub(super) struct ToolRun {
 
 impl Tool {
     pub fn has_marker_in(&self, text: &str) -> bool {
-        self.markers.iter().any(|marker| text.contains(marker))
+        self.markers.iter().any(|marker| marker.split(" & ").all(|field| text.contains(field)))
     }
 
     fn read_numbers(&self, runs: &[&Lines<'_>]) -> Result<ToolNumbers, String> {

@@ -12,9 +12,14 @@ use crate::tools::json_summary::ReportedLatency;
 
 pub(in crate::benchmark) const REDIS_BENCHMARK: Tool = Tool {
     name: "redis-benchmark",
-    markers: &[" requests completed in ", " requests per second, p50=", "\"test\",\"rps\""],
-    signature: r#"\d+ requests completed in [\d.]+ seconds$|.*: [\d.]+ requests per second, p50=|".+"(,"[\d.]+"){7}$"#,
-    starts: r#"====== .* ======$|.*: [\d.]+ requests per second, p50=|".+"(,"[\d.]+"){7}$"#,
+    markers: &[
+        " requests completed in ",
+        " requests per second, p50=",
+        "ET: & requests per second",
+        "\"test\",\"rps\"",
+    ],
+    signature: r#"\d+ requests completed in [\d.]+ seconds$|.*: [\d.]+ requests per second, p50=|[A-Z].*: [\d.]+ requests per second$|".+"(,"[\d.]+"){7}$"#,
+    starts: r#"====== .* ======$|.*: [\d.]+ requests per second, p50=|[A-Z].*: [\d.]+ requests per second$|".+"(,"[\d.]+"){7}$"#,
     sections: "",
     header: "====== ",
     settings: r#"\d+ (parallel clients|bytes payload|requests completed)|keep alive:|host configuration|multi-thread:|threads:|cluster mode:|node \[|.*: rps=|"test","rps"|avg min p50|====== "#,
@@ -48,6 +53,11 @@ fn read_summary<'a>(lines: &Lines<'a>) -> Option<Summary<'a>> {
         let latencies_ms = vec![None, None, Some(parse_time_us(median, "")? / US_PER_MS)];
         Some(Summary { test, rate: first_number(rate)?, latencies_ms })
     });
+    // Before version 6.2, `-q` prints no latency.
+    let older_quiet = compared.rows(r"[A-Z].*: \S+ requests per second$", |label, _| {
+        let (test, rate) = label.rsplit_once(": ")?;
+        Some(Summary { test, rate: first_number(rate)?, latencies_ms: Vec::new() })
+    });
     let csv = compared.except(r#""test","rps""#).rows(r#"".+"(,"[^",]*"){7}$"#, |row, _| {
         let (test, cells) = row.split_at(row.rmatch_indices(",\"").nth(6)?.0);
         let mut latencies_ms = numbers(&cells[1..], ',')?;
@@ -57,7 +67,7 @@ fn read_summary<'a>(lines: &Lines<'a>) -> Option<Summary<'a>> {
             latencies_ms,
         })
     });
-    quiet.into_iter().chain(csv).next().or_else(|| {
+    quiet.into_iter().chain(older_quiet).chain(csv).next().or_else(|| {
         let banner = lines
             .all
             .iter()
