@@ -66,6 +66,7 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         grouping
             .left_out
             .iter()
+            .chain(&grouping.note)
             .cloned()
             .chain(losses)
             .for_each(|line| terminal::print_stderr_line(&line));
@@ -96,7 +97,9 @@ pub fn open_compared_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<L
     let mut runs = Vec::new();
     let mut skipped = Vec::new();
     let mut result_files = 0;
-    for group in FileGroup::from_paths(paths)? {
+    let groups = FileGroup::from_paths(paths)?;
+    ensure!(!has_too_many_results(&groups), ImportError::too_many_results());
+    for group in groups {
         let path = group.first_path();
         let opened = match group.open(read).and_then(|items| files::expect_runs(path, items)) {
             Err(error) if !group.is_named_in(paths) => {
@@ -124,6 +127,12 @@ pub fn open_compared_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<L
     }
     report_skipped_files(&skipped);
     Ok(runs)
+}
+
+/// Looks only at the start of each file, so that a refusal is quick.
+fn has_too_many_results(groups: &[FileGroup]) -> bool {
+    let results = groups.iter().filter(|group| group.begins_like_result());
+    groups.len() > MAX_RESULT_FILES && results.take(MAX_RESULT_FILES + 1).count() > MAX_RESULT_FILES
 }
 
 /// Only the user's own order of several `paths` says which run is the baseline.

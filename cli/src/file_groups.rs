@@ -1,7 +1,7 @@
 //! Files that are opened together: those in a folder, and those that one run of a tool wrote.
 
 use std::fs;
-use std::io::Cursor;
+use std::io::{Cursor, Read as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
@@ -51,6 +51,14 @@ impl FileGroup {
         }
         let name = self.first_path().to_string_lossy();
         files::import_items(&name, Cursor::new(self.read()?), &files::import_options(flags))
+    }
+
+    pub fn begins_like_result(&self) -> bool {
+        const HEAD_BYTES: u64 = 4_096;
+        let mut head = Vec::new();
+        let read = fs::File::open(self.first_path())
+            .and_then(|file| file.take(HEAD_BYTES).read_to_end(&mut head));
+        read.is_ok() && fwit_import::begins_like_result(&head)
     }
 
     /// The content of its only file, or an archive of all.

@@ -125,8 +125,12 @@ pub fn ShareButton(
             comparison.is_some_and(|(_, grouping)| grouping.read_untracked().rows.len() > 1);
         let compared = comparison.map(|(styles, grouping)| {
             untrack(|| {
-                let (mut compared, Grouping { by, across, .. }) =
+                let (mut compared, Grouping { by, across, list, apart, .. }) =
                     (route.compared_runs(), grouping.get());
+                // A chosen dimension would include all runs in groups.
+                if list.is_some() || !apart.is_empty() {
+                    return compared;
+                }
                 if !is_grouped {
                     return compared.with_styles(styles.get());
                 }

@@ -126,6 +126,7 @@ fn write_table(sheet: &mut TerminalTextBuilder, content: &document::DocumentTabl
             TerminalColumn::left_aligned(&head.text)
         }
         .with_hide_priority(head.hide_priority)
+        .with_whole_texts(head.is_never_cut)
     });
     let mut table = TerminalTable::new(columns.collect());
     for row in content.rows.iter().chain(&content.total) {

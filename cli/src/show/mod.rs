@@ -44,6 +44,11 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
             }
         };
         for opened in items {
+            if let (OpenedItem::Run(run), true) = (&opened, flags.json)
+                && let Some(loss) = run.unread_data()
+            {
+                terminal::print_stderr_line(&format!("{}: {loss}", run.source_name));
+            }
             let text = if flags.json {
                 format!("{}\n", item_json(&opened, group.first_path()))
             } else {

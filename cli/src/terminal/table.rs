@@ -16,6 +16,7 @@ pub struct TerminalColumn {
     header: String,
     is_left_aligned: bool,
     hide_priority: u8,
+    has_whole_texts: bool,
 }
 
 impl TerminalColumn {
@@ -25,6 +26,7 @@ impl TerminalColumn {
             header: replace_control_chars_with_spaces(header),
             is_left_aligned: false,
             hide_priority: 0,
+            has_whole_texts: false,
         }
     }
 
@@ -37,6 +39,11 @@ impl TerminalColumn {
     /// never.
     pub fn with_hide_priority(self, hide_priority: u8) -> TerminalColumn {
         TerminalColumn { hide_priority, ..self }
+    }
+
+    /// Sets whether its texts stay whole and on one line, however narrow the terminal is.
+    pub fn with_whole_texts(self, has_whole_texts: bool) -> TerminalColumn {
+        TerminalColumn { has_whole_texts, ..self }
     }
 }
 
@@ -103,9 +110,9 @@ impl TerminalTable {
         }
         // If the table is still too wide, narrow the widest text column.
         let excess = total(&visible).saturating_sub(width);
-        let text_columns = visible
-            .iter_mut()
-            .filter(|(i, _)| self.columns.get(*i).is_some_and(|c| c.is_left_aligned));
+        let text_columns = visible.iter_mut().filter(|(i, _)| {
+            self.columns.get(*i).is_some_and(|c| c.is_left_aligned && !c.has_whole_texts)
+        });
         if let Some((_, widest)) = text_columns.max_by_key(|(_, w)| *w) {
             *widest = widest.saturating_sub(excess).max(MIN_TRUNCATED_WIDTH.min(*widest));
         }

@@ -226,9 +226,7 @@ fn a_comparison_gives_each_output_its_own_caveats() {
     let aborted = fixture("pgbench-ok")
         + "pgbench: error: Run was aborted; the above results are incomplete.\n";
     let text = caveats(&k6, &aborted);
-    let (of_k6, of_pgbench) = (
-        "iterations are not counted as errors in “k6, a”",
-        "clients are not counted as errors in “pgbench, b”",
-    );
+    let (of_k6, of_pgbench) =
+        ("iterations are not counted as errors in “a”", "clients are not counted as errors in “b”");
     assert!(text.contains(of_k6) && text.contains(of_pgbench), "{text}");
 }

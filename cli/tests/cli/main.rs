@@ -25,6 +25,7 @@ mod help;
 mod insi;
 #[cfg(unix)]
 mod interruptions;
+mod irregular_folders;
 mod manual_examples;
 mod native;
 #[cfg(unix)]

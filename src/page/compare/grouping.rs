@@ -45,7 +45,13 @@ pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
     let by = menu(
         "Compare",
         grouping,
-        |grouping| (grouping.by.clone(), grouping.by_options()),
+        |grouping| match grouping.list {
+            Some(_) => {
+                let as_list = (String::new(), "nothing, only list".into());
+                (String::new(), [as_list].into_iter().chain(grouping.by_options()).collect())
+            }
+            None => (grouping.by.clone(), grouping.by_options()),
+        },
         |choice, by| {
             (choice.by, choice.across, choice.baseline) = (by, String::new(), String::new());
         },
@@ -97,6 +103,7 @@ pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
     };
     let label = move || {
         grouping.with(|grouping| match &grouping.across {
+            _ if grouping.list.is_some() => "As a list".into(),
             _ if grouping.is_by_single_run => "By run".into(),
             across => format!("By {}", across.as_ref().unwrap_or(&grouping.by)),
         })

@@ -123,6 +123,34 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
 }
 
 #[test]
+fn a_dropped_folder_without_a_grid_is_listed_as_in_the_terminal() {
+    let (page, folder) = (PageServer::serve().unwrap(), TempDir::new().unwrap());
+    std::fs::create_dir(folder.path().join("out")).unwrap();
+    for (name, clients) in [("smoke", 1), ("soak", 20), ("spike", 200)] {
+        let metrics = json!({
+            "http_reqs": { "count": 1000 * clients, "rate": 10 * clients },
+            "http_req_duration": { "med": 100 },
+            "vus_max": { "max": clients },
+        });
+        let path = folder.path().join(format!("out/{name}.json"));
+        std::fs::write(path, json!({ "metrics": metrics }).to_string()).unwrap();
+    }
+    let browser = open(&page, "#/runs");
+    drag_and_drop_files(&browser, &[&folder.path().join("out")]);
+    wait(
+        &browser,
+        "document.querySelector('.answer')?.innerText.includes('listed and not ranked')",
+    );
+    browser
+        .eval("navigator.clipboard.writeText = async (text) => window.text = text;", &[])
+        .unwrap();
+    click_button(&browser, "Share");
+    click_button(&browser, "Copy Markdown");
+    assert_eq!(wait(&browser, "window.text"), fwit(&folder, &["compare", "out", "--markdown"]));
+    assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+#[test]
 fn fwit_open_groups_by_the_real_folders_and_its_shared_link_outlives_it() {
     let (page, folder) = (PageServer::serve().unwrap(), simulate_two_sweeps());
     // An installed fwit embeds the hosted page.

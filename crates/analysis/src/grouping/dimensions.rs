@@ -3,10 +3,10 @@
 use crate::run::compare::{PlanDifference, diff_run_plans};
 use crate::run::view::RunView;
 use fwit_plan::plan::settings::short_name_of_path;
-use fwit_run_file::import_source::file_stem;
 use serde::Serialize;
 
 use super::MAX_NAME_CHARS;
+use super::labels::{chosen_file_name, own_name};
 use super::names::{
     independent_parts, level_count, levels_of, remove_job_numbers, remove_repeat_numbers,
     split_quantity, without_timestamps_and_seeds,
@@ -112,6 +112,25 @@ impl Dimension {
         names.any(|known| known.eq_ignore_ascii_case(name))
     }
 
+    /// The same dimension, with the name and the values of this member.
+    pub(super) fn as_member(&self, name: &str) -> Dimension {
+        let mut members = Vec::from_iter(
+            self.members().map(|member| Dimension { coupled: Vec::new(), ..member.clone() }),
+        );
+        let position = members.iter().position(|member| member.name.eq_ignore_ascii_case(name));
+        let main = members.remove(position.unwrap_or_default());
+        Dimension { coupled: members, ..main }
+    }
+
+    pub(super) fn has_different_known_values(&self) -> bool {
+        level_count(&levels_of(self.values.iter().filter(|value| *value != MISSING))) > 1
+    }
+
+    /// Empty for a run without a name, which the other parts of a row's label describe.
+    pub(super) fn phrase_among_others(&self, run: usize) -> &str {
+        if self.is_label() && self.values[run] == MISSING { "" } else { &self.phrases[run] }
+    }
+
     /// Whether its values send other requests, or another load.
     pub(super) fn changes_work(&self) -> bool {
         self.members().any(|member| {
@@ -191,12 +210,16 @@ pub(super) struct GroupedFiles<'a> {
     pub paths: &'a [String],
     /// The names of the user's pattern, and what it has matched.
     pub matched: Option<(&'a [String], Vec<PathMatch>)>,
+    /// Whether the user compares by or across the clients.
+    pub needs_clients: bool,
 }
 
 pub(super) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimension> {
     if files.runs.iter().all(|run| run.file.source.is_some()) {
         let others = find_dimensions_except(files, "clients");
-        if are_clients_measured(files.runs, &others) {
+        if are_clients_measured(files.runs, &others)
+            || !files.needs_clients && are_clients_incomplete(files.runs, &others)
+        {
             return others;
         }
     }
@@ -221,6 +244,17 @@ fn are_clients_measured(runs: &[&RunView], others: &[Dimension]) -> bool {
     let is_irregular = clients.iter().any(|count| *count > 10 && count % 5 != 0 && count % 4 != 0);
     varies_slightly
         || is_irregular && follows(&levels) && !others.iter().any(|other| follows(&other.levels))
+}
+
+/// Whether only some files state their clients, and these tell no further runs apart.
+fn are_clients_incomplete(runs: &[&RunView], others: &[Dimension]) -> bool {
+    let levels = joint_levels(others, runs.len());
+    let clients =
+        levels.iter().zip(runs).map(|(level, run)| (*level, run.file.concurrency.clients));
+    let known = Vec::from_iter(clients.filter(|(_, count)| *count > 0));
+    !others.is_empty()
+        && known.len() < runs.len()
+        && levels_of(&known) == levels_of(known.iter().map(|(level, _)| level))
 }
 
 fn find_dimensions_except(files: &GroupedFiles, ignored_load: &str) -> Vec<Dimension> {
@@ -265,17 +299,6 @@ fn find_dimensions_except(files: &GroupedFiles, ignored_load: &str) -> Vec<Dimen
     found
 }
 
-/// What a run's name says beyond its file's name and its stickiness.
-fn own_name(RunView { file, .. }: &RunView, path: &str) -> String {
-    let Some(source) = &file.source else {
-        return file.name.replace(", not sticky", "").replace(", sticky", "");
-    };
-    let test = file.environment.get("test").map(|test| format!(" ({test})"));
-    let name = file.name.trim_start_matches(&format!("{}: ", source.tool));
-    let name = test.and_then(|test| name.strip_suffix(&test)).unwrap_or(name);
-    if [file_stem(path), RunPath::new(path).file].contains(&name) { "" } else { name }.into()
-}
-
 /// `parts` has the part of each path that may name dimensions.
 fn add_name_dimensions(
     found: &mut Vec<Dimension>,
@@ -297,11 +320,16 @@ fn add_name_dimensions(
             has_folder_per_run && level == depth,
         );
     }
-    let names = Vec::from_iter(runs.iter().zip(paths).map(|(run, path)| own_name(run, path)));
-    // The default file name consists of the run's name and ID.
-    let files = parts.iter().zip(runs).map(|(path, run)| {
-        if path.file.ends_with(&format!("-{}", run.file.id)) { "" } else { path.file }.to_string()
-    });
+    // Beside runs of fwit, an imported run keeps the name of its file.
+    let has_own_runs = runs.iter().any(|run| run.file.source.is_none());
+    let name_of = |(run, path): (&&RunView, &String)| match own_name(run, path) {
+        name if name.is_empty() && has_own_runs && run.file.source.is_some() => {
+            RunPath::new(path).file.into()
+        }
+        name => name,
+    };
+    let names = Vec::from_iter(runs.iter().zip(paths).map(name_of));
+    let files = parts.iter().zip(runs).map(|(path, run)| chosen_file_name(run, path));
     // Imported runs are named after their files.
     let file_label = if runs.iter().all(|run| run.file.source.is_some())
         && level_count(&levels_of(&names)) == 1
@@ -434,21 +462,29 @@ fn stated_by(
     Dimension::new(kind, name, runs.iter().map(|run| value(run).unwrap_or_default()).collect())
 }
 
+fn clients(RunView { file, .. }: &RunView) -> Option<String> {
+    let count =
+        if file.source.is_some() { file.concurrency.clients } else { file.plan.load.clients };
+    (count > 0).then(|| count.to_string())
+}
+
+fn rate(RunView { file, .. }: &RunView) -> Option<String> {
+    let rate = if file.source.is_some() {
+        file.concurrency.offered_per_s
+    } else {
+        file.plan.load.rate_per_s
+    };
+    rate.filter(|_| file.capacity.is_none()).map(|rate| rate.to_string())
+}
+
+/// `500/s` for a fixed rate, or else `8 clients`. Empty if the run states neither.
+pub(super) fn describe_load(run: &RunView) -> String {
+    let clients = clients(run)
+        .map(|count| format_count_with_noun(count.parse().unwrap_or_default(), "client"));
+    rate(run).map(|rate| format!("{rate}/s")).or(clients).unwrap_or_default()
+}
+
 fn load_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
-    let clients = |RunView { file, .. }: &RunView| {
-        Some(if file.source.is_some() { file.concurrency.clients } else { file.plan.load.clients })
-            .filter(|count| *count > 0)
-            .map(|count| count.to_string())
-    };
-    let rate = |RunView { file, .. }: &RunView| {
-        if file.source.is_some() {
-            file.concurrency.offered_per_s
-        } else {
-            file.plan.load.rate_per_s
-        }
-        .filter(|_| file.capacity.is_none())
-        .map(|rate| rate.to_string())
-    };
     vec![
         stated_by(runs, DimensionKind::Load, "clients", &clients).with_phrases(|count| {
             format_count_with_noun(count.parse().unwrap_or_default(), "client")

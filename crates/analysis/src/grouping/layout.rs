@@ -1,26 +1,27 @@
 //! Decides which dimension is compared, and arranges the runs in rows and groups.
 
-use crate::judgement::series::order_as_series;
-use crate::run::intervals::settings_hash;
-use crate::run::view::RunView;
+use crate::judgement::failures::has_mostly_failed;
+use crate::run::view::{RunView, StatsRow};
 use fwit_plan::plan::settings::short_name_of_path;
-use fwit_run_file::count_format::format_count_with_noun;
+use fwit_run_file::checks::CheckStatus;
 use serde::Serialize;
 
 use super::MAX_COMPARED_RUNS;
-use super::dimensions::{Dimension, DimensionKind, GroupedFiles, find_dimensions, joint_levels};
-use super::names::{is_baseline_name, is_repeat_word, level_count, levels_of, order_of_names};
-use super::paths::{
-    GIVEN_FOLDER_END, are_from_different_days, are_from_different_sweeps, find_strays,
-    is_less_detailed_copy, source_path,
+use super::dimensions::{
+    Dimension, DimensionKind, GroupedFiles, describe_load, find_dimensions, joint_levels,
 };
-use super::pattern::{PathMatch, PathPattern};
+use super::labels::{are_counted, shortest_labels, with_positions};
+use super::names::{
+    distinct_count, is_baseline_name, is_repeat_word, level_count, levels_of, order_of_names,
+};
+use super::paths::{are_from_different_days, are_from_different_sweeps, start_time_us};
+use super::pattern::PathMatch;
 use super::run_names::distinguishing_names;
 
 /// Selects no dimension.
 pub const NO_DIMENSION: &str = "none";
 /// Compares single runs.
-const BY_RUN: &str = "run";
+pub(super) const BY_RUN: &str = "run";
 /// Compares each combination of the dimensions.
 const BY_ALL: &str = "all";
 
@@ -82,80 +83,82 @@ pub struct Grouping {
     /// Whether each run is simply compared with the first.
     #[serde(skip)]
     pub is_by_single_run: bool,
+    /// `Some` if the runs are only listed. Each is then a group of its own.
+    #[serde(skip)]
+    pub list: Option<RunList>,
+    /// The given runs that fit no group.
+    #[serde(skip)]
+    pub apart: Vec<RunApart>,
+    /// Whether the runs have dates or counted names, as those of a history do.
+    #[serde(skip)]
+    pub may_be_series: bool,
+    /// About a flag that has no effect.
+    #[serde(skip)]
+    pub note: Option<String>,
+    /// For each of `names`, whether most requests failed in all its runs.
+    #[serde(skip)]
+    pub failed_groups: Vec<bool>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ListReason {
+    /// All files have the same run.
+    OneRun,
+    DifferentLoads,
+    NoGrid,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RunList {
+    pub reason: ListReason,
+    /// One that would group most of the runs.
+    pub pattern: Option<String>,
+}
+
+/// A run that is shown by itself, with its own figures.
+#[derive(Clone, Debug, PartialEq)]
+pub struct RunApart {
+    pub label: String,
+    /// Empty if its file does not state it.
+    pub load: String,
+    pub total: StatsRow,
+    pub has_failed_check: bool,
+}
+
+impl RunApart {
+    pub fn new(label: String, run: &RunView) -> RunApart {
+        let has_failed_check =
+            run.file.checks.iter().any(|check| check.status == CheckStatus::Failed);
+        RunApart { label, load: describe_load(run), total: run.total.clone(), has_failed_check }
+    }
 }
 
 impl Grouping {
-    /// `paths` has the file that each run was opened from, as far as known.
-    pub fn new(runs: &[&RunView], paths: &[String], choice: &GroupingChoice) -> Grouping {
-        let paths = Vec::from_iter(runs.iter().enumerate().map(|(index, run)| {
-            source_path(&run.file, paths.get(index).map_or("", String::as_str)).to_string()
-        }));
-        let without_pattern = |problem: Option<String>| {
-            let is_stray =
-                if choice.by == BY_RUN { vec![false; runs.len()] } else { find_strays(&paths) };
-            let selected = (0..runs.len()).filter(|run| !is_stray[*run]).collect();
-            let mut grouping = Grouping::of_selected(runs, &paths, selected, None, choice);
-            if *choice == GroupingChoice::default() && grouping.splits_daily_series(runs) {
-                let by_run = GroupingChoice { by: BY_RUN.into(), ..GroupingChoice::default() };
-                grouping = Grouping::of_selected(runs, &paths, grouping.selected, None, &by_run);
-            }
-            Grouping { problem: problem.or(grouping.problem.clone()), ..grouping }
-        };
-        let pattern = match PathPattern::parse(&choice.pattern) {
-            _ if choice.pattern.trim().is_empty() => return without_pattern(None),
-            Ok(pattern) => pattern,
-            Err(problem) => return without_pattern(Some(problem)),
-        };
-        let matches = pattern.match_paths(&paths);
-        let selected = Vec::from_iter((0..runs.len()).filter(|run| matches[*run].is_some()));
-        if selected.len() < 2 {
-            let unmatched = paths.iter().zip(&matches).find(|(_, matched)| matched.is_none());
-            return without_pattern(Some(format!(
-                "The pattern matches fewer than two runs. It must match paths such as “{}”.",
-                unmatched.map_or("", |(path, _)| below_given_folder(path))
-            )));
-        }
-        let matched = (&pattern.names[..], matches.into_iter().flatten().collect());
-        Grouping::of_selected(runs, &paths, selected, Some(matched), choice)
-    }
-
-    fn of_selected(
+    pub(super) fn of_selected(
         all_runs: &[&RunView],
         all_paths: &[String],
         selected: Vec<usize>,
         matched: Option<(&[String], Vec<PathMatch>)>,
         choice: &GroupingChoice,
     ) -> Grouping {
-        let left_out =
-            (0..all_runs.len()).find(|run| selected.binary_search(run).is_err()).map(|first| {
-                format!(
-                    "Left out: {} {}, such as “{}”.",
-                    format_count_with_noun((all_runs.len() - selected.len()) as u64, "run"),
-                    if matched.is_some() {
-                        "that the pattern does not match"
-                    } else {
-                        "outside of the folders"
-                    },
-                    below_given_folder(&all_paths[first])
-                )
-            });
-        let is_copy = |run: &usize| is_less_detailed_copy(*run, &selected, all_runs, all_paths);
-        let mut copies = Vec::from_iter(selected.iter().map(is_copy));
-        // The user may compare the formats of one run.
-        if choice.by == BY_RUN || copies.iter().filter(|is_copy| !**is_copy).count() < 2 {
-            copies.fill(false);
-        }
-        let selected = without_copies(selected, &copies);
-        let matched = matched.map(|(names, matches)| (names, without_copies(matches, &copies)));
         let runs = &Vec::from_iter(selected.iter().map(|run| all_runs[*run]));
         let paths = &Vec::from_iter(selected.iter().map(|run| all_paths[*run].clone()));
         let pattern_names = matched.as_ref().map_or(&[][..], |(names, _)| names);
         let mut dimensions = if runs.is_empty() {
             Vec::new()
         } else {
-            find_dimensions(&GroupedFiles { runs, paths, matched })
+            let needs_clients = [&choice.by, &choice.across]
+                .iter()
+                .any(|name| short_name_of_path(name) == "clients");
+            find_dimensions(&GroupedFiles { runs, paths, matched, needs_clients })
         };
         let repeats = take_repeats(&mut dimensions, &choice.repeats);
+        for name in [&choice.across, &choice.by].map(|name| short_name_of_path(name)) {
+            if let Some(chosen) = dimensions.iter_mut().find(|known| known.is_called(name)) {
+                *chosen = chosen.as_member(name);
+            }
+        }
+        let labels = shortest_labels(runs, paths);
         let find = |name: &str| find_dimension(&dimensions, name);
         let across = find(&choice.across);
         // A pattern's first word is what the user compares.
@@ -164,7 +167,7 @@ impl Grouping {
         let by = find(&choice.by).or_else(|| {
             named.find(|by| by.numbers.is_none() && Some(*by) != across && !by.changes_work())
         });
-        let (by, across) = choose_dimensions(&dimensions, choice, [by, across], runs);
+        let (by, across) = choose_dimensions(&dimensions, choice, [by, across], runs, &labels);
         let is_by_single_run = by.level_count() == all_runs.len()
             && across.is_none()
             && runs.len() <= MAX_COMPARED_RUNS
@@ -172,6 +175,14 @@ impl Grouping {
             && runs.iter().any(|run| run.file.capacity.is_none());
         let mut first_runs =
             if is_by_single_run { Vec::from_iter(0..runs.len()) } else { order_groups(&by) };
+        let has_failed = |first: &usize| {
+            let mut members = (0..runs.len()).filter(|run| by.levels[*run] == by.levels[*first]);
+            members.all(|run| has_mostly_failed(runs[run]))
+        };
+        if !is_by_single_run {
+            let is_failed = Vec::from_iter(first_runs.iter().map(has_failed));
+            move_successful_group_first(&mut first_runs, &is_failed);
+        }
         let baseline = find_baseline(&by, paths, &choice.baseline);
         first_runs.sort_by_key(|run| Some(by.levels[*run]) != baseline);
         let names = Vec::from_iter(first_runs.iter().map(|run| by.phrases[*run].clone()));
@@ -192,32 +203,22 @@ impl Grouping {
             groups().any(|group| are_from_different_sweeps(group, runs, paths)).then_some("sweeps")
         };
         Grouping {
-            copies: copies.len() - groups().map(Vec::len).sum::<usize>(),
+            copies: runs.len() - groups().map(Vec::len).sum::<usize>(),
+            failed_groups: first_runs.iter().map(has_failed).collect(),
+            may_be_series: are_counted(&labels) || are_mostly_of_different_days(runs),
+            note: describe_ignored_across(choice, &by, across),
             by: by.name,
             across: across.map(|across| across.name.clone()),
             names,
             rows,
             repeats: repeats.ok().flatten(),
             selected,
-            left_out,
             pooled,
             problem,
             is_by_single_run,
             dimensions,
+            ..Grouping::default()
         }
-    }
-
-    /// Whether a change of plan has made groups of runs that are really one series, with one run a day.
-    fn splits_daily_series(&self, all_runs: &[&RunView]) -> bool {
-        let [row] = &self.rows[..] else { return false };
-        let runs = self.select(all_runs);
-        let Some(order) = order_as_series(row.runs.concat(), &runs) else { return false };
-        let day_of = |run: usize| runs[run].file.started_at.get(..10);
-        let plan_of = |run: usize| settings_hash(&runs[run].file.plan);
-        row.runs.len() > 1
-            && row.runs.iter().any(|group| group.len() > 1)
-            && order.windows(2).all(|pair| day_of(pair[0]) != day_of(pair[1]))
-            && order.windows(2).any(|pair| plan_of(pair[0]) != plan_of(pair[1]))
     }
 
     /// The compared ones of a list with one entry per given run.
@@ -237,7 +238,11 @@ impl Grouping {
     /// Single runs keep the order in which they were given. This is the order that groups with
     /// their names would have.
     pub fn order_by_names(&self) -> Option<Vec<usize>> {
-        self.is_by_single_run.then(|| order_of_names(&self.names))
+        let mut order = self.is_by_single_run.then(|| order_of_names(&self.names))?;
+        let is_failed =
+            Vec::from_iter(order.iter().map(|group| self.failed_groups.get(*group) == Some(&true)));
+        move_successful_group_first(&mut order, &is_failed);
+        Some(order)
     }
 
     /// `by folder, across clients, 3 repeats each, from different days`. `None` for single runs.
@@ -268,7 +273,22 @@ impl Grouping {
             names,
             rows: vec![GroupRow { runs, ..GroupRow::default() }],
             is_by_single_run: true,
+            may_be_series: true,
             ..Grouping::default()
+        }
+    }
+
+    /// The same single runs under other names.
+    #[must_use]
+    pub fn with_run_names(&self, names: Vec<String>) -> Grouping {
+        let Grouping { may_be_series, copies, .. } = *self;
+        Grouping {
+            may_be_series,
+            copies,
+            note: self.note.clone(),
+            left_out: self.left_out.clone(),
+            apart: self.apart.clone(),
+            ..Grouping::of_single_runs(names)
         }
     }
 
@@ -317,13 +337,16 @@ impl Grouping {
     pub fn run_names(&self, runs: &[&RunView]) -> Vec<String> {
         if self.is_by_single_run {
             let own = distinguishing_names(runs);
-            let is_numbered = own.iter().any(|name| {
-                name.starts_with("run ") || name.starts_with("seed ") || name.contains(" #")
-            });
-            let is_labelled = self.dimensions.iter().any(|known| {
-                known.name == self.by
-                    && (is_numbered || known.kind < DimensionKind::Name || known.name == "file")
-            });
+            let is_imported = runs.iter().all(|run| run.file.source.is_some());
+            let is_labelled = self.by == BY_RUN
+                || self.dimensions.iter().any(|known| {
+                    known.name == self.by
+                        && (are_numbered(&own)
+                            || is_imported && known.kind == DimensionKind::Name
+                            || known.kind < DimensionKind::Name
+                            || known.coupled.iter().any(Dimension::is_label)
+                            || known.name == "file")
+                });
             return if is_labelled { self.names.clone() } else { own };
         }
         let mut names = vec!["left out".to_string(); runs.len()];
@@ -343,14 +366,6 @@ impl Grouping {
         }
         names
     }
-}
-
-fn without_copies<T>(all: Vec<T>, is_copy: &[bool]) -> Vec<T> {
-    all.into_iter().zip(is_copy).filter(|(_, is_copy)| !**is_copy).map(|(item, _)| item).collect()
-}
-
-fn below_given_folder(path: &str) -> &str {
-    path.rsplit(GIVEN_FOLDER_END).next().unwrap_or(path)
 }
 
 /// Imported runs are named after their files, so either word finds that dimension.
@@ -401,6 +416,49 @@ fn take_repeats(all: &mut Vec<Dimension>, name: &str) -> Result<Option<String>, 
     }
 }
 
+/// In a ranking, nothing can be compared with a baseline that has failed.
+fn move_successful_group_first(order: &mut [usize], is_failed: &[bool]) {
+    if let Some(first) =
+        is_failed.iter().position(|is_failed| !is_failed).filter(|_| order.len() > 2)
+    {
+        order[..=first].rotate_right(1);
+    }
+}
+
+fn are_numbered(names: &[String]) -> bool {
+    names
+        .iter()
+        .any(|name| name.starts_with("run ") || name.starts_with("seed ") || name.contains(" #"))
+}
+
+/// Numbers are invented only for runs whose paths don't tell them apart.
+fn names_of_single_runs(runs: &[&RunView], labels: &[String]) -> Vec<String> {
+    let names = distinguishing_names(runs);
+    let has_labels = distinct_count(labels) > 1 && labels.iter().all(|label| !label.is_empty());
+    if has_labels && are_numbered(&names) { with_positions(labels) } else { names }
+}
+
+fn are_mostly_of_different_days(runs: &[&RunView]) -> bool {
+    let days = runs
+        .iter()
+        .filter(|run| start_time_us(run).is_some())
+        .map(|run| run.file.started_at.get(..10));
+    2 * level_count(&levels_of(days)) > runs.len()
+}
+
+fn describe_ignored_across(
+    choice: &GroupingChoice,
+    by: &Dimension,
+    across: Option<&Dimension>,
+) -> Option<String> {
+    let name = short_name_of_path(&choice.across);
+    let is_followed = [NO_DIMENSION, ""].contains(&name)
+        || across
+            .is_some_and(|across| find_dimension(std::slice::from_ref(across), name).is_some());
+    (!is_followed)
+        .then(|| format!("“{name}” makes no rows, because it follows from “{}”.", by.name))
+}
+
 /// One run of each group, the default baseline first.
 fn order_groups(by: &Dimension) -> Vec<usize> {
     let mut first_runs = Vec::from_iter(
@@ -416,9 +474,10 @@ fn order_groups(by: &Dimension) -> Vec<usize> {
 
 /// The level of the group with this name, or else of the only one that has such a file or folder.
 fn find_baseline(by: &Dimension, paths: &[String], name: &str) -> Option<usize> {
-    if let Some(run) =
-        (0..paths.len()).find(|run| by.values[*run] == name || by.phrases[*run] == name)
-    {
+    let run_named = |member: &Dimension| {
+        (0..paths.len()).find(|run| member.values[*run] == name || member.phrases[*run] == name)
+    };
+    if let Some(run) = by.members().find_map(run_named) {
         return Some(by.levels[run]);
     }
     let is_in_path =
@@ -427,7 +486,7 @@ fn find_baseline(by: &Dimension, paths: &[String], name: &str) -> Option<usize> 
     levels.next().filter(|first| levels.all(|level| level == *first))
 }
 
-/// A copy of a file is no repeat, nor is a simulation with the same seed.
+/// A run is no repeat of itself, nor is a simulation with the same seed.
 fn remove_copies(group: &mut Vec<usize>, runs: &[&RunView]) {
     let all = group.clone();
     group.retain(|run| {
@@ -486,6 +545,7 @@ fn choose_dimensions<'a>(
     choice: &GroupingChoice,
     [by, across]: [Option<&'a Dimension>; 2],
     runs: &[&RunView],
+    labels: &[String],
 ) -> (Dimension, Option<&'a Dimension>) {
     let nothing =
         Dimension::new(DimensionKind::Name, NO_DIMENSION, vec!["all runs".into(); runs.len()]);
@@ -524,7 +584,7 @@ fn choose_dimensions<'a>(
         (Some(by), _) => by.clone(),
         (_, NO_DIMENSION) => nothing.clone(),
         _ if choice.by == BY_RUN || all.is_empty() => {
-            Dimension::new(DimensionKind::Name, BY_RUN, distinguishing_names(runs))
+            Dimension::new(DimensionKind::Name, BY_RUN, names_of_single_runs(runs, labels))
         }
         (_, BY_ALL) => combination(across),
         _ if axis.is_some()
@@ -575,13 +635,15 @@ fn arrange_rows(
     let mut order = Vec::from_iter(0..by.levels.len());
     // The bits of positive numbers sort like the numbers.
     order.sort_by_cached_key(|run| sort_key(*run));
+    let label_of = |keys: &[&Dimension], run: usize| match keys {
+        [only] => only.phrases[run].clone(),
+        _ => join_phrases(
+            Vec::from_iter(keys.iter().map(|key| key.phrase_among_others(run).to_owned())).iter(),
+        ),
+    };
     let row = |members: &[usize]| GroupRow {
-        label: join_phrases(keys.iter().map(|key| &key.phrases[members[0]])),
-        facet: if across.is_some() {
-            join_phrases(facets.iter().map(|key| &key.phrases[members[0]]))
-        } else {
-            String::new()
-        },
+        label: label_of(&keys, members[0]),
+        facet: if across.is_some() { label_of(facets, members[0]) } else { String::new() },
         position: across.and_then(|across| Some(across.numbers.as_ref()?[members[0]])),
         runs: first_runs
             .iter()

@@ -1,16 +1,20 @@
 //! Arranges compared runs. Runs with equal dimensions form a group. One dimension is compared, and
-//! the others make rows, each with its own baseline.
+//! the others make rows, each with its own baseline. Runs that form no grid are only listed.
 
+mod choice;
+mod copies;
 mod dimensions;
+mod labels;
 mod layout;
 mod names;
 mod paths;
 mod pattern;
+mod regularity;
 pub mod run_names;
 pub mod settings;
 
 pub use dimensions::Dimension;
-pub use layout::{GroupRow, Grouping, GroupingChoice, NO_DIMENSION};
+pub use layout::{GroupRow, Grouping, GroupingChoice, ListReason, NO_DIMENSION, RunApart, RunList};
 pub use names::order_of_names;
 pub use paths::{GIVEN_FOLDER_END, entry_path, source_path};
 

@@ -43,6 +43,9 @@ const REPEAT_WORDS: [&str; 12] = [
     "attempt",
     "take",
 ];
+/// They stay with the number before them.
+const UNITS: [&str; 14] =
+    ["us", "ms", "s", "sec", "m", "min", "h", "k", "b", "kb", "mb", "gb", "kib", "mib"];
 /// In these patterns, `9` is any digit and `-` any punctuation or `T`.
 const DATE_PATTERNS: [&str; 4] = ["2099-99-99", "20999999", "1999999999999", "1999999999"];
 const TIME_PATTERNS: [&str; 9] = [
@@ -149,10 +152,18 @@ pub(super) fn boundary_at(text: &str, at: usize) -> Option<Boundary> {
     (starts_number || before.is_ascii_digit() && after.is_alphabetic()).then_some(Boundary::Digits)
 }
 
+fn begins_with_unit(text: &str) -> bool {
+    let word = text.split(|c: char| !c.is_alphabetic()).next().unwrap_or_default();
+    let is_last = !text[word.len()..].starts_with(|c: char| c.is_ascii_digit());
+    is_last && UNITS.contains(&word.to_lowercase().as_str())
+}
+
 /// Each token keeps the separator after it. With [`Boundary::Separator`], tokens are whole words.
 fn tokens(name: &str, finest: Boundary) -> Vec<&str> {
     let is_end = |at: &usize| {
-        boundary_at(name, *at).is_some_and(|found| [Boundary::Separator, finest].contains(&found))
+        let found =
+            boundary_at(name, *at).filter(|found| [Boundary::Separator, finest].contains(found));
+        found.is_some_and(|found| found == Boundary::Separator || !begins_with_unit(&name[*at..]))
     };
     let ends = (1..name.len()).filter(is_end).chain([name.len()]);
     ends.scan(0, |start, end| Some(&name[std::mem::replace(start, end)..end])).collect()
@@ -279,7 +290,7 @@ pub fn order_of_names(names: &[String]) -> Vec<usize> {
 }
 
 /// Without the first and last words that all share. A number keeps its last word.
-fn without_common_words(names: &[String]) -> Vec<String> {
+pub(super) fn without_common_words(names: &[String]) -> Vec<String> {
     let mut all = Vec::from_iter(names.iter().map(|name| tokens(name, Boundary::Separator)));
     let has_letter = |words: &[&str]| words.concat().contains(char::is_alphabetic);
     let Some(mut first) = all.first().cloned() else { return Vec::new() };
@@ -300,7 +311,7 @@ fn without_common_words(names: &[String]) -> Vec<String> {
     all.iter().map(|words| join(words)).collect()
 }
 
-fn distinct_count(values: &[String]) -> usize {
+pub(super) fn distinct_count(values: &[String]) -> usize {
     level_count(&levels_of(values))
 }
 

@@ -23,6 +23,10 @@ pub fn entry_path(opened: &str, entry: &str) -> String {
         .find_map(|extension| opened.strip_suffix(extension))
     {
         Some(archive) => format!("{archive}/{entry}"),
+        // The files of one run may be in different folders.
+        None if let (Some(run), Some(of_entry)) = (path_of_run(opened), path_of_run(entry)) => {
+            run.to_owned() + &entry[of_entry.len()..]
+        }
         None => {
             opened.trim_end_matches(|c| c != '/' && c != '\\').to_string()
                 + entry.rsplit(['/', '\\']).next().unwrap_or(entry)
@@ -96,26 +100,15 @@ pub(super) fn find_strays(paths: &[String]) -> Vec<bool> {
         .collect()
 }
 
-/// Whether another of the `candidates` has the same run in a more detailed format, as when k6's
-/// output lies beside its JSON file. Their names differ only in the extension.
-pub(super) fn is_less_detailed_copy(
-    run: usize,
-    candidates: &[usize],
-    runs: &[&RunView],
-    paths: &[String],
-) -> bool {
-    let Some(source) = &runs[run].file.source else { return false };
-    candidates.iter().any(|other| {
-        let is_better = runs[*other].file.source.as_ref().is_some_and(|better| {
-            better.tool == source.tool
-                && better.form != source.form
-                && (better.carries, *other) < (source.carries, run)
-        });
-        is_better
-            && runs[*other].total.issued == runs[run].total.issued
-            && paths[run] != paths[*other]
-            && RunPath::new(&paths[run]) == RunPath::new(&paths[*other])
-    })
+pub(super) fn below_given_folder(path: &str) -> &str {
+    path.rsplit(GIVEN_FOLDER_END).next().unwrap_or(path)
+}
+
+/// Unix time, µs. `None` if the file has none.
+pub(super) fn start_time_us(run: &RunView) -> Option<i64> {
+    /// Files without a start time begin in 1970.
+    const EARLIEST_START_US: i64 = 1_000_000_000 * 1_000_000;
+    parse_rfc3339_to_epoch_us(&run.file.started_at).filter(|us| *us > EARLIEST_START_US)
 }
 
 /// Whether repeats are more than half a day apart, or else have different dates in their paths.
@@ -125,12 +118,7 @@ pub(super) fn are_from_different_days(
     paths: &[String],
 ) -> bool {
     const HALF_DAY_US: i64 = 12 * 3_600 * 1_000_000;
-    /// Files without a start time begin in 1970.
-    const EARLIEST_START_US: i64 = 1_000_000_000 * 1_000_000;
-    let start = |run: &usize| {
-        parse_rfc3339_to_epoch_us(&runs[*run].file.started_at).filter(|us| *us > EARLIEST_START_US)
-    };
-    let starts = Vec::from_iter(repeats.iter().filter_map(start));
+    let starts = Vec::from_iter(repeats.iter().filter_map(|run| start_time_us(runs[*run])));
     match starts.iter().min().zip(starts.iter().max()) {
         Some((first, last)) => last - first > HALF_DAY_US,
         None => {

@@ -114,7 +114,7 @@ fn group_by_key<K: Ord>(
 pub fn find_series(grouping: &Grouping, runs: &[&RunView]) -> Option<Vec<usize>> {
     let [row] = &grouping.rows[..] else { return None };
     let is_ungrouped = row.runs.len() == 1 || row.runs.iter().all(|group| group.len() == 1);
-    order_as_series(row.runs.concat(), runs).filter(|_| is_ungrouped)
+    order_as_series(row.runs.concat(), runs).filter(|_| is_ungrouped && grouping.may_be_series)
 }
 
 /// Sorts these indexes of `runs` by time. `None` unless they form one series.

@@ -308,9 +308,34 @@ fn leave_keys_to_each_other(runs: &[&RunView]) -> bool {
     })
 }
 
-fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: HeadlineInput) {
-    let Grouping { names, rows, copies, left_out, .. } = table.grouping;
+fn add_runs_left_out(caveats: &mut Caveats, Grouping { copies, left_out, note, .. }: &Grouping) {
     caveats.add(Cause::RunsLeftOut, left_out.clone());
+    caveats.add(Cause::MissingValues, note.clone());
+    let duplicates = format_count_with_noun(*copies as u64, "duplicate run");
+    caveats.add(Cause::Duplicates, (*copies > 0).then(|| format!("{duplicates} left out.")));
+}
+
+/// Only what the figures of single runs lack, because nothing is compared.
+pub fn caveats_of_list(grouping: &Grouping, runs: &[&RunView]) -> Caveats {
+    let mut caveats = Caveats::default();
+    add_runs_left_out(&mut caveats, grouping);
+    for (run, name) in grouping.rows.iter().flat_map(|row| &row.runs).flatten().zip(&grouping.names)
+    {
+        let unread = runs[*run].file.environment.get(UNREAD_DATA);
+        caveats.add(Cause::UnreadData, unread.map(|loss| format!("In “{name}”: {loss}")));
+    }
+    let count = runs.iter().filter(|run| run.latencies_include_failures()).count();
+    let affected = format_count_with_noun(count as u64, "run");
+    caveats.add(
+        Cause::FailuresInLatency,
+        (count > 0).then(|| format!("Latencies include failed requests in {affected}.")),
+    );
+    caveats
+}
+
+fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: HeadlineInput) {
+    let Grouping { names, rows, .. } = table.grouping;
+    add_runs_left_out(caveats, table.grouping);
     let mut empty = Vec::new();
     for (row, cells) in rows.iter().zip(&table.cells) {
         for ((name, runs), cell) in names.iter().zip(&row.runs).zip(cells) {
@@ -343,12 +368,6 @@ fn add_limits_of_table(caveats: &mut Caveats, HeadlineInput { table, .. }: Headl
             _ => Some(format!("{} cells have no run.", empty.len())),
         },
     );
-    if *copies > 0 {
-        caveats.add(
-            Cause::Duplicates,
-            format!("{} left out.", format_count_with_noun(*copies as u64, "duplicate run")),
-        );
-    }
     let cells = || table.cells.iter().flatten();
     let main = table
         .metrics

@@ -1,7 +1,9 @@
 //! The headlines of compared runs: of a pair, a ranking, a sweep, a single curve and a series.
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::grouping::{Grouping, ListReason};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::failures::has_mostly_failed;
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::judgement::sentence::{
     Headline, describe_conclusion, describe_open_figures, describe_variant, describe_variants,
@@ -49,7 +51,9 @@ pub struct ComparisonAnswer {
 
 /// A caveat that explains why there is no verdict becomes the second line.
 pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
-    let mut answer = step_answer(input).unwrap_or_else(|| table_answer(input, caveats));
+    let mut answer = step_answer(input)
+        .or_else(|| own_figures_answer(input.table))
+        .unwrap_or_else(|| table_answer(input, caveats));
     if answer.is_of_step {
         // The runs of each level are its repeats.
         caveats.remove(Cause::Unrepeated);
@@ -58,6 +62,53 @@ pub fn comparison_answer(input: HeadlineInput, caveats: &mut Caveats) -> Compari
         describe_empty_run(input).or_else(|| describe_failed_check(input, &answer.findings));
     answer.headline = answer.headline.below(problem.or_else(|| describe_outage(input)));
     answer
+}
+
+/// It names no winner.
+pub fn list_headline(grouping: &Grouping, runs: &[&RunView]) -> Headline {
+    let count = runs.len();
+    let list = grouping.list.as_ref();
+    let mut headline = Headline::new(match list.map(|list| list.reason) {
+        Some(ListReason::OneRun) => "All files have the same run.".into(),
+        Some(ListReason::DifferentLoads) => {
+            format!("These {count} runs have different loads, so they are listed and not ranked.")
+        }
+        _ => {
+            format!("These {count} runs form no regular groups, so they are listed and not ranked.")
+        }
+    });
+    let failed = runs.iter().filter(|run| has_mostly_failed(run)).count();
+    headline.add_reason((failed > 0).then(|| format!("Most requests failed in {failed} of them.")));
+    let pattern = list.and_then(|list| list.pattern.as_ref());
+    headline.add_reason(
+        pattern.map(|pattern| format!("To group them, try the pattern {pattern} (--pattern).")),
+    );
+    headline
+}
+
+/// Against a baseline that has failed, all others would only be better in their errors.
+fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
+    let ([cells], [row]) = (&table.cells[..], &table.grouping.rows[..]) else { return None };
+    let has_failed = |group: usize| cells[group].failed_runs == row.runs[group].len();
+    let successful = Vec::from_iter((0..cells.len()).filter(|group| !has_failed(*group)));
+    if !has_failed(0) || successful.len() < 2 {
+        return None;
+    }
+    let rate = table.metrics.iter().position(|metric| !metric.is_latency())?;
+    let rates =
+        successful.iter().filter_map(|group| Some((*group, cells[*group].metrics[rate].typical?)));
+    let (group, value) = rates.max_by(|a, b| a.1.total_cmp(&b.1))?;
+    let (names, metric) = (&table.grouping.names, &table.metrics[rate]);
+    let headline = Headline {
+        text: format!(
+            "{} has the highest {}: {}.",
+            names[group],
+            metric.name,
+            format_value(metric, value)
+        ),
+        reason: format!("Most requests failed in the baseline, {}.", names[0]),
+    };
+    Some(ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false, row: 0, group })
 }
 
 fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {

@@ -6,8 +6,8 @@ use fwit_analysis::run::compare::RunComparison;
 use fwit_analysis::run::view::{Percentile, RunView};
 use serde::Serialize;
 
-use super::caveats::list_caveats;
-use super::headline::{HeadlineInput, comparison_answer};
+use super::caveats::{caveats_of_list, list_caveats};
+use super::headline::{HeadlineInput, comparison_answer, list_headline};
 
 #[derive(Serialize)]
 struct ComparisonJson<'a> {
@@ -30,13 +30,17 @@ pub fn comparison_json(
         |grouping| GroupTable::new(grouping, runs, measure, Percentile::P50, Some(comparison));
     let groups = &table_of(grouping);
     // Headlines call single runs by their own names.
-    let single_runs = Grouping::of_single_runs(names.clone());
+    let single_runs = grouping.with_run_names(names.clone());
     let renamed = grouping.is_by_single_run.then(|| table_of(&single_runs));
     let table = renamed.as_ref().unwrap_or(groups);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
-    let mut caveats = list_caveats(input);
+    let mut caveats =
+        if grouping.list.is_some() { caveats_of_list(grouping, runs) } else { list_caveats(input) };
     let notes = caveats.lines();
-    let answer = &comparison_answer(input, &mut caveats).headline.text;
+    let answer = &match grouping.list {
+        Some(_) => list_headline(grouping, runs).text,
+        None => comparison_answer(input, &mut caveats).headline.text,
+    };
     let findings = [answer].into_iter().chain(&comparison.interval_problems).collect();
     fwit_plan::json::to_compact_string(&ComparisonJson {
         answer,

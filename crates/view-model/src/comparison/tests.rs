@@ -40,7 +40,7 @@ fn file_names_give_groups_and_rows() {
         ("pg-{15,16}-{1,2}.json", "pg-15|pg-16", "", 2),
         ("pg-{15,16}.json mysql-8.json", "pg-15|pg-16|mysql-8", "", 1),
         ("app-1.2.{0,1,2}.json", "app-1.2.0|app-1.2.1|app-1.2.2", "", 1),
-        ("run-{1,2,3}.json", "run 1|run 2|run 3", "", 1),
+        ("run-{1,2,3}.json", "run-1|run-2|run-3", "", 1),
         ("out/{v1,v2}/size-{16,2,4k}-r{1,2,3}.json", "v1|v2", "size-2|size-16|size-4k", 3),
         ("bench_{new,old}_t{1,2,4}_2026-01-0{5,7}T10-00-00Z.json", "old|new", "t1|t2|t4", 2),
         ("{a,b}-threads-{1,2,4}.json", "a|b", "threads-1|threads-2|threads-4", 1),

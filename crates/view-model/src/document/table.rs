@@ -142,6 +142,8 @@ pub struct ColumnHeader {
     pub is_interval: bool,
     /// Whether only a wide window shows it. Text has no such columns.
     pub is_wide_only: bool,
+    /// Whether the terminal keeps its texts whole, even if the lines get too long.
+    pub is_never_cut: bool,
     /// A narrow terminal hides the column with the highest value first, and a phone hides all with
     /// a nonzero value. Columns with 0 are always shown.
     pub hide_priority: u8,

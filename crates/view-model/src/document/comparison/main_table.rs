@@ -363,7 +363,10 @@ fn sweep_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
 fn group_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
     let figures = &compared.figures;
     let grouping = compared.grouping();
-    let mut headers = vec![text_column(if grouping.is_by_single_run { "Run" } else { "Group" })];
+    let mut headers = vec![ColumnHeader {
+        is_never_cut: true,
+        ..text_column(if grouping.is_by_single_run { "Run" } else { "Group" })
+    }];
     for metric in metrics {
         let is_spare = u8::from(metric.is_tail() && metric.statistic != figures.table.displayed);
         let value = match unit_label(metric) {
@@ -404,5 +407,6 @@ fn group_rows(compared: &Compared, metrics: &[Metric]) -> HeadersAndRows {
     };
     let lines = (0..grouping.rows.len())
         .flat_map(|row| ranked_groups(compared, row).into_iter().map(move |group| (row, group)));
+    let lines = lines.filter(|(row, group)| !grouping.rows[*row].runs[*group].is_empty());
     (headers, lines.map(|(row, group)| line(row, group)).collect())
 }

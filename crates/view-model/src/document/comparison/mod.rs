@@ -2,6 +2,7 @@
 
 mod board;
 mod brief;
+mod list;
 mod main_table;
 mod tables;
 mod tabs;
@@ -21,18 +22,23 @@ use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 pub use self::board::{preview_board, sweep_charts_block};
 use super::run::{best_tail, context_facts, has_reads_and_writes};
-use super::{Block, BuiltTabs, Cause, Caveats, Document, Legend, hint_block, name_filter, trend};
+use super::{
+    Block, BuiltTabs, Cause, Caveats, Document, Legend, SectionLayout, hint_block, name_filter,
+    new_section, trend,
+};
 use crate::charts::over_time::TimeCharts;
-use crate::comparison::caveats::list_caveats;
+use crate::comparison::caveats::{caveats_of_list, list_caveats};
 use crate::comparison::changes::{ChangedSide, describe_changes};
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::describe_other_leaders;
 use crate::comparison::figures::{Figures, error_metric};
-use crate::comparison::headline::{ComparisonAnswer, HeadlineInput, comparison_answer};
+use crate::comparison::headline::{
+    ComparisonAnswer, HeadlineInput, comparison_answer, list_headline,
+};
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
 use crate::page::filter_options::MAIN_PERCENTILES;
-use crate::page::view_state::{OPERATION_KINDS, percentile_label};
+use crate::page::view_state::{OPERATION_KINDS, ResultTab, percentile_label};
 use crate::run::endpoints::{EndpointLabels, is_api};
 use crate::run::selection::NODES_IGNORED_NOTE;
 
@@ -121,7 +127,13 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
 fn build_document(input: ComparisonInput) -> Document {
     let names = input.names();
     let measure = input.comparison.measure;
-    let single_runs = Grouping::of_single_runs(names.clone());
+    if let Some(grouping) = input.grouping.filter(|grouping| grouping.list.is_some()) {
+        return list_document(input, grouping);
+    }
+    let single_runs = input
+        .grouping
+        .unwrap_or(&Grouping::of_single_runs(Vec::new()))
+        .with_run_names(names.clone());
     let groups = input.grouping.filter(|grouping| !grouping.is_by_single_run);
     let grouping = groups.unwrap_or(&single_runs);
     let is_of_capacities = input.whole_runs.iter().all(|run| run.file.capacity.is_some());
@@ -211,7 +223,16 @@ fn build_document(input: ComparisonInput) -> Document {
             (input.tabs == BuiltTabs::All && !has_series)
                 .then(|| brief::brief_table(&compared))
                 .flatten()
-                .map(|block| with_endpoint_labels(block, &compared.labels)),
+                .map(|block| with_endpoint_labels(block, &compared.labels))
+                .into_iter()
+                .flat_map(|block| {
+                    let is_short = grouping.apart.len() <= list::MAX_RUNS_APART_IN_TEXT;
+                    [block].into_iter().chain(
+                        list::runs_apart_blocks(grouping, measure)
+                            .into_iter()
+                            .filter(move |_| is_short),
+                    )
+                }),
         ),
         legend: match judgements().any(|judgement| judgement.masked().next().is_some()) {
             _ if grouping.names.len() <= 1 || has_series => Legend::None,
@@ -238,6 +259,24 @@ fn build_document(input: ComparisonInput) -> Document {
     document.with_tabs(tabs::list_tabs(&compared), input.tabs, &|tab| {
         tabs::sections_of(&compared, series.as_ref(), tab)
     })
+}
+
+fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
+    let title = format_count_with_noun(input.runs.len() as u64, "run");
+    let document = Document {
+        headline: list_headline(grouping, input.whole_runs),
+        caveats: caveats_of_list(grouping, input.whole_runs),
+        ..Document::new(&title, facts_of(input, None), "")
+    };
+    let summary = |_| {
+        let table = list::list_table(grouping, input.runs, input.comparison.measure).into_block();
+        vec![new_section(SectionLayout::Main, "summary", "Summary", vec![table]).in_text_if(true)]
+    };
+    document.with_selection(input.selection, input.whole_runs).with_tabs(
+        vec![ResultTab::Summary],
+        input.tabs,
+        &summary,
+    )
 }
 
 /// The rows are named like the metrics in the headline.

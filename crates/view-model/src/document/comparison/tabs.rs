@@ -91,7 +91,11 @@ pub(super) fn sections_of(
         ResultTab::Summary => {
             let table = series
                 .map_or_else(|| main_table(compared), |series| trend::runs_table(series, false));
-            let blocks = vec![table.into_block(), Block::Control(PageControl::PairOperations)];
+            let mut blocks = vec![table.into_block(), Block::Control(PageControl::PairOperations)];
+            blocks.extend(super::list::runs_apart_blocks(
+                compared.grouping(),
+                input.comparison.measure,
+            ));
             let served = (compared.shape == Shape::Pair).then(|| {
                 time_parts_section(&runs, &styles)
                     .unwrap_or_else(|| traffic::served_section(&runs, &styles, input.selection))

@@ -1,0 +1,155 @@
+//! Folders with copies, strays and different loads: what is grouped, and what is only listed.
+
+use std::fmt::Write;
+use std::fs;
+
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::run_line;
+
+fn write(folder: &TempDir, path: &str, text: &str) {
+    let path = folder.path().join("out").join(path);
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, text).unwrap();
+}
+
+/// Ten seconds of k6. The median is 1000 ms divided by the rate.
+fn k6_summary(clients: u32, rate: u32, has_failed: bool) -> String {
+    let (count, median) = (10 * rate, 1000.0 / f64::from(rate));
+    let failed = if has_failed { count } else { 0 };
+    let metrics = json!({
+        "http_reqs": { "count": count, "rate": rate },
+        "http_req_duration": { "avg": median, "med": median, "max": 3.0 * median },
+        "http_req_failed": { "passes": failed, "fails": count - failed, "value": u8::from(has_failed) },
+        "vus_max": { "max": clients },
+    });
+    json!({ "metrics": metrics }).to_string()
+}
+
+/// Each run has its path without the extension, its clients and its rate.
+fn k6_folder(runs: &[(&str, u32, u32)]) -> TempDir {
+    let folder = TempDir::new().unwrap();
+    for (path, clients, rate) in runs {
+        write(&folder, &format!("{path}.json"), &k6_summary(*clients, *rate, false));
+    }
+    folder
+}
+
+fn jmeter_samples(labels: &[&str]) -> String {
+    let mut text = "timeStamp,elapsed,label,responseCode,success,allThreads\n".to_string();
+    for (index, label) in labels.iter().cycle().take(60).enumerate() {
+        let time = 1_700_000_000_000 + 100 * index;
+        writeln!(text, "{time},{},{label},200,true,2", 5 + index % 7).unwrap();
+    }
+    text
+}
+
+fn compare(folder: &TempDir, flags: &str) -> String {
+    let printed = run_line(folder.path(), &format!("compare out {flags}"));
+    assert_eq!(printed.code, 0, "{printed:?}");
+    printed.text
+}
+
+fn compare_json(folder: &TempDir) -> Value {
+    let (_, text, _) = crate::shell::run_fwit(folder.path(), &["compare", "out", "--json"]);
+    serde_json::from_str(&text).unwrap()
+}
+
+#[test]
+fn runs_with_different_loads_are_listed_under_their_own_names_without_a_winner() {
+    let folder = k6_folder(&[("smoke", 1, 4), ("soak", 20, 100), ("spike", 200, 500)]);
+    let text = compare(&folder, "");
+    for row in ["smoke 1 client 4.00 250", "soak 20 clients 100 10.0", "spike 200 clients 500 2.00"]
+    {
+        assert!(text.contains(row), "{row}: {text}");
+    }
+    assert!(text.contains("listed and not ranked"), "{text}");
+    assert!(!["best", "faster", "slower"].iter().any(|word| text.contains(word)), "{text}");
+
+    let ranked = k6_folder(&[("smoke", 20, 4), ("soak", 20, 100), ("spike", 20, 500)]);
+    assert!(compare(&ranked, "").contains("spike is best"));
+    let fields = |json: Value| Vec::from_iter(json.as_object().unwrap().keys().cloned());
+    let listed = fields(compare_json(&folder));
+    assert!(fields(compare_json(&ranked)).iter().all(|field| listed.contains(field)));
+}
+
+#[test]
+fn flags_win_over_a_list_and_name_its_groups() {
+    let folder = k6_folder(&[("smoke", 1, 4), ("soak", 20, 100), ("spike", 200, 500)]);
+    let text = compare(&folder, "--by clients");
+    assert!(text.contains("20 clients") && !text.contains("not ranked"), "{text}");
+    assert!(compare(&folder, "--across clients").contains("500/s at 200 clients"));
+    assert!(compare(&folder, "--by clients --baseline soak").starts_with("20 clients vs. "));
+}
+
+#[test]
+fn a_failed_run_keeps_its_number() {
+    let folder = k6_folder(&[("run-1/try-1", 9, 20), ("run-1/try-2", 9, 21)]);
+    for run in 2..=14 {
+        write(&folder, &format!("run-{run}/try-1.json"), &k6_summary(9, 20 + run, run == 10));
+    }
+    let text = compare(&folder, "");
+    assert!(text.contains("run-10/try-1 9 clients 0 "), "{text}");
+    assert!(text.contains("Most requests failed in 1 of them"), "{text}");
+}
+
+#[test]
+fn a_failed_run_is_not_the_baseline_of_a_ranking() {
+    let folder = k6_folder(&[("birch", 9, 50), ("cedar", 9, 1000)]);
+    write(&folder, "ash.json", &k6_summary(9, 5000, true));
+    let text = compare(&folder, "");
+    assert!(text.starts_with("birch vs. ") && text.contains("cedar is best"), "{text}");
+}
+
+#[test]
+fn a_few_runs_stand_apart_from_a_grid() {
+    let folder = k6_folder(&[("pilot/first/try", 3, 77)]);
+    for (server, rate) in [("oak", 100), ("pine", 200)] {
+        for clients in [1, 4, 16] {
+            let summary = k6_summary(clients, rate * clients, false);
+            write(&folder, &format!("{server}/c{clients}.json"), &summary);
+        }
+    }
+    let text = compare(&folder, "");
+    assert!(text.starts_with("oak → pine") && text.contains("across clients"), "{text}");
+    assert!(text.contains("are not compared") && text.contains("3 clients 77.0"), "{text}");
+}
+
+#[test]
+fn copies_count_once_but_equal_summaries_are_no_copies() {
+    let folder = TempDir::new().unwrap();
+    for name in ["aggregate.csv", "summary.csv", "tree.jtl"] {
+        write(&folder, name, &jmeter_samples(&["home"]));
+    }
+    let text = compare(&folder, "");
+    assert!(text.contains("All files have the same run") && text.contains("2 duplicate"), "{text}");
+
+    let text = compare(&k6_folder(&[("oak", 9, 50), ("pine", 9, 50), ("yew", 9, 50)]), "");
+    assert!(text.contains("all 3") && !text.contains("duplicate"), "{text}");
+}
+
+#[test]
+fn readings_of_a_server_are_not_requests() {
+    let folder = TempDir::new().unwrap();
+    write(&folder, "oak.jtl", &jmeter_samples(&["home"]));
+    write(&folder, "pine.jtl", &jmeter_samples(&["home", "cart"]));
+    let readings = jmeter_samples(&["web1 CPU", "web1 Memory"]).replace(",200,true,2", ",,true,0");
+    write(&folder, "server.jtl", &readings);
+    let text = compare(&folder, "");
+    assert!(text.contains("oak → pine") && text.contains("Skipped 1 file"), "{text}");
+}
+
+#[test]
+fn every_output_says_that_a_limit_left_runs_out() {
+    let folder = TempDir::new().unwrap();
+    let line =
+        |run| format!("# build {run}\nSET: {}.00 requests per second, p50=0.2 msec\n", 1000 + run);
+    write(&folder, "all.md", &String::from_iter((0..205).map(line)));
+    for command in
+        ["compare out", "compare out --json", "compare out --csv", "show out/all.md --json"]
+    {
+        let printed = run_line(folder.path(), command);
+        assert!(printed.text.contains("first 200"), "{command}: {:?}", printed.text.get(..600));
+    }
+}
