@@ -142,7 +142,7 @@ fn a_comparison_names_the_settings_but_no_output_has_the_proxys_password() {
     let flags = format!("--insecure -n 50 -c 2 --http1.1 --proxy {}", proxy.url());
     let printed = bench.fwit(&format!("run URL {flags} --details --log b.csv -o b.json"));
     let compared = bench.fwit("compare a.json b.json --details");
-    for change in [format!("proxy: http://127.0.0.1:{}", proxy.port), "negotiated → 1.1".into()] {
+    for change in [format!("→ http://127.0.0.1:{}", proxy.port), "negotiated → 1.1".into()] {
         assert!(compared.text.contains(&change), "{compared:?}");
     }
     let mistyped = bench.fwit(&format!("run URL --proxy http://me:{PASSWORD}@host:port"));

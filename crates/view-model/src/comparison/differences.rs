@@ -7,6 +7,8 @@ use fwit_analysis::run::view::{Outage, RunView};
 
 /// With more runs, only the distinct values are listed.
 const MAX_RUNS_WITH_VALUES: usize = 2;
+/// Long enough for an address.
+const MAX_VALUE_CHARS: usize = 48;
 const MAX_LISTED_LEADERS: usize = 3;
 
 /// The label and the values of each setting that differs between whole runs.
@@ -14,11 +16,8 @@ pub fn list_differences(runs: &[&RunView]) -> Vec<(String, String)> {
     let generators = Vec::from_iter(runs.iter().map(|run| load_generator_name(run)));
     let generators = join_if_different(&generators).map(|values| ("Measured by".into(), values));
     let settings = listed_settings(runs).map(|setting| {
-        let values = if setting.has_short_values() {
-            join_values(&setting.values)
-        } else {
-            "differs".into()
-        };
+        let fits = setting.values.iter().all(|value| value.chars().count() <= MAX_VALUE_CHARS);
+        let values = if fits { join_values(&setting.values) } else { "differs".into() };
         (setting.label, values)
     });
     generators.into_iter().chain(settings).collect()
