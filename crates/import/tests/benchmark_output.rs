@@ -236,7 +236,7 @@ fn older_redis_benchmark_gives_upper_bounds() {
 #[test]
 fn a_tool_is_recognized_by_its_fields() {
     let figures = |text: &str| {
-        let total = |run: &RunFile| build_run_view(run.clone()).unwrap().total;
+        let total = |run: &RunFile| build_run_view(run).total;
         let totals = import(text).into_iter().map(|run| total(&run));
         Vec::from_iter(totals.map(|total| (total.issued, total.errors(), total.rate_per_s.round())))
     };

@@ -5,7 +5,7 @@
 //! - Imported: URL, connections, mean and maximum latency, its percentiles or wrk2's detailed
 //!   spectrum, requests, errors, duration.
 //! - Ignored: per-thread values, standard deviations and byte counts, which a run does not store;
-//!   Requests/sec is only checked against requests and duration.
+//!   Requests/sec only checks and refines the duration.
 //! - Latency: wrk measures from sending, and since 4.0 adds latencies that it assumes were omitted.
 //!   wrk2 measures from the scheduled time, and with `-U` also from sending; such a file yields two
 //!   runs.
@@ -214,7 +214,15 @@ impl WrkTestOutput {
             draft.warn("wrk ran without --latency: there are no percentiles.");
         }
         let by_rate = self.requests.zip(self.rate.filter(|rate| *rate > 0.0));
-        super::check_duration(&mut draft, by_rate.map(|(count, rate)| count as f64 / rate));
+        let by_rate_s = by_rate.map(|(count, rate)| count as f64 / rate);
+        super::check_duration(&mut draft, by_rate_s);
+        // From a minute on, wrk prints the duration in hundredths of a minute or an hour.
+        if let Some((printed_s, by_rate_s)) = self.duration_s.zip(by_rate_s)
+            && printed_s >= 60.0
+            && (printed_s - by_rate_s).abs() <= 0.005 * printed_s
+        {
+            draft.duration_s = Some(by_rate_s);
+        }
         if self.rate.is_none() {
             draft.warn_of_loss("It is cut off before “Requests/sec”: figures are missing.");
         }
