@@ -84,6 +84,22 @@ fn flags_win_over_a_list_and_name_its_groups() {
 }
 
 #[test]
+fn a_baseline_selects_its_dimension_and_another_load_is_named_beside_the_headline() {
+    let folder = k6_folder(&[
+        ("oak/list", 20, 50),
+        ("oak/search", 20, 10),
+        ("yew/list", 40, 100),
+        ("yew/search", 40, 20),
+    ]);
+    let text = compare(&folder, "--baseline yew");
+    assert!(text.starts_with("yew → oak") && text.contains("Changed: clients 40 → 20"), "{text}");
+
+    let folder = k6_folder(&[("smoke", 1, 4), ("soak", 20, 100), ("spike", 200, 500)]);
+    let text = compare(&folder, "--baseline smoke");
+    assert!(!text.contains("best") && !text.contains("are worse"), "{text}");
+}
+
+#[test]
 fn a_failed_run_keeps_its_number() {
     let folder = k6_folder(&[("run-1/try-1", 9, 20), ("run-1/try-2", 9, 21)]);
     for run in 2..=14 {
@@ -127,6 +143,8 @@ fn copies_count_once_but_equal_summaries_are_no_copies() {
 
     let text = compare(&k6_folder(&[("oak", 9, 50), ("pine", 9, 50), ("yew", 9, 50)]), "");
     assert!(text.contains("all 3") && !text.contains("duplicate"), "{text}");
+    let text = compare(&k6_folder(&[("oak", 9, 123), ("latest", 9, 123), ("yew", 9, 50)]), "");
+    assert!(text.contains("1 duplicate run"), "{text}");
 }
 
 #[test]

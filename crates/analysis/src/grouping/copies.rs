@@ -9,6 +9,8 @@ use crate::run::view::RunView;
 
 /// Two formats of one run may round its latencies differently by this share.
 const MAX_ROUNDING: f64 = 0.01;
+/// With this many significant digits in its count, mean and maximum, a summary is not coarse.
+const MIN_PRECISE_DIGITS: usize = 9;
 
 /// The `candidates` without those that another one repeats. Of several formats, the most detailed
 /// one stays.
@@ -49,11 +51,17 @@ fn is_same_run([a, b]: [&RunView; 2], paths: [&String; 2]) -> bool {
             paths[0] != paths[1] && RunPath::new(paths[0]) == RunPath::new(paths[1]);
         return has_same_name || have_equal_figures_after_rounding(a, b);
     }
-    // Two runs may have equal summaries by chance, but not the same start or the same requests.
+    // Two runs may have equal coarse summaries by chance, but not the same start or the same requests.
     let has_same_start = start_time_us(a).is_some() && start_time_us(a) == start_time_us(b);
     let has_requests =
         of_a.carries == LatencyDetail::Samples && a.file.started_at == b.file.started_at;
-    a.total == b.total && (has_same_start || has_requests)
+    a.total == b.total && (has_same_start || has_requests || has_precise_figures(a))
+}
+
+fn has_precise_figures(RunView { total, .. }: &RunView) -> bool {
+    let figures = [total.issued, total.cluster.mean_us.round() as u64, total.cluster.max_us];
+    let digits = figures.map(|figure| figure.to_string().trim_end_matches('0').len());
+    digits.iter().sum::<usize>() >= MIN_PRECISE_DIGITS
 }
 
 fn have_equal_figures_after_rounding(a: &RunView, b: &RunView) -> bool {

@@ -161,13 +161,24 @@ impl Grouping {
         let labels = shortest_labels(runs, paths);
         let find = |name: &str| find_dimension(&dimensions, name);
         let across = find(&choice.across);
-        // A pattern's first word is what the user compares.
-        let mut named =
-            pattern_names.iter().filter(|_| choice.by.is_empty()).filter_map(|name| find(name));
-        let by = find(&choice.by).or_else(|| {
-            named.find(|by| by.numbers.is_none() && Some(*by) != across && !by.changes_work())
-        });
-        let (by, across) = choose_dimensions(&dimensions, choice, [by, across], runs, &labels);
+        let choose = |by| choose_dimensions(&dimensions, choice, [by, across], runs, &labels);
+        // A pattern's first word is what the user compares, preferably one that keeps the work equal.
+        let words = pattern_names.iter().filter_map(|name| find(name));
+        let words = Vec::from_iter(words.filter(|by| by.numbers.is_none() && Some(*by) != across));
+        let word = words.iter().find(|by| !by.changes_work()).copied();
+        let mut chosen = choose(if choice.by.is_empty() { word } else { find(&choice.by) });
+        if choice.by.is_empty() {
+            let has_baseline = |by: &Dimension| {
+                choice.baseline.is_empty() || find_baseline(by, paths, &choice.baseline).is_some()
+            };
+            if !has_baseline(&chosen.0) {
+                let mut others = dimensions.iter().filter(|by| Some(*by) != across);
+                chosen = choose(others.find(|by| has_baseline(by)).or(word));
+            } else if chosen.0.name == BY_ALL && choice.baseline.is_empty() {
+                chosen = choose(words.first().copied());
+            }
+        }
+        let (by, across) = chosen;
         let is_by_single_run = by.level_count() == all_runs.len()
             && across.is_none()
             && runs.len() <= MAX_COMPARED_RUNS
@@ -603,6 +614,8 @@ fn choose_dimensions<'a>(
                 .min_by_key(|by| {
                     (
                         by.level_count() == runs.len(),
+                        !(by.kind <= DimensionKind::Name
+                            && by.phrases.iter().any(|phrase| is_baseline_name(phrase))),
                         by.changes_work() || has_other_operations(by, runs),
                         by.numbers.is_some(),
                         !by.phrases.iter().any(|phrase| is_baseline_name(phrase)),

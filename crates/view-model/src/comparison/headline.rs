@@ -17,6 +17,7 @@ use fwit_analysis::judgement::{Conclusion, JudgedMetric, Outcome, Ranking, Reaso
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
+use super::caveats::side_effects;
 use super::change::format_value;
 use super::differences::longest_outage;
 use crate::library::trend::RunTrend;
@@ -111,6 +112,12 @@ fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
     Some(ComparisonAnswer { headline, findings: Vec::new(), is_of_step: false, row: 0, group })
 }
 
+fn describe_other_load(grouping: &Grouping) -> Option<String> {
+    let (name, values) =
+        side_effects(grouping).find(|(name, _)| ["clients", "rate"].contains(name))?;
+    Some(format!("Changed: {name} {values}."))
+}
+
 fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer {
     let table = input.table;
     let names = &table.grouping.names;
@@ -127,11 +134,17 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
             group: 0,
         };
     }
-    let ranking = Ranking::new(&judgements);
+    let mut ranking = Ranking::new(&judgements);
     let conclusion = Conclusion::new(&judgements[ranking.most_important]);
     let mut findings = Vec::from_iter(conclusion.findings().cloned());
     let mut headline = if table.cells.len() > 1 {
         sweep_headline(table, groups[ranking.most_important], conclusion)
+    } else if describe_other_load(table.grouping).is_some() {
+        // Different loads allow no ranking.
+        ranking.best = None;
+        let variant =
+            (names[groups[ranking.most_important]].as_str(), judgements[ranking.most_important][0]);
+        describe_variants(&names[0], &[variant])
     } else {
         let best = ranking.best.filter(|best| *best != ranking.most_important);
         findings.extend(
@@ -150,6 +163,9 @@ fn table_answer(input: HeadlineInput, caveats: &mut Caveats) -> ComparisonAnswer
             _ => describe_stickiness(input),
         };
         headline.reason = reason.unwrap_or_default();
+    }
+    if table.cells.len() > 1 {
+        headline.add_reason(describe_other_load(table.grouping));
     }
     let group =
         groups[ranking.best.filter(|_| table.cells.len() == 1).unwrap_or(ranking.most_important)];
