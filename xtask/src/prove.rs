@@ -35,6 +35,8 @@ enum ProofMethod {
     Tests(&'static str, &'static str, (&'static str, &'static str)),
     /// The ignored native tests that match a filter. They are too slow for every change.
     IgnoredTests(&'static str),
+    /// The same, with the path of k6 in `K6`.
+    IgnoredTestsWithK6(&'static str),
     /// Several methods, run in order.
     Sequence(&'static [ProofMethod]),
     /// The end-to-end tests with the page that Trunk builds.
@@ -56,7 +58,7 @@ type StudyInvocation = (&'static str, &'static [&'static str]);
 const CI_STUDIES: [StudyInvocation; 3] =
     [("verdicts", &["1"]), ("single_run_coverage", &["12"]), ("latency_group_rates", &["4", "4"])];
 
-pub const ALL_PROOFS: [ValidationProof; 30] = [
+pub const ALL_PROOFS: [ValidationProof; 31] = [
     ValidationProof {
         name: "slow",
         description: "the tests whose name starts with `slow_`: long simulations, most accessibility \
@@ -219,6 +221,12 @@ pub const ALL_PROOFS: [ValidationProof; 30] = [
         method: ProofMethod::BrowserStudy("k6_agreement", "30"),
     },
     ValidationProof {
+        name: "k6-verdicts",
+        description: "that the k6 script and fwit agree on passing or failing for broken servers",
+        duration: "4 min",
+        method: ProofMethod::IgnoredTestsWithK6("k6_and_fwit_agree"),
+    },
+    ValidationProof {
         name: "load-time",
         description: "how long the page and a link's first chart take to load, beside the build in \
                 FWIT_BEFORE (docs/performance.md)",
@@ -338,6 +346,12 @@ pub fn run_ci_subset() -> Result<()> {
     Ok(())
 }
 
+fn ignored_tests_command(filter: &str) -> Command {
+    let mut command = workspace_cargo_command("test");
+    command.args(["--tests", filter, "--", "--ignored"]);
+    command
+}
+
 fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
     eprintln!("\n== proof {name} ==");
     match method {
@@ -351,9 +365,11 @@ fn run_proof(name: &str, method: &ProofMethod) -> Result<()> {
             run_tests_requiring_match(command.env(name, value))
         }
         ProofMethod::IgnoredTests(filter) => {
-            let mut command = workspace_cargo_command("test");
-            command.args(["--tests", filter, "--", "--ignored"]);
-            run_tests_requiring_match(&mut command)
+            run_tests_requiring_match(&mut ignored_tests_command(filter))
+        }
+        ProofMethod::IgnoredTestsWithK6(filter) => {
+            let k6 = crate::tools::find_or_install_k6()?;
+            run_tests_requiring_match(ignored_tests_command(filter).env("K6", k6))
         }
         ProofMethod::Sequence(list) => list.iter().try_for_each(|method| run_proof(name, method)),
         ProofMethod::Windows => crate::windows::run_smoke_test_under_wine(),

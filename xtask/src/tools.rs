@@ -109,6 +109,20 @@ pub fn find_geckodriver(install_if_missing: bool) -> Result<Option<PathBuf>> {
     Ok(Some(built))
 }
 
+/// Finds k6 on PATH or in the cache, or installs it there from conda-forge. It is only run, and
+/// never linked or shipped.
+pub fn find_or_install_k6() -> Result<PathBuf> {
+    let prefix = tools_cache_dir()?.join("k6");
+    let cached = prefix.join(format!("bin/k6{}", env::consts::EXE_SUFFIX));
+    if let Some(found) = find_on_path("k6").or(cached.is_file().then(|| cached.clone())) {
+        return Ok(found);
+    }
+    let mut create = Command::new(find_on_path("micromamba").context("install k6 or micromamba")?);
+    create.args(["create", "--yes", "--quiet", "--channel", "conda-forge", "--prefix"]);
+    process::echo_and_run(create.arg(prefix).arg("k6"))?;
+    Ok(cached)
+}
+
 /// Installs a crate's binary into the cache. `args` are the crate and the options for `cargo
 /// install`.
 pub fn install_crate(args: &[&str]) -> Result<()> {

@@ -13,7 +13,7 @@
 //! | `systems`  | etcd, and Redis behind webdis: clusters of other projects |
 //! | `server`   | a server with exactly known times, to check the page's numbers |
 //! | `python`   | Python with a library that reads the histograms in our files |
-//! | `k6`       | k6 from PyPI, with the scripts that fwit generates |
+//! | `k6`       | k6 from conda-forge, with the scripts that fwit generates |
 //! | `npm`      | npm packages for tests and benchmarks, in the tools' cache |
 //! | `pypi`     | programs from PyPI for tests and benchmarks, in the tools' cache |
 //! | `axe`      | accessibility checks with axe-core |

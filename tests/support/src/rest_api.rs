@@ -232,10 +232,12 @@ fn serve_connection(mut stream: &TcpStream, state: &Mutex<ApiState>, start: Inst
             .unwrap_or_default();
         let cookies =
             String::from_iter(cookies_of(&body).map(|cookie| format!("Set-Cookie: {cookie}\r\n")));
+        let retry_after = body["retry_after"].as_u64();
+        let retry_after = retry_after.map(|s| format!("Retry-After: {s}\r\n")).unwrap_or_default();
         let body = body_text(&body);
         let cors = if state.lock().unwrap().omits_cors { "" } else { CORS_HEADERS };
         let response = format!(
-            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}{cookies}{cors}\r\n{body}",
+            "HTTP/1.1 {status} S\r\nContent-Length: {}\r\n{location}{retry_after}{cookies}{cors}\r\n{body}",
             body.len()
         );
         stream.write_all(response.as_bytes()).ok()?;

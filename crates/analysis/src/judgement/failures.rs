@@ -4,7 +4,7 @@ use fwit_run_file::checks::CheckStatus;
 
 use crate::run::view::RunView;
 
-pub(crate) const MOSTLY_FAILED_SHARE: f64 = 0.5;
+pub const MOSTLY_FAILED_SHARE: f64 = 0.5;
 /// Above this share, failures matter more than a run's latency, and a benchmark's period is excluded.
 const NOTABLE_FAILED_SHARE: f64 = 0.05;
 /// This many failed periods end a benchmark.

@@ -63,6 +63,11 @@ pub fn describe_limitations(plan: &Plan) -> Vec<String> {
     );
     add(
         true,
+        "An operation that always fails also fails the script if it has fewer than 20 requests."
+            .into(),
+    );
+    add(
+        true,
         "Leader history, elections, server metrics and load generator health are not recorded."
             .into(),
     );

@@ -52,7 +52,7 @@ pub enum K6ExportError {
     Simulated,
     /// The plan uses features that the script lacks. Contains their names.
     #[error(
-        "The k6 script can't reproduce a plan with {0}. Remove that, or use `fwit run --native` for a higher load."
+        "The k6 script can't reproduce a plan with {0}. For a higher load, use `fwit run --native`, or `fwit run --part` on several machines."
     )]
     Unsupported(String),
 }
@@ -76,9 +76,11 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     let data = format!(
         "// The plan, as fwit's files have it.\nconst PLAN = {};\n\n\
          // What its nodes speak (docs/reference/protocols.md of fwit).\nconst PROTOCOL = {};\n\n\
+         const OPERATIONS_WITH_ERROR_THRESHOLD = {};\n\n\
          export const options = {};\n",
         json::to_pretty_string(&file),
         json::to_pretty_string(&protocol::normalize_protocol(plan.cluster.protocol.source_file())),
+        json::to_compact_string(&options::operations_with_error_threshold(plan)),
         json::to_pretty_string(&options::build_k6_options(plan)),
     );
     let name = script_file_name(&plan.name);

@@ -1,10 +1,13 @@
 //! The script's options: the load as a scenario, and thresholds for the script's own metrics.
 
+use std::collections::BTreeMap;
+
+use fwit_analysis::judgement::failures::MOSTLY_FAILED_SHARE;
 use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_plan::plan::{LoadConfig, LoadModel, Plan, StageRamp, Threshold};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
 
 /// Applies to open loads. Each virtual user needs its own JavaScript engine.
 const MAX_VIRTUAL_USERS: f64 = 10_000.0;
@@ -13,11 +16,15 @@ const ABORT_GRACE_S: f64 = 10.0;
 
 /// k6's options for a plan.
 pub(super) fn build_k6_options(plan: &Plan) -> Value {
-    let mut thresholds = Map::new();
-    for threshold in &plan.thresholds {
-        let Ok((metric, entry)) = convert_threshold(threshold, &plan.load) else { continue };
-        let list = thresholds.entry(metric).or_insert_with(|| Value::Array(Vec::new()));
-        if let Value::Array(list) = list {
+    let converted = plan.thresholds.iter().flat_map(|threshold| {
+        let own = convert_threshold(threshold, &plan.load).ok();
+        let evidence = own.is_some().then(|| evidence_thresholds(threshold, &plan.load));
+        own.into_iter().chain(evidence.into_iter().flatten())
+    });
+    let mut thresholds = BTreeMap::<String, Vec<Value>>::new();
+    for (metric, entry) in converted.chain(default_checks(plan)) {
+        let list = thresholds.entry(metric).or_default();
+        if !list.contains(&entry) {
             list.push(entry);
         }
     }
@@ -28,6 +35,58 @@ pub(super) fn build_k6_options(plan: &Plan) -> Value {
             ["count", "avg", "min", "p(50)", "p(90)", "p(95)", "p(99)", "p(99.9)", "max"],
         "systemTags": ["method", "status", "error_code", "proto"],
     })
+}
+
+pub(super) fn operations_with_error_threshold(plan: &Plan) -> Vec<&str> {
+    error_thresholds(plan).filter_map(|threshold| threshold.op.as_deref()).collect()
+}
+
+fn error_thresholds(plan: &Plan) -> impl Iterator<Item = &Threshold> {
+    plan.thresholds.iter().filter(|threshold| threshold.metric == ThresholdMetric::Errors)
+}
+
+fn operation_tag(threshold: &Threshold) -> String {
+    threshold.op.as_ref().map(|op| format!(",op:{op}")).unwrap_or_default()
+}
+
+/// k6 passes a threshold on a metric without values.
+fn has_successes(tags: &str) -> (String, Value) {
+    (format!("fwit_requests{{phase:measured,answered:true{tags}}}"), json!("count>0"))
+}
+
+/// The checks that fwit makes without a threshold, as metrics with their conditions.
+fn default_checks(plan: &Plan) -> Vec<(String, Value)> {
+    let not_mostly = json!(format!("rate<={MOSTLY_FAILED_SHARE}"));
+    let mut checks =
+        vec![has_successes(""), ("fwit_common_page{phase:measured}".into(), not_mostly.clone())];
+    if error_thresholds(plan).all(|threshold| threshold.op.is_some()) {
+        checks.push(("fwit_errors{phase:measured,own_threshold:false}".into(), not_mostly));
+    }
+    let exempt = operations_with_error_threshold(plan);
+    for operation in plan.operations_in_mix().filter(|op| !exempt.contains(&op.name.as_str())) {
+        checks.push((
+            format!("fwit_errors{{phase:measured,op:{}}}", operation.name),
+            json!("rate<1"),
+        ));
+    }
+    checks
+}
+
+/// What must also hold for a latency threshold to be proven.
+fn evidence_thresholds(threshold: &Threshold, load: &LoadConfig) -> Vec<(String, Value)> {
+    let ThresholdMetric::Latency(_, statistic) = threshold.metric else { return Vec::new() };
+    let op = operation_tag(threshold);
+    // The latency of a timeout is only a lower bound, which can't prove that a limit is met.
+    let max_share = match statistic {
+        LatencyStatistic::Percentile(_) if threshold.limit < load.timeout.0 as f64 => {
+            return vec![has_successes(&op)];
+        }
+        LatencyStatistic::Percentile(quantile) => ((1.0 - quantile) * 1e5).round() / 1e5,
+        LatencyStatistic::Mean | LatencyStatistic::Max => 0.0,
+    };
+    let few_timeouts =
+        (format!("fwit_timeouts{{phase:measured{op}}}"), json!(format!("rate<={max_share}")));
+    vec![has_successes(&op), few_timeouts]
 }
 
 /// The graceful stop waits for requests in flight: up to the timeout, plus 5 s for those that
@@ -145,7 +204,7 @@ pub(super) fn convert_threshold(
                 LatencyStatistic::Mean => "avg".into(),
                 LatencyStatistic::Max => "max".into(),
             };
-            (format!("fwit_{}", measure.name()), "", aggregate, limit / 1e3)
+            (format!("fwit_{}_with_timeouts", measure.name()), "", aggregate, limit / 1e3)
         }
         ThresholdMetric::Errors => ("fwit_errors".into(), "", "rate".into(), limit),
         // k6's own rate includes the warm-up.
@@ -154,7 +213,7 @@ pub(super) fn convert_threshold(
             ("fwit_requests".into(), ",answered:true", "count".into(), successes)
         }
     };
-    let op = threshold.op.as_ref().map(|op| format!(",op:{op}")).unwrap_or_default();
+    let op = operation_tag(threshold);
     let text = format!("{aggregate}{operator}{limit}");
     let entry = if threshold.abort {
         // A count is too low until the end, so it is only checked then.

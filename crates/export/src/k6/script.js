@@ -16,6 +16,16 @@ const errors = new Rate("fwit_errors");
 const clusterTime = new Trend("fwit_cluster", true);
 const serviceTime = new Trend("fwit_service", true);
 const responseTime = new Trend("fwit_response", true);
+// For latency thresholds: the same times, and for each timeout how long it waited.
+const thresholdTimes = Object.fromEntries(
+  ["cluster", "service", "response"]
+    .filter((measure) => Object.keys(options.thresholds).some((key) => key.startsWith(`fwit_${measure}_with_timeouts`)))
+    .map((measure) => [measure, new Trend(`fwit_${measure}_with_timeouts`, true)]),
+);
+// The share of timeouts among those.
+const timeouts = new Rate("fwit_timeouts");
+// The share of the successful requests that ended on a page to which all operations lead, such as a login form.
+const onCommonPage = new Rate("fwit_common_page");
 // Once a run, with the plan: so that fwit knows it when it opens the results.
 const runs = new Counter("fwit_run");
 
@@ -27,6 +37,7 @@ const TIMEOUT_MS = PLAN.load.timeout_ms;
 const WARMUP_MS = PLAN.load.warmup_s * 1000;
 const TOTAL_MS = WARMUP_MS + PLAN.load.duration_s * 1000;
 const HOPS_MAX = 6;
+const MAX_OTHER_PAGES = 100;
 const ANSWERS = ["ok", "not_found", "conflict"];
 const FAILURES = ["not_leader", "rate_limited", "rejected", "unavailable", "network", "timeout", "wrong_answer"];
 
@@ -79,6 +90,7 @@ function newUser({ run }) {
     latch: null, // the leader, once a node has sent the user there
     lost: false, // the leader failed, and none was found since
     notBefore: 0,
+    otherPages: new Map(), // for each page that redirects led to, the operations that ended there
     fresh: 0,
     published: 0,
     pools: { values: newPool(), blobs: newPool() },
@@ -117,21 +129,23 @@ function perform() {
   if (user.lost) findLostLeader(phase, spent);
   const asked = user.latch || user.home;
   const chosen = choose(operation, issued);
-  const request = operation.request(chosen);
+  const planned = operation.request(chosen);
   const deadline = Date.now() + TIMEOUT_MS;
-  let [node, hop, answer, outcome] = [asked, 1, null, null];
+  let [node, request, hop, answer, outcome] = [asked, planned, 1, null, null];
   for (;;) {
     const tags = { name: operation.name, node: node.name, phase, fwit_hop: `${hop}` };
     answer = send(node, request, tags, deadline - Date.now(), spent);
     outcome = judge(operation, answer);
     if (outcome !== "not_leader" || hop === HOPS_MAX) break;
-    const next = leaderBeside(node, answer, request.path, phase, spent);
-    if (!next || next === node) break;
+    const moved = movedRequest(node, request, answer);
+    const mayNameNode = !moved && request.method === planned.method && mayNameNextNode(node, planned, answer);
+    const next = mayNameNode ? leaderBeside(node, answer, planned.path, phase, spent) : node;
+    if (!moved && (!next || next === node)) break;
     if (Date.now() >= deadline) {
       outcome = "timeout";
       break;
     }
-    node = next;
+    [node, request] = [next, moved || planned];
     hop += 1;
   }
   const answered = ANSWERS.includes(outcome);
@@ -139,13 +153,33 @@ function perform() {
   if (hop > 1) tags.redirected = "true";
   if (!answered) tags.why = answer.status ? `HTTP ${answer.status}` : answer.error;
   requests.add(1, tags);
-  errors.add(!answered, tags);
+  errors.add(!answered, { ...tags, own_threshold: `${OPERATIONS_WITH_ERROR_THRESHOLD.includes(operation.name)}` });
+  const times = { cluster: spent.duration, service: answer.timings.duration, response: spent.duration + spent.connecting };
   if (answered) {
-    clusterTime.add(spent.duration, tags);
-    serviceTime.add(answer.timings.duration, tags);
-    responseTime.add(spent.duration + spent.connecting, tags);
+    clusterTime.add(times.cluster, tags);
+    serviceTime.add(times.service, tags);
+    responseTime.add(times.response, tags);
+    if (mix.length > 1) onCommonPage.add(endsOnCommonPage(operation, planned, request), { phase });
   }
+  if (answered || outcome === "timeout") addThresholdTimes(answered ? times : null, Date.now() - issued, tags);
   conclude(operation, chosen, answer, outcome, node, hop);
+}
+
+/** `times` is null after a timeout. */
+function addThresholdTimes(times, waited, tags) {
+  const trends = Object.entries(thresholdTimes);
+  trends.forEach(([measure, trend]) => trend.add(times ? times[measure] : Math.max(waited, TIMEOUT_MS), tags));
+  if (trends.length > 0) timeouts.add(!times, tags);
+}
+
+/** Whether every operation, a read included, has been redirected to the page on which this request ended. */
+function endsOnCommonPage(operation, planned, last) {
+  const [page, own] = [last, planned].map(({ path }) => withoutQuery(path).replace(/\/+$/, ""));
+  if (page.endsWith(own)) return false;
+  if (!user.otherPages.has(page) && user.otherPages.size >= MAX_OTHER_PAGES) user.otherPages.clear();
+  const ended = user.otherPages.get(page) || new Set();
+  user.otherPages.set(page, ended.add(operation));
+  return ended.size === mix.length && mix.some(({ kind }) => kind === "read");
 }
 
 /** What the user learns from how a request ended at a node. */
@@ -159,7 +193,7 @@ function conclude(operation, chosen, answer, outcome, node, hop) {
   }
   if (outcome === "conflict" && pool) delete pool.versions[chosen.number];
   // A number, or a date.
-  const pause = header(answer, "Retry-After");
+  const pause = [429, 503].includes(answer.status) ? header(answer, "Retry-After") : undefined;
   const seconds = Number(pause) || (Date.parse(pause) - Date.now()) / 1000;
   if (seconds > 0) user.notBefore = Date.now() + Math.min(seconds, 60) * 1000;
   // A node that carries out writes is as good as the leader, whoever leads. So is any node that
@@ -176,8 +210,11 @@ function conclude(operation, chosen, answer, outcome, node, hop) {
 
 // ---- Nodes, and which of them leads. ----
 
-function paramsOf(request, tags, patience) {
+function paramsOf(url, request, tags, patience) {
   const headers = { ...request.headers };
+  // As in a browser, the newer encodings need a secure origin.
+  const isSecure = /^https:|^http:\/\/127\.0\.0\.1([:/]|$)/.test(addressOf(url));
+  if (!header(request, "Accept-Encoding")) headers["Accept-Encoding"] = isSecure ? "gzip, deflate, br, zstd" : "gzip, deflate";
   if (KEY && PROTOCOL.auth) headers[PROTOCOL.auth.header] = authorization(PROTOCOL.auth);
   return { headers, tags, redirects: 0, timeout: Math.max(1, patience) };
 }
@@ -187,8 +224,8 @@ function authorization({ prefix = "", basic }) {
 }
 
 function send(node, request, tags, patience, spent) {
-  const params = paramsOf(request, tags, patience);
-  const answer = http.request(request.method, node.url + request.path, request.body, params);
+  const base = request.origin || node.url;
+  const answer = http.request(request.method, base + request.path, request.body, paramsOf(base, request, tags, patience));
   spent.duration += answer.timings.duration;
   spent.connecting += answer.timings.blocked;
   return answer;
@@ -212,7 +249,7 @@ function findLeader(phase, spent) {
   const asked = user.nodes.slice();
   const ask = ({ name, url }) => {
     const tags = { name: "who leads", node: name, phase, fwit_hop: "0" };
-    return [method, url + path, body, paramsOf({ headers }, tags, Math.min(TIMEOUT_MS, 2000))];
+    return [method, url + path, body, paramsOf(url, { headers }, tags, Math.min(TIMEOUT_MS, 2000))];
   };
   const answers = http.batch(asked.map(ask));
   spent.duration += Date.now() - began;
@@ -255,12 +292,85 @@ function nodeAt(text) {
   const same = (other) => addressOf(other) === url;
   const known = user.nodes.find((node) => same(node.url) || node.also.some(same));
   if (known) return known;
-  const trusted = user.nodes.flatMap((node) => [node.url, ...node.also]).concat(PLAN.cluster.trusted_origins || []);
-  if (KEY && !trusted.some((other) => originOf(addressOf(other)) === originOf(url))) return null;
+  if (KEY && !isTrusted(url)) return null;
   const found = { name: url, url, also: [] };
   user.nodes.push(found);
   return found;
 }
+
+function isTrusted(url) {
+  const trusted = PLAN.cluster.nodes.flatMap((node) => [node.url, ...node.lanes]).concat(PLAN.cluster.trusted_origins || []);
+  return trusted.some((other) => originOf(addressOf(other)) === originOf(addressOf(url)));
+}
+
+// ---- Ordinary redirects, which lead to another path instead of to the leader. ----
+
+/** The request that follows such a redirect, or null. */
+function movedRequest(node, request, answer) {
+  const base = request.origin || node.url;
+  const location = locationOf(answer, base + request.path);
+  const method = location && methodAfterRedirect(base, request, answer.status, location);
+  if (!method) return null;
+  const [origin, keepsBody] = [originOf(location), method === request.method];
+  const isSameOrigin = origin === originOf(base);
+  if (findsLeader && (!isSameOrigin || !keepsBody || endsWithPath(location, request))) return null;
+  if (!isSameOrigin && !isTrusted(origin)) return null;
+  const isKept = ([name]) => (keepsBody || !/^content-/i.test(name)) && (hostOf(origin) === hostOf(base) || !/^host$/i.test(name));
+  const headers = Object.fromEntries(Object.entries(request.headers).filter(isKept));
+  return { method, origin, path: location.slice(origin.length) || "/", body: keepsBody ? request.body : null, headers };
+}
+
+/** Null for the same request at another node, and if following could change another resource or hide a write that was not executed. */
+function methodAfterRedirect(base, request, status, location) {
+  const { method, path } = request;
+  const [prefix, newPath] = [base, location].map((url) => url.slice(originOf(url).length));
+  const isSameOrigin = originOf(base) === originOf(location);
+  const isSamePath = withoutQuery(newPath) === prefix + withoutQuery(path);
+  // Behind a proxy, nodes differ only in a prefix of the path.
+  const namesOtherNode = isSameOrigin ? prefix && !isSamePath && endsWithPath(location, request) : isSameRequest(location, request);
+  if (namesOtherNode) return null;
+  const lastSegment = (text) => withoutQuery(text).replace(/\/+$/, "").split("/").pop();
+  const isSameResource = lastSegment(newPath) === lastSegment(path) && newPath.includes(path.slice(withoutQuery(path).length + 1));
+  const isLoop = isSameOrigin && isSamePath && newPath.endsWith(path);
+  const isRead = method === "GET" || method === "HEAD";
+  if (method === "DELETE" && (!isSameResource || status === 303)) return null;
+  if (method === "POST" && status === 301 && isSameResource) return null;
+  const showsResult =
+    status === 303 ||
+    (method === "POST" && (status === 301 || status === 302)) ||
+    (["PUT", "PATCH"].includes(method) && status === 302 && (!isSameResource || isLoop));
+  if (showsResult && !isRead) return "GET";
+  return isLoop ? null : method;
+}
+
+/** Without a leader, a redirect to any other path names no node. */
+function mayNameNextNode(node, request, answer) {
+  const location = locationOf(answer, node.url + request.path);
+  return findsLeader || !location || isSameRequest(location, request);
+}
+
+/** The absolute address that a response to this URL redirects to. */
+function locationOf(answer, url) {
+  const location = answer.status >= 300 && answer.status < 400 && (header(answer, "Location") || "").split("#")[0];
+  if (!location || /^https?:\/\//i.test(location)) return location;
+  if (location.startsWith("//")) return url.split("//")[0] + location;
+  if (location.startsWith("?")) return withoutQuery(url) + location;
+  return (location.startsWith("/") ? originOf(url) : withoutQuery(url).replace(/[^/]*$/, "")) + location;
+}
+
+function endsWithPath(location, { path }) {
+  return withoutQuery(location).endsWith(withoutQuery(path));
+}
+
+function isSameRequest(location, request) {
+  return endsWithPath(location, request) && request.path.endsWith(location.slice(withoutQuery(location).length));
+}
+
+function withoutQuery(text) {
+  return text.split("?")[0];
+}
+
+// ---- Addresses. ----
 
 /** Where a node is that a redirect leads to: the address without the request's own path. */
 function baseOf(location, path, from) {
