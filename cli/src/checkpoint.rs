@@ -11,6 +11,7 @@ use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, append_seconds, mark_as
 use fwit_plan::data::SecretHeaders;
 use fwit_plan::json;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
+use fwit_run_file::parts::PartOfRun;
 
 use crate::flags::SaveFlags;
 use crate::{files, terminal};
@@ -30,6 +31,8 @@ pub struct CheckpointFile {
     path: Arc<OnceLock<PathBuf>>,
     has_failed: Arc<AtomicBool>,
     secret_templates: SecretHeaders,
+    /// Lets a part that was killed join the others.
+    part_of: Option<Box<PartOfRun>>,
 }
 
 impl CheckpointFile {
@@ -42,6 +45,10 @@ impl CheckpointFile {
             secret_templates: flags.secret_templates.clone(),
             ..CheckpointFile::default()
         }
+    }
+
+    pub fn of_part(self, part_of: Option<Box<PartOfRun>>) -> CheckpointFile {
+        CheckpointFile { part_of, ..self }
     }
 
     pub fn is_enabled(&self) -> bool {
@@ -97,6 +104,7 @@ impl RunCheckpointWriter {
         let write = move || {
             append_seconds(&mut seconds, run.series.seconds);
             run.series.seconds = seconds;
+            run.part_of.clone_from(&file.part_of);
             let run = mark_as_recovered(run, INTERRUPTION_CAUSE);
             file.write(&run.id, &json::to_compact_string(&run));
             (run.series.seconds, Some(start + INTERVAL.max(MIN_INTERVAL_FACTOR * start.elapsed())))

@@ -5,9 +5,7 @@ use std::rc::Rc;
 
 use anyhow::bail;
 use anyhow::{Result, ensure};
-use fwit_analysis::grouping::{
-    GIVEN_FOLDER_END, Grouping, GroupingChoice, NO_DIMENSION, entry_path,
-};
+use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
@@ -19,15 +17,14 @@ use fwit_analysis::run::operation_aliases::{
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::{Measure, Percentile};
-use fwit_import::{ImportError, MAX_RESULT_FILES};
 use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::comparison::json::comparison_json;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{BuiltTabs, Document};
 
-use crate::file_groups::{FileGroup, report_skipped_files, with_slashes};
-use crate::files::{self, LoadedRun};
-use crate::flags::{CompareFlags, ImportFlags};
+use crate::files::LoadedRun;
+use crate::flags::CompareFlags;
+use crate::opened_runs::open_runs;
 use crate::show;
 use crate::terminal::{self, TerminalTextBuilder};
 
@@ -36,7 +33,7 @@ use crate::terminal::{self, TerminalTextBuilder};
 /// # Errors
 /// When there are fewer than two runs, or a file can't be opened.
 pub fn run_compare(flags: &CompareFlags) -> Result<()> {
-    let runs = open_compared_runs(&flags.files, &flags.read)?;
+    let runs = open_runs(&flags.files, &flags.read)?;
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
     // The page's menus call it “nothing”.
     let dimension = |name: &Option<String>| match name.as_deref() {
@@ -91,48 +88,6 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         terminal::print_stdout(&sheet.into_text())?;
     }
     Ok(())
-}
-
-pub fn open_compared_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>> {
-    let mut runs = Vec::new();
-    let mut skipped = Vec::new();
-    let mut result_files = 0;
-    let groups = FileGroup::from_paths(paths)?;
-    ensure!(!has_too_many_results(&groups), ImportError::too_many_results());
-    for group in groups {
-        let path = group.first_path();
-        let opened = match group.open(read).and_then(|items| files::expect_runs(path, items)) {
-            Err(error) if !group.is_named_in(paths) => {
-                skipped.push(group.skipped(&error));
-                continue;
-            }
-            opened => opened?,
-        };
-        result_files += 1;
-        ensure!(result_files <= MAX_RESULT_FILES, ImportError::too_many_results());
-        let below = |folder: &PathBuf| {
-            Some((with_slashes(folder), with_slashes(path.strip_prefix(folder).ok()?)))
-        };
-        let path = match paths.iter().find_map(below) {
-            Some((folder, rest)) if !rest.is_empty() => {
-                format!("{}{GIVEN_FOLDER_END}{rest}", folder.trim_end_matches('/'))
-            }
-            _ => with_slashes(path),
-        };
-        runs.extend(
-            opened
-                .into_iter()
-                .map(|run| LoadedRun { source_name: entry_path(&path, &run.source_name), ..run }),
-        );
-    }
-    report_skipped_files(&skipped);
-    Ok(runs)
-}
-
-/// Looks only at the start of each file, so that a refusal is quick.
-fn has_too_many_results(groups: &[FileGroup]) -> bool {
-    let results = groups.iter().filter(|group| group.begins_like_result());
-    groups.len() > MAX_RESULT_FILES && results.take(MAX_RESULT_FILES + 1).count() > MAX_RESULT_FILES
 }
 
 /// Only the user's own order of several `paths` says which run is the baseline.

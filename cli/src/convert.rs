@@ -10,6 +10,7 @@ use fwit_view_model::library::run_file_name;
 
 use crate::files::{self, LoadedRun};
 use crate::flags::ConvertFlags;
+use crate::opened_runs::{describe_paths, open_runs};
 use crate::terminal;
 
 /// Converts the runs of a file to another format.
@@ -23,7 +24,7 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
         ExportSelection { op: flags.op.clone(), measure: measure.unwrap_or(Measure::Cluster) };
     let folder = flags.output.as_ref().filter(|path| path.is_dir());
     if let Some(folder) = folder {
-        for run in files::open_runs_with_flags(&flags.file, &flags.read)? {
+        for run in open_runs(&flags.file, &flags.read)? {
             let RunExportFile { name, text, .. } =
                 convert_run_to_format(&run, export_format, &choice)?;
             let path = folder.join(name);
@@ -32,12 +33,12 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
         }
         return Ok(());
     }
-    let mut runs = files::open_runs_with_flags(&flags.file, &flags.read)?;
+    let mut runs = open_runs(&flags.file, &flags.read)?;
     let count = runs.len();
     let (Some(run), 1) = (runs.pop(), count) else {
         bail!(
             "{} has {count} runs: name a folder with --output to write one file per run",
-            flags.file.display()
+            describe_paths(&flags.file)
         );
     };
     let output = flags.output.clone().unwrap_or_else(|| PathBuf::from("-"));

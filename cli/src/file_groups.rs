@@ -5,6 +5,7 @@ use std::io::{Cursor, Read as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
+use fwit_analysis::run::merge::PartJoiner;
 use fwit_import::error::{SkippedFile, describe_skipped_files};
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
 use fwit_import::{ImportError, MAX_SCANNED_FILES};
@@ -45,12 +46,12 @@ impl FileGroup {
     ///
     /// # Errors
     /// When a file can't be read, or nothing in them can be opened.
-    pub fn open(&self, flags: &ImportFlags) -> Result<Vec<OpenedItem>> {
+    pub fn open(&self, flags: &ImportFlags, parts: &mut PartJoiner) -> Result<Vec<OpenedItem>> {
         if let [only] = &self.0[..] {
-            return files::open_items_with_flags(only, flags);
+            return files::open_items_with_flags(only, flags, parts);
         }
         let name = self.first_path().to_string_lossy();
-        files::import_items(&name, Cursor::new(self.read()?), &files::import_options(flags))
+        files::import_items(&name, Cursor::new(self.read()?), &files::import_options(flags), parts)
     }
 
     pub fn begins_like_result(&self) -> bool {

@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::merge::PartJoiner;
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::RunView;
 use fwit_import::{ImportOverrides, ImportedItem, ValueInterpretation};
@@ -64,21 +65,39 @@ impl LoadedRun {
 
 /// Opens a file of any supported tool, compressed or not. `-` is standard input.
 pub fn open_items(path: &Path) -> Result<Vec<OpenedItem>> {
-    open_items_with_flags(path, &ImportFlags::default())
+    let mut parts = PartJoiner::default();
+    let mut items = open_items_with_flags(path, &ImportFlags::default(), &mut parts)?;
+    items.extend(join_parts(parts)?.into_iter().map(|run| OpenedItem::Run(Box::new(run))));
+    Ok(items)
+}
+
+/// Each run's `source_name` is its run ID.
+pub fn join_parts(parts: PartJoiner) -> Result<Vec<LoadedRun>> {
+    let load = |file: Result<RunFile, String>| {
+        let file = file.map_err(anyhow::Error::msg)?;
+        let run_id = file.joined.as_ref().map(|joined| joined.run_id.clone()).unwrap_or_default();
+        LoadedRun::new(&run_id, file)
+    };
+    parts.into_runs().map(load).collect()
 }
 
 /// Like [`open_items`], but `flags` resolve what the file leaves ambiguous, such as the time unit.
-pub fn open_items_with_flags(path: &Path, flags: &ImportFlags) -> Result<Vec<OpenedItem>> {
+/// The parts of runs go to `parts`.
+pub fn open_items_with_flags(
+    path: &Path,
+    flags: &ImportFlags,
+    parts: &mut PartJoiner,
+) -> Result<Vec<OpenedItem>> {
     let options = &import_options(flags);
     let name = path.file_name().map_or_else(|| "input".into(), |name| name.to_string_lossy());
     if path.as_os_str() == STDIO_PATH {
         let mut bytes = Vec::new();
         io::stdin().lock().read_to_end(&mut bytes).context("standard input")?;
-        return import_items("standard input", Cursor::new(bytes), options);
+        return import_items("standard input", Cursor::new(bytes), options, parts);
     }
     ensure!(!path.is_dir(), "{} is a folder: name the files in it", path.display());
     let file = File::open(path).with_context(|| format!("cannot open {}", path.display()))?;
-    import_items(&name, file, options)
+    import_items(&name, file, options, parts)
 }
 
 /// The text of a file, in UTF-8 or UTF-16; `-` is standard input.
@@ -114,6 +133,7 @@ pub fn import_items(
     name: &str,
     file: impl io::Read + Seek,
     options: &ImportOverrides,
+    parts: &mut PartJoiner,
 ) -> Result<Vec<OpenedItem>> {
     let (mut opened, mut errors) = (Vec::new(), Vec::new());
     let _notices = spawn_still_reading_notices(name);
@@ -121,7 +141,7 @@ pub fn import_items(
         match found
             .item
             .map_err(anyhow::Error::from)
-            .and_then(|item| open_imported_item(&found.name, item))
+            .and_then(|item| open_imported_item(&found.name, item, parts))
         {
             Ok(item) => opened.push(item),
             Err(error) => errors.push((found.name, error)),
@@ -137,7 +157,7 @@ pub fn import_items(
     report_skipped_files(&Vec::from_iter(
         errors.into_iter().map(|(file, error)| (file, format!("{error:#}"))),
     ));
-    Ok(opened)
+    Ok(opened.into_iter().flatten().collect())
 }
 
 /// Prints every few seconds that a file is still being read, until the returned sender is dropped.
@@ -154,9 +174,20 @@ fn spawn_still_reading_notices(name: &str) -> mpsc::Sender<()> {
     done
 }
 
-fn open_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
-    Ok(match item {
-        ImportedItem::Run(file) => OpenedItem::Run(Box::new(LoadedRun::new(name, *file)?)),
+/// `None` for a part of a run.
+fn open_imported_item(
+    name: &str,
+    item: ImportedItem,
+    parts: &mut PartJoiner,
+) -> Result<Option<OpenedItem>> {
+    Ok(Some(match item {
+        ImportedItem::Run(mut file) => {
+            if let Some(part) = file.part_of.take() {
+                parts.add(&part, *file).map_err(anyhow::Error::msg)?;
+                return Ok(None);
+            }
+            OpenedItem::Run(Box::new(LoadedRun::new(name, *file)?))
+        }
         ImportedItem::Experiment(bytes) => OpenedItem::Experiment(Box::new(
             fwit_analysis::experiment::read_and_analyze_experiment(&bytes)?,
         )),
@@ -164,7 +195,7 @@ fn open_imported_item(name: &str, item: ImportedItem) -> Result<OpenedItem> {
             serialization::parse_plan(&text)
                 .map_err(|problems| validation_error("the plan", &problems))?,
         )),
-    })
+    }))
 }
 
 /// An error that lists the problems of a plan or an experiment, one per line.
@@ -174,27 +205,6 @@ pub fn validation_error(subject: &str, problems: &[ValidationProblem]) -> anyhow
     let more = problems.len() - lines.len();
     lines.extend((more > 0).then(|| format!("\n  and {more} more")));
     anyhow::anyhow!("{subject} has errors:{}", lines.concat())
-}
-
-pub fn open_single_run(path: &Path) -> Result<LoadedRun> {
-    let mut runs = open_runs(path)?;
-    let (count, name) = (runs.len(), path.display());
-    match runs.pop() {
-        Some(run) if count == 1 => Ok(run),
-        _ => bail!(
-            "{name} has {count} runs, but only one is expected: `fwit convert {name} -o FOLDER` \
-             writes one file per run"
-        ),
-    }
-}
-
-pub fn open_runs(path: &Path) -> Result<Vec<LoadedRun>> {
-    open_runs_with_flags(path, &ImportFlags::default())
-}
-
-/// Like [`open_runs`], but `flags` resolve what the file leaves ambiguous.
-pub fn open_runs_with_flags(path: &Path, flags: &ImportFlags) -> Result<Vec<LoadedRun>> {
-    expect_runs(path, open_items_with_flags(path, flags)?)
 }
 
 /// Returns the runs in a file's items. Fails if an item is a plan or an experiment.

@@ -32,6 +32,7 @@ use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
 use crate::flags::{BrowserFlags, NativeSenderFlags, RequestLogFlags};
+use crate::part::ScheduledPart;
 use crate::progress::ProgressReporter;
 use crate::run_metadata;
 
@@ -55,6 +56,7 @@ pub struct NativeClientConfig {
     pub trusted_origins: Vec<String>,
     pub inputs: SuppliedInputs,
     pub checkpoint: CheckpointFile,
+    pub part: Option<ScheduledPart>,
 }
 
 #[derive(Debug)]
@@ -96,6 +98,7 @@ impl NativeClientConfig {
             client_certificate,
             tls: OnceLock::new(),
             checkpoint: CheckpointFile::default(),
+            part: None,
             api_key: inputs::read_api_key_from_env(browser_flags)?,
             trusted_origins: browser_flags.trust.clone(),
             inputs,
@@ -104,6 +107,10 @@ impl NativeClientConfig {
 
     pub fn with_checkpoint(self, checkpoint: &CheckpointFile) -> NativeClientConfig {
         NativeClientConfig { checkpoint: checkpoint.clone(), ..self }
+    }
+
+    pub fn with_part(self, part: Option<ScheduledPart>) -> NativeClientConfig {
+        NativeClientConfig { part, ..self }
     }
 
     pub fn with_request_log(mut self, flags: &RequestLogFlags) -> Result<NativeClientConfig> {

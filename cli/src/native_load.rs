@@ -10,6 +10,7 @@ use fwit_engine::load::capacity::CapacitySearch;
 use fwit_native_transport::transport::NativeTransport;
 use fwit_plan::plan::Plan;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::parts::PartOfRun;
 use fwit_tasks::RunHandle;
 use fwit_tasks::load::RunTask;
 use fwit_worker_protocol::{FromWorker, StartRequest};
@@ -32,8 +33,9 @@ struct TerminalFrontend<'a> {
 }
 
 impl<'a> TerminalFrontend<'a> {
-    fn into_host(self) -> NativeHost<'a> {
-        NativeHost::new(self.config.network.clock, self.config.checkpoint.clone(), self)
+    fn into_host(self, part_of: Option<Box<PartOfRun>>) -> NativeHost<'a> {
+        let checkpoint = self.config.checkpoint.clone().of_part(part_of);
+        NativeHost::new(self.config.network.clock, checkpoint, self)
     }
 }
 
@@ -88,12 +90,18 @@ pub fn run_plan_natively(
 ) -> Result<RunFile> {
     let start = new_start_request(config.describe_environment())?;
     let inputs = config.prepare(&mut plan, progress)?;
-    let task = RunTask { plan, search: search.map(Rc::new), start, inputs };
+    let mut task = RunTask { plan, search: search.map(Rc::new), start, inputs };
+    let mut part_of = None;
+    if let Some(part) = &config.part {
+        part_of = Some(Box::new(part.apply_to(&mut task)?));
+        progress.line_printer()(&part.describe_start());
+    }
     let handle = &RunHandle::default();
     let host =
         TerminalFrontend { config, interrupt, progress, handle, has_warned: Cell::default() }
-            .into_host();
-    block_on_local(task.execute(&host, handle))?.map_err(start_error_with_trust_hint)
+            .into_host(part_of.clone());
+    let file = block_on_local(task.execute(&host, handle))?.map_err(start_error_with_trust_hint)?;
+    Ok(RunFile { part_of, ..file })
 }
 
 /// `before_period` is called before each period with its variant's index.
@@ -118,7 +126,7 @@ pub fn run_experiment_natively(
     let handle = &observer.handle;
     let host =
         TerminalFrontend { config, interrupt, progress, handle, has_warned: Cell::default() }
-            .into_host();
+            .into_host(None);
     let outcome = block_on_local(
         task.run_periods(&host, handle, &|task, event| observer.handle_event(task, event)),
     )?;

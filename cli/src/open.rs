@@ -12,6 +12,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use axum::routing::get;
 use fwit_analysis::grouping::order_of_names;
+use fwit_analysis::run::merge::PartJoiner;
 use fwit_http_server::page as page_server;
 use fwit_http_server::shutdown::shutdown_signal;
 use fwit_import::{ImportError, MAX_RESULT_FILES};
@@ -55,7 +56,8 @@ fn list_files(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
         let size = File::open(path).and_then(|file| file.metadata());
         let size = size.with_context(|| format!("cannot open {}", path.display()))?.len();
         let is_inspected = size <= MAX_INSPECTED_BYTES && !group.is_named_in(paths);
-        match is_inspected.then(|| group.open(&ImportFlags::default())) {
+        match is_inspected.then(|| group.open(&ImportFlags::default(), &mut PartJoiner::default()))
+        {
             Some(Err(error)) if is_unrelated(&error) => skipped.push(group.skipped(&error)),
             _ => files.push(group),
         }

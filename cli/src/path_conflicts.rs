@@ -93,12 +93,12 @@ impl NamedFiles {
                 (&flags.save.output, FileKind::Experiment)
             }
             CliCommand::Check(flags) => {
-                files.read([&flags.run], None);
+                files.read(&flags.run, None);
                 files.add_run_gate(&flags.gate);
                 return files;
             }
             CliCommand::Convert(flags) => {
-                files.read([&flags.file], None);
+                files.read(&flags.file, None);
                 let kind = match convert::chosen_format(flags) {
                     None => FileKind::Run,
                     Some(ExportFormat::HtmlReport) => FileKind::Report,

@@ -12,6 +12,7 @@ use crate::flags::RunFlags;
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::native_load;
+use crate::part::ScheduledPart;
 use crate::progress::ProgressReporter;
 use crate::simulate;
 
@@ -50,6 +51,7 @@ impl<'a> PlanRunner<'a> {
         checkpoint: &CheckpointFile,
     ) -> Result<(RunFile, BrowserOutcomes)> {
         let PlanRunner { flags, progress, interrupt, .. } = self;
+        let part = ScheduledPart::from_flags(&flags.part, &plan)?;
         let (file, outcomes) = if plan.cluster.sim.is_some() {
             (
                 simulate::run_simulated_plan(plan, None, interrupt, progress)?,
@@ -58,6 +60,7 @@ impl<'a> PlanRunner<'a> {
         } else if flags.native.native {
             let config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
                 .with_checkpoint(checkpoint)
+                .with_part(part)
                 .with_request_log(&flags.native.log)?
                 .with_faults(self.faults.clone());
             (

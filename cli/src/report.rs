@@ -15,7 +15,7 @@ use fwit_view_model::document::{BuiltTabs, Document};
 
 use crate::files::{self, OpenedItem};
 use crate::flags::{ImportFlags, ReportFlags};
-use crate::{compare, convert, run_metadata, terminal};
+use crate::{compare, convert, opened_runs, run_metadata, terminal};
 
 pub fn run_report(flags: &ReportFlags) -> Result<()> {
     let runs = match &flags.files[..] {
@@ -28,7 +28,7 @@ pub fn run_report(flags: &ReportFlags) -> Result<()> {
             }
             files::expect_runs(file, items)?
         }
-        paths => compare::open_compared_runs(paths, &ImportFlags::default())?,
+        paths => opened_runs::open_runs(paths, &ImportFlags::default())?,
     };
     match &runs[..] {
         [] => bail!("there are no results to report"),

@@ -1,10 +1,13 @@
 //! `fwit run`, `fwit check` and `fwit plan`: run a load, then show, save and evaluate the result.
 
+use std::path::PathBuf;
+
 use anyhow::{Context as _, Result};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::json;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::written_yaml::plan_to_yaml;
+use fwit_view_model::document::part_blocks;
 use fwit_view_model::document::summary::verdict_blocks;
 use fwit_view_model::library::run_file_name;
 
@@ -20,7 +23,7 @@ use crate::save::{
 };
 use crate::targets::{COMPARE_URLS_HINT, Target};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
-use crate::{browsers, show};
+use crate::{browsers, opened_runs, part, show};
 
 pub fn print_plan(flags: &PlanFlags) -> Result<()> {
     let Target { plan, inputs } = Target::from_flags(&flags.name, &flags.target, None, None)?;
@@ -117,6 +120,9 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
     let written = flags.gate.write_reports(&run);
     sheet.add_blank_line();
     write_saved_path(&mut sheet, &saved);
+    for line in part::describe_result(&run.file) {
+        sheet.add_paragraph(TerminalTone::Plain, &line);
+    }
     sheet.add_blank_line();
     show::document::write_blocks(&mut sheet, &verdict_blocks(&run.view));
     print_sheet(&flags.sim_and_save.save, flags.gate.json, sheet)?;
@@ -135,7 +141,7 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
 
 /// Evaluates the checks of a saved run.
 pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
-    let mut run = files::open_single_run(&flags.run)?;
+    let mut run = opened_runs::open_single_run(&flags.run)?;
     let ops: Vec<&str> =
         run.view.by_op.iter().chain(&run.view.flows).filter_map(|row| row.op.as_deref()).collect();
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
@@ -147,12 +153,16 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
              check, and no --fail-on is given",
     )?;
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    if run.file.joined.is_some() {
+        show::document::write_blocks(&mut sheet, &part_blocks(&run.view));
+        sheet.add_blank_line();
+    }
     show::document::write_blocks(&mut sheet, &[list]);
     baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if flags.gate.json {
         terminal::print_stderr_line(sheet.into_text().trim_end());
         gate::print_json_result(
-            gate::run_json_fields(&run.view, Some(&flags.run)),
+            gate::run_json_fields(&run.view, flags.run.first().map(PathBuf::as_path)),
             &run.view.file.checks,
             exit,
         )?;

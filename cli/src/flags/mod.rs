@@ -5,8 +5,10 @@ mod connection;
 mod engine;
 mod help;
 mod parse;
+mod part;
 mod target;
 
+pub use self::part::{PartChoice, PartFlags};
 pub use ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
 
 pub use connection::ConnectionFlags;
@@ -416,6 +418,8 @@ pub struct RunFlags {
     #[command(flatten)]
     pub native: NativeLoadFlags,
     #[command(flatten)]
+    pub part: PartFlags,
+    #[command(flatten)]
     pub gate: RunGateFlags,
 }
 
@@ -659,16 +663,18 @@ pub struct ImportFlags {
 
 #[derive(Debug, Args)]
 pub struct CheckFlags {
-    /// A run file
-    pub run: PathBuf,
+    /// A run file, or the files or the folder of a run's parts
+    #[arg(required = true)]
+    pub run: Vec<PathBuf>,
     #[command(flatten)]
     pub gate: RunGateFlags,
 }
 
 #[derive(Debug, Args)]
 pub struct ConvertFlags {
-    /// A file with runs; `-` is standard input
-    pub file: PathBuf,
+    /// A file with runs, or the files or the folder of a run's parts; `-` is standard input
+    #[arg(required = true)]
+    pub file: Vec<PathBuf>,
     /// The format [default: by the file extension of --output, otherwise fwit]
     #[arg(long, value_name = "FORMAT", value_parser = export_format_parser())]
     pub to: Option<String>,

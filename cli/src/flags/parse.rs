@@ -187,7 +187,7 @@ pub fn parse_command_line(
     let problem = match &mut cli.task {
         CliCommand::Run(flags) => {
             let is_for_urls = is_url_list(&flags.plan) || is_url_file(&flags.plan);
-            let is_implied = is_for_urls || flags.trial;
+            let is_implied = is_for_urls || flags.trial || flags.part.part.is_some();
             // A URL gets the load of `--rate` at each value.
             if let Some(rates) =
                 flags.sweep.vary.iter().find(|list| is_for_urls && list.is_for("rate"))

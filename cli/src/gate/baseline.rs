@@ -10,8 +10,9 @@ use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::units::Micros;
 use fwit_view_model::run::messages;
 
-use crate::files::{self, LoadedRun};
+use crate::files::LoadedRun;
 use crate::flags::RunGateFlags;
+use crate::opened_runs;
 use crate::terminal::{TerminalTextBuilder, TerminalTone};
 
 /// The rules and baselines for a run, read before it begins.
@@ -29,7 +30,9 @@ impl BaselineRules {
             regression::parse_baseline_rule(text, ops)
                 .map_err(|reason| anyhow!("--fail-on {reason}"))
         };
-        let baseline = |path: &&PathBuf| files::open_single_run(path).context("--baseline");
+        let baseline = |path: &&PathBuf| {
+            opened_runs::open_single_run(std::slice::from_ref(*path)).context("--baseline")
+        };
         let (existing, missing): (Vec<_>, Vec<_>) = flags.baseline.iter().partition(|p| p.exists());
         Ok(BaselineRules {
             rules: flags.fail_on.iter().map(rule).collect::<Result<_>>()?,

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use anyhow::Result;
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::run::merge::PartJoiner;
 use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_page_forms::load::PlannedLoad;
 use fwit_plan::plan::Plan;
@@ -15,12 +16,12 @@ use fwit_view_model::document::{BuiltTabs, experiment, run};
 use serde_json::{Value, json};
 
 use crate::file_groups::{FileGroup, is_unrelated, report_skipped_files};
-use crate::files::OpenedItem;
+use crate::files::{OpenedItem, join_parts};
 use crate::flags::{ShowFlags, TextFlags};
 use crate::gate::json::{experiment_json_fields, run_json_fields, with_checks};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
-/// Prints files, one after the other.
+/// Prints files, one after the other, and then the runs whose parts they are.
 ///
 /// # Errors
 /// When a file can't be opened. All others have been printed.
@@ -28,8 +29,12 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
     let mut last_error = None;
     let mut skipped = Vec::new();
     let mut has_items = false;
+    let mut print = |item: &OpenedItem, path: &Path| {
+        print_item(item, path, flags, !std::mem::replace(&mut has_items, true))
+    };
+    let (mut parts, mut first_parts) = (PartJoiner::default(), Vec::new());
     for group in FileGroup::from_paths(&flags.files)? {
-        let items = match group.open(&flags.read) {
+        let items = match group.open(&flags.read, &mut parts) {
             Ok(items) => items,
             Err(error) if is_unrelated(&error) && !group.is_named_in(&flags.files) => {
                 skipped.push(group.skipped(&error));
@@ -43,25 +48,28 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
                 continue;
             }
         };
-        for opened in items {
-            if let (OpenedItem::Run(run), true) = (&opened, flags.json)
-                && let Some(loss) = run.unread_data()
-            {
-                terminal::print_stderr_line(&format!("{}: {loss}", run.source_name));
-            }
-            let text = if flags.json {
-                format!("{}\n", item_json(&opened, group.first_path()))
-            } else {
-                let separator = if has_items { "\n" } else { "" };
-                format!("{separator}{}", item_text(&opened, flags.text))
-            };
-            terminal::print_stdout(&text)?;
-            has_items = true;
-        }
+        first_parts.resize(parts.run_count(), group.first_path().to_owned());
+        items.iter().try_for_each(|item| print(item, group.first_path()))?;
+    }
+    for (run, path) in join_parts(parts)?.into_iter().zip(&first_parts) {
+        print(&OpenedItem::Run(Box::new(run)), path)?;
     }
     report_skipped_files(&skipped);
     anyhow::ensure!(has_items || last_error.is_some(), "there are no results to show");
     last_error.map_or(Ok(()), Err)
+}
+
+fn print_item(item: &OpenedItem, path: &Path, flags: &ShowFlags, is_first: bool) -> Result<()> {
+    if !flags.json {
+        let separator = if is_first { "" } else { "\n" };
+        return Ok(terminal::print_stdout(&format!("{separator}{}", item_text(item, flags.text)))?);
+    }
+    if let OpenedItem::Run(run) = item
+        && let Some(loss) = run.unread_data()
+    {
+        terminal::print_stderr_line(&format!("{}: {loss}", run.source_name));
+    }
+    Ok(terminal::print_stdout(&format!("{}\n", item_json(item, path)))?)
 }
 
 fn item_text(item: &OpenedItem, text: TextFlags) -> String {

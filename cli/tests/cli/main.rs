@@ -26,6 +26,7 @@ mod insi;
 #[cfg(unix)]
 mod interruptions;
 mod irregular_folders;
+mod k6_verdicts;
 mod manual_examples;
 mod native;
 #[cfg(unix)]
@@ -34,6 +35,8 @@ mod other_pages;
 #[cfg(unix)]
 mod output_files;
 mod own_api;
+mod parts;
+
 #[cfg(unix)]
 mod secrets;
 mod server_log;

@@ -18,6 +18,7 @@ use crate::labels::UserLabels;
 use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::leadership::LeadershipHistory;
+use crate::parts::{JoinedParts, PartOfRun};
 use crate::server_metrics::ServerMetrics;
 use crate::slowest::{SlowRequest, SlowestRequestOfSecond};
 use crate::subscribers::SubscriberResults;
@@ -26,6 +27,7 @@ use crate::timeline::TimelineEvent;
 use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
 use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::plan::split::PartKind;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{BodyByteCounts, RequestOutcome};
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
@@ -146,9 +148,13 @@ pub struct RunFile {
     /// The other tool's file that the run was imported from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<ImportSource>,
-    /// The browsers that ran it, if there were several.
+    /// The browsers or the parts that ran it, if there were several.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub browsers: Vec<BrowserResult>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part_of: Option<Box<PartOfRun>>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub joined: Option<JoinedParts>,
     /// Parts of the run that are missing because it was opened from a link.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_out: Vec<String>,
@@ -217,9 +223,16 @@ impl RunFile {
             capacity: None,
             source: None,
             browsers: Vec::new(),
+            part_of: None,
+            joined: None,
             left_out: Vec::new(),
             shared_view: None,
         }
+    }
+
+    /// What its `browsers` are.
+    pub fn part_kind(&self) -> PartKind {
+        if self.joined.is_some() { PartKind::Native } else { PartKind::Browser }
     }
 
     /// In version 3, `bytes.received` may be absent, and the plan may have version 5.
@@ -270,6 +283,7 @@ impl RunFile {
             capacity: self.capacity.clone(),
             source: self.source.clone(),
             browsers: self.browsers.clone(),
+            joined: self.joined.clone(),
             left_out: self.left_out.clone(),
             opened_from: self.opened_from.clone(),
             series: TimeSeriesRecord {

@@ -28,6 +28,7 @@ pub mod latency_histograms;
 pub mod leadership;
 pub mod measurements;
 pub mod other_pages;
+pub mod parts;
 pub mod percentiles;
 mod read;
 pub mod relabel;

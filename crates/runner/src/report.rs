@@ -199,9 +199,11 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let by_op: Vec<_> = by_op.collect();
         let health = self.current_health(&recorder, to, &total);
         let stopped_in_warmup = shared.clock.now().min(from).since(start);
+        // A part has no thresholds, but the joined run may.
+        let is_part = shared.session.is_of_part();
         let has_outage_threshold =
             shared.plan.thresholds.iter().any(|t| t.metric == ThresholdMetric::Outage);
-        let outage = shared.longest_outage().filter(|_| has_outage_threshold);
+        let outage = shared.longest_outage().filter(|_| has_outage_threshold || is_part);
         let run = RunFile {
             id: shared.run_id.clone(),
             window: WindowDurations {

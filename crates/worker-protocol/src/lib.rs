@@ -221,6 +221,10 @@ define_queries! {
         /// Its parts, in the order in which they were saved.
         parts: Vec<String>,
     } -> Box<OpenedRun>;
+    /// Join the files of `fwit run --part`. Each run comes with the index of its first file.
+    JoinParts {
+        files: Vec<String>,
+    } -> Vec<(usize, OpenedRun)>;
     /// Compute the statistics of a part of a run.
     SummarizeSelection {
         run: RunKey,
@@ -455,6 +459,8 @@ pub enum OpenedItem {
     Experiment(Box<OpenedExperiment>),
     /// The text of a plan.
     Plan(String),
+    /// The file of a part of a run, for [`JoinParts`].
+    Part(String),
 }
 
 /// An experiment: its file and its view.

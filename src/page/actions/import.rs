@@ -52,6 +52,8 @@ pub struct ImportOutcome {
     folders: BTreeMap<String, String>,
     /// The ID and the file's name of each run that is in no folder.
     loose_files: Vec<(String, String)>,
+    /// The path and the JSON of each part of a run, until they are joined.
+    parts: Vec<(String, String)>,
 }
 
 fn run_ids_of(route: &Route) -> Vec<String> {
@@ -240,7 +242,7 @@ impl PageActions {
             let name = if link.starts_with("data:") { "link" } else { last };
             let title = titles.get(i..=i).unwrap_or_default();
             let imported = self
-                .import_files(
+                .import_files_except_parts(
                     vec![InputFile::from_blob(&name.replace("%2F", "/"), blob)],
                     title,
                     &[],
@@ -255,16 +257,58 @@ impl PageActions {
             outcome.routes.extend(imported.routes);
             outcome.folders.extend(imported.folders);
             outcome.loose_files.extend(imported.loose_files);
+            outcome.parts.extend(imported.parts);
             if imported.cancelled {
                 return ImportOutcome { cancelled: true, ..outcome };
+            }
+        }
+        self.save_joined_parts(outcome).await
+    }
+
+    async fn save_joined_parts(self, mut outcome: ImportOutcome) -> ImportOutcome {
+        let (paths, files): (Vec<_>, Vec<_>) =
+            std::mem::take(&mut outcome.parts).into_iter().unzip();
+        let Some(first_path) = paths.first().filter(|_| !outcome.cancelled) else { return outcome };
+        let runs = self.library.join_parts(files).await.unwrap_or_else(|error| {
+            outcome.errors.push((first_path.clone(), error));
+            Vec::new()
+        });
+        for (first_file, run) in runs {
+            let run_id = run.view.file.joined.as_ref().map_or("", |joined| &joined.run_id);
+            let path = entry_path(paths.get(first_file).unwrap_or(first_path), run_id);
+            match self.save_imported_item(&path, LibraryItem::Run(Arc::new(run))).await {
+                Ok(route) => self.add_saved_item(&mut outcome, route, &path).await,
+                Err(error) => outcome.errors.push((path, error)),
             }
         }
         outcome
     }
 
+    async fn add_saved_item(self, outcome: &mut ImportOutcome, route: Route, path: &str) {
+        if let Route::Result(id) = &route
+            && let Ok(run) = self.library.open_run(id).await
+        {
+            remember_file_path(&run.view.file, path);
+            let folder = path.rsplit_once('/').unwrap_or_default().0;
+            outcome.folders.insert(route.to_string(), folder.into());
+            outcome.loose_files.extend(folder.is_empty().then(|| (id.clone(), path.into())));
+        }
+        outcome.routes.push(route);
+    }
+
     /// Imports files and saves their items. A non-empty title names the first run of its file.
     /// `import_options` resolve what is ambiguous in a file.
     pub async fn import_files(
+        self,
+        files: Vec<InputFile>,
+        titles: &[String],
+        import_options: &[String],
+    ) -> ImportOutcome {
+        let outcome = self.import_files_except_parts(files, titles, import_options).await;
+        self.save_joined_parts(outcome).await
+    }
+
+    async fn import_files_except_parts(
         self,
         files: Vec<InputFile>,
         titles: &[String],
@@ -282,7 +326,9 @@ impl PageActions {
                     opened.errors.insert(0, (name, ImportError::too_many_results().to_string()));
                     return self.imports.cancel();
                 }
+                let mut path = entry_path(picked.get(file_index).map_or("", |file| &file.name), &name);
                 let item = match item {
+                    Ok(OpenedItem::Part(json)) => return opened.parts.push((path, json)),
                     Ok(OpenedItem::Run(run)) => {
                         let mut run = *run;
                         let title = titles.get_mut(file_index).map(std::mem::take).unwrap_or_default();
@@ -306,7 +352,6 @@ impl PageActions {
                     }
                     Err(error) => Err(error),
                 };
-                let mut path = entry_path(picked.get(file_index).map_or("", |file| &file.name), &name);
                 if let Ok(LibraryItem::Run(run)) = &item {
                     path = source_path(&run.view.file, &path).into();
                 }
@@ -320,15 +365,7 @@ impl PageActions {
                         if let (true, Route::Result(id)) = (is_ambiguous, &route) {
                             ambiguous.entry(file_index).or_default().push(id.clone());
                         }
-                        if let Route::Result(id) = &route
-                            && let Ok(run) = self.library.open_run(id).await
-                        {
-                            remember_file_path(&run.view.file, &path);
-                            let folder = path.rsplit_once('/').unwrap_or_default().0;
-                            opened.folders.insert(route.to_string(), folder.into());
-opened.loose_files.extend(folder.is_empty().then(|| (id.clone(), path.clone())));
-                        }
-                        opened.routes.push(route);
+                        self.add_saved_item(&mut opened, route, &path).await;
                     }
                     Err(error) => opened.errors.push((name, error)),
                 }
@@ -349,7 +386,7 @@ opened.loose_files.extend(folder.is_empty().then(|| (id.clone(), path.clone())))
 
     /// Reports the errors, and returns the view that shows the imported items.
     fn report_import_outcome(self, outcome: ImportOutcome) -> Option<Route> {
-        let ImportOutcome { routes, errors, cancelled, folders, loose_files } = outcome;
+        let ImportOutcome { routes, errors, cancelled, folders, loose_files, .. } = outcome;
         let is_library_export = routes.len() > MAX_COMPARED_RUNS
             && folders.values().all(|folder| folder.starts_with(EXPORT_FOLDER));
         if cancelled {

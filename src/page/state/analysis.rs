@@ -20,8 +20,8 @@ use fwit_analysis::run::view::Measure;
 use fwit_worker_protocol::OpenedItem;
 use fwit_worker_protocol::run_cache::RunCache;
 use fwit_worker_protocol::{
-    EncodeLink, ExportRun, ExportedFile, ExtractComparedPart, FromWorker, OpenFile, OpenedRun,
-    PackForReport, RecoverRun, RunKey, SummarizeSelection, ToWorker, WorkerQuery,
+    EncodeLink, ExportRun, ExportedFile, ExtractComparedPart, FromWorker, JoinParts, OpenFile,
+    OpenedRun, PackForReport, RecoverRun, RunKey, SummarizeSelection, ToWorker, WorkerQuery,
 };
 
 /// A message about a comparison of separate runs.
@@ -86,6 +86,11 @@ impl AnalysisWorkerClient {
         parts: Vec<String>,
     ) -> Result<LibraryItem, String> {
         Ok(LibraryItem::Run(Arc::from(self.send_request(RecoverRun { head, parts }).await?)))
+    }
+
+    /// Each run comes with the index of its first file.
+    pub async fn join_parts(&self, files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, String> {
+        self.send_request(JoinParts { files }).await
     }
 
     /// Computes the metrics of a selected part of a run.

@@ -23,6 +23,7 @@ impl TryFrom<OpenedItem> for LibraryItem {
             OpenedItem::Experiment(experiment) => {
                 Ok(LibraryItem::Experiment(Arc::from(experiment)))
             }
+            OpenedItem::Part(_) => Err("This is only a part of a run.".into()),
             OpenedItem::Plan(_) => Err("This is a plan, and not a run.".into()),
         }
     }

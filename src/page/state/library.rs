@@ -304,6 +304,11 @@ impl RunLibrary {
         self.analysis_client().open_file(bytes).await
     }
 
+    /// See [`AnalysisWorkerClient::join_parts`].
+    pub async fn join_parts(self, files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, String> {
+        self.analysis_client().join_parts(files).await
+    }
+
     /// Like [`AnalysisWorkerClient::compare_separate_runs`], but reuses a cached result if there is
     /// one.
     pub fn compare_separate_runs(

@@ -2,9 +2,11 @@
 
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use fwit_e2e::systems::KillOnDrop;
 use fwit_e2e::{Browser, PageServer};
+use fwit_test_support::rest_api::RestApi;
 use serde_json::json;
 use tempfile::TempDir;
 
@@ -147,6 +149,24 @@ fn a_dropped_folder_without_a_grid_is_listed_as_in_the_terminal() {
     click_button(&browser, "Share");
     click_button(&browser, "Copy Markdown");
     assert_eq!(wait(&browser, "window.text"), fwit(&folder, &["compare", "out", "--markdown"]));
+    assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
+}
+
+#[test]
+fn dropped_parts_are_joined_into_one_run() {
+    let (page, folder) = (PageServer::serve().unwrap(), TempDir::new().unwrap());
+    let url = RestApi::default().serve();
+    let start = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs().to_string();
+    for (part, file) in [("1/3", "1.json"), ("3/3", "3.json")] {
+        let of_run = ["--part", part, "--start-at", &start, "--run-id", "nightly"];
+        fwit(&folder, &[&["run", &url, "-c", "3", "-n", "300", "-o", file][..], &of_run].concat());
+    }
+    let browser = open(&page, "#/runs");
+    drag_and_drop_files(&browser, &[&folder.path().join("1.json"), &folder.path().join("3.json")]);
+    wait(&browser, "document.body.innerText.includes('part 2 of 3 is missing')");
+    let script = "const run = await fwit.run(location.hash.match(/[0-9-]+nightly/)[0]);
+        return [Object.values(run.totals)[0].issued, run.browsers.map((part) => part.issued)];";
+    assert_eq!(browser.eval(script, &[]).unwrap(), json!([200, [100, 0, 100]]));
     assert_eq!(browser.take_console_errors().unwrap(), [""; 0]);
 }
 

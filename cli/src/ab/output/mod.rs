@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
 use fwit_analysis::judgement::failures;
 use fwit_analysis::run::columns::StatColumn;
+use fwit_analysis::run::merge::PartJoiner;
 use fwit_analysis::run::view::{Measure, Percentile, RunView};
 pub use fwit_import::benchmark::CommaUse;
 use fwit_import::benchmark::{
@@ -250,8 +251,12 @@ impl BenchmarkOutputParser {
 
 fn classify_stream(bytes: &[u8], text: &str) -> Result<ClassifiedOutput> {
     let mut output = classify_output(text).map_err(|error| anyhow!(error))?;
-    if let Ok(mut items) = files::import_items("output", Cursor::new(bytes), &Default::default())
-        && let Some(OpenedItem::Run(run)) = items.pop()
+    if let Ok(mut items) = files::import_items(
+        "output",
+        Cursor::new(bytes),
+        &Default::default(),
+        &mut PartJoiner::default(),
+    ) && let Some(OpenedItem::Run(run)) = items.pop()
     {
         let source = run.file.source.as_ref();
         if source.is_none_or(|source| source.form != "output" || source.tool == "wrk") {

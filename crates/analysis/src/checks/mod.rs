@@ -22,6 +22,7 @@ use fwit_run_file::count_format::format_count_with_noun;
 use fwit_run_file::faults::FaultResult;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::ThresholdResult;
+use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::timeline::RunEndReason;
 
 pub use self::planned::{check_with_default_name, planned_checks};
@@ -159,6 +160,9 @@ fn evaluate_fault_injection(fault: &FaultResult, ended: RunEndReason) -> StatusA
 }
 
 fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
+    if let Some(problems) = file.joined.as_ref().and_then(JoinedParts::describe_problems) {
+        return (NotChecked, problems);
+    }
     let lost = file.browsers.iter().filter(|browser| !browser.is_complete()).count();
     let is_aborted = file.thresholds.iter().any(|threshold| threshold.stopped);
     match file.ended {

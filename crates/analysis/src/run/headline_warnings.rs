@@ -90,7 +90,12 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
     }
     headlines.extend(several_leaders_warning(file));
     headlines.extend(super::useless_responses::protocol_version_hints(file));
-    headlines.extend(fwit_run_file::browsers::incomplete_browsers_warning(&file.browsers));
+    headlines.extend(match &file.joined {
+        Some(joined) => joined
+            .describe_problems()
+            .map(|problems| format!("This is not the planned load: {problems}.")),
+        None => fwit_run_file::browsers::incomplete_browsers_warning(&file.browsers),
+    });
     if total.issued == 0 && total.completed == 0 {
         headlines.extend(warmup_failures_warning(file));
     }

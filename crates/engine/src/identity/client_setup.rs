@@ -88,7 +88,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                         return Err(format!(
                             "The setup request {} of client {} failed: {error}.",
                             step.name,
-                            client.index()
+                            self.session.inputs.client_in_whole_run(client.index())
                         ));
                     }
                 }

@@ -57,7 +57,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             run_id: &self.run_id,
             issued: sample.issued,
             is_warmup: sample.issued < self.recording.windows.get().measured_from,
-            client: sample.client,
+            client: self.session.inputs.client_in_whole_run(sample.client),
             operation: &self.protocol.operations()[usize::from(sample.op)].name,
             node: name_of(sample.first_node).unwrap_or_default(),
             responding_node: sample.responding_node.and_then(name_of),

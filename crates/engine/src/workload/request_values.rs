@@ -248,7 +248,8 @@ impl DynamicValues for RequestValues<'_> {
                 .or_else(|| find(&self.identity.values.borrow()))
                 .or_else(|| find(&self.session.setup_values.borrow()))
                 .or_else(|| {
-                    (name == CLIENT_PLACEHOLDER).then(|| self.identity.index().to_string())
+                    let client = self.session.inputs.client_in_whole_run(self.identity.index());
+                    (name == CLIENT_PLACEHOLDER).then(|| client.to_string())
                 }),
         }
     }

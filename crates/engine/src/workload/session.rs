@@ -125,6 +125,10 @@ impl WorkloadSession {
         });
     }
 
+    pub fn is_of_part(&self) -> bool {
+        self.inputs.is_of_part()
+    }
+
     pub fn input_warnings(&self) -> Vec<String> {
         self.inputs.warnings()
     }

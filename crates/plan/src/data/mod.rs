@@ -17,7 +17,9 @@ use sha2::{Digest, Sha256};
 
 pub use self::table::DataTable;
 use crate::json::to_compact_string;
+use crate::plan::split::PartIndex;
 use crate::plan::{BaseUrl, DataFileEntry};
+use crate::plan::{Plan, RowOrder};
 use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, Protocol, ProtocolFeature};
 use crate::secret::redact_header;
 use crate::text_encoding::decode_text_file;
@@ -94,6 +96,8 @@ pub struct RunInputs {
     files: BTreeMap<String, DataFile>,
     confirmed_origins: Vec<BaseUrl>,
     pub secret_headers: SecretHeaders,
+    /// In a part of a run: the number that its first client has in the whole run.
+    first_client: Option<u32>,
 }
 
 impl fmt::Debug for SuppliedFile {
@@ -149,8 +153,41 @@ impl RunInputs {
         Ok(RunInputs {
             secret_headers: supplied.secret_headers,
             files,
+            first_client: None,
             confirmed_origins: origins.map(|url| url.without_path()).collect(),
         })
+    }
+
+    /// Keeps only the rows of one part of the plan.
+    ///
+    /// # Errors
+    /// A file has fewer rows than there are parts. The error is a full sentence.
+    pub fn restrict_to_part(&mut self, plan: &Plan, part: PartIndex) -> Result<(), String> {
+        let clients = plan.load.clients;
+        self.first_client = Some(part.range_of(clients).start);
+        for (name, file) in &mut self.files {
+            let Some(table) = &mut file.table else { continue };
+            let rows = u32::try_from(table.row_count()).unwrap_or(u32::MAX);
+            if rows < part.count {
+                return Err(format!(
+                    "{} parts can't share the data file “{name}”: each needs rows of its own, and it has {rows}. Add rows, or use fewer parts.",
+                    part.count
+                ));
+            }
+            let is_by_client = plan.row_order(name) == RowOrder::PerClient;
+            let own = part.range_of(if is_by_client { rows.min(clients) } else { rows });
+            table.restrict_to_rows(own.start as usize..own.end as usize);
+        }
+        Ok(())
+    }
+
+    pub fn is_of_part(&self) -> bool {
+        self.first_client.is_some()
+    }
+
+    /// The number that a client has among those of all parts.
+    pub fn client_in_whole_run(&self, client: u32) -> u32 {
+        self.first_client.unwrap_or_default().saturating_add(client)
     }
 
     pub fn file(&self, name: &str) -> Option<&DataFile> {

@@ -1,5 +1,7 @@
 //! The columns of a data file that requests use, stored in one string.
 
+use std::ops::Range;
+
 use super::decimal_comma::{Doubt, NumberNotation};
 use crate::protocol::{DataCell, DataFileUse, is_unsafe_path_segment};
 
@@ -25,6 +27,8 @@ pub struct DataTable {
     text: String,
     /// For each cell, its end in `text`, and whether it is JSON other than a string.
     cells: Vec<(u32, bool)>,
+    /// The rows that are used, if not all are.
+    used_rows: Option<Range<usize>>,
 }
 
 impl DataTable {
@@ -48,7 +52,7 @@ impl DataTable {
                 }),
             }
         }
-        DataTable { columns, text: String::new(), cells: Vec::new() }
+        DataTable { columns, used_rows: None, text: String::new(), cells: Vec::new() }
     }
 
     /// Appends the next cell of the current row. `line` is for the error.
@@ -83,7 +87,14 @@ impl DataTable {
         Ok(())
     }
 
+    pub(super) fn restrict_to_rows(&mut self, rows: Range<usize>) {
+        self.used_rows = Some(rows);
+    }
+
     pub fn row_count(&self) -> usize {
+        if let Some(rows) = &self.used_rows {
+            return rows.len();
+        }
         self.cells.len().checked_div(self.columns.len()).unwrap_or_default()
     }
 
@@ -97,6 +108,7 @@ impl DataTable {
 
     pub fn cell(&self, row: usize, column: &str) -> Option<DataCell<'_>> {
         let position = self.columns.iter().position(|other| other.name == column)?;
+        let row = row + self.used_rows.as_ref().map_or(0, |rows| rows.start);
         let index = row * self.columns.len() + position;
         let (end, is_json) = *self.cells.get(index)?;
         let start = index.checked_sub(1).map_or(0, |before| self.cells[before].0);

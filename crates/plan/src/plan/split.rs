@@ -1,10 +1,12 @@
-//! Splits a plan into parts for several browsers, which together produce the load of the plan.
+//! Splits a plan into parts for several browsers or machines, which together produce its load.
 //!
-//! Clients, arrivals, stages, subscribers and the queue are divided into whole numbers whose sums
-//! are exact. Faults must happen only once, so only the first part has them. No part has
+//! Clients, requests, arrivals, stages, subscribers and the queue are divided into whole numbers
+//! whose sums are exact. Faults must happen only once, so only the first part has them. No part has
 //! thresholds: they are evaluated on the merged run (`fwit_analysis::run::merge`).
 //!
 //! More tests are in crates/runner/tests/merge/.
+
+use std::ops::Range;
 
 use super::RowOrder;
 use super::problem::MAX_NAME_CHARS;
@@ -16,6 +18,54 @@ const SEED_BITS: u32 = 53;
 /// Bit position of a part's index in its seed. It is above the seeds that users usually choose.
 const PART_INDEX_SHIFT: u32 = 33;
 
+/// As many as there may be result files in a folder.
+pub const MAX_PARTS: u32 = 2_000;
+
+/// What sends the load of each part.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PartKind {
+    Browser,
+    /// A process of `fwit run --part`.
+    Native,
+}
+
+impl PartKind {
+    pub fn noun(self) -> &'static str {
+        match self {
+            PartKind::Browser => "browser",
+            PartKind::Native => "part",
+        }
+    }
+}
+
+/// One of several parts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct PartIndex {
+    /// From 0, and below `count`.
+    pub index: u32,
+    pub count: u32,
+}
+
+impl PartIndex {
+    /// Its share of a number. If that can't be divided evenly, the first parts get one more.
+    pub fn share_of(self, total: u32) -> u32 {
+        total / self.count + u32::from(self.index < total % self.count)
+    }
+
+    /// Its share of the numbers below `total`.
+    pub fn range_of(self, total: u32) -> Range<u32> {
+        let start = total / self.count * self.index + self.index.min(total % self.count);
+        start..start + self.share_of(total)
+    }
+
+    /// Its share of a level, in whole clients or arrivals per second. The first part also gets the
+    /// fraction. The sum of all parts is exactly the level.
+    fn share_of_level(self, level: f64) -> f64 {
+        let rest = if self.index == 0 { level.fract() } else { 0.0 };
+        f64::from(self.share_of(level as u32)) + rest
+    }
+}
+
 /// The result of [`split_plan`].
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanSplit {
@@ -25,20 +75,21 @@ pub struct PlanSplit {
     pub notes: Vec<String>,
 }
 
-/// Why a plan can't be split for this number of browsers.
+/// Why a plan can't be split into this number of parts.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PlanSplitError {
     /// There are no browsers.
     #[error("A plan needs at least one browser.")]
     NoBrowser,
-    /// Some browsers would have nothing to do.
+    /// Some parts would have nothing to do.
     #[error(
-        "{browsers} browsers can't share {available} {resource}: each needs at least one. Use {available} browsers \
-         at most, or give the plan more {resource}."
+        "{count} {noun}s can't share {available} {resource}: each needs at least one. Use {available} {noun}s \
+         at most, or give the plan more {resource}.",
+        noun = kind.noun()
     )]
-    TooManyBrowsers {
-        /// Number of browsers.
-        browsers: u32,
+    TooManyParts {
+        kind: PartKind,
+        count: u32,
         /// What the plan has too little of: `entities`, `requests per second`, `keys`.
         resource: &'static str,
         /// How much of it the plan has.
@@ -47,6 +98,16 @@ pub enum PlanSplitError {
     /// The browsers would have to coordinate. Contains the feature and what to do.
     #[error("Several browsers can't share a plan with {0}, or use one browser or --native.")]
     NeedsCoordination(&'static str),
+    #[error("A run has from 1 to {MAX_PARTS} parts.")]
+    InvalidCount,
+    #[error("Each part would simulate a cluster of its own. Choose a plan for real nodes.")]
+    Simulated,
+    /// Contains the request's name.
+    #[error(
+        "The parts can't be kept apart: each would send “{0}” for the same record, which the others still use. \
+         Put ${{run}} into the record's name, or send the request yourself, before or after all parts."
+    )]
+    SharedRecord(String),
 }
 
 /// Splits a plan for this number of browsers. For one browser, returns the plan itself.
@@ -58,13 +119,6 @@ pub enum PlanSplitError {
 /// # Errors
 /// A browser would have no clients, less than one request per second, or no keys.
 pub fn split_plan(plan: &Plan, browsers: u32) -> Result<PlanSplit, PlanSplitError> {
-    let require_enough = |resource: &'static str, available: u32| {
-        if available < browsers {
-            Err(PlanSplitError::TooManyBrowsers { browsers, resource, available })
-        } else {
-            Ok(())
-        }
-    };
     match browsers {
         0 => return Err(PlanSplitError::NoBrowser),
         1 => return Ok(PlanSplit { parts: vec![plan.clone()], notes: Vec::new() }),
@@ -73,15 +127,56 @@ pub fn split_plan(plan: &Plan, browsers: u32) -> Result<PlanSplit, PlanSplitErro
     if let Some(feature) = feature_needing_coordination(plan) {
         return Err(PlanSplitError::NeedsCoordination(feature));
     }
-    require_enough("clients", plan.load.clients)?;
-    if let LoadModel::Open { rate_per_s, .. } = plan.load.model {
-        require_enough("requests per second", rate_per_s as u32)?;
+    require_enough_for_each(plan, PartKind::Browser, browsers)?;
+    let part = |index| plan_for_part(plan, PartKind::Browser, PartIndex { index, count: browsers });
+    Ok(PlanSplit { parts: (0..browsers).map(part).collect(), notes: describe_split_caveats(plan) })
+}
+
+/// Checks that this number of native parts can share the plan, without touching each other's records.
+pub fn validate_native_split(plan: &Plan, count: u32) -> Result<(), PlanSplitError> {
+    if !(1..=MAX_PARTS).contains(&count) {
+        return Err(PlanSplitError::InvalidCount);
     }
-    if plan.verify {
-        require_enough("keys", plan.keys.space)?;
+    if plan.cluster.sim.is_some() {
+        return Err(PlanSplitError::Simulated);
     }
-    let parts = (0..browsers).map(|part_index| plan_for_part(plan, part_index, browsers)).collect();
-    Ok(PlanSplit { parts, notes: describe_split_caveats(plan) })
+    if let Some(step) = plan.cluster.protocol.step_on_shared_record().filter(|_| count > 1) {
+        return Err(PlanSplitError::SharedRecord(step.name.clone()));
+    }
+    require_enough_for_each(plan, PartKind::Native, count)
+}
+
+fn require_enough_for_each(plan: &Plan, kind: PartKind, count: u32) -> Result<(), PlanSplitError> {
+    let load = &plan.load;
+    let peak = load.stages.iter().map(|stage| stage.target as u32).max();
+    let peak = peak.filter(|_| kind == PartKind::Native);
+    let (clients, rate) = match load.model {
+        LoadModel::Closed { .. } => (peak.unwrap_or(load.clients), None),
+        LoadModel::Open { rate_per_s, .. } => {
+            (load.clients, Some(peak.unwrap_or(rate_per_s as u32)))
+        }
+    };
+    let resources = [
+        ("clients", Some(clients)),
+        ("requests per second", rate),
+        ("requests", load.requests),
+        ("keys", divided_key_space(plan, kind)),
+    ];
+    for (resource, available) in resources {
+        if let Some(available) = available.filter(|available| count > 1 && *available < count) {
+            return Err(PlanSplitError::TooManyParts { kind, count, resource, available });
+        }
+    }
+    Ok(())
+}
+
+/// The number of keys that the parts divide. `None` if they all use the same keys, or none.
+fn divided_key_space(plan: &Plan, kind: PartKind) -> Option<u32> {
+    let is_divided =
+        plan.verify || kind == PartKind::Native && plan.cluster.protocol.uses_key_space();
+    // Each identity owns at least one key.
+    let owners = if plan.has_identity_per_client() { plan.load.clients } else { 0 };
+    is_divided.then_some(plan.keys.space.max(owners))
 }
 
 fn feature_needing_coordination(plan: &Plan) -> Option<&'static str> {
@@ -104,54 +199,38 @@ fn feature_needing_coordination(plan: &Plan) -> Option<&'static str> {
     }
 }
 
-fn plan_for_part(plan: &Plan, part_index: u32, part_count: u32) -> Plan {
+/// One part of a plan that [`split_plan`] or [`validate_native_split`] accepts.
+pub fn plan_for_part(plan: &Plan, kind: PartKind, share: PartIndex) -> Plan {
     let mut part = plan.clone();
-    let tail = format!(", browser {} of {part_count}", part_index + 1);
+    let tail = format!(", {} {} of {}", kind.noun(), share.index + 1, share.count);
     part.name =
         plan.name.chars().take(MAX_NAME_CHARS - tail.chars().count()).chain(tail.chars()).collect();
-    part.seed = (plan.seed ^ (u64::from(part_index) << PART_INDEX_SHIFT)) & ((1 << SEED_BITS) - 1);
-    part.load.clients = even_share(plan.load.clients, part_index, part_count);
+    part.seed = (plan.seed ^ (u64::from(share.index) << PART_INDEX_SHIFT)) & ((1 << SEED_BITS) - 1);
+    part.load.clients = share.share_of(plan.load.clients);
+    part.load.requests = plan.load.requests.map(|requests| share.share_of(requests));
     if let LoadModel::Open { rate_per_s, .. } = &mut part.load.model {
-        *rate_per_s = share_of_load_level(*rate_per_s, part_index, part_count);
-        part.load.queue_max = even_share(plan.load.queue_max, part_index, part_count).max(1);
+        *rate_per_s = share.share_of_level(*rate_per_s);
+        part.load.queue_max = share.share_of(plan.load.queue_max).max(1);
     }
     for LoadStage { target, .. } in &mut part.load.stages {
-        *target = share_of_load_level(*target, part_index, part_count);
+        *target = share.share_of_level(*target);
     }
-    part.subscribers = even_share(plan.subscribers, part_index, part_count);
+    part.subscribers = share.share_of(plan.subscribers);
     if part.subscribers > 0 {
         // Subscribers are assigned to nodes in turn. Each part continues where the one before
         // ended.
-        let first = sum_of_earlier_shares(plan.subscribers, part_index, part_count) as usize
-            % plan.cluster.nodes.len().max(1);
-        part.cluster.nodes.rotate_left(first);
+        let first = share.range_of(plan.subscribers).start as usize;
+        part.cluster.nodes.rotate_left(first % plan.cluster.nodes.len().max(1));
     }
-    if plan.verify {
-        part.keys.space = even_share(plan.keys.space, part_index, part_count);
-        part.keys.first += sum_of_earlier_shares(plan.keys.space, part_index, part_count);
+    if let Some(space) = divided_key_space(plan, kind) {
+        part.keys.space = share.share_of(space);
+        part.keys.first += share.range_of(space).start;
     }
-    if part_index > 0 {
+    if share.index > 0 {
         part.chaos.clear();
     }
     part.thresholds.clear();
     part
-}
-
-/// A part's share of a number. If it can't be divided evenly, the first parts get one more.
-fn even_share(total: u32, part_index: u32, part_count: u32) -> u32 {
-    total / part_count + u32::from(part_index < total % part_count)
-}
-
-/// The sum of the shares of all parts before this one.
-fn sum_of_earlier_shares(total: u32, part_index: u32, part_count: u32) -> u32 {
-    total / part_count * part_index + part_index.min(total % part_count)
-}
-
-/// A part's share of a level, in whole clients or arrivals per second. The first part also gets the
-/// fraction. The sum of all parts is exactly the level.
-fn share_of_load_level(level: f64, part_index: u32, part_count: u32) -> f64 {
-    let rest = if part_index == 0 { level.fract() } else { 0.0 };
-    f64::from(even_share(level as u32, part_index, part_count)) + rest
 }
 
 fn describe_split_caveats(plan: &Plan) -> Vec<String> {
@@ -232,7 +311,7 @@ mod tests {
             let target = |plan: &Plan| plan.load.target_load_at(fwit_quantities::units::Micros(0));
             // The sum must be exact.
             prop_assert_eq!(parts.iter().map(target).sum::<f64>(), target(&plan));
-            let shares: Vec<f64> = (0..browsers).map(|n| share_of_load_level(level, n, browsers)).collect();
+            let shares: Vec<f64> = (0..browsers).map(|n| PartIndex { index: n, count: browsers }.share_of_level(level)).collect();
             prop_assert_eq!(shares.iter().sum::<f64>(), level);
             // The parts' ranges of keys must follow one another without gaps.
             let mut next = 0;

@@ -34,6 +34,7 @@ mod record_ids;
 mod request;
 mod response_rules;
 mod server_metrics;
+mod shared_records;
 pub mod stream_splitter;
 mod template;
 mod types;

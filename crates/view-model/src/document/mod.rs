@@ -24,6 +24,7 @@ mod traffic;
 pub mod trend;
 pub mod watch;
 
+pub use events::part_blocks;
 pub use fwit_analysis::checks::CheckStatus;
 pub use fwit_analysis::judgement::caveat::{Cause, Caveats};
 pub use fwit_analysis::judgement::sentence::Headline;

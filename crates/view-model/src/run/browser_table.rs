@@ -1,7 +1,10 @@
-//! The per-browser table of a run that was merged from several browsers.
+//! The table of the browsers or parts that a run was merged from.
 
-use fwit_analysis::run::view::{BrowserResult, HealthVerdict, PercentileVisibility, RunView};
+use fwit_analysis::run::view::{BrowserResult, HealthVerdict, RunView};
+use fwit_plan::plan::split::PartKind;
 use fwit_quantities::units::format_three_significant_digits;
+
+use fwit_run_file::count_format::format_count_with_noun;
 
 use crate::number_format::{FormattedValue, format_integer, percentile_cell};
 use fwit_analysis::run::view::Percentile;
@@ -37,18 +40,17 @@ pub fn browser_table_notes(view: &RunView) -> Vec<String> {
     let Some(within) = browsers.iter().map(|b| b.clock_within_s).max_by(f64::total_cmp) else {
         return Vec::new();
     };
+    let noun = view.file.part_kind().noun();
     let mut sentences = vec![format!(
-        "{} browsers ran the plan, each a part of it. All counts and percentiles on this page are \
-         of their requests together; this table has what can't be added up: a browser’s speed, \
-         its machine, its connections.",
-        format_integer(browsers.len() as u64)
+        "{} shared the load. All other counts and percentiles are of their requests together.",
+        format_count_with_noun(browsers.len() as u64, noun)
     )];
     if within > 0.0 {
         let ms = format_three_significant_digits(within * 1e3);
         sentences.push(format!("Their clocks were compared, to {ms} ms."));
     }
     if !view.file.subscribers.list.is_empty() {
-        sentences.push("Each subscriber hears the events of its own browser.".into());
+        sentences.push(format!("Each subscriber hears the events of its own {noun}."));
     }
     if browsers.len() > MAX_ROWS {
         sentences.push(format!(
@@ -65,19 +67,22 @@ pub fn browser_rows(view: &RunView) -> Vec<BrowserRow> {
     if list.len() > MAX_ROWS {
         list.sort_by_key(|b| (b.is_complete(), b.health.verdict == HealthVerdict::Healthy));
     }
-    list.into_iter().take(MAX_ROWS).map(browser_row).collect()
+    list.into_iter()
+        .take(MAX_ROWS)
+        .map(|browser| browser_row(browser, view.file.part_kind()))
+        .collect()
 }
 
-fn browser_row(b: &BrowserResult) -> BrowserRow {
-    let (status, is_warning) = status_text_and_is_warning(b);
+fn browser_row(b: &BrowserResult, kind: PartKind) -> BrowserRow {
+    let (details, is_warning) = status_text_and_is_warning(b);
+    let status = if kind == PartKind::Native { short_status(b).into() } else { details };
     let environment = b.environment.iter().map(|(label, text)| format!("{label}: {text}"));
     BrowserRow {
         name: b.name.clone(),
         rate: format_three_significant_digits(b.successes_per_s()),
         errors: format_integer(b.errors),
         in_flight: format_three_significant_digits(b.in_flight),
-        service: [Percentile::P50, Percentile::P99]
-            .map(|p| mark_if_uncertain(percentile_cell(&b.service, p))),
+        service: [Percentile::P50, Percentile::P99].map(|p| percentile_cell(&b.service, p)),
         start_offset: if b.ended.is_some() { format!("{:.2}", b.started_s) } else { "–".into() },
         status,
         is_warning,
@@ -85,13 +90,13 @@ fn browser_row(b: &BrowserResult) -> BrowserRow {
     }
 }
 
-/// Marks an uncertain value, as in the table of latencies.
-fn mark_if_uncertain(cell: FormattedValue) -> FormattedValue {
-    match cell.visibility {
-        PercentileVisibility::Greyed => {
-            FormattedValue { text: format!("≈{}", cell.text), ..cell }
-        }
-        _ => cell,
+/// The run's warnings have the details.
+fn short_status(part: &BrowserResult) -> &'static str {
+    match part.health.verdict {
+        _ if part.ended.is_none() => "no result",
+        _ if !part.is_complete() => "unfinished",
+        HealthVerdict::ClientLimited => "overloaded",
+        verdict => verdict.name(),
     }
 }
 

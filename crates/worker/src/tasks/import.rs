@@ -1,6 +1,7 @@
 //! Imports a file that the user picked. It is read in chunks, because the worker has the blob, not
 //! its content.
 
+use fwit_analysis::run::merge::PartJoiner;
 use fwit_page_forms::target::Target;
 use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
@@ -10,7 +11,8 @@ use super::PagePort;
 use crate::browser::blob::BlobReader;
 use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_request_import::RequestOrder;
-use fwit_worker_protocol::{ApplyText, FromWorker, OpenedExperiment, OpenedItem};
+use fwit_run_file::read_run_file;
+use fwit_worker_protocol::{ApplyText, FromWorker, OpenedExperiment, OpenedItem, OpenedRun};
 
 /// Sends the page each item of the file, and a last message at the end. A page that needs no more
 /// items ends the worker.
@@ -50,6 +52,9 @@ pub(super) fn import_file(
 
 fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
     let item = item.map_err(|error| error.to_string()).and_then(|item| match item {
+        ImportedItem::Run(file) if file.part_of.is_some() => {
+            Ok(OpenedItem::Part(fwit_plan::json::to_compact_string(&file)))
+        }
         ImportedItem::Run(file) => Ok(OpenedItem::Run(Box::new(super::to_opened_run(&file)))),
         ImportedItem::Experiment(bytes) => {
             let (file, view) = fwit_analysis::experiment::read_and_analyze_experiment(&bytes)
@@ -60,6 +65,18 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
         ImportedItem::Plan(text) => Ok(OpenedItem::Plan(text)),
     });
     FromWorker::Imported { name, item }
+}
+
+pub(super) fn join_parts(files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, String> {
+    let (mut joiner, mut first_files) = (PartJoiner::default(), Vec::new());
+    for (index, json) in files.into_iter().enumerate() {
+        let mut file = read_run_file(json.as_bytes()).map_err(|error| error.to_string())?;
+        let Some(part) = file.part_of.take() else { continue };
+        joiner.add(&part, file)?;
+        first_files.resize(joiner.run_count(), index);
+    }
+    let runs = first_files.into_iter().zip(joiner.into_runs());
+    runs.map(|(first_file, run)| Ok((first_file, super::to_opened_run(&run?)))).collect()
 }
 
 pub(super) fn apply_text_to_target(

@@ -34,9 +34,9 @@ use fwit_worker_protocol::RunFailure;
 
 use fwit_worker_protocol::{
     ApplyText, CalibrateBrowser, CheckConnections, EncodeLink, ExportK6Script, ExportRun,
-    ExtractComparedPart, FindAddresses, FromWorker, IdentifyNode, OpenFile, OpenedExperiment,
-    OpenedItem, OpenedRun, PackForReport, QueryRequest, RecoverRun, SummarizeSelection, ToWorker,
-    TryProtocol, WorkerQuery,
+    ExtractComparedPart, FindAddresses, FromWorker, IdentifyNode, JoinParts, OpenFile,
+    OpenedExperiment, OpenedItem, OpenedRun, PackForReport, QueryRequest, RecoverRun,
+    SummarizeSelection, ToWorker, TryProtocol, WorkerQuery,
 };
 
 /// The worker's end of the connection to the page.
@@ -262,6 +262,9 @@ fn handle_query(
                 query_id,
                 file.map(|file| Box::new(to_opened_run(&file))),
             );
+        }
+        QueryRequest::JoinParts(JoinParts { files }) => {
+            port.send_reply::<JoinParts>(query_id, import::join_parts(files));
         }
         QueryRequest::SummarizeSelection(SummarizeSelection { run, json, selection }) => {
             port.send_reply::<SummarizeSelection>(

@@ -7,6 +7,9 @@ use crate::checks;
 use crate::run::view::RunEndReason;
 use crate::run::{summary, threshold, warmup_check};
 use fwit_plan::plan::Plan;
+use fwit_plan::plan::split::PartKind;
+use fwit_plan::plan::threshold::ThresholdMetric;
+use fwit_quantities::units::capitalize;
 use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::format::{NodeRecord, RunFile};
 use fwit_run_file::health::{GeneratorHealth, HealthVerdict};
@@ -20,10 +23,10 @@ const NEGLIGIBLE_REQUEST_SHARE: f64 = 0.01;
 const MAX_UNREPORTED_SKEW_S: f64 = 0.5;
 
 /// Combines the browsers' warnings into one health verdict.
-pub(super) fn merge_browser_health(browsers: &[BrowserResult]) -> GeneratorHealth {
+pub(super) fn merge_browser_health(browsers: &[BrowserResult], kind: PartKind) -> GeneratorHealth {
     let mut health = GeneratorHealth::default();
     for level in [WarningLevel::Limit, WarningLevel::Warning] {
-        merge_warnings(browsers, level, &mut health);
+        merge_warnings(browsers, kind.noun(), level, &mut health);
     }
     let has_requests = browsers.iter().any(|b| b.issued + b.completed > 0);
     health.verdict =
@@ -41,11 +44,14 @@ pub(super) fn merged_end_reason(browsers: &[BrowserResult]) -> RunEndReason {
 }
 
 /// The environment that all browsers have in common. Each browser's own is saved with that browser.
-pub(super) fn common_environment(browsers: &[BrowserResult]) -> BTreeMap<String, String> {
+pub(super) fn common_environment(
+    browsers: &[BrowserResult],
+    kind: PartKind,
+) -> BTreeMap<String, String> {
     let mut environments = browsers.iter().filter(|b| b.ended.is_some()).map(|b| &b.environment);
     let mut common = environments.next().cloned().unwrap_or_default();
     environments.for_each(|other| common.retain(|label, text| other.get(label) == Some(text)));
-    common.insert("Browsers".into(), browsers.len().to_string());
+    common.insert(format!("{}s", capitalize(kind.noun())), browsers.len().to_string());
     common
 }
 
@@ -54,15 +60,17 @@ pub(super) fn common_environment(browsers: &[BrowserResult]) -> BTreeMap<String,
 pub(super) fn add_sync_and_verification_hints(
     health: &mut GeneratorHealth,
     browsers: &[BrowserResult],
+    kind: PartKind,
     unverified_parts: Option<&BTreeSet<u32>>,
 ) {
+    let noun = kind.noun();
     let max_of =
         |value_of: fn(&BrowserResult) -> f64| browsers.iter().map(value_of).fold(0.0, f64::max);
     let (start_skew_s, clock_uncertainty_s) =
         (max_of(|b| b.started_s), max_of(|b| b.clock_within_s));
     if start_skew_s > MAX_UNREPORTED_SKEW_S {
         health.add_hint(WarningKind::BrowserStartSkew, format!(
-            "The browsers began up to {start_skew_s:.1} s apart: in the first and the last seconds the load \
+            "The {noun}s began up to {start_skew_s:.1} s apart: in the first and the last seconds the load \
              was less."
         ));
     }
@@ -95,6 +103,15 @@ pub(super) fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
     let view = summary::build_run_view(file);
     file.thresholds =
         plan.thresholds.iter().map(|t| threshold::evaluate_threshold(t, (&view).into())).collect();
+    if file.joined.as_ref().is_some_and(|joined| !joined.problems.is_empty()) {
+        for (result, threshold) in file.thresholds.iter_mut().zip(&plan.thresholds) {
+            // Another load than the planned one proves no pass, and may explain a rate.
+            if result.pass == Some(true) || threshold.metric == ThresholdMetric::Rate {
+                result.pass = None;
+                result.value_text += ", but the parts are not the planned load";
+            }
+        }
+    }
     file.checks = checks::planned_checks(plan);
     file.checks = checks::evaluate_checks(file);
     let sum =
@@ -115,7 +132,12 @@ pub(super) fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
 }
 
 /// Adds one warning for each kind that the browsers have at this level, with their number.
-fn merge_warnings(browsers: &[BrowserResult], level: WarningLevel, health: &mut GeneratorHealth) {
+fn merge_warnings(
+    browsers: &[BrowserResult],
+    noun: &str,
+    level: WarningLevel,
+    health: &mut GeneratorHealth,
+) {
     let mut kinds: BTreeMap<WarningKind, Vec<(&BrowserResult, &String)>> = BTreeMap::new();
     for browser in browsers {
         for warning in browser.health.warnings.iter().filter(|warning| warning.level == level) {
@@ -131,7 +153,7 @@ fn merge_warnings(browsers: &[BrowserResult], level: WarningLevel, health: &mut 
         let Some((browser, text)) = reports.first() else { continue };
         let text = match reports.len() {
             1 => format!("{}: {text}", browser.name),
-            n => format!("{n} of {} browsers, {} first: {text}", browsers.len(), browser.name),
+            n => format!("{n} of {} {noun}s, {} first: {text}", browsers.len(), browser.name),
         };
         health.add_warning(
             if share > NEGLIGIBLE_REQUEST_SHARE { level } else { WarningLevel::Hint },
@@ -159,11 +181,14 @@ mod tests {
     fn merges_warnings_of_the_same_kind_across_browsers() {
         let late =
             ["Timers were late: p99 12.3 ms, at most 4.10 s.", "The same kind in other words."];
-        let health = merge_browser_health(&[
-            browser_with_warnings("browser 1", 1_000, &[]),
-            browser_with_warnings("browser 2", 900, &late[..1]),
-            browser_with_warnings("browser 3", 900, &late[1..]),
-        ]);
+        let health = merge_browser_health(
+            &[
+                browser_with_warnings("browser 1", 1_000, &[]),
+                browser_with_warnings("browser 2", 900, &late[..1]),
+                browser_with_warnings("browser 3", 900, &late[1..]),
+            ],
+            PartKind::Browser,
+        );
         assert_eq!(health.verdict, HealthVerdict::Doubtful);
         assert_eq!(
             health.timing_warnings,
@@ -176,9 +201,12 @@ mod tests {
         let mut browsers = vec![browser_with_warnings("browser 1", 5, &["Late.", "Cached."])];
         browsers
             .extend((2..=1_000).map(|n| browser_with_warnings(&format!("browser {n}"), 5, &[])));
-        let health = merge_browser_health(&browsers);
+        let health = merge_browser_health(&browsers, PartKind::Browser);
         assert_eq!((health.verdict, health.timing_warnings.len()), (HealthVerdict::Healthy, 0));
         assert_eq!(health.hints, ["browser 1: Late.", "browser 1: Cached."]);
-        assert_eq!(super::merge_browser_health(&[]).verdict, HealthVerdict::NotJudged);
+        assert_eq!(
+            super::merge_browser_health(&[], PartKind::Browser).verdict,
+            HealthVerdict::NotJudged
+        );
     }
 }

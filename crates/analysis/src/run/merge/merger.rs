@@ -9,8 +9,10 @@ use super::{events, health, seconds, validate};
 use crate::run::summary;
 use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
-use fwit_plan::plan::split::split_plan;
+use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::split::{
+    PartIndex, PartKind, plan_for_part, split_plan, validate_native_split,
+};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
@@ -20,6 +22,7 @@ use fwit_run_file::format::{
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latencies::EncodedHistogram;
+use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::timestamp;
 use fwit_run_file::workload::CleanupSkipReason;
 
@@ -30,8 +33,7 @@ const CLIENT_NAME_PREFIX: &str = "entity-";
 #[derive(Debug)]
 pub struct RunMerger {
     plan: Plan,
-    /// The plan of each part, in file format.
-    parts: Vec<PlanFile>,
+    kind: PartKind,
     browsers: Vec<Option<BrowserResult>>,
     /// Properties that all parts must share with the first one.
     common: Option<validate::SharedPartProperties>,
@@ -48,27 +50,59 @@ pub struct RunMerger {
 impl RunMerger {
     /// Prepares merging the run of a plan that was split between this number of browsers.
     pub fn new(plan: &Plan, browsers: u32) -> Result<RunMerger, MergeError> {
+        split_plan(plan, browsers)?;
+        Ok(RunMerger::of_valid_split(plan, PartKind::Browser, browsers))
+    }
+
+    /// Like [`RunMerger::new`], for the parts of `fwit run --part`.
+    pub(super) fn for_native_parts(plan: &Plan, count: u32) -> Result<RunMerger, MergeError> {
+        validate_native_split(plan, count)?;
+        Ok(RunMerger::of_valid_split(plan, PartKind::Native, count))
+    }
+
+    fn of_valid_split(plan: &Plan, kind: PartKind, count: u32) -> RunMerger {
         let plan = plan.clone().with_generated_name_if_unnamed();
-        let parts: Vec<PlanFile> =
-            split_plan(&plan, browsers)?.parts.iter().map(to_plan_file).collect();
-        Ok(RunMerger {
-            browsers: vec![None; parts.len()],
+        RunMerger {
+            browsers: vec![None; count as usize],
             common: None,
             sums: RunSums::new(&to_plan_file(&plan), Arrangement::Concurrent),
-            starts: vec![None; parts.len()],
+            starts: vec![None; count as usize],
             ended_us: i64::MIN,
             seconds: seconds::MergedSeconds::default(),
             clients: MergedClients::default(),
             events: events::MergedEvents::default(),
             subscribers: Vec::new(),
-            parts,
+            kind,
             plan,
-        })
+        }
+    }
+
+    fn share(&self, index: usize) -> PartIndex {
+        PartIndex { index: index as u32, count: self.browsers.len() as u32 }
+    }
+
+    fn plan_of_part(&self, index: usize) -> Plan {
+        match (self.kind, self.browsers.len()) {
+            (PartKind::Browser, 1) => self.plan.clone(),
+            _ => plan_for_part(&self.plan, self.kind, self.share(index)),
+        }
+    }
+
+    /// The parts that were added, in their order.
+    pub(super) fn added_parts(&self) -> impl Iterator<Item = (&BrowserResult, i64)> {
+        let parts = self.browsers.iter().zip(&self.starts);
+        parts.filter_map(|(result, start_us)| result.as_ref().zip(*start_us))
+    }
+
+    /// The indexes of the parts that were neither added nor reported as lost.
+    pub(super) fn pending_parts(&self) -> Vec<u32> {
+        let parts = (0..).zip(&self.browsers);
+        parts.filter(|(_, result)| result.is_none()).map(|(index, _)| index).collect()
     }
 
     /// The index of a part that has not been added yet.
     fn pending_part_index(&self, part_number: u32) -> Result<usize, MergeError> {
-        let parts = self.parts.len() as u32;
+        let parts = self.browsers.len() as u32;
         let unexpected = |reason| MergeError::UnexpectedPart {
             number: part_number.saturating_add(1),
             part_count: parts,
@@ -92,7 +126,7 @@ impl RunMerger {
         reason: &str,
     ) -> Result<(), MergeError> {
         let index = self.pending_part_index(part_number)?;
-        let clients = self.parts[index].load.clients;
+        let clients = self.share(index).share_of(self.plan.load.clients);
         if self.plan.cleanup {
             self.sums.cleanup.get_or_insert_default().skipped =
                 Some(CleanupSkipReason::Interrupted);
@@ -113,7 +147,8 @@ impl RunMerger {
     /// then: the part can be added again, or reported as lost.
     pub fn add_part(&mut self, part: RunPart) -> Result<(), MergeError> {
         let index = self.pending_part_index(part.number)?;
-        let common = validate::validate_part(&part, &self.parts[index], self.common.as_ref())?;
+        let planned = to_plan_file(&self.plan_of_part(index));
+        let common = validate::validate_part(&part, &planned, self.common.as_ref())?;
         let damaged = |error| MergeError::Damaged { browser: part.name.clone(), error };
         let broken = |index: &str, reason: &str| {
             damaged(RunFileError::Corrupt { location: index.into(), message: reason.into() })
@@ -197,12 +232,22 @@ impl RunMerger {
     }
 
     /// The merged run, with this id.
-    pub fn into_merged_run(mut self, id: &str) -> Result<RunFile, MergeError> {
+    pub fn into_merged_run(self, id: &str) -> Result<RunFile, MergeError> {
+        self.into_run(id, None)
+    }
+
+    pub(super) fn into_run(
+        mut self,
+        id: &str,
+        joined: Option<JoinedParts>,
+    ) -> Result<RunFile, MergeError> {
         if let Some(missing) = self.browsers.iter().position(Option::is_none) {
             return Err(MergeError::MissingPart(missing as u32 + 1));
         }
         let run_start_us = *self.starts.iter().flatten().min().ok_or(MergeError::NoResults)?;
-        let ranges = self.clients.client_number_ranges(&self.parts);
+        let planned = (0..self.browsers.len())
+            .map(|index| self.share(index).share_of(self.plan.load.clients));
+        let ranges = self.clients.client_number_ranges(planned);
         let mut browsers: Vec<BrowserResult> = self.browsers.into_iter().flatten().collect();
         for ((browser, start), range) in browsers.iter_mut().zip(&self.starts).zip(&ranges) {
             browser.started_s = start.map_or(0.0, |start| seconds_since(run_start_us, start));
@@ -211,11 +256,12 @@ impl RunMerger {
         let unchecked = self.sums.findings.unverified_parts().clone();
         self.subscribers.sort_by_key(|(part, _)| *part);
         let names: Vec<String> = browsers.iter().map(|b| b.name.clone()).collect();
-        let mut health = health::merge_browser_health(&browsers);
+        let mut health = health::merge_browser_health(&browsers, self.kind);
         health.annotations = self.events.take_disturbance_spans(run_start_us, &names);
         health::add_sync_and_verification_hints(
             &mut health,
             &browsers,
+            self.kind,
             self.plan.verify.then_some(&unchecked),
         );
         let operations = self.plan.cluster.protocol.operations().iter();
@@ -224,7 +270,7 @@ impl RunMerger {
             started_at: timestamp::format_rfc3339(run_start_us),
             finished_at: timestamp::format_rfc3339(self.ended_us),
             ended: health::merged_end_reason(&browsers),
-            environment: health::common_environment(&browsers),
+            environment: health::common_environment(&browsers, self.kind),
             operations: operations
                 .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
                 .collect(),
@@ -243,6 +289,7 @@ impl RunMerger {
             timeline: self.events.take_timeline(run_start_us),
             vitals: self.events.take_server_metrics(run_start_us),
             browsers,
+            joined,
             ..RunFile::new(to_plan_file(&self.plan))
         };
         self.sums.write_to_run(&mut file, run_start_us, &ranges);
@@ -268,16 +315,16 @@ impl MergedClients {
 
     /// For each part, the first number and the count of its clients, including those that the user
     /// added during the run.
-    fn client_number_ranges(&self, plans: &[PlanFile]) -> Vec<(u32, u32)> {
+    fn client_number_ranges(&self, planned_counts: impl Iterator<Item = u32>) -> Vec<(u32, u32)> {
         let mut next = 0;
-        let range = |(part, plan): (u32, &PlanFile)| {
+        let range = |(part, planned): (u32, u32)| {
             let clients = self.0.get(&part).into_iter().flatten();
-            let count = clients.map(|(number, _)| number + 1).fold(plan.load.clients, u32::max);
+            let count = clients.map(|(number, _)| number + 1).fold(planned, u32::max);
             let first = next;
             next += count;
             (first, count)
         };
-        (0..).zip(plans).map(range).collect()
+        (0..).zip(planned_counts).map(range).collect()
     }
 
     /// All clients, with their new numbers from these ranges.

@@ -1,4 +1,4 @@
-//! Merges the runs of several browsers, each of which ran one part of a plan. The result is the
+//! Merges the runs of several browsers or processes, each of which ran one part of a plan. The result is the
 //! same as if a single recorder had recorded all requests.
 //!
 //! [`RunMerger`] adds one part at a time to its sums. Only the clients and the per-browser data
@@ -19,6 +19,7 @@ mod events;
 mod findings;
 mod fixed_point;
 mod health;
+mod join;
 mod merger;
 mod nodes;
 mod part;
@@ -26,6 +27,7 @@ mod seconds;
 mod sums;
 mod validate;
 
+pub use join::PartJoiner;
 pub use merger::RunMerger;
 pub use part::{ClockOffset, MergeError, RunPart};
 pub(crate) use sums::{Arrangement, RunSums};

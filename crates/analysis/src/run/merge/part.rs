@@ -66,6 +66,6 @@ pub enum MergeError {
     #[error("Part {0} is missing: add its run, or say that it is lost.")]
     MissingPart(u32),
     /// All parts are lost.
-    #[error("None of the browsers gave a result.")]
+    #[error("No part of the run has a result.")]
     NoResults,
 }

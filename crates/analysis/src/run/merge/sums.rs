@@ -141,6 +141,8 @@ impl RunSums {
             finished_at: _,
             ended: _,
             browsers: _,
+            part_of: _,
+            joined: _,
             // Evaluated again from the sums.
             checks: _,
             thresholds: _,

@@ -45,6 +45,7 @@ pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) 
     }
     if selection.is_whole_run() {
         blocks.extend(crate::document::flows::flow_blocks(whole));
+        blocks.extend(crate::document::part_blocks(whole));
     }
     let is_in_text = !selected.faults.is_empty()
         || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
@@ -94,6 +95,7 @@ pub(super) fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     [table.into_block()]
         .into_iter()
         .chain(crate::document::flows::flow_blocks(run))
+        .chain(crate::document::part_blocks(run))
         .chain(items)
         .chain(total)
         .collect()

@@ -1,0 +1,232 @@
+//! `fwit run --part`: several processes load one server, and their files are joined.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+use std::thread;
+
+use fwit_test_support::rest_api::{ApiRequest, RestApi, read_plan};
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::{Printed, run_line};
+
+fn folder_with_plan(plan: &Value) -> TempDir {
+    let folder = TempDir::new().unwrap();
+    fs::create_dir(folder.path().join("out")).unwrap();
+    fs::write(folder.path().join("plan.json"), plan.to_string()).unwrap();
+    folder
+}
+
+/// Runs all parts at once. They are late, so that no test waits.
+fn run_parts(folder: &TempDir, count: u32, flags: &str) -> Vec<Printed> {
+    let start = Timestamp::now().as_second() - 60;
+    let run = |number| {
+        let part = format!("--part {number}/{count} --start-at {start} --run-id nightly");
+        let files = format!("-o out/{number}.json --log {number}.csv");
+        run_line(folder.path(), &format!("run plan.json {part} {files} {flags}"))
+    };
+    thread::scope(|scope| {
+        let parts = Vec::from_iter((1..=count).map(|number| scope.spawn(move || run(number))));
+        parts.into_iter().map(|part| part.join().unwrap()).collect()
+    })
+}
+
+fn read_json(path: &Path) -> Value {
+    serde_json::from_slice(&fs::read(path).unwrap()).unwrap()
+}
+
+fn edit_part(folder: &TempDir, number: u32, edit: impl FnOnce(&mut Value)) {
+    let path = folder.path().join(format!("out/{number}.json"));
+    let mut part = read_json(&path);
+    edit(&mut part);
+    fs::write(path, part.to_string()).unwrap();
+}
+
+/// A busy machine starts the processes far apart.
+fn align_starts(folder: &TempDir, count: u32) {
+    for number in 1..=count {
+        edit_part(folder, number, |part| part["started_at"] = part["part_of"]["start_at"].clone());
+    }
+}
+
+fn joined_run(folder: &TempDir) -> Value {
+    let printed = run_line(folder.path(), "convert out -o joined.json");
+    assert_eq!(printed.code, 0, "{printed:?}");
+    read_json(&folder.path().join("joined.json"))
+}
+
+fn request(method: &str, path: &str) -> Value {
+    json!({ "method": method, "path": path })
+}
+
+#[test]
+fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log() {
+    let api = RestApi::default();
+    let create =
+        json!({ "method": "POST", "path": "/items", "body": { "text": "${uuid} ${words.word}" } });
+    let protocol = json!({
+        "version": 3, "title": "Shop", "no_status_requests": true,
+        "setup": [{ "request": request("PUT", "/spaces/${run}") }],
+        "teardown": [{ "request": request("DELETE", "/spaces/${run}") }],
+        "client_setup": [{ "request": request("POST", "/hello/${client}/${users.name}") }],
+        "operations": [
+            { "name": "create", "kind": "write", "key": "fresh", "pool": "items", "key_from": { "pointer": "/id" }, "request": create },
+            { "name": "delete", "kind": "write", "key": "forget", "pool": "items", "request": request("DELETE", "/items/${key}") },
+            { "name": "look", "kind": "read", "key": "any", "request": request("GET", "/look/${key}/${run}") },
+        ],
+        "flows": { "visit": ["look", "create"] },
+    });
+    let folder = folder_with_plan(&json!({
+        "cluster": { "protocol": "custom", "nodes": [api.serve()], "custom": protocol },
+        "data": { "users": { "order": "per_client" } }, "keys": { "space": 12 },
+        "mix": { "visit": 1 }, "cleanup": true, "thresholds": ["errors = 0"],
+    }));
+    let rows = |head: &str, count| {
+        (0..count).fold(head.to_owned(), |text, row| format!("{text}\n{head}{row}"))
+    };
+    fs::write(folder.path().join("users.csv"), rows("name", 20)).unwrap();
+    fs::write(folder.path().join("words.csv"), rows("word", 300)).unwrap();
+    let flags = "-c 7 -n 200 --set think=0 --data users=users.csv --data words=words.csv";
+    for part in run_parts(&folder, 3, flags) {
+        assert!(part.code == 0 && part.text.contains("s late"), "{part:?}");
+    }
+    align_starts(&folder, 3);
+    let checked = run_line(folder.path(), "check out/1.json out/2.json out/3.json");
+    assert!(checked.code == 0 && checked.text.contains("errors = 0"), "{checked:?}");
+    assert!(checked.text.contains("part 3 "), "{checked:?}");
+
+    let (run, server) = (joined_run(&folder), api.state());
+    let (looks, creates) =
+        (server.requests_to("GET", "/look/"), server.requests_to("POST", "/items"));
+    // In each part, the check for upserts repeats a create with its row. Other rows are used once.
+    let word = |create: &&ApiRequest| create.json()["text"].as_str().unwrap()[37..].to_owned();
+    let words = BTreeSet::from_iter(creates.iter().map(word));
+    assert_eq!((looks.len() + words.len(), creates.len()), (200, words.len() + 3));
+    assert_eq!(run["totals"]["look"]["issued"], looks.len());
+    assert_eq!(run["totals"]["create"]["issued"], words.len());
+    assert!(server.items.is_empty() && run["cleanup"]["deleted"] == creates.len());
+
+    let paths = |method, start| {
+        BTreeSet::from_iter(
+            server.requests_to(method, start).iter().map(|request| request.path.clone()),
+        )
+    };
+    assert_eq!(paths("POST", "/hello/"), (0..7).map(|n| format!("/hello/{n}/name{n}")).collect());
+    assert_eq!(paths("PUT", "/spaces/").len(), 3);
+    assert_eq!(paths("PUT", "/spaces/"), paths("DELETE", "/spaces/"));
+    let keys_and_runs = paths("GET", "/look/");
+    let keys = BTreeSet::from_iter(keys_and_runs.iter().map(|path| path.split('/').nth(2)));
+    assert!(keys.len() == keys_and_runs.len() && keys.len() > 4, "{keys_and_runs:?}");
+    let log = fs::read_to_string(folder.path().join("3.csv")).unwrap();
+    let clients =
+        BTreeSet::from_iter(log.lines().skip(1).map(|row| row.split(',').nth(1).unwrap()));
+    assert!(clients.is_subset(&["5", "6"].into()), "{clients:?}");
+}
+
+#[test]
+fn the_load_waits_for_its_start_but_the_setup_does_not() {
+    let api = RestApi::default();
+    let mut plan = read_plan(&api.serve(), "/items", 1);
+    plan["cluster"]["custom"]["version"] = json!(3);
+    plan["cluster"]["custom"]["client_setup"] = json!([{ "request": request("POST", "/hello") }]);
+    let folder = folder_with_plan(&plan);
+    let start = Timestamp::from_second(Timestamp::now().as_second() + 4).unwrap();
+    let line = format!("run plan.json --part 1/2 --start-at {start} --run-id x -o out/1.json");
+    assert_eq!(run_line(folder.path(), &line).code, 0);
+    let part = read_json(&folder.path().join("out/1.json"));
+    let started: Timestamp = part["started_at"].as_str().unwrap().parse().unwrap();
+    assert!(started.as_millisecond() >= start.as_millisecond() - 5, "{started} {start}");
+    assert_eq!(api.state().requests_to("POST", "/hello").len(), 1);
+}
+
+#[test]
+fn only_the_planned_parts_can_pass_and_only_together() {
+    let api = RestApi::default();
+    let folder = folder_with_plan(&read_plan(&api.serve(), "/items", 1));
+    run_parts(&folder, 2, "--threshold 'errors = 0'");
+    align_starts(&folder, 2);
+    let check = |files: &str| run_line(folder.path(), &format!("check {files}"));
+    assert_eq!(check("out").code, 0);
+    let expect_unchecked = |files: &str, reason: &str| {
+        let printed = check(files);
+        assert!(printed.code == 4 && printed.text.contains(reason), "{reason}: {printed:?}");
+        assert!(printed.text.contains("? errors = 0"), "{printed:?}");
+    };
+    expect_unchecked("out/2.json", "part 1 of 2 is missing");
+    expect_unchecked("out out/2.json", "part 2 is there twice");
+
+    let original = read_json(&folder.path().join("out/2.json"));
+    let start: Timestamp = original["started_at"].as_str().unwrap().parse().unwrap();
+    let later = Timestamp::from_millisecond(start.as_millisecond() + 700).unwrap();
+    for (pointer, value, reason) in [
+        ("/part_of/plan/thresholds", json!([]), "another plan"),
+        ("/part_of/count", json!(3), "not one of 2 parts"),
+        ("/started_at", json!(later.to_string()), "overlap too little"),
+        ("/ended", json!("recovered"), "part 2 did not finish"),
+        ("/ended", json!("stopped"), "part 2 did not finish"),
+    ] {
+        edit_part(&folder, 2, |part| {
+            *part = original.clone();
+            *part.pointer_mut(pointer).unwrap() = value;
+        });
+        expect_unchecked("out", reason);
+    }
+    edit_part(&folder, 2, |part| part["part_of"]["run_id"] = json!("other"));
+    assert!(check("out").text.contains("same --run-id"));
+}
+
+#[test]
+fn thresholds_are_decided_for_the_joined_run_and_comparisons_join_each_folder() {
+    let api = RestApi::default();
+    let folder = folder_with_plan(&read_plan(&api.serve(), "/items", 1));
+    for name in ["before", "after"] {
+        let parts = run_parts(&folder, 2, "--duration 3 --threshold 'rate > 9000000/s'");
+        assert!(parts.iter().all(|part| part.code == 0), "{parts:?}");
+        align_starts(&folder, 2);
+        fs::rename(folder.path().join("out"), folder.path().join(name)).unwrap();
+        fs::create_dir(folder.path().join("out")).unwrap();
+    }
+    assert_eq!(run_line(folder.path(), "check before").code, 99);
+    // The missing part may explain the rate.
+    assert_eq!(run_line(folder.path(), "check before/1.json").code, 4);
+    let compared = run_line(folder.path(), "compare before after");
+    assert!(
+        compared.text.starts_with("before → after")
+            || compared.text.starts_with("before vs. after"),
+        "{compared:?}"
+    );
+    let shown = run_line(folder.path(), "show before after");
+    assert_eq!(shown.text.matches("2 parts shared the load").count(), 2, "{shown:?}");
+}
+
+#[test]
+fn a_split_that_can_not_work_is_refused_before_any_request() {
+    let api = RestApi::default();
+    let mut plan = read_plan(&api.serve(), "/items/${key}", 1);
+    plan["cluster"]["custom"]["version"] = json!(3);
+    let folder = folder_with_plan(&plan);
+    fs::write(folder.path().join("one.csv"), "name\nx").unwrap();
+    let step = |list: &str, method: &str, path: &str| {
+        format!("--set 'cluster.custom.{list}={}'", json!([{ "request": request(method, path) }]))
+    };
+    for (flags, reason) in [
+        ("-c 1".into(), "can't share 1 clients"),
+        ("--rate 1".into(), "requests per second"),
+        ("--set keys.space=1".into(), "can't share 1 keys"),
+        (step("teardown", "DELETE", "/indexes/test"), "DELETE /indexes/test"),
+        (step("setup", "PUT", "/indexes/test"), "can't be kept apart"),
+        (step("setup", "GET", "/${one.name}") + " --data one=one.csv", "data file “one”"),
+    ] {
+        let printed = run_parts(&folder, 2, &flags).remove(1);
+        assert!(printed.code == 1 && printed.text.contains(reason), "{flags}: {printed:?}");
+    }
+    for flags in
+        ["0/2 --start-at 1", "3/2 --start-at 1", "1/2 --start-at 12:00", "1/2 --start-at 1", "1/2"]
+    {
+        let printed = run_line(folder.path(), &format!("run plan.json --run-id x --part {flags}"));
+        assert!([1, 2].contains(&printed.code), "{flags}: {printed:?}");
+    }
+    assert!(api.state().requests.is_empty());
+}
