@@ -1,0 +1,83 @@
+# Sends one plan from four pods: see docs/reference/scale.md. Needs Kubernetes 1.29 or later.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: fwit-results
+spec:
+  accessModes: [ReadWriteMany]
+  resources:
+    requests:
+      storage: 10Gi
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: fwit-load
+spec:
+  completionMode: Indexed
+  # Both must be the number in --part.
+  completions: 4
+  parallelism: 4
+  # A part that fails is not repeated, and the others finish their cleanup.
+  backoffLimitPerIndex: 0
+  template:
+    spec:
+      restartPolicy: Never
+      # Time for the cleanup if the Job is deleted.
+      terminationGracePeriodSeconds: 120
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              batch.kubernetes.io/job-name: fwit-load
+      containers:
+        - name: fwit
+          image: registry.example/fwit # Any image with fwit and sh.
+          command:
+            - sh
+            - -c
+            - |
+              mkdir -p "/results/$RUN_ID" && cd "/results/$RUN_ID" &&
+              exec fwit run /plan/plan.json --part auto/4 --start-at "$START_AT" --run-id "$RUN_ID"
+          envFrom:
+            - configMapRef:
+                name: fwit-run
+          resources:
+            # No CPU limit, because throttling would add to the latencies.
+            requests:
+              cpu: "2"
+              memory: 512Mi
+          volumeMounts:
+            - name: plan
+              mountPath: /plan
+            - name: results
+              mountPath: /results
+      volumes:
+        - name: plan
+          configMap:
+            name: fwit-plan
+        - name: results
+          persistentVolumeClaim:
+            claimName: fwit-results
+---
+# `kubectl cp` needs a running pod with tar.
+apiVersion: v1
+kind: Pod
+metadata:
+  name: fwit-results
+spec:
+  restartPolicy: Never
+  containers:
+    - name: files
+      image: busybox
+      command: [sleep, "86400"]
+      volumeMounts:
+        - name: results
+          mountPath: /results
+          readOnly: true
+  volumes:
+    - name: results
+      persistentVolumeClaim:
+        claimName: fwit-results
