@@ -49,7 +49,7 @@ pub fn open_single_run(paths: &[PathBuf]) -> Result<LoadedRun> {
     let (count, name) = (runs.len(), describe_paths(paths));
     if count > 1 && runs.iter().any(|run| run.file.joined.is_some()) {
         bail!(
-            "{name} has {count} runs, but only one is expected. Parts are joined only if they have the same --run-id and --start-at"
+            "{name} has {count} runs, but only one is expected. Parts are joined only if they have the same --run-id and --start-at, and a joined run takes no further part"
         );
     }
     match runs.pop() {

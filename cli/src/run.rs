@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Result, bail};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::json;
 use fwit_plan::plan::serialization;
 use fwit_plan::plan::written_yaml::plan_to_yaml;
 use fwit_view_model::document::part_blocks;
+use fwit_view_model::document::run::status::checks_summary_note;
 use fwit_view_model::document::summary::verdict_blocks;
 use fwit_view_model::library::run_file_name;
 
@@ -147,17 +148,18 @@ pub fn evaluate_saved_run_checks(flags: &CheckFlags) -> Result<ExitOutcome> {
     let baselines = BaselineRules::load(&flags.gate, &ops)?;
     let exit = flags.gate.apply_gate_to_run(&baselines, &mut run);
     flags.gate.write_reports(&run)?;
-    let list = fwit_view_model::document::run::status::checks_summary_note(&run.view.file.checks)
-        .context(
-        "there is nothing to check: the run's plan has no thresholds, faults or correctness \
-             check, and no --fail-on is given",
-    )?;
-    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    if run.file.joined.is_some() {
-        show::document::write_blocks(&mut sheet, &part_blocks(&run.view));
-        sheet.add_blank_line();
+    let mut blocks = part_blocks(&run.view);
+    match checks_summary_note(&run.view.file.checks) {
+        Some(list) => blocks.push(list),
+        // That all parts are there is a result in itself.
+        None if run.file.joined.is_some() => blocks.extend(verdict_blocks(&run.view)),
+        None => bail!(
+            "there is nothing to check: the run's plan has no thresholds, faults or correctness \
+             check, and no --fail-on is given"
+        ),
     }
-    show::document::write_blocks(&mut sheet, &[list]);
+    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+    show::document::write_blocks(&mut sheet, &blocks);
     baselines.warn_about_plan_mismatch(&run, &mut sheet);
     if flags.gate.json {
         terminal::print_stderr_line(sheet.into_text().trim_end());

@@ -70,6 +70,13 @@ fn find_slurm_task(variables: Variables) -> Result<Option<ScheduledTask>> {
     let stride = number(variables, "SLURM_ARRAY_TASK_STEP")?.unwrap_or(1).max(1);
     let job_index = job.map_or(0, |job| job.saturating_sub(first_job) / stride);
     let jobs = if job.is_some() { number(variables, "SLURM_ARRAY_TASK_COUNT")? } else { Some(1) };
+    if let Some((last_job, jobs)) = number(variables, "SLURM_ARRAY_TASK_MAX")?.zip(jobs) {
+        let span = last_job.saturating_sub(first_job) / stride;
+        ensure!(
+            job.is_none() || span < jobs,
+            "the job array has gaps. Use a range, such as --array=1-8"
+        );
+    }
     Ok(Some(ScheduledTask {
         scheduler: "Slurm",
         index: job_index.saturating_mul(tasks).saturating_add(task),
@@ -107,6 +114,7 @@ mod tests {
             (None, "SLURM_PROCID=2 SLURM_STEP_NUM_TASKS=4", "3/4"),
             (None, &format!("{array} SLURM_PROCID=0 SLURM_NTASKS=2"), "3/4"),
             (None, &format!("{array} SLURM_PROCID=1 SLURM_STEP_NUM_TASKS=2"), "6/8"),
+            (None, &format!("{array} SLURM_ARRAY_TASK_MAX=70"), "the job array has gaps"),
             (None, "JOB_COMPLETION_INDEX=1", "Kubernetes does not tell"),
             (Some(8), "JOB_COMPLETION_INDEX=8", "this is task 9"),
             (Some(8), "CI_NODE_INDEX=3 CI_NODE_TOTAL=3", "GitLab has 3 tasks"),

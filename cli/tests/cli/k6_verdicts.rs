@@ -88,8 +88,8 @@ fn cases() -> Vec<(String, Value, bool)> {
         _ => redirect(302, "/login"),
     };
     let slash = |_, request: &ApiRequest| match request.path.ends_with('/') {
-        true => (200, json!({})),
-        false => redirect(308, &format!("{}/", request.path)),
+        true => (if request.path.contains("..") { 400 } else { 200 }, json!({})),
+        false => redirect(308, &format!("/old/..{}/", request.path)),
     };
     let needs_gzip = |_, request: &ApiRequest| {
         let encodings = request.headers.get("accept-encoding").map(String::as_str);

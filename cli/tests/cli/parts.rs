@@ -217,6 +217,7 @@ fn a_split_that_can_not_work_is_refused_before_any_request() {
         ("--set keys.space=1".into(), "can't share 1 keys"),
         (step("teardown", "DELETE", "/indexes/test"), "DELETE /indexes/test"),
         (step("setup", "PUT", "/indexes/test"), "can't be kept apart"),
+        (step("client_setup", "PUT", "/indexes/test"), "can't be kept apart"),
         (step("setup", "GET", "/${one.name}") + " --data one=one.csv", "data file “one”"),
     ] {
         let printed = run_parts(&folder, 2, &flags).remove(1);

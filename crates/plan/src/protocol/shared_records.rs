@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::placeholder::{Placeholder, RUN_PLACEHOLDER, TemplateVariable};
-use super::{HttpMethod, KeySelection, Operation, Protocol, TextTemplate};
+use super::placeholder::{CLIENT_KEY_NAME, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
+use super::{ClientSteps, HttpMethod, KeySelection, Operation, Protocol, TextTemplate};
 
 impl Protocol {
     /// Whether any request has one of the keys that the plan's `keys` describes.
@@ -29,7 +29,20 @@ impl Protocol {
                 return Some(step);
             }
         }
-        self.teardown.iter().find(|step| !is_read(step) && !has_own_value(step, &own_names))
+        let is_shared = |step: &&Operation| !is_read(step) && !has_own_value(step, &own_names);
+        self.teardown.iter().find(is_shared).or_else(|| self.client_step_on_shared_record())
+    }
+
+    /// A client's credentials may select its record, as in `DELETE /session`.
+    fn client_step_on_shared_record(&self) -> Option<&Operation> {
+        let ClientSteps { setup, teardown, .. } = &self.client_steps;
+        let has_own_key = setup.iter().any(|step| step.captures.contains_key(CLIENT_KEY_NAME));
+        if has_own_key || self.login.is_some() || self.file.cookies {
+            return None;
+        }
+        let replacing = setup.iter().filter(|step| step.request.method != HttpMethod::Post);
+        let mut steps = replacing.chain(teardown.iter().map(|step| &step.operation));
+        steps.find(|step| !is_read(step) && step.request.placeholders().next().is_none())
     }
 }
 
@@ -37,11 +50,12 @@ fn is_read(step: &Operation) -> bool {
     matches!(step.request.method, HttpMethod::Get | HttpMethod::Head)
 }
 
-/// Whether its path or body differs between runs. A header, such as a token, selects no record.
+/// Whether the record that it selects differs between runs. A header, such as a token, selects no
+/// record, and only the body of a POST does.
 fn has_own_value(step: &Operation, own_names: &BTreeSet<&str>) -> bool {
-    let templates = [&step.request.path, &step.request.body];
-    let mut placeholders = templates.into_iter().flat_map(|template| template.placeholders());
-    placeholders.any(|(placeholder, _)| match placeholder {
+    let body = (step.request.method == HttpMethod::Post).then_some(&step.request.body);
+    let templates = [&step.request.path].into_iter().chain(body);
+    templates.flat_map(TextTemplate::placeholders).any(|(placeholder, _)| match placeholder {
         Placeholder::Named(name) => own_names.contains(name.as_str()),
         Placeholder::Generated(value) => value.is_unique(),
         _ => false,
