@@ -1,10 +1,13 @@
-//! Checks which crates of the workspace import each other.
+//! Checks which crates of the workspace, and which files of a crate, import each other.
 #![allow(
     clippy::unwrap_used,
     clippy::expect_used,
     clippy::panic,
     reason = "a test fails by panicking"
 )]
+
+#[path = "tidy/module_graph.rs"]
+mod module_graph;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -77,4 +80,39 @@ fn crates_import_only_allowed_dependencies() {
             }
         }
     }
+}
+
+#[test]
+fn only_a_module_and_its_descendants_import_each_other() {
+    let root = workspace_root();
+    let members =
+        ["crates", "tools"].iter().flat_map(|folder| fs::read_dir(root.join(folder)).unwrap());
+    let mut packages = Vec::from_iter(members.map(|entry| entry.unwrap().path()));
+    packages.extend(["", "cli", "cluster", "gateway", "xtask"].map(|folder| root.join(folder)));
+    for source in
+        packages.iter().map(|package| package.join("src")).filter(|source| source.is_dir())
+    {
+        let cycle = module_graph::find_cycle(&module_graph::read_modules(&source));
+        assert_eq!(cycle, None, "these files of {} import each other", source.display());
+    }
+}
+
+#[test]
+fn a_cycle_is_found_through_reexports_but_not_through_a_parent_or_a_test() {
+    let cycle_with = |second: &str| {
+        let files = [
+            ("", "mod a; mod b; pub use a::First; struct Shared(b::Second);"),
+            ("a", "use super::Shared; fn f() { crate::b::g() }"),
+            ("b", second),
+        ];
+        let module = |(path, text): (&str, &str)| {
+            (Vec::from_iter(path.split_terminator("::").map(String::from)), text.to_owned())
+        };
+        module_graph::find_cycle(&files.map(module).into())
+    };
+    assert_eq!(cycle_with("use crate::{Shared, First};").unwrap(), "a → b → a");
+    assert_eq!(
+        cycle_with("use crate::Shared; #[cfg(test)] mod tests { use crate::a::First; }"),
+        None
+    );
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 use fwit_analysis::run::merge::PartJoiner;
-use fwit_import::error::{SkippedFile, describe_skipped_files};
+use fwit_import::error::SkippedFile;
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
 use fwit_import::{ImportError, MAX_SCANNED_FILES};
 
@@ -89,15 +89,6 @@ impl FileGroup {
 
 pub fn with_slashes(path: &Path) -> String {
     path.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/")
-}
-
-pub fn is_unrelated(error: &anyhow::Error) -> bool {
-    error.downcast_ref().is_some_and(ImportError::is_unrelated)
-}
-
-pub fn report_skipped_files(skipped: &[SkippedFile]) {
-    let (unrelated, errors) = describe_skipped_files(skipped);
-    unrelated.iter().chain(&errors).for_each(|line| crate::terminal::print_stderr_line(line));
 }
 
 fn expand_folders(paths: &[PathBuf]) -> Result<Vec<PathBuf>> {

@@ -21,8 +21,8 @@ use fwit_plan::plan::{Plan, ValidationProblem, serialization};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::import_source::UNREAD_DATA;
 
-use crate::file_groups::{is_unrelated, report_skipped_files};
 use crate::flags::ImportFlags;
+use crate::skipped_files::{is_unrelated, report_skipped_files};
 
 const STDIO_PATH: &str = "-";
 

@@ -54,6 +54,7 @@ mod scheduler;
 mod serve;
 mod show;
 mod simulate;
+mod skipped_files;
 mod start_error;
 mod status_line;
 mod sweep;

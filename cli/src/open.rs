@@ -19,8 +19,9 @@ use fwit_import::{ImportError, MAX_RESULT_FILES};
 use fwit_view_model::page::route::Route;
 
 use crate::compare::take_in_order;
-use crate::file_groups::{FileGroup, is_unrelated, report_skipped_files, with_slashes};
+use crate::file_groups::{FileGroup, with_slashes};
 use crate::flags::{ImportFlags, OpenFlags};
+use crate::skipped_files::{is_unrelated, report_skipped_files};
 use crate::{page, serve};
 
 /// Serves the page and the files, and opens them in the browser, until Ctrl-C.

@@ -7,9 +7,10 @@ use fwit_analysis::grouping::{GIVEN_FOLDER_END, entry_path};
 use fwit_analysis::run::merge::PartJoiner;
 use fwit_import::{ImportError, MAX_RESULT_FILES};
 
-use crate::file_groups::{FileGroup, report_skipped_files, with_slashes};
+use crate::file_groups::{FileGroup, with_slashes};
 use crate::files::{self, LoadedRun};
 use crate::flags::ImportFlags;
+use crate::skipped_files::report_skipped_files;
 
 /// The runs in the order of their files, each with its path as its `source_name`. A joined run is
 /// in the place and the folder of its first part. Unrelated files in folders are reported.

@@ -11,7 +11,7 @@ use openraft::{BasicNode, Config, SnapshotPolicy};
 use tokio::sync::{broadcast, watch};
 
 use crate::flags::{ClusterFlags, NodeFlags, duration_from_millis};
-use crate::http::api_keys::KeyRateLimiters;
+use crate::http::key_rate_limiters::KeyRateLimiters;
 use crate::metrics::NodeMetrics;
 use crate::raft::batch::CommandSubmitter;
 use crate::raft::leader::{LeadershipView, spawn_leadership_watcher};

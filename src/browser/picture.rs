@@ -2,7 +2,7 @@
 
 use fwit_chart::caption::append_legend;
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::LegendEntry;
+use fwit_chart::readout::LegendEntry;
 use fwit_chart::scene::{ChartSize, Scene};
 use fwit_chart::viewport::Viewport;
 use fwit_view_model::charts::explorer::explore;

@@ -5,6 +5,7 @@ mod bulk_actions;
 mod group_row;
 mod row;
 mod search;
+mod select_all;
 mod storage;
 mod table;
 

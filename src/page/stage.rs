@@ -1,7 +1,7 @@
 //! One enlarged chart in place of the board. The tiles above it switch to the other charts.
 
-use fwit_chart::figure::LegendEntry;
 use fwit_chart::legend_symbol::render_symbol_svg;
+use fwit_chart::readout::LegendEntry;
 use fwit_view_model::charts::explorer::{ExploredChart, explore};
 use fwit_view_model::document::html::render_tiles;
 use fwit_view_model::document::{BoardColumn, Document};

@@ -15,10 +15,11 @@ use fwit_view_model::document::summary::{RunSummary, run_summary};
 use fwit_view_model::document::{BuiltTabs, experiment, run};
 use serde_json::{Value, json};
 
-use crate::file_groups::{FileGroup, is_unrelated, report_skipped_files};
+use crate::file_groups::FileGroup;
 use crate::files::{OpenedItem, join_parts};
 use crate::flags::{ShowFlags, TextFlags};
 use crate::gate::json::{experiment_json_fields, run_json_fields, with_checks};
+use crate::skipped_files::{is_unrelated, report_skipped_files};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
 /// Prints files, one after the other, and then the runs whose parts they are.

@@ -1,9 +1,8 @@
 //! `/db/api/v1/admin/{api/create,limits/set,api/delete}`: API keys with a namespace and rate limits
 //! of their own. They are replicated as values that no API key can address.
 
-use std::collections::HashMap;
 use std::num::NonZeroU32;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use axum::body::Bytes;
@@ -11,10 +10,11 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
 use governor::clock::{Clock as _, DefaultClock};
-use governor::{DefaultDirectRateLimiter, Quota, RateLimiter};
+use governor::{Quota, RateLimiter};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use super::key_rate_limiters::KeyRateLimiters;
 use super::namespace::Namespace;
 use super::responses;
 use super::route::DataRouteKind;
@@ -35,10 +35,6 @@ pub struct ApiKeyRecord {
     data_rate: f64,
     event_rate: f64,
 }
-
-/// The rate limiters of one node, by namespace, kind of request and rate.
-#[derive(Debug, Default)]
-pub struct KeyRateLimiters(Mutex<HashMap<(String, bool, NonZeroU32), DefaultDirectRateLimiter>>);
 
 impl ApiKeyRecord {
     pub fn namespace(&self) -> Namespace {

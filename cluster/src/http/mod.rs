@@ -10,6 +10,7 @@ pub mod cache;
 pub mod cors;
 pub mod events;
 pub mod fault;
+pub mod key_rate_limiters;
 pub mod key_value;
 pub mod leader_routing;
 pub mod namespace;

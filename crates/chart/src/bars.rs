@@ -1,12 +1,12 @@
 //! Horizontal bars in named rows, each with its value at its end.
 
-use super::axis::truncate_to_width;
 use super::color::{ColorName, Fill};
 use super::figure::{Chart, ChartTable, DrawnChart};
 use super::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor, TextBaseline,
     TextLabel, TextSize,
 };
+use super::truncation::truncate_to_width;
 use super::viewport::{CursorNavigation, Viewport};
 
 const MAX_ROW_HEIGHT_PX: f64 = 30.0;

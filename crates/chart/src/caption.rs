@@ -1,7 +1,7 @@
 //! Adds a legend to a drawn chart, for a picture that is shown outside the page.
 
 use super::color::{ColorName, Fill};
-use super::figure::{LegendEntry, LegendSymbol};
+use super::readout::{LegendEntry, LegendSymbol};
 use super::scene::{
     MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize,

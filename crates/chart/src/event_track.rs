@@ -1,10 +1,11 @@
 //! The labelled rows of events between a plot and its x axis.
 
 use super::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
-use super::axis::{text_item, truncate_to_width};
+use super::axis::text_item;
 use super::color::{ColorName, Fill};
 use super::scale::PlotFrame;
 use super::scene::{MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextBaseline, TextSize};
+use super::truncation::truncate_to_width;
 
 const LANE_HEIGHT_PX: f64 = 16.0;
 pub(crate) const LANE_PITCH_PX: f64 = 19.0;

@@ -2,9 +2,9 @@
 //! the cursor, and a data table.
 
 use super::axis;
-use super::color::ColorName;
+use super::readout::{CursorReadout, LegendEntry};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Rect, Scene};
+use super::scene::{ChartSize, MeasureText, Rect, Scene};
 use super::tooltip::Tooltip;
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
@@ -78,64 +78,6 @@ impl DrawnChart {
     pub(crate) fn without_plot(scene: Scene) -> DrawnChart {
         let scale = AxisScale::new(ScaleKind::Linear, [0.0, 1.0], [0.0, 1.0]);
         DrawnChart { scene, frame: PlotFrame { plot: Rect::default(), x: scale, y: scale } }
-    }
-}
-
-/// The symbol of a series in a legend.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum LegendSymbol {
-    Line(DashPattern),
-    LineWithMarker(DashPattern, MarkerShape),
-    Marker(MarkerShape),
-    /// A patch of colour.
-    Patch,
-    /// Slanted lines.
-    Hatch,
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct LegendEntry {
-    pub label: String,
-    pub color: ColorName,
-    pub symbol: LegendSymbol,
-    /// The series that this entry toggles; `None` if the entry is only explanatory.
-    pub series: Option<usize>,
-}
-
-/// A value at the cursor.
-#[derive(Clone, Debug, PartialEq)]
-pub struct ReadoutValue {
-    /// The series it belongs to; `None` if it belongs to none.
-    pub series: Option<usize>,
-    /// What it measures.
-    pub label: String,
-    /// The value with its unit.
-    pub value: String,
-}
-
-/// All values at the cursor.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct CursorReadout {
-    /// The cursor's position, formatted for display.
-    pub position_label: String,
-    /// The values at this position.
-    pub values: Vec<ReadoutValue>,
-}
-
-impl CursorReadout {
-    /// Formats the readout for screen readers. Empty if there is no cursor.
-    pub fn screen_reader_text(&self) -> String {
-        if self.values.is_empty() {
-            return self.position_label.clone();
-        }
-        let values: Vec<String> =
-            self.values.iter().map(|v| format!("{} {}", v.label, v.value)).collect();
-        format!("{}: {}", self.position_label, values.join(", "))
-    }
-
-    #[cfg(test)]
-    pub(crate) fn value_for_series(&self, series: usize) -> Option<&str> {
-        self.values.iter().find(|v| v.series == Some(series)).map(|v| v.value.as_str())
     }
 }
 
@@ -273,6 +215,7 @@ pub fn step_cursor_through(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::readout::ReadoutValue;
 
     #[test]
     fn formats_readout_for_screen_readers() {

@@ -4,11 +4,9 @@ use super::annotations::TimeAnnotations;
 use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::event_track::EventTrack;
-use super::figure::{
-    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
-    ReadoutValue, check_length,
-};
+use super::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
 use super::number::AxisQuantity;
+use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
     ChartSize, DashPattern, MeasureText, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke,

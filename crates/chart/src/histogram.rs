@@ -4,10 +4,10 @@
 use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::figure::{
-    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
-    ReadoutValue, check_ascending, check_length, step_cursor_through,
+    Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length, step_cursor_through,
 };
 use super::number::AxisQuantity;
+use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
     ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,

@@ -1,7 +1,7 @@
 //! Renders the legend symbol of a series as a small SVG. Its colour comes from the page's CSS.
 
 use super::color::ColorName;
-use super::figure::LegendSymbol;
+use super::readout::LegendSymbol;
 use super::scene::MarkerShape;
 
 /// Renders the symbol as an inline SVG of 26 by 12 pixels. It is hidden from screen readers, which

@@ -12,7 +12,9 @@
 pub mod caption;
 pub mod color;
 pub mod ramp;
+pub mod readout;
 pub mod scene;
+pub mod truncation;
 
 pub mod annotations;
 pub mod axis;

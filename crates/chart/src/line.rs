@@ -11,11 +11,11 @@ use super::color::{ColorName, Fill};
 use super::decimate;
 use super::event_track::EventTrack;
 use super::figure::{
-    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
-    ReadoutValue, check_ascending, check_length, step_cursor_through,
+    Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length, step_cursor_through,
 };
 use super::line_decorations::{NeutralBand, isolated_points, spaced_marker_positions};
 use super::number::format_change;
+use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
     ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem,

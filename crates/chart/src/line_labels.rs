@@ -1,10 +1,10 @@
 //! The names of a few lines, in the margin right of the plot, each near the end of its line.
 
-use super::axis::{truncate_distinctly, truncate_middle};
 use super::color::ColorName;
 use super::scene::{
     MeasureText, PixelPoint, Rect, SceneItem, TextAnchor, TextBaseline, TextLabel, TextSize,
 };
+use super::truncation::{truncate_distinctly, truncate_middle};
 
 const ROW_HEIGHT_PX: f64 = 14.0;
 /// Between the plot and the names.

@@ -4,11 +4,11 @@ use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::decimate;
 use super::figure::{
-    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
-    ReadoutValue, check_ascending, check_length, step_cursor_through,
+    Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length, step_cursor_through,
 };
 use super::line_decorations::spaced_marker_positions;
 use super::number::AxisQuantity;
+use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
     ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem, Stroke,

@@ -4,9 +4,10 @@
 use super::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::decimate::nearest_index;
-use super::figure::{Chart, ChartTable, CursorReadout, DrawnChart, LegendEntry};
+use super::figure::{Chart, ChartTable, DrawnChart};
 use super::line::LineChart;
 use super::range_panel::{PanelLayout, RangePanel};
+use super::readout::{CursorReadout, LegendEntry};
 use super::scale::PlotFrame;
 use super::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,

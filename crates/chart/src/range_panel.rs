@@ -8,6 +8,7 @@ use super::scene::{
     MarkerShape, MeasureText, PixelPoint, Rect, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize,
 };
+use crate::truncation;
 
 const BIN_HEIGHT_PX: f64 = 8.0;
 const COLUMN_GAP_PX: f64 = 10.0;
@@ -69,12 +70,13 @@ impl RangePanel {
             RangePanel::Distributions(_) => "Distribution",
             RangePanel::Changes { title, .. } => title,
             RangePanel::Empty(reason) => {
-                let reason = axis::truncate_to_width(reason, TextSize::Small, plot.w, measure);
+                let reason =
+                    truncation::truncate_to_width(reason, TextSize::Small, plot.w, measure);
                 return vec![text(plot.x, title_y, reason, TextSize::Small, ColorName::Muted)];
             }
         };
         let subtitle_x = plot.x + measure(title, TextSize::Strong) + 7.0;
-        let subtitle = axis::truncate_to_width(
+        let subtitle = truncation::truncate_to_width(
             &layout.subtitle,
             TextSize::Normal,
             plot.right() - subtitle_x,
@@ -171,8 +173,12 @@ fn draw_distributions(
             let points = vec![PixelPoint::new(left + 8.0, y)];
             items.push(SceneItem::Markers { points, shape, radius: 3.0, fill, hollow: false });
         }
-        let label =
-            axis::truncate_middle(&distribution.label, TextSize::Strong, pitch - 4.0, measure);
+        let label = truncation::truncate_middle(
+            &distribution.label,
+            TextSize::Strong,
+            pitch - 4.0,
+            measure,
+        );
         items.push(text(left, plot.bottom() + 8.0, label, TextSize::Strong, distribution.color));
     }
 }
@@ -198,7 +204,7 @@ fn draw_change_bars(
             let shape = MarkerShape::TriangleUp;
             items.push(SceneItem::Markers { points, shape, radius: 5.0, fill, hollow: false });
         }
-        let label = axis::truncate_to_width(label, TextSize::Small, pitch, measure);
+        let label = truncation::truncate_to_width(label, TextSize::Small, pitch, measure);
         let at = PixelPoint::new(middle, plot.bottom() + 8.0);
         items.push(axis::text_item(
             at,

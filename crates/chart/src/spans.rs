@@ -2,17 +2,16 @@
 
 use super::axis::{self, ChartAxis};
 use super::color::{ColorName, Fill};
-use super::figure::{
-    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
-    ReadoutValue,
-};
+use super::figure::{Chart, ChartError, ChartTable, DrawnChart};
 use super::number::format_run_time;
+use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::PlotFrame;
 use super::scene::{
     ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor,
     TextBaseline, TextSize,
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+use crate::truncation;
 
 const SPAN_HEIGHT_PX: f64 = 22.0;
 
@@ -192,7 +191,7 @@ impl Chart for TimelineChart {
             } else {
                 (from - 4.0, TextAnchor::End)
             };
-            let label = axis::truncate_to_width(&span.text, TextSize::Small, plot.w, measure);
+            let label = truncation::truncate_to_width(&span.text, TextSize::Small, plot.w, measure);
             let inside = (plot.x..=plot.right()).contains(&x);
             if inside {
                 let at = PixelPoint::new(x, y);

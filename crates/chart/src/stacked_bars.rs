@@ -1,13 +1,14 @@
 //! Bars on one scale that are divided into named parts. The largest part has its name inside, and
 //! the others below.
 
-use super::axis::{text_item, truncate_middle, truncate_to_width};
+use super::axis::text_item;
 use super::color::{ColorName, Fill};
 use super::figure::{Chart, ChartTable, DrawnChart};
 use super::scene::{
     ChartSize, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, TextAnchor, TextBaseline,
     TextLabel, TextSize,
 };
+use super::truncation::{truncate_middle, truncate_to_width};
 use super::viewport::{CursorNavigation, Viewport};
 
 const BAR_HEIGHT_PX: f64 = 22.0;

@@ -3,10 +3,8 @@
 
 use super::axis::{self, ChartAxis};
 use super::color::{ColorName, Fill};
-use super::figure::{
-    Chart, ChartError, ChartTable, CursorReadout, DrawnChart, LegendEntry, LegendSymbol,
-    ReadoutValue, check_length,
-};
+use super::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
+use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{ChartSize, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem};
 use super::swarm;

@@ -284,7 +284,7 @@ pub fn fit_named_ticks(
     let outermost = || names.first().into_iter().chain(names.last()).map(String::as_str);
     let tick = |(value, name): (&f64, &String)| {
         let max_width = MAX_NAME_WIDTH_PX.min(chart_width / 2.0);
-        let label = crate::axis::truncate_distinctly(
+        let label = crate::truncation::truncate_distinctly(
             name,
             outermost(),
             (TextSize::Small, max_width),

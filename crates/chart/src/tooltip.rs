@@ -1,7 +1,7 @@
 //! The table that is shown beside the cursor.
 
 use super::color::ColorName;
-use super::figure::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
+use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Tooltip {

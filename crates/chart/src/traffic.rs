@@ -1,7 +1,6 @@
 //! A flow diagram: clients on the left, the nodes that they contact first in the middle, and the
 //! nodes that serve them on the right. A band is as wide as its rate, and grey if it is redirected.
 
-use super::axis::truncate_to_width;
 use super::color::{ColorName, Fill};
 use super::figure::{Chart, ChartTable, DrawnChart};
 use super::number::AxisQuantity;
@@ -9,6 +8,7 @@ use super::scene::{
     ChartSize, MarkerShape, MeasureText, PixelPoint, Rect, Scene, SceneItem, TextAnchor,
     TextBaseline, TextLabel, TextSize,
 };
+use super::truncation::truncate_to_width;
 use super::viewport::{CursorNavigation, Viewport};
 
 const HEADER_PX: f64 = 24.0;

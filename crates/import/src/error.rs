@@ -2,8 +2,6 @@
 
 use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 
-use crate::unpack::MAX_RESULT_FILES;
-
 const UNKNOWN_FORMAT: &str = "fwit does not know this kind of file:";
 const NO_RESULTS: &str = "It has no results to read.";
 /// The errors of further files are only counted.
@@ -132,3 +130,6 @@ pub fn truncate_to_line(text: &str) -> String {
         text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect();
     line.trim().trim_end_matches('.').to_string()
 }
+
+/// Of a folder or an archive.
+pub const MAX_RESULT_FILES: usize = 2_000;

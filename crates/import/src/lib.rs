@@ -36,8 +36,9 @@ mod unsupported_formats;
 pub mod zip_export;
 
 pub use error::ImportError;
+pub use error::MAX_RESULT_FILES;
 pub use overrides::{ImportOverrides, ValueInterpretation};
-pub use unpack::{MAX_RESULT_FILES, MAX_SCANNED_FILES};
+pub use unpack::MAX_SCANNED_FILES;
 
 pub use open::{
     ImportEntry, ImportedItem, MAX_IMPORTED_ITEMS, begins_like_result, import_file,

@@ -15,13 +15,14 @@ use crate::detection::{detect_importer, detect_importer_after_preamble};
 use crate::draft::RunDraft;
 use crate::encoding::Windows1252FallbackReader;
 use crate::error::ImportError;
+use crate::error::MAX_RESULT_FILES;
 use crate::file_groups::{JoinedRun, PendingFileGroups, is_part_of_run};
 use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
 use crate::input::{ChunkReader, HEAD_BYTES, ImportInput, MAX_TEXT_BYTES, cancellation_error};
 use crate::json_extraction::{self, JsonLinesExtractingReader};
 use crate::log_cleanup::LogDecoration;
 use crate::overrides::{ImportOverrides, ValueInterpretation};
-use crate::unpack::{MAX_RESULT_FILES, ReadSeek, unpack};
+use crate::unpack::{ReadSeek, unpack};
 use crate::unsupported_formats::unsupported_format_error;
 
 /// Maximum number of items from one file, or from all files of an archive together. Unrelated

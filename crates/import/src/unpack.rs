@@ -15,8 +15,7 @@ use crate::input::convert_io_error;
 pub trait ReadSeek: Read + Seek {}
 impl<T: Read + Seek> ReadSeek for T {}
 
-/// The files of a folder or an archive: those with results, and all.
-pub const MAX_RESULT_FILES: usize = 2_000;
+/// Of a folder or an archive, including unrelated files.
 pub const MAX_SCANNED_FILES: usize = 100_000;
 /// Maximum unpacked size of one file.
 const MAX_UNPACKED_BYTES: u64 = 16 * 1024 * 1024 * 1024;

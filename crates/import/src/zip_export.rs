@@ -10,8 +10,8 @@ use std::rc::Rc;
 
 use zip::write::{SimpleFileOptions, StreamWriter, ZipWriter};
 
+use crate::error::MAX_RESULT_FILES;
 use crate::error::truncate_to_line;
-use crate::unpack::MAX_RESULT_FILES;
 
 /// Maximum length of an entry's name without its extension.
 const MAX_NAME_CHARS: usize = 150;

@@ -1,5 +1,7 @@
 //! One connection to a node, in either HTTP version.
 
+pub(crate) mod http2;
+
 use bytes::Bytes;
 use fwit_engine::environment::TransportError;
 use fwit_process::format_error_chain;
@@ -12,8 +14,8 @@ use hyper::{Request, Response, Uri};
 use hyper_util::rt::TokioIo;
 use tokio::task::spawn_local;
 
-use crate::http2::{self, Http2Connection};
-use crate::origin::OriginEndpoint;
+use self::http2::Http2Connection;
+use crate::address::OriginAddress;
 use crate::socket::{SocketUse, connect_socket};
 
 /// Maximum number of bytes that an HTTP/1.1 connection buffers. A response's headers must fit, and
@@ -67,7 +69,7 @@ impl ResponseBody {
 }
 
 impl HttpConnection {
-    pub(crate) async fn open(origin: &OriginEndpoint) -> Result<HttpConnection, TransportError> {
+    pub(crate) async fn open(origin: &OriginAddress) -> Result<HttpConnection, TransportError> {
         let (socket, version) = connect_socket(origin, SocketUse::Requests).await?;
         if version == HttpVersion::Http2 {
             let stream_limit = origin.settings.known_stream_limit(&origin.root);
@@ -106,7 +108,7 @@ impl HttpConnection {
     pub(crate) fn set_request_target(
         &self,
         request: &mut HttpRequest,
-        origin: &OriginEndpoint,
+        origin: &OriginAddress,
         path: &str,
     ) -> Result<(), TransportError> {
         let uri = match self {

@@ -94,7 +94,7 @@ impl EventStreamReader {
         let (inner, stream) = (&*self.inner, &self.stream);
         let origin = inner.get_allowed_origin(&self.base)?;
         let mut request = Request::new(Bytes::from(stream.send.clone()));
-        let path = format!("{}{}", origin.path, stream.path);
+        let path = format!("{}{}", origin.address.path, stream.path);
         *request.headers_mut() = inner.cached_request_headers(&origin, &stream.headers, true)?;
         if !stream.send.is_empty() {
             *request.method_mut() = Method::POST;
@@ -108,8 +108,8 @@ impl EventStreamReader {
         // zstd can't be decoded before its end.
         let encodings = HeaderValue::from_static("gzip, deflate, br");
         request.headers_mut().insert(header::ACCEPT_ENCODING, encodings);
-        let mut channel = HttpConnection::open(&origin).await?;
-        channel.set_request_target(&mut request, &origin, &path)?;
+        let mut channel = HttpConnection::open(&origin.address).await?;
+        channel.set_request_target(&mut request, &origin.address, &path)?;
         let response = channel.send(request).await.map_err(|failure| failure.error)?;
         let (status, poll) = (response.status(), stream.kind == EventStreamKind::Poll);
         // 304: there are no new events.
@@ -166,8 +166,8 @@ impl EventStreamReader {
                 format_error_chain(&error)
             ))
         };
-        let (stream_socket, _) = connect_socket(&origin, SocketUse::WebSocket).await?;
-        let url = format!("{}{}", origin.base.to_websocket_url(), stream.path);
+        let (stream_socket, _) = connect_socket(&origin.address, SocketUse::WebSocket).await?;
+        let url = format!("{}{}", origin.address.base.to_websocket_url(), stream.path);
         let mut request = url.into_client_request().map_err(failed)?;
         let headers = inner.cached_request_headers(&origin, &stream.headers, true)?;
         for (name, value) in &headers {

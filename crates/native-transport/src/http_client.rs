@@ -1,5 +1,8 @@
 //! The HTTP client of one thread: builds requests, sends them, and reads their responses.
 
+mod lease;
+mod redirects;
+
 use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -17,13 +20,13 @@ use fwit_quantities::units::Micros;
 use hyper::header::{self, HeaderMap, HeaderValue};
 use hyper::{Request, Response};
 
+use self::lease::LeasedConnection;
+use self::redirects::resolve_redirect_url;
 use crate::body::{BodyTextReader, BudgetedBuffer, ExceededBodyLimit};
 use crate::connection::{HttpConnection, HttpRequest, Processing, ResponseBody, SendFailure};
 use crate::headers::ResponseHeaders;
-use crate::lease::LeasedConnection;
 use crate::options::HttpVersionChoice;
 use crate::origin::OriginEndpoint;
-use crate::redirects::resolve_redirect_url;
 use crate::settings::HttpClientSettings;
 use crate::{headers, trace};
 
@@ -123,10 +126,10 @@ impl ThreadHttpClient {
             return Ok(known.clone());
         }
         let origin = Rc::new(OriginEndpoint::new(base, self.settings.clone())?);
-        if !self.settings.allowed_origins.contains(&origin.base.without_path()) {
+        if !self.settings.allowed_origins.contains(&origin.address.base.without_path()) {
             return Err(TransportError::Network(format!(
                 "nothing is sent to {}: the plan does not name it. Add the node, or trust its origin",
-                origin.root
+                origin.address.root
             )));
         }
         self.origins.borrow_mut().insert(base.to_owned(), origin.clone());
@@ -151,8 +154,12 @@ impl ThreadHttpClient {
             return Ok(headers);
         }
         let credentials = if with_key { &self.settings.credentials[..] } else { &[] };
-        let new =
-            headers::build_request_headers(set, &origin.base, &origin.authority, credentials)?;
+        let new = headers::build_request_headers(
+            set,
+            &origin.address.base,
+            &origin.address.authority,
+            credentials,
+        )?;
         origin.headers.borrow_mut().extend(cache_key.map(|key| (key, new.clone())));
         Ok(new)
     }
@@ -212,8 +219,8 @@ impl ThreadHttpClient {
         origin: &OriginEndpoint,
         error: TransportError,
     ) -> TransportError {
-        let may_be_rejected = origin.base.is_secure()
-            && origin.was_reached.get()
+        let may_be_rejected = origin.address.base.is_secure()
+            && origin.address.was_reached.get()
             && !origin.has_responded.get()
             && !error.is_client_side();
 
@@ -239,10 +246,10 @@ impl ThreadHttpClient {
     /// Adds the likely cause to the error of a request that got no response.
     fn explain_failure(&self, origin: &OriginEndpoint, error: TransportError) -> TransportError {
         // A proxy that forwards requests must respond itself if the node does not.
-        if let Some(proxy) = origin.forwarding_proxy() {
+        if let Some(proxy) = origin.address.forwarding_proxy() {
             return proxy.error(&format!("did not respond: {error}"));
         }
-        if origin.base.is_secure() || origin.has_responded.get() {
+        if origin.address.base.is_secure() || origin.has_responded.get() {
             return self.add_certificate_advice(origin, error);
         }
         let advice = match self.settings.options.http_version {
@@ -308,7 +315,7 @@ impl ThreadHttpClient {
                 queue_time += lease.queue_time;
             }
             let mut request = self.build_http_request(outgoing)?;
-            lease.connection.set_request_target(&mut request, origin, outgoing.path)?;
+            lease.connection.set_request_target(&mut request, &origin.address, outgoing.path)?;
             let sent_at = clock.now();
             let failure = match lease.connection.send(request).await {
                 Ok(response) => {
@@ -367,11 +374,11 @@ impl ThreadHttpClient {
             trace,
         };
         let mut unread = self.send_until_first_byte(&outgoing).await?;
-        if let Some(proxy) = origin.forwarding_proxy()
+        if let Some(proxy) = origin.address.forwarding_proxy()
             && let Some(error) = proxy.own_error(
                 unread.response.status(),
                 unread.response.headers(),
-                &origin.host_and_port(),
+                &origin.address.host_and_port(),
             )
         {
             return Err(error);
@@ -410,7 +417,7 @@ impl ThreadHttpClient {
             let host = sent_headers.find(|(name, _)| name.eq_ignore_ascii_case("host"));
             let host = host.map(|(_, host)| host.as_str());
             completed.redirect_url =
-                location.map(|to| resolve_redirect_url(&to, &origin.base, path, host));
+                location.map(|to| resolve_redirect_url(&to, &origin.address.base, path, host));
         }
         if !completed.reply.too_long {
             if unread.lease.stream.is_none() && !outgoing.is_single_use {
@@ -462,7 +469,7 @@ impl ThreadHttpClient {
         call: &TransportRequest<'_>,
     ) -> Result<Box<CompletedResponse>, TransportError> {
         let origin = self.get_allowed_origin(call.base)?;
-        let path: Cow<str> = match origin.path.as_str() {
+        let path: Cow<str> = match origin.address.path.as_str() {
             "" => Cow::Borrowed(&call.request.path),
             prefix => Cow::Owned([prefix, &call.request.path].concat()),
         };

@@ -10,21 +10,18 @@
 //!
 //! Integration tests are in crates/native-transport/tests.
 
+mod address;
 mod body;
 pub mod clock;
 mod connection;
 pub mod cpu_usage;
 pub mod events;
 mod headers;
-pub mod http2;
-mod http_client;
-mod lease;
-mod multiplexing;
+pub mod http_client;
 pub mod open_file_limit;
 pub mod options;
 mod origin;
 mod proxy;
-mod redirects;
 mod resource_exhaustion;
 pub mod runs;
 mod sender_threads;

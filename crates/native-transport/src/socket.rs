@@ -18,8 +18,8 @@ use tokio::net::TcpStream;
 use tokio::time::timeout;
 use tokio_rustls::TlsConnector;
 
+use crate::address::OriginAddress;
 use crate::options::{ConnectionOptions, HttpVersionChoice};
-use crate::origin::OriginEndpoint;
 use crate::resource_exhaustion::ExhaustedResource;
 
 /// Time after which the next address of a name is tried, too.
@@ -41,7 +41,7 @@ pub(crate) enum SocketUse {
 /// If nothing listens at the address, the proxy refuses, the certificate is not trusted, or this
 /// machine has run out of a resource.
 pub(crate) async fn connect_socket(
-    origin: &OriginEndpoint,
+    origin: &OriginAddress,
     purpose: SocketUse,
 ) -> Result<(Box<dyn SocketStream>, HttpVersion), TransportError> {
     let settings = &origin.settings;
@@ -67,7 +67,7 @@ pub(crate) async fn connect_socket(
 }
 
 /// Connects to the proxy if there is one, and otherwise to the node.
-async fn connect_tcp(origin: &OriginEndpoint) -> Result<TcpStream, TransportError> {
+async fn connect_tcp(origin: &OriginAddress) -> Result<TcpStream, TransportError> {
     let options = &origin.settings.options;
     let (host, port) = match &options.proxy {
         Some(proxy) => proxy.host_and_port(),
@@ -113,7 +113,7 @@ async fn resolve_addresses(
 }
 
 async fn start_tls(
-    origin: &OriginEndpoint,
+    origin: &OriginAddress,
     socket: Box<dyn SocketStream>,
     tls: Option<Arc<ClientConfig>>,
 ) -> Result<(Box<dyn SocketStream>, HttpVersion), TransportError> {

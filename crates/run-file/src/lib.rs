@@ -39,6 +39,7 @@ pub mod subscribers;
 pub mod timeline;
 pub mod timestamp;
 pub mod traffic;
+pub mod traffic_notes;
 mod upgrade;
 pub mod validation;
 pub mod verification;

@@ -2,12 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::count_format::format_integer;
-use crate::format::RunFile;
 use crate::other_pages::OtherPages;
 
-/// A run that left a larger share of its scheduled requests unsent did not apply its load.
-const MAX_UNSENT_SHARE: f64 = 0.05;
 /// Maximum number of distinct targets of redirects in a run.
 const MAX_REDIRECT_TARGETS: usize = 8;
 const MAX_TARGET_CHARS: usize = 100;
@@ -64,28 +60,6 @@ impl std::fmt::Display for RedirectChain {
             self.target,
             label(self.last_status, "no response")
         )
-    }
-}
-
-/// `“B” was redirected: 302 → /login → 200 × 30.` Such runs may have measured another page than the
-/// planned one. Redirects to a leader are normal.
-pub fn describe_redirects(name: &str, runs: &[&RunFile]) -> Option<String> {
-    let mut sum = TrafficCounts::default();
-    runs.iter().filter(|run| !run.plan.has_leader()).for_each(|run| sum.merge(run.traffic.clone()));
-    let chain = sum.redirect_chains.iter().max_by_key(|chain| chain.count)?;
-    Some(format!("“{name}” was redirected: {chain} × {}.", format_integer(chain.count)))
-}
-
-impl RunFile {
-    /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing. Capacity searches
-    /// and faults overload a cluster on purpose.
-    pub fn describe_unsent_load(&self) -> Option<String> {
-        let TrafficCounts { scheduled, unsent, .. } = self.traffic;
-        let is_expected = self.capacity.is_some() || !self.faults.is_empty();
-        (!is_expected && unsent as f64 > MAX_UNSENT_SHARE * scheduled as f64).then(|| {
-            let sent = format_integer(scheduled.saturating_sub(unsent));
-            format!("only {sent} of {} scheduled requests were sent", format_integer(scheduled))
-        })
     }
 }
 

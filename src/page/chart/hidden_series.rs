@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use leptos::prelude::*;
 
-use fwit_chart::figure::LegendEntry;
+use fwit_chart::readout::LegendEntry;
 
 /// The names of hidden series, by the title of their chart. A view that provides this context keeps
 /// the hidden series of its charts there.

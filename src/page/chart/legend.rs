@@ -2,8 +2,8 @@
 
 use leptos::prelude::*;
 
-use fwit_chart::figure::LegendEntry;
 use fwit_chart::legend_symbol;
+use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::{ChartInput, Viewport};
 
 /// Clicking a series shows or hides it; double-clicking shows only that series. Entries without a

@@ -9,8 +9,8 @@ use crate::page::components::{Icon, SimulatedBadge};
 use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::{CurrentRoute, RunLibrary, with_current_filters};
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::LegendSymbol;
 use fwit_chart::legend_symbol;
+use fwit_chart::readout::LegendSymbol;
 use fwit_view_model::comparison::compared_runs::RunSource;
 use fwit_view_model::comparison::compared_runs::{
     COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunStyle, line_style_label,

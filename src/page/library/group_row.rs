@@ -15,7 +15,7 @@ use fwit_view_model::page::view_state::ResultTab;
 use leptos::prelude::*;
 
 use super::row::{LibraryRow, render_headline, render_start_time};
-use super::table::SelectAllCheckbox;
+use super::select_all::SelectAllCheckbox;
 use crate::page::actions::PageActions;
 use crate::page::compare::group_runs;
 use crate::page::components::{DropdownMenu, MenuItem};

@@ -7,6 +7,7 @@ use leptos::prelude::*;
 
 use super::group_row::GroupRows;
 use super::row::LibraryRow;
+use super::select_all::SelectAllCheckbox;
 use crate::page::state::LibraryListState;
 use fwit_view_model::library::groups::ListEntry;
 use fwit_view_model::library::order::LibrarySortColumn;
@@ -60,25 +61,5 @@ fn SortableColumnHeader(column: LibrarySortColumn, name: &'static str) -> impl I
                 {name}
             </button>
         </th>
-    }
-}
-
-/// Selects all of these runs, or none.
-#[component]
-pub(super) fn SelectAllCheckbox(ids: Signal<Vec<String>>, label: Signal<String>) -> impl IntoView {
-    let selection = expect_context::<LibraryListState>().selection;
-    let all = Memo::new(move |_| selection.read().select_all_checkbox_state(&ids.read()));
-    let toggle_all = move |_| {
-        let select = all.get_untracked() != Some(true);
-        selection.write().set_all_selected(&ids.read_untracked(), select);
-    };
-    view! {
-        <input
-            type="checkbox"
-            aria-label=label
-            prop:checked=move || all.get() == Some(true)
-            prop:indeterminate=move || all.get().is_none()
-            on:change=toggle_all
-        />
     }
 }

@@ -19,7 +19,6 @@ mod notices;
 mod plan_form;
 mod published_urls;
 mod result_filters;
-mod target_box;
 mod theme;
 
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};
@@ -37,9 +36,9 @@ pub use self::library_list::LibraryListState;
 pub use self::navigation::{CurrentRoute, navigate_to, with_current_filters};
 pub use self::notices::{Notice, NoticeKind, NoticeQueue};
 pub use self::plan_form::PlanFormState;
+pub use self::plan_form::target_box::{BOX_FIELD, BoxStatus};
 pub use self::published_urls::{
     file_path, published_url, remember_file_path, remember_published_url,
 };
 pub use self::result_filters::ResultFilters;
-pub use self::target_box::{BOX_FIELD, BoxStatus};
 pub use self::theme::{Theme, ThemeSetting};

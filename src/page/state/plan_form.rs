@@ -1,5 +1,7 @@
 //! The state of the plan form.
 
+pub mod target_box;
+
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_page_forms::credentials::Credentials;
 use fwit_page_forms::extra_addresses::{
@@ -19,11 +21,11 @@ use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::run::browser_limit::with_default_browser_load;
 use leptos::prelude::*;
 
+use self::target_box::TargetBox;
 use super::engine::EngineClient;
 use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
 use super::notices::NoticeQueue;
-use super::target_box::TargetBox;
 use crate::browser::{document, native_engine, prefs};
 
 /// The keys of what survives a reload in the session storage. The local storage has the plan and

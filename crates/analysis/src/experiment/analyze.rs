@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::benchmark::fill_benchmark_view;
+use super::caveats::exclusion_reason;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
 use super::merge::merge_periods;
@@ -126,25 +127,6 @@ fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> 
             describe_variants(baseline, &Vec::from_iter(names.zip(judgements)))
         }
     }
-}
-
-/// Why a period is excluded from the comparison: it is invalid itself, or its pair is unusable.
-pub(super) fn exclusion_reason(
-    file: &ExperimentFile,
-    compared: &VariantComparisons,
-    period: &PeriodRecord,
-) -> Option<String> {
-    let of_pair = |p: &&PeriodRecord| (p.pair, p.attempt) == (period.pair, period.attempt);
-    let used =
-        compared.pairs.iter().flatten().filter_map(|i| file.periods.get(*i)).any(|p| of_pair(&p));
-    if used {
-        return None;
-    }
-    let other = || file.periods.iter().filter(of_pair).find_map(|p| p.invalid.as_ref());
-    Some(period.invalid.clone().unwrap_or_else(|| match other() {
-        Some(_) => "the other period of its pair is excluded".into(),
-        None => "its pair was not finished".into(),
-    }))
 }
 
 fn detect_drift_in_first_variant(

@@ -3,11 +3,13 @@
 use fwit_run_file::count_format::{format_count_with_noun, format_integer, format_percent};
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
-use super::analyze::exclusion_reason;
 use super::compare::VariantComparisons;
-use super::format::{ExperimentFile, PeriodRecord, VariantSpec};
-use super::metrics::{PeriodMetricSelector, count_successes_and_errors, primary_metrics};
+use super::format::{ExperimentFile, PeriodRecord};
+use super::metrics::primary_metrics;
 use super::model::min_pairs_for_significance;
+
+use super::format::VariantSpec;
+use super::metrics::{PeriodMetricSelector, count_successes_and_errors};
 use super::outlier_detection::{carryover_effect_note, outlier_period_note};
 use crate::judgement::caveat::{Cause, Caveats};
 
@@ -159,4 +161,23 @@ fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
     let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();
     let is_lost = file.periods.iter().any(|period| period.run.subscribers.total_lost() > 0);
     (is_lost && !parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
+}
+
+/// Why a period is excluded from the comparison: it is invalid itself, or its pair is unusable.
+pub(super) fn exclusion_reason(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+    period: &PeriodRecord,
+) -> Option<String> {
+    let of_pair = |p: &&PeriodRecord| (p.pair, p.attempt) == (period.pair, period.attempt);
+    let used =
+        compared.pairs.iter().flatten().filter_map(|i| file.periods.get(*i)).any(|p| of_pair(&p));
+    if used {
+        return None;
+    }
+    let other = || file.periods.iter().filter(of_pair).find_map(|p| p.invalid.as_ref());
+    Some(period.invalid.clone().unwrap_or_else(|| match other() {
+        Some(_) => "the other period of its pair is excluded".into(),
+        None => "its pair was not finished".into(),
+    }))
 }

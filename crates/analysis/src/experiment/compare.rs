@@ -4,7 +4,7 @@
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
-use fwit_run_file::traffic::describe_redirects;
+use fwit_run_file::traffic_notes::describe_redirects;
 use fwit_stats::design::{PairOrder, aa_control_pairs};
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::InferenceDesign;

@@ -5,7 +5,8 @@ use fwit_stats::error::StatsError;
 
 use super::paired::{PairTests, PairedValues};
 use super::view::{MetricComparison, MetricUnit};
-use crate::judgement::work::{OutcomeShift, ResponseClass, ResponseCounts, RunResponses};
+use crate::judgement::ResponseClass;
+use crate::judgement::work::{OutcomeShift, ResponseCounts, RunResponses};
 use crate::judgement::{Conclusion, Judgement, Metric, Scope, Statistic, Verdict};
 use crate::run::columns::BetterDirection;
 

@@ -3,11 +3,13 @@
 
 use fwit_stats::repeats::geometric_mean;
 
-use super::evidence::{Estimate, Evidence, Reason, ValueLimit};
+use super::evidence::{Estimate, Evidence, Reason};
 use super::generator_error::{GeneratorError, GeneratorProfile};
-use super::metric::{Metric, Statistic};
+use super::metric::Metric;
 use super::metric_choice::ChosenMetric;
 use super::profile::RunProfile;
+use super::statistic::Statistic;
+use super::statistic::ValueLimit;
 use super::work::WorkDifference;
 use crate::run::view::{Measure, Percentile};
 

@@ -2,7 +2,7 @@
 
 use super::evidence::{Basis, Reason, Role};
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
-use super::metric::{Scope, Statistic};
+use super::statistic::{Scope, Statistic};
 
 /// A tail, one operation or the throughput leads only if it has changed clearly more than the
 /// medians, which usually move them along.

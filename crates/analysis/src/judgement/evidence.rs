@@ -2,7 +2,9 @@
 
 use super::generator_error::{GeneratorError, LoadGenerator};
 use super::metric::Metric;
-use super::work::{ResponseClass, WorkDifference};
+use super::statistic::ResponseClass;
+use super::statistic::ValueLimit;
+use super::work::WorkDifference;
 
 /// B against A.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -23,17 +25,6 @@ pub enum Role {
     /// It covers what the main metrics would miss. Of many, some would differ a little by chance, so
     /// only a large change can be proven.
     Supplementary,
-}
-
-/// How a true value relates to the one in an estimate.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum ValueLimit {
-    #[default]
-    Exact,
-    /// Requests timed out, or a search ended before a rate failed.
-    AtLeast,
-    /// A tool has rounded it to 0, and the estimate has that tool's resolution instead.
-    AtMost,
 }
 
 /// What is known of an estimate's noise.

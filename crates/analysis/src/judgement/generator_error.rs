@@ -5,7 +5,8 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::warning::WarningKind;
 use serde::{Deserialize, Serialize};
 
-use super::metric::{Metric, Scope, Statistic};
+use super::metric::Metric;
+use super::statistic::{Scope, Statistic};
 use crate::run::view::{LatencyBreakdown, Measure};
 
 /// Even an idle browser delays a request by up to this, µs. What both sides share of it belongs to

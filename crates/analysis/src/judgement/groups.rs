@@ -8,12 +8,14 @@ use serde::Serialize;
 
 use super::builder::EvidenceBuilder;
 use super::conclusion::Conclusion;
-use super::evidence::{Basis, Estimate, Evidence, Role, ValueLimit};
+use super::evidence::{Basis, Estimate, Evidence, Role};
 use super::failures::has_mostly_failed;
 use super::judge::{Certainty, JudgedMetric, Judgement, Policy, judge};
-use super::metric::{Metric, Statistic};
+use super::metric::Metric;
 use super::metric_choice::{self, ChosenMetric};
 use super::profile::RunProfile;
+use super::statistic::Statistic;
+use super::statistic::ValueLimit;
 use crate::grouping::Grouping;
 use crate::grouping::run_names::has_injected_fault;
 use crate::run::compare::RunComparison;

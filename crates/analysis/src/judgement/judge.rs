@@ -7,8 +7,10 @@ use serde::Serialize;
 
 use super::evidence::{Basis, Estimate, Evidence, Reason, Role};
 use super::generator_error::LoadGenerator;
-use super::metric::{Metric, Scope, Statistic};
-use super::work::{MIN_ERROR_RISE, OutcomeShift, ResponseClass, ShiftKind, WorkDifference};
+use super::metric::Metric;
+use super::statistic::ResponseClass;
+use super::statistic::{Scope, Statistic};
+use super::work::{MIN_ERROR_RISE, OutcomeShift, ShiftKind, WorkDifference};
 use crate::run::columns::BetterDirection;
 
 /// Without an interval, a value must change by this share, and a tail by this factor.

@@ -1,57 +1,16 @@
 //! What is compared, and its value in a run.
 
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
-use super::evidence::ValueLimit;
+use super::statistic::Scope;
+use crate::run::view::{Measure, OperationKind, Percentile, RunFile, RunView};
+use fwit_run_file::import_source::LATENCY_STEP_US;
+
 use super::failures::has_mostly_failed;
-use super::profile::latency_step_us;
-use super::work::ResponseClass;
+use super::statistic::Statistic;
+use super::statistic::ValueLimit;
 use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
-use crate::run::view::{CapacityFinding, Measure, OperationKind, Percentile, RunView, StatsRow};
-
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum Statistic {
-    Mean,
-    /// 0 to 1.
-    Percentile(f64),
-    Throughput,
-    Capacity,
-    /// Of the requests that ended, 0 to 1.
-    Share(ResponseClass),
-    /// A benchmark's count or percentage of failures.
-    Failures,
-    Other(BetterDirection),
-}
-
-impl Statistic {
-    /// The smallest ratio that matters unless the user sets another, minus 1.
-    pub fn default_margin(self) -> f64 {
-        match self {
-            Statistic::Percentile(p) if p > 0.9 => 0.2,
-            Statistic::Percentile(p) if p > 0.5 => 0.1,
-            _ => 0.05,
-        }
-    }
-}
-
-/// The requests that a metric is about.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Scope {
-    #[default]
-    All,
-    Kind(OperationKind),
-    Operation(String),
-}
-
-impl Scope {
-    pub fn of_operation(op: Option<&str>) -> Scope {
-        op.map_or(Scope::All, |op| Scope::Operation(op.into()))
-    }
-
-    pub fn operation(&self) -> Option<&str> {
-        if let Scope::Operation(op) = self { Some(op) } else { None }
-    }
-}
+use crate::run::view::{CapacityFinding, StatsRow};
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Metric {
@@ -191,4 +150,8 @@ fn capacity_of(run: &RunView) -> Option<RunValue> {
         is_approximate: false,
         has_enough_samples: true,
     })
+}
+
+pub(super) fn latency_step_us(file: &RunFile) -> Option<f64> {
+    file.environment.get(LATENCY_STEP_US)?.parse().ok()
 }

@@ -6,7 +6,8 @@
 use fwit_stats::buckets::{PercentileVisibility, percentile_visibility};
 
 use super::evidence::Role;
-use super::metric::{Metric, RunValue, Scope, Statistic};
+use super::metric::{Metric, RunValue};
+use super::statistic::{Scope, Statistic};
 use crate::run::view::{Measure, OperationKind, Percentile, RunView};
 
 const MEDIAN: Statistic = Statistic::Percentile(0.5);

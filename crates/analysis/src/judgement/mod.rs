@@ -23,16 +23,18 @@ mod profile;
 pub mod sentence;
 pub mod series;
 pub mod single_run;
+mod statistic;
 pub mod work;
 
 pub use builder::EvidenceBuilder;
 pub use conclusion::{Conclusion, Ranking};
-pub use evidence::{Basis, Estimate, Evidence, Reason, Role, ValueLimit};
+pub use evidence::{Basis, Estimate, Evidence, Reason, Role};
 pub use judge::{
     Certainty, ChangeAssessment, JudgedMetric, Judgement, Outcome, Policy, RuleEvidence, Verdict,
     judge, judge_metric, judge_rule,
 };
-pub use metric::{Metric, Scope, Statistic};
+pub use metric::Metric;
 pub use metric_choice::ChosenMetric;
 pub use overall::{OverallFindings, OverallVerdict};
 pub use profile::RunProfile;
+pub use statistic::{BetterDirection, ResponseClass, Scope, Statistic, ValueLimit};

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::SIMULATED_PROTOCOL;
-use fwit_run_file::import_source::LATENCY_STEP_US;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use serde::{Deserialize, Serialize};
 
 use super::generator_error::{GeneratorProfile, LoadGenerator};
-use super::metric::Scope;
+use super::metric::latency_step_us;
+use super::statistic::Scope;
 use super::work::{MIN_ERROR_RISE, RunResponses};
 use crate::run::view::{LatencyBreakdown, Measure, OperationKind, Percentile, RunFile, RunView};
 
@@ -125,10 +125,6 @@ impl RunProfile {
     pub(super) fn has_load(&self) -> bool {
         self.responses.total.issued > 0 && self.capacity_limit.is_none()
     }
-}
-
-pub(super) fn latency_step_us(file: &RunFile) -> Option<f64> {
-    file.environment.get(LATENCY_STEP_US)?.parse().ok()
 }
 
 fn redirected_shares<'a>(

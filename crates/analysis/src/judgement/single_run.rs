@@ -1,8 +1,8 @@
 //! Decides what a headline reports of single runs: which medians, and what explains them.
 
 use super::generator_error::{GeneratorProfile, LoadGenerator};
-use super::metric::Scope;
 use super::profile::RunProfile;
+use super::statistic::Scope;
 use crate::run::view::{
     LatencyBreakdown, LatencySummary, Measure, OperationKind, Percentile, RunView,
 };

@@ -8,7 +8,9 @@ use fwit_stats::repeats::test_difference;
 use serde::{Deserialize, Serialize};
 
 use super::generator_error::BrowserLimit;
-use super::metric::{Metric, Scope};
+use super::metric::Metric;
+use super::statistic::ResponseClass;
+use super::statistic::Scope;
 use crate::run::view::{RunFile, RunView};
 
 /// Two shares of counted requests differ from this many standard errors on. A comparison tests
@@ -25,25 +27,6 @@ pub(super) const MIN_ERROR_RISE: f64 = 0.01;
 const MIN_MISS_RISE: f64 = 0.2;
 /// Mixes differ if at least this share of the requests has moved to other operations.
 const MIN_MIX_DIFFERENCE: f64 = 0.05;
-
-/// Responses that are usually cheaper than a success.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ResponseClass {
-    Errors,
-    NotFound,
-    Conflicts,
-}
-
-impl ResponseClass {
-    pub fn label(self) -> &'static str {
-        match self {
-            Self::Errors => "errors",
-            Self::NotFound => "“not found”",
-            Self::Conflicts => "conflicts",
-        }
-    }
-}
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResponseCounts {

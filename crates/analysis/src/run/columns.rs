@@ -2,6 +2,7 @@
 //! value. Tables, comparisons, reports and the terminal use these definitions.
 
 use super::view::{Measure, Percentile, PercentileVisibility, StatsRow, percentile_visibility};
+pub use crate::judgement::BetterDirection;
 use fwit_quantities::ratio::ChangeWording;
 use serde::Serialize;
 
@@ -168,17 +169,6 @@ impl ValueUnit {
     pub fn ratio_wording(self) -> ChangeWording {
         if self == ValueUnit::Micros { ChangeWording::Latency } else { ChangeWording::Magnitude }
     }
-}
-
-/// Which direction is better.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum BetterDirection {
-    /// More is better.
-    Higher,
-    /// Less is better.
-    Lower,
-    Neither,
 }
 
 /// A percentile's name: `p50`, `p99.9`.

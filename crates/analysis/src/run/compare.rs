@@ -11,7 +11,8 @@ use super::view::{
     LatencyGroupsView, Measure, Percentile, RunView, StatsRow, SubscriberResults, TimeSourceCounts,
 };
 pub use crate::judgement::ChangeAssessment;
-use crate::judgement::work::{ResponseClass, WorkDifference};
+use crate::judgement::ResponseClass;
+use crate::judgement::work::WorkDifference;
 use crate::judgement::{
     Basis, ChosenMetric, Estimate, Evidence, EvidenceBuilder, JudgedMetric, Metric, Outcome,
     Policy, RunProfile, Scope, Statistic, judge, judge_metric,

@@ -1,17 +1,17 @@
 //! The figures of a run before, during and after each of its faults. Figures of the whole run would
 //! blend these phases.
 
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::Measure;
 use fwit_run_file::format::{PerSecondRecord, RunFile};
+use fwit_run_file::percentiles::{Percentile, PercentileVisibility, percentile_visibility};
+use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
 use super::outages::{Outage, find_outages};
 use super::selection::RunSelection;
 use super::time_buckets::{LatencyHistograms, end_of_complete_seconds, first_measured_second};
-use super::view::{
-    Measure, OperationKind, Percentile, PercentileVisibility, TimelineEventKind,
-    percentile_visibility,
-};
 use crate::judgement::Statistic;
 
 /// An outage belongs to a fault if it begins at most this long after the fault's end.

@@ -4,7 +4,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::flows::FlowResult;
 use fwit_run_file::format::RunFile;
 
-use super::summary::{rate_per_second, summarize_with_censored};
+use super::row_figures::{rate_per_second, summarize_with_censored};
 use super::view::StatsRow;
 
 pub fn build_flow_rows(file: &RunFile) -> Vec<StatsRow> {

@@ -18,6 +18,7 @@ pub mod operation_aliases;
 pub mod outages;
 pub mod recovery;
 pub mod remote_progress;
+mod row_figures;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 pub mod select;

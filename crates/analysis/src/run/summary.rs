@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::leadership::LeadershipHistory;
-use hdrhistogram::Histogram;
 
 use super::log_bins::build_log_histogram;
+pub(super) use super::row_figures::rate_per_second;
+pub use super::row_figures::{summarize_histogram, summarize_with_censored};
 use super::selection::RunSelection;
 use super::time_buckets::{bucket_width_s, build_time_buckets};
 use super::view::{
-    CensoredLatencies, ClientOpStats, LatencyBreakdown, LatencyPercentileCurve, LatencySummary,
-    LogHistogram, Measure, OpSeries, PERCENTILES, PerSecondView, RunView, StatsRow,
-    VirtualClientView,
+    ClientOpStats, LatencyBreakdown, LatencyPercentileCurve, LatencySummary, LogHistogram, Measure,
+    OpSeries, PerSecondView, RunView, StatsRow, VirtualClientView,
 };
 use super::{headline_warnings, time_series};
 use fwit_plan::protocol::OperationKind;
@@ -21,9 +21,8 @@ use fwit_run_file::histogram_codec;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::import_source::ReportedSummary;
 use fwit_run_file::measurements::{Measurements, RunPhase};
-use fwit_stats::histogram::{histogram_mean, new_latency_histogram, quantile_curve};
+use fwit_stats::histogram::quantile_curve;
 use fwit_stats::sparse::SparseHistogram;
-use fwit_stats::survival::{self, CensoredEstimate};
 
 /// Computes the view of a run.
 pub fn build_run_view(file: &RunFile) -> RunView {
@@ -301,10 +300,6 @@ fn find_reported_summary<'f>(
     file.reported.iter().find(|g| g.op.as_deref() == op && g.node.as_deref() == node)
 }
 
-pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
-    if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
-}
-
 /// Latencies at the cluster for all reads, or for all writes.
 fn summarize_operation_kind(
     measured: &Measurements,
@@ -316,40 +311,6 @@ fn summarize_operation_kind(
         &measured.success_latency_histogram(Measure::Cluster, &is_selected),
         &measured.censored_histogram(Measure::Cluster, &is_selected),
     )
-}
-
-/// Count, mean and percentiles.
-pub fn summarize_histogram(histogram: &Histogram<u64>) -> LatencySummary {
-    summarize_with_censored(histogram, &new_latency_histogram())
-}
-
-/// Count, mean and percentiles, including censored requests, for which only a lower bound is known.
-/// Count and mean exclude the censored requests.
-pub fn summarize_with_censored(
-    histogram: &Histogram<u64>,
-    censored: &Histogram<u64>,
-) -> LatencySummary {
-    let Some(found) = survival::kaplan_meier_quantiles(histogram, censored, &PERCENTILES) else {
-        return LatencySummary::default();
-    };
-    let longest = survival::censored_maximum(histogram, censored);
-    let estimate_at = |i: usize| found.get(i).copied();
-    LatencySummary {
-        count: histogram.len(),
-        mean_us: round_to_three_decimals(histogram_mean(histogram)),
-        max_us: longest.map_or(0, CensoredEstimate::value),
-        at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, CensoredEstimate::value)),
-        censored: (!censored.is_empty()).then(|| CensoredLatencies {
-            count: censored.len(),
-            beyond: std::array::from_fn(|i| {
-                estimate_at(i).is_some_and(CensoredEstimate::is_lower_bound)
-            }),
-            max_beyond: longest.is_some_and(CensoredEstimate::is_lower_bound),
-            successes_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
-        }),
-        reported: None,
-        is_approximate: false,
-    }
 }
 
 /// The index of each name.

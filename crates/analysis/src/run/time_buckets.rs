@@ -4,11 +4,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::Measure;
+use fwit_run_file::percentiles::{PERCENTILES, Percentile};
 use fwit_stats::sparse::bucket_index;
 use serde::{Deserialize, Serialize};
 
 use super::selection::RunSelection;
-use super::view::{Measure, OperationKind, PERCENTILES, Percentile};
 use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::sparse::SparseHistogram;
 

@@ -12,6 +12,7 @@ use crate::scene::{
     ChartSize, DashPattern, MeasureText, PixelPoint, Rect, Scene, SceneItem, Stroke, StrokeWidth,
     TextAnchor, TextBaseline, TextSize,
 };
+use crate::truncation;
 use crate::viewport::{CursorNavigation, Viewport};
 
 /// With more points than this, lines are one device pixel wide.
@@ -79,7 +80,7 @@ impl LineChart {
         const LOG_CAPTION_WIDTH_PX: f64 = 60.0;
         let taken = if self.y_axis.kind == ScaleKind::Log { LOG_CAPTION_WIDTH_PX } else { 0.0 };
         let room = size.width - taken - SAMPLE_WIDTH_PX - 8.0;
-        let label = axis::truncate_to_width(&level.label, TextSize::Small, room, measure);
+        let label = truncation::truncate_to_width(&level.label, TextSize::Small, room, measure);
         let left = size.width - measure(&label, TextSize::Small) - 2.0;
         let top = if level.is_band { 2.0 } else { 7.0 };
         let sample = Rect::new(left - SAMPLE_WIDTH_PX - 6.0, top, SAMPLE_WIDTH_PX, 10.0);

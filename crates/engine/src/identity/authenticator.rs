@@ -14,7 +14,7 @@ use fwit_stats::random::RandomStream;
 use super::signature::SigningKey;
 use super::state::Identity;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
-use crate::request::same_node::split_origin_and_path;
+use crate::request::redirect_rules::split_origin_and_path;
 use crate::workload::session::WorkloadSession;
 
 const COOKIE: &str = "Cookie";

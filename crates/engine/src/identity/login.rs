@@ -26,7 +26,9 @@ use crate::environment::{
 use crate::load::client::home_node;
 use crate::request::error_message::failure_message;
 use crate::request::exchange::MAX_REDIRECTS;
-use crate::request::same_node::{method_after_redirect, redirected_request, split_origin_and_path};
+use crate::request::redirect_rules::{
+    method_after_redirect, redirected_request, split_origin_and_path,
+};
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
 use crate::workload::request_values::RequestValues;

@@ -7,6 +7,7 @@ mod cookies;
 pub(crate) mod login;
 pub(crate) mod login_form;
 pub(crate) mod revocation;
+mod revocation_state;
 pub(crate) mod secrets;
 mod signature;
 pub(crate) mod state;

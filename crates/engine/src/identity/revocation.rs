@@ -2,7 +2,6 @@
 //! credentials stop working.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::join_all;
 use fwit_plan::plan::LoadModel;
@@ -12,6 +11,7 @@ use fwit_run_file::faults::{FaultResult, RevocationResult};
 use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
+use super::revocation_state::Revocation;
 use super::state::Identity;
 use crate::environment::{Clock, Transport};
 use crate::request::exchange::Exchange;
@@ -20,22 +20,6 @@ use crate::run_state::SharedRunState;
 
 /// How long credentials may still work, for example from a cache.
 const GRACE_PERIOD: Micros = Micros(5_000_000);
-
-/// What the requests of a revoked client have shown.
-#[derive(Debug, Default)]
-pub(crate) struct Revocation {
-    /// The line of the fault.
-    rule_text: String,
-    /// When its teardown had succeeded.
-    confirmed_at: Option<Micros>,
-    refusals: u64,
-    /// The operations that were refused.
-    refused: BTreeSet<String>,
-    /// Whether a request that was sent after the grace period was refused.
-    is_refused_late: bool,
-    /// The operations that succeeded after the grace period.
-    accepted_late: BTreeMap<String, OperationKind>,
-}
 
 impl Revocation {
     /// Returns whether the response refuses the credentials.

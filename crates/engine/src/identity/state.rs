@@ -5,7 +5,7 @@ use std::fmt;
 use std::rc::Rc;
 
 use super::cookies::CookieJar;
-use super::revocation::Revocation;
+use super::revocation_state::Revocation;
 use super::token::TokenState;
 
 #[derive(Default)]

@@ -3,7 +3,8 @@
 
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::pass::{Pass, step_outcome};
+use crate::workload::pass::step_outcome;
+use crate::workload::pass_state::Pass;
 use crate::workload::request_values::SharedPoolItem;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;

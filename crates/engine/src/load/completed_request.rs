@@ -4,12 +4,13 @@ use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_run_file::other_pages::OtherPageCount;
 use fwit_stats::error_groups::ErrorGroupKey;
 
-use super::request_log::ResponseDetails;
+use super::request_log::{LoggedRequest, ResponseDetails};
 use crate::environment::{Clock, Transport};
 use crate::request::error_message::replace_item_key_with_placeholder;
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::SharedPoolItem;
+use fwit_quantities::sample::NetworkTiming;
 
 const SEE_OTHER: u16 = 303;
 const KEY_PLACEHOLDER: &str = "${key}";
@@ -127,5 +128,33 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         };
         shared.record_error(group, sample.client, exchange.status(), sample.issued);
         text
+    }
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    pub(super) fn log_request(
+        &self,
+        sample: &RequestSample,
+        timing: Option<&NetworkTiming>,
+        response: ResponseDetails<'_>,
+    ) {
+        let Some(log) = self.transport.request_log() else { return };
+        let topology = self.routing.topology.borrow();
+        let name_of =
+            |node: u16| topology.nodes.get(usize::from(node)).map(|node| node.name.as_str());
+        log.record(&LoggedRequest {
+            run_id: &self.run_id,
+            issued: sample.issued,
+            is_warmup: sample.issued < self.recording.windows.get().measured_from,
+            client: self.session.inputs.client_in_whole_run(sample.client),
+            operation: &self.protocol.operations()[usize::from(sample.op)].name,
+            node: name_of(sample.first_node).unwrap_or_default(),
+            responding_node: sample.responding_node.and_then(name_of),
+            outcome: sample.outcome,
+            latency: sample.latency_breakdown(timing).redirect_plus_service_time(),
+            response_time: sample.response_time(),
+            transferred_bytes: sample.bytes.transferred,
+            response,
+        });
     }
 }

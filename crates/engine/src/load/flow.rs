@@ -8,7 +8,7 @@ use super::client::VirtualClient;
 use crate::environment::{Clock, Transport};
 use crate::recorder::PassSample;
 use crate::run_state::SharedRunState;
-use crate::workload::pass::Pass;
+use crate::workload::pass_state::Pass;
 
 /// Records a pass when it is dropped, so that one that the end of the load cancels counts too.
 struct PendingPass<'a, T: Transport, C: Clock> {

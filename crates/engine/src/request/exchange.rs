@@ -15,7 +15,7 @@ use fwit_run_file::traffic::RedirectChain;
 
 use super::error_message::{failure_message, protocol_mismatch_message};
 use super::other_page::ReachedPage;
-use super::same_node::{redirect_target_label, split_origin_and_path};
+use super::redirect_rules::{redirect_target_label, split_origin_and_path};
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
 use crate::environment::{RedirectMode, TimingAvailability};

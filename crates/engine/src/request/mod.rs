@@ -5,6 +5,7 @@ pub(crate) mod error_message;
 pub(crate) mod exchange;
 pub(crate) mod other_page;
 pub(crate) mod rate_limit;
+pub mod redirect_rules;
 mod redirects;
 pub mod same_node;
 pub(crate) mod unmeasured;

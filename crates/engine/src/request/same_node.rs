@@ -1,105 +1,15 @@
 //! Ordinary redirects, which lead to another path instead of to the leader.
 
-use std::borrow::Cow;
-
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders, percent_decode};
+use fwit_plan::protocol::{HttpMethod, ProtocolRequest};
 
 use super::exchange::{Exchange, MovedRequest, OperationRequest};
+use super::redirect_rules::{
+    ends_with_path, is_same_request, method_after_redirect, redirected_request,
+    split_origin_and_path, without_query,
+};
 use crate::environment::{Clock, Transport, TransportResponse};
 use crate::run_state::SharedRunState;
-
-/// A URL's origin, and its path with the query.
-pub fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {
-    let host = url.find("://")? + 3;
-    let end = url[host..].find('/').map_or(url.len(), |at| host + at);
-    Some((&url[..end], if end == url.len() { "/" } else { &url[end..] }))
-}
-
-/// The method with which to follow a redirect. `None` if it leads to the same request at another
-/// node, or if following it could change another resource or hide that a write was not executed.
-pub fn method_after_redirect(
-    base: &str,
-    request: &ProtocolRequest<'_>,
-    status: u16,
-    location: &str,
-) -> Option<HttpMethod> {
-    let ((origin, prefix), (new_origin, new_path)) =
-        (split_origin_and_path(base)?, split_origin_and_path(location)?);
-    let is_same_path = new_path.strip_prefix(prefix.trim_end_matches('/')).map(without_query)
-        == Some(without_query(&request.path));
-    // Behind a proxy, nodes differ only in a prefix of the path.
-    let names_other_node = match origin == new_origin {
-        true => prefix != "/" && !is_same_path && ends_with_path(location, request),
-        false => is_same_request(location, request),
-    };
-    let keeps_query =
-        request.path.split_once('?').is_none_or(|(_, query)| new_path.contains(query));
-    let is_same_resource = last_segment(new_path) == last_segment(&request.path) && keeps_query;
-    let is_loop = origin == new_origin && is_same_path && new_path.ends_with(&*request.path);
-    let method = match (request.method, status) {
-        _ if names_other_node => return None,
-        (method @ (HttpMethod::Get | HttpMethod::Head), _) => method,
-        (HttpMethod::Delete, _) if !is_same_resource || status == 303 => return None,
-        (HttpMethod::Post, 301) if is_same_resource => return None,
-        (HttpMethod::Post, 301 | 302) | (_, 303) => HttpMethod::Get,
-        (HttpMethod::Put | HttpMethod::Patch, 302) if !is_same_resource || is_loop => {
-            HttpMethod::Get
-        }
-        (method, _) => method,
-    };
-    (method != request.method || !is_loop).then_some(method)
-}
-
-/// The request that follows a redirect to this path. It loses its body if its method changes.
-pub(crate) fn redirected_request(
-    request: &ProtocolRequest<'_>,
-    method: HttpMethod,
-    path: &str,
-) -> ProtocolRequest<'static> {
-    let keeps_body = method == request.method;
-    let mut headers = request.headers.list.clone();
-    headers.retain(|(name, _)| keeps_body || !name.to_ascii_lowercase().starts_with("content-"));
-    ProtocolRequest {
-        method,
-        path: Cow::Owned(path.into()),
-        body: Cow::Owned(if keeps_body { request.body.to_string() } else { String::new() }),
-        binary_body: request.binary_body.clone().filter(|_| keeps_body),
-        headers: Cow::Owned(RequestHeaders {
-            captured: request.headers.captured.clone(),
-            ..RequestHeaders::new(None, headers)
-        }),
-        safe: request.safe || !keeps_body,
-    }
-}
-
-fn ends_with_path(location: &str, request: &ProtocolRequest<'_>) -> bool {
-    BaseUrl::from_response_url(location, &request.path).is_ok_and(|base| base.is_some())
-}
-
-/// Whether a location is the request's path below some base URL, and adds no query of its own.
-fn is_same_request(location: &str, request: &ProtocolRequest<'_>) -> bool {
-    let query = location.split_once('?').map(|(_, query)| query);
-    ends_with_path(location, request)
-        && query.is_none_or(|query| percent_decode(&request.path).ends_with(&percent_decode(query)))
-}
-
-/// Where a redirect leads, for results: without its query, and without the origin if that stays.
-pub(super) fn redirect_target_label(location: &str, base: &str) -> String {
-    let location = location.split(['?', ';']).next().unwrap_or_default();
-    match (split_origin_and_path(location), split_origin_and_path(base)) {
-        (Some((origin, path)), Some((own, _))) if origin == own => path.into(),
-        _ => location.into(),
-    }
-}
-
-fn without_query(path: &str) -> &str {
-    path.split('?').next().unwrap_or_default()
-}
-
-fn last_segment(path: &str) -> &str {
-    without_query(path).trim_end_matches('/').rsplit('/').next().unwrap_or_default()
-}
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The request that follows an ordinary redirect from `node`. Only without a leader, it may go

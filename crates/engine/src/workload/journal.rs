@@ -2,15 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::RequestOutcome;
-
-use super::created_items::SharedPoolItem;
-use crate::consistency::history::may_have_taken_effect;
-use crate::environment::{Clock, Transport};
-use crate::request::exchange::{Exchange, OperationRequest};
-use crate::run_state::SharedRunState;
-
 /// Operations are given by their names.
 #[derive(Debug, Default)]
 pub(crate) struct WriteJournal {
@@ -27,51 +18,5 @@ pub(crate) struct WrittenRecord {
     /// The key as results show it.
     pub label: String,
     /// The index of its named pool, and its key.
-    id: (Option<u8>, String),
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    pub(super) fn record_in_journal(
-        &self,
-        request: &OperationRequest<'_>,
-        key: &str,
-        exchange: &Exchange,
-        new_items: &[SharedPoolItem],
-    ) {
-        let operation = request.operation;
-        let mut journal = self.session.journal.borrow_mut();
-        let Some(journal) = journal.as_mut().filter(|_| operation.kind == OperationKind::Write)
-        else {
-            return;
-        };
-        *journal.sent.entry(operation.name.clone()).or_default() += 1;
-        let outcome = exchange.proven_outcome();
-        let pool = operation.named_pool();
-        if operation.is_delete() {
-            if matches!(outcome, RequestOutcome::Ok | RequestOutcome::NotFound) {
-                journal.records.retain(|record| (record.id.0, record.id.1.as_str()) != (pool, key));
-            }
-            return;
-        }
-        let is_update = request.item().is_some();
-        if is_update || outcome != RequestOutcome::Ok && !may_have_taken_effect(outcome) {
-            return;
-        }
-        let mut keys = Vec::from_iter(new_items.iter().map(|item| {
-            let item = item.borrow();
-            (item.key.clone(), self.label_for_item(&item))
-        }));
-        if keys.is_empty() && operation.sends_key() && operation.key_source().is_none() {
-            keys.push((key.into(), self.session.mask(key)));
-        }
-        if keys.is_empty() {
-            *journal.without_key.entry(operation.name.clone()).or_default() += 1;
-        }
-        for (key, label) in keys {
-            let id = (pool, key);
-            if journal.records.iter().all(|record| record.id != id) {
-                journal.records.push(WrittenRecord { op: operation.name.clone(), label, id });
-            }
-        }
-    }
+    pub(super) id: (Option<u8>, String),
 }

@@ -2,14 +2,13 @@
 //!
 //! Invariant: a step addresses an item only while the pass still has the values that identify it.
 
-use std::cell::RefCell;
-
 use fwit_plan::protocol::{FlowStep, Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::client_keys::ReservedOperation;
 use super::created_items::{Permission, SharedPoolItem};
+use super::pass_state::{Pass, PassItem};
 use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
 use crate::request::exchange::{Exchange, OperationRequest};
@@ -17,25 +16,6 @@ use crate::request::other_page::is_login_or_logout_path;
 use crate::run_state::SharedRunState;
 
 const EVIDENCE_POLL_INTERVAL: Micros = Micros(2_000);
-
-#[derive(Default)]
-pub(crate) struct Pass {
-    /// Names and values, captured or fixed.
-    pub values: RefCell<Vec<(String, String)>>,
-    /// The UUIDs and long random texts in fixed values, until a write has sent them.
-    pub unsent_unique_values: RefCell<Vec<String>>,
-    /// The data files that it has used, and their rows.
-    pub rows: RefCell<Vec<(String, usize)>>,
-    items: RefCell<Vec<PassItem>>,
-}
-
-struct PassItem {
-    /// The operation that has returned it.
-    op: usize,
-    item: SharedPoolItem,
-    /// Whether it was created only to detect an upsert.
-    is_additional: bool,
-}
 
 impl Pass {
     /// Generates the values that a step fixes. `values` are used for nothing else.

@@ -13,7 +13,7 @@ use fwit_stats::random::RandomStream;
 
 use super::created_items::ColumnSet;
 pub(crate) use super::created_items::SharedPoolItem;
-use super::pass::Pass;
+use super::pass_state::Pass;
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
 use crate::identity::state::Identity;

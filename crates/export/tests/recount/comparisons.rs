@@ -3,8 +3,8 @@
 use std::rc::Rc;
 
 use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::ResponseClass;
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::judgement::work::ResponseClass;
 use fwit_analysis::judgement::{JudgedMetric, Outcome, Scope, Statistic};
 use fwit_analysis::run::compare::{ChangeAssessment, RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::{
@@ -13,7 +13,8 @@ use fwit_analysis::run::intervals::{
 use fwit_analysis::run::select::ComparedPart;
 use fwit_analysis::run::view::{Measure, Percentile, RunView, ThresholdResult};
 use fwit_view_model::comparison::change::ChangeDescription;
-use fwit_view_model::comparison::headline::{HeadlineInput, comparison_answer};
+use fwit_view_model::comparison::headline::comparison_answer;
+use fwit_view_model::comparison::input::HeadlineInput;
 use fwit_view_model::run::table_cells::format_compared_metric;
 
 use super::reference::Request;

@@ -4,6 +4,7 @@
 //!
 //! The fixtures in tests/benchmarks are the output of the real programs.
 
+mod classify;
 mod headings;
 mod lines;
 mod metric;
@@ -13,9 +14,10 @@ mod text;
 mod tools;
 mod units;
 
+pub use classify::{ClassifiedOutput, classify_output};
 pub use lines::{MetricLineParser, ParsedLines};
 pub use metric::{MEDIAN_QUANTILE, MetricValue};
 pub(crate) use runs::{TEXT_IMPORTERS, WRK_IMPORTER};
 pub use text::strip_terminal_codes;
-pub use tools::{ClassifiedOutput, ToolNumbers, classify_output};
+pub use tools::ToolNumbers;
 pub use units::CommaUse;

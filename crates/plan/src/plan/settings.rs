@@ -5,8 +5,9 @@ use serde_json::Value;
 
 use super::name::GeneratedNameParts;
 use super::serialization::{parse_plan, to_plan_file};
+use super::spellings::implied_load_fields;
 use super::spellings::{saved_path, written_path};
-use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, field_range, find_plan_field};
+use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, find_plan_field};
 use crate::json;
 use crate::secret::redact_setting;
 
@@ -23,19 +24,6 @@ const SHORT_NAMES: [&str; 10] = [
     "value_bytes",
     "nodes",
 ];
-
-/// The fields of `load` that a shorthand sets besides its own, by its short name or saved path.
-/// docs/reference/plan.md has the table. A file gets them only where it has no value of its own.
-pub(super) fn implied_load_fields(shorthand: &str) -> Vec<(&'static str, Value)> {
-    match shorthand {
-        "load.rate_per_s" => vec![("model", OPEN_MODEL.into())],
-        "load.requests" => {
-            vec![("warmup_s", 0.into()), ("duration_s", field_range("load.duration_s")[1].into())]
-        }
-        "think" => vec![("think_jitter_ms", 0.into())],
-        _ => Vec::new(),
-    }
-}
 
 pub fn short_name_of_path(path: &str) -> &str {
     SHORT_NAMES.into_iter().find(|name| saved_path(name) == path).unwrap_or(path)

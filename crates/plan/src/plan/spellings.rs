@@ -5,10 +5,10 @@
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
-use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
-use super::fields::{OPEN_MODEL, PlanFieldKind, scalar_fields};
 use super::problem::ValidationProblem;
-use super::settings::implied_load_fields;
+
+use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
+use super::fields::{OPEN_MODEL, PlanFieldKind, field_range, scalar_fields};
 use crate::json::{self, JsonError};
 
 /// How a value is converted for the saved field.
@@ -392,4 +392,17 @@ fn describe_json_error(error: JsonError) -> ValidationProblem {
         (None, None) => format!("choose one of: {}", written.join(", ")),
     };
     ValidationProblem::new(&field, format!("is not a field: {advice}"))
+}
+
+/// The fields of `load` that a shorthand sets besides its own, by its short name or saved path.
+/// docs/reference/plan.md has the table. A file gets them only where it has no value of its own.
+pub(super) fn implied_load_fields(shorthand: &str) -> Vec<(&'static str, Value)> {
+    match shorthand {
+        "load.rate_per_s" => vec![("model", OPEN_MODEL.into())],
+        "load.requests" => {
+            vec![("warmup_s", 0.into()), ("duration_s", field_range("load.duration_s")[1].into())]
+        }
+        "think" => vec![("think_jitter_ms", 0.into())],
+        _ => Vec::new(),
+    }
 }

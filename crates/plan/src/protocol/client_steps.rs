@@ -1,12 +1,9 @@
 //! The requests that each client sends once, before and after the load.
 
-use super::compile::ProtocolCompiler;
-use super::file::ProtocolFile;
 use super::login::Login;
 use super::operation::Operation;
-use super::placeholder::{CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER};
+use super::placeholder::{Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
-use super::response_rules::ResponseRule;
 use super::types::HttpMethod;
 
 #[derive(Debug, Default)]
@@ -23,30 +20,6 @@ pub struct ClientTeardownStep {
     /// It is sent only if this many requests of the client's setup have succeeded. Otherwise it
     /// could delete something that existed before.
     pub required_steps: usize,
-}
-
-/// The names that only a client's own requests can fill.
-pub(super) fn client_value_names(file: &ProtocolFile) -> Vec<String> {
-    let captured = file.client_setup.iter().flat_map(|step| step.capture.keys().cloned());
-    let number = file.has_client_state().then(|| CLIENT_PLACEHOLDER.to_owned());
-    number.into_iter().chain(captured).collect()
-}
-
-impl ProtocolCompiler {
-    /// Afterwards, requests may use what it captures.
-    pub(super) fn compile_client_setup(
-        &mut self,
-        file: &ProtocolFile,
-        shared_rules: &[ResponseRule],
-    ) -> Vec<Operation> {
-        self.setup_names.extend(file.has_client_state().then(|| CLIENT_PLACEHOLDER.to_owned()));
-        let captures_key =
-            file.client_setup.iter().any(|step| step.capture.contains_key(CLIENT_KEY_NAME));
-        if captures_key && file.auth.is_none() {
-            self.add_problem("auth", r#"a client's key needs its header: write {"header": "Authorization", "prefix": "Bearer "}"#);
-        }
-        self.compile_steps("client_setup", &file.client_setup, shared_rules)
-    }
 }
 
 impl ClientSteps {

@@ -2,23 +2,28 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::client_steps::{ClientSteps, client_value_names};
+use super::file::{FlowStepSpec, OperationSpec, ProtocolFile};
+use super::flow_records::FlowRecords;
+use super::operation::{CleanupRule, Operation};
+use super::placeholder::{PlaceholderScope, is_identifier};
+use super::template::TextTemplate;
+
+use super::placeholder::CLIENT_PLACEHOLDER;
+use super::response_rules::ResponseRule;
+use super::types::HttpMethod;
+
+use super::client_steps::ClientSteps;
 use super::features::{needs_version_2, needs_version_4};
 use super::file::{
     BLOBS_POOL, BodyConditionSpec, CaptureSpec, KeySelectionSpec, LeaderDiscoverySpec, NO_POOL,
-    OperationSpec, PROTOCOL_FORMAT_VERSION, ProtocolFile, RequestSpec, ResponseRuleSpec,
-    ValueExtractorSpec, protocol_format_name,
+    PROTOCOL_FORMAT_VERSION, RequestSpec, ResponseRuleSpec, ValueExtractorSpec,
+    protocol_format_name,
 };
-use super::flow::pass_value_names;
-use super::flow_records::FlowRecords;
-use super::operation::{CleanupRule, CreateTraits, Operation};
-use super::placeholder::{PlaceholderScope, TemplateVariable, is_identifier};
+use super::operation::CreateTraits;
+use super::placeholder::TemplateVariable;
 use super::record_ids::assign_create_traits;
-use super::response_rules::{BodyCondition, ResponseRule, ValueExtractor};
-use super::template::TextTemplate;
-use super::types::{
-    HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders,
-};
+use super::response_rules::{BodyCondition, ValueExtractor};
+use super::types::{HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders};
 use super::{CUSTOM_PROTOCOL, LeaderDiscovery, Protocol};
 
 /// A pool of keys that the protocol names.
@@ -468,6 +473,23 @@ impl ProtocolCompiler {
             redirect_probe: None,
         })
     }
+}
+
+/// The names that only a client's own requests can fill.
+pub(super) fn client_value_names(file: &ProtocolFile) -> Vec<String> {
+    let captured = file.client_setup.iter().flat_map(|step| step.capture.keys().cloned());
+    let number = file.has_client_state().then(|| CLIENT_PLACEHOLDER.to_owned());
+    number.into_iter().chain(captured).collect()
+}
+
+/// The names of all values that a pass of any flow can have.
+pub(super) fn pass_value_names(file: &ProtocolFile) -> Vec<String> {
+    let captured =
+        file.operations.iter().filter(|spec| !spec.has_named_pool() || file.is_in_flow(&spec.name));
+    let captured = captured.flat_map(|spec| spec.capture.keys());
+    let fixed =
+        file.flows.values().flatten().flat_map(FlowStepSpec::fixed_values).map(|(name, _)| name);
+    BTreeSet::from_iter(captured.chain(fixed).cloned()).into_iter().collect()
 }
 
 #[cfg(test)]

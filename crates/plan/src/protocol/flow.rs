@@ -48,16 +48,6 @@ impl FlowStep {
     }
 }
 
-/// The names of all values that a pass of any flow can have.
-pub(super) fn pass_value_names(file: &ProtocolFile) -> Vec<String> {
-    let captured =
-        file.operations.iter().filter(|spec| !spec.has_named_pool() || file.is_in_flow(&spec.name));
-    let captured = captured.flat_map(|spec| spec.capture.keys());
-    let fixed =
-        file.flows.values().flatten().flat_map(FlowStepSpec::fixed_values).map(|(name, _)| name);
-    BTreeSet::from_iter(captured.chain(fixed).cloned()).into_iter().collect()
-}
-
 fn parse_think_time(think: &Value) -> Result<Micros, String> {
     let text = think.as_str().map_or_else(|| think.to_string(), String::from);
     let ms = parse_duration_to_millis(text.trim()).filter(|ms| (0.0..=MAX_THINK_MS).contains(ms));

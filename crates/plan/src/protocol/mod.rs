@@ -11,6 +11,7 @@ mod capture;
 mod capture_pattern;
 mod client_steps;
 mod compile;
+mod compile_client_steps;
 mod compile_events;
 mod compile_request;
 mod compile_workflow;

@@ -14,7 +14,8 @@ use fwit_plan::protocol::{
 use fwit_plan::secret::{is_csrf_name, is_secret_name};
 
 use super::fields::{Field, FieldPlace, list_fields, replace_fields};
-use super::places::{JsonValue, hidden_field, segment_after};
+use super::json_values::JsonValue;
+use super::places::{hidden_field, segment_after};
 use super::recording::RecordedResponse;
 use crate::auth::AuthHeaderCounts;
 use crate::notes::Notes;

@@ -3,6 +3,7 @@
 //! Until the protocol is written, each value of a pass is a marker that no other value shares.
 
 mod fields;
+mod json_values;
 mod links;
 mod login;
 mod places;

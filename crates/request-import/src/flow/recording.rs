@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use fwit_plan::protocol::HttpMethod;
 
-use super::places::{JsonValue, list_json_values};
+use super::json_values::{JsonValue, list_json_values};
 use crate::ImportedRequest;
 use crate::notes::Notes;
 use crate::urls::split_origin_and_path;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::grouping::{Dimension, Grouping};
+use fwit_analysis::judgement::ResponseClass;
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::generator_error::LoadGenerator;
 use fwit_analysis::judgement::single_run::median_client_delay;
-use fwit_analysis::judgement::work::ResponseClass;
 use fwit_analysis::judgement::{Basis, JudgedMetric, Reason, Statistic};
 use fwit_analysis::run::compare::have_different_clocks;
 use fwit_analysis::run::view::{HealthVerdict, OperationKind, RunEndReason, RunView};
@@ -15,12 +15,12 @@ use fwit_quantities::units::capitalize;
 use fwit_run_file::import_source::{
     ASSUMED_DURATION, LATENCY_STEP_US, UNCOUNTED_FAILURES, UNREAD_DATA,
 };
-use fwit_run_file::traffic::describe_redirects;
+use fwit_run_file::traffic_notes::describe_redirects;
 use fwit_stats::repeats::MIN_REPEATS_FOR_INTERVAL;
 
 use super::change::{format_number, format_value};
 use super::differences::join_values;
-use super::headline::HeadlineInput;
+use super::input::HeadlineInput;
 use crate::number_format::{format_count_with_noun, format_percent};
 use crate::page::share_link_messages::omitted_data_message;
 use crate::run::browser_limit::describe_browser_limit;

@@ -11,7 +11,7 @@ use fwit_analysis::run::compare::run_letter;
 use fwit_analysis::run::operation_aliases::OperationAliases;
 use fwit_analysis::run::view::RunView;
 use fwit_chart::color::{ColorName, SERIES_COLOR_COUNT};
-use fwit_chart::figure::LegendSymbol;
+use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::{DashPattern, MarkerShape};
 use fwit_plan::protocol::encode_query_value;
 

@@ -1,7 +1,7 @@
 //! The values and judged changes that tiles, charts and tables of a comparison all read.
 
+use fwit_analysis::judgement::ResponseClass;
 use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
-use fwit_analysis::judgement::work::ResponseClass;
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::OperationKind;
 

@@ -14,29 +14,19 @@ use fwit_analysis::judgement::series::{
 };
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
 use fwit_analysis::judgement::{Conclusion, JudgedMetric, Outcome, Ranking, Reason};
-use fwit_analysis::run::view::{Measure, RunView};
+use fwit_analysis::run::view::RunView;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use super::caveats::side_effects;
 use super::change::format_value;
 use super::differences::longest_outage;
+use super::input::HeadlineInput;
 use crate::library::trend::RunTrend;
 use crate::number_format::format_percent;
 use crate::run::checks::check_headline;
 use crate::run::stickiness::{
     describe_cause, describe_client_groups, dividing_kind, nothing_redirects,
 };
-
-/// The lists have one entry for each run of the table.
-#[derive(Clone, Copy, Debug)]
-pub struct HeadlineInput<'a> {
-    pub table: &'a GroupTable<'a>,
-    /// The selected parts of `whole_runs`.
-    pub runs: &'a [&'a RunView],
-    pub whole_runs: &'a [&'a RunView],
-    pub names: &'a [String],
-    pub measure: Measure,
-}
 
 #[derive(Debug)]
 pub struct ComparisonAnswer {

@@ -7,6 +7,7 @@ pub mod compared_runs;
 pub mod differences;
 pub mod figures;
 pub mod headline;
+pub mod input;
 pub mod json;
 #[cfg(test)]
 mod tests;

@@ -5,7 +5,8 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
 use super::caveats::list_caveats;
-use super::headline::{HeadlineInput, comparison_answer};
+use super::headline::comparison_answer;
+use super::input::HeadlineInput;
 use fwit_analysis::grouping::{Grouping, GroupingChoice};
 use fwit_analysis::judgement::caveat::{Cause, Caveats};
 use fwit_analysis::judgement::groups::GroupTable;

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use super::arrangement::Arrangement;
 use super::fixed_point::seconds_since;
 use super::part::{MergeError, RunPart};
-use super::sums::{Arrangement, RunSums};
+use super::sums::RunSums;
 use super::{events, health, seconds, validate};
 use crate::run::summary;
 use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};

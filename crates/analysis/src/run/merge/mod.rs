@@ -14,6 +14,7 @@
 //!
 //! The tests are in crates/runner/tests/merge/.
 
+mod arrangement;
 mod concurrency;
 mod events;
 mod findings;
@@ -27,7 +28,8 @@ mod seconds;
 mod sums;
 mod validate;
 
+pub(crate) use arrangement::Arrangement;
 pub use join::PartJoiner;
 pub use merger::RunMerger;
 pub use part::{ClockOffset, MergeError, RunPart};
-pub(crate) use sums::{Arrangement, RunSums};
+pub(crate) use sums::RunSums;

@@ -15,26 +15,11 @@ use fwit_run_file::workload::{CleanupResult, LoginResult};
 use fwit_stats::histogram::{canonical_histogram, new_latency_histogram};
 use hdrhistogram::Histogram;
 
+use super::arrangement::Arrangement;
 use super::concurrency::ConcurrencySums;
 use super::findings::MergedErrorsAndViolations;
 use super::nodes::MergedNodes;
 use crate::run::summary::summarize_histogram;
-
-/// When the merged runs took place.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Arrangement {
-    Concurrent,
-    Sequential,
-}
-
-impl Arrangement {
-    fn combine_durations(self, a_s: f64, b_s: f64) -> f64 {
-        match self {
-            Arrangement::Concurrent => a_s.max(b_s),
-            Arrangement::Sequential => a_s + b_s,
-        }
-    }
-}
 
 /// What describes one load generator or one period, and has no sum.
 #[derive(Debug)]

@@ -16,8 +16,7 @@ mod wrk;
 use fwit_run_file::import_source::{LATENCY_STEP_US, LatencyDetail, OmissionCorrection};
 
 use super::metric::MetricValue;
-use super::split::split_runs;
-use super::text::{Line, Lines, Pattern, split_lines};
+use super::text::Lines;
 use crate::draft::{RunDraft, SourceInfo};
 
 const US_PER_MS: f64 = 1e3;
@@ -39,7 +38,7 @@ pub(super) struct Tool {
     /// All of its settings, and its progress.
     pub settings: &'static str,
     /// Its results that are not compared.
-    details: &'static str,
+    pub details: &'static str,
     /// Whether its runs are different tests, which are all compared.
     has_several_tests: bool,
     pub read: fn(&Lines<'_>) -> Result<ToolRun, String>,
@@ -79,7 +78,7 @@ impl Tool {
         self.markers.iter().any(|marker| marker.split(" & ").all(|field| text.contains(field)))
     }
 
-    fn read_numbers(&self, runs: &[&Lines<'_>]) -> Result<ToolNumbers, String> {
+    pub(super) fn read_numbers(&self, runs: &[&Lines<'_>]) -> Result<ToolNumbers, String> {
         let read = runs.iter().map(|run| (self.read)(run)).collect::<Result<Vec<_>, _>>()?;
         let mut numbers = ToolNumbers { tool: self.name.into(), ..ToolNumbers::default() };
         // If the program ran several times, the last run counts.
@@ -110,45 +109,6 @@ pub struct ToolNumbers {
     pub failed_share: Option<f64>,
     /// Whether earlier results were replaced by later ones.
     pub is_repeated: bool,
-}
-
-/// An output, without the lines that are compared or are known to be settings.
-#[derive(Debug, Default)]
-pub struct ClassifiedOutput {
-    pub tools: Vec<ToolNumbers>,
-    /// The programs' other results.
-    pub details: Vec<String>,
-    /// The lines of no known program, such as a script's own.
-    pub other_lines: Vec<String>,
-    /// One sentence for each known field that was left out.
-    pub losses: Vec<String>,
-}
-
-/// # Errors
-/// A program reports that it has failed.
-pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
-    let (lines, mut output) = (split_lines(text), ClassifiedOutput::default());
-    let (mut settings, mut details) = (Vec::new(), Vec::new());
-    let all = split_runs(text, &lines, usize::MAX);
-    for tool in TOOLS {
-        let runs = Vec::from_iter(
-            all.iter().filter(|run| run.tool.name == tool.name).map(|run| &run.lines),
-        );
-        if !runs.is_empty() {
-            output.tools.push(tool.read_numbers(&runs)?);
-            settings.push(Pattern::new(tool.settings));
-            details.push(Pattern::new(tool.details));
-        }
-    }
-    output.losses = lines.iter().filter_map(Line::describe_loss).collect();
-    // The numbers of wrk are those of its imported run.
-    output.tools.retain(|numbers| numbers.tool != WRK.name);
-    let is_any = |patterns: &[Pattern], line| patterns.iter().any(|pattern| pattern.matches(line));
-    for line in lines.iter().filter(|line| !line.is_compared.get() && !is_any(&settings, line)) {
-        if is_any(&details, line) { &mut output.details } else { &mut output.other_lines }
-            .push(line.text.clone());
-    }
-    Ok(output)
 }
 
 fn failed_fraction(failed: f64, total: f64) -> Option<f64> {

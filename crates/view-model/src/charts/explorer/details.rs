@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use fwit_analysis::run::columns::percentile_name;
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::{ChartTable, LegendSymbol};
+use fwit_chart::figure::ChartTable;
 use fwit_chart::number::{AxisQuantity, format_change};
 use fwit_chart::range_chart::PeriodDetails;
 use fwit_chart::range_panel::{ChangeBar, Distribution, RangePanel};
+use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::MarkerShape;
 use fwit_chart::tooltip::{Tooltip, TooltipRow};
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
-use fwit_chart::figure::{Chart, ChartError, LegendEntry, LegendSymbol};
+use fwit_chart::figure::{Chart, ChartError};
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 use fwit_chart::range_chart::RangeChart;
+use fwit_chart::readout::{LegendEntry, LegendSymbol};
 use fwit_chart::scale::ScaleKind;
 use fwit_chart::scene::DashPattern;
 

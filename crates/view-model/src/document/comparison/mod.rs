@@ -32,9 +32,8 @@ use crate::comparison::changes::{ChangedSide, describe_changes};
 use crate::comparison::compared_runs::RunStyle;
 use crate::comparison::differences::describe_other_leaders;
 use crate::comparison::figures::{Figures, error_metric};
-use crate::comparison::headline::{
-    ComparisonAnswer, HeadlineInput, comparison_answer, list_headline,
-};
+use crate::comparison::headline::{ComparisonAnswer, comparison_answer, list_headline};
+use crate::comparison::input::HeadlineInput;
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
 use crate::page::filter_options::MAIN_PERCENTILES;

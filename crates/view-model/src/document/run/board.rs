@@ -1,30 +1,20 @@
 //! The tiles and the two charts of a run.
 
-use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunView};
+use fwit_analysis::run::view::{LatencySummary, Percentile, RunView};
 use fwit_chart::line::Level;
 use fwit_quantities::units::Micros;
 
 use super::ShownRun;
+use super::tiles::{errors_tile, has_reads_and_writes};
 use crate::charts::over_time::TimeCharts;
 use crate::charts::{self, CurveGrouping};
 use crate::document::board::kind_heading;
 use crate::document::{BoardColumn, ChartSync, MetricTile, TableCell};
-use crate::number_format::{
-    format_count_with_noun, format_integer, format_mean_and_max, percentile_cell,
-};
+use crate::number_format::{format_count_with_noun, format_mean_and_max, percentile_cell};
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
 use crate::run::table_cells::{StatColumn, latency_table_cell};
 use crate::run::verdict::run_verdict;
 use crate::tone::ColorTone;
-
-/// Files have the latencies of reads and writes only as cluster latencies.
-pub(in crate::document) fn has_reads_and_writes(run: &RunView, measure: Measure) -> bool {
-    let has_median = |(kind, _): &(_, _)| {
-        run.summary_of_kind(*kind)
-            .is_some_and(|summary| summary.count > 0 && summary.has_percentile(Percentile::P50))
-    };
-    measure == Measure::Cluster && OPERATION_KINDS.iter().all(has_median)
-}
 
 fn percentile_tile(
     name: &str,
@@ -149,14 +139,6 @@ fn latency_tiles(shown: &ShownRun, is_split: bool) -> Vec<MetricTile> {
 fn rate_tiles(shown: &ShownRun) -> Vec<MetricTile> {
     let rate = latency_table_cell(StatColumn::Rate, &shown.selected.total, shown.measure).text;
     vec![MetricTile::new("Throughput", "", rate, "/s"), errors_tile(shown.selected)]
-}
-
-pub(super) fn errors_tile(run: &RunView) -> MetricTile {
-    MetricTile::from_failures(
-        "Errors",
-        run.total.errors(),
-        &format_integer(run.total.errors() + run.total.successes()),
-    )
 }
 
 /// The keys whose last acknowledged write was not found after the run, if correctness was checked.

@@ -4,7 +4,7 @@
 use fwit_analysis::run::view::{CapacityResult, CapacityStep};
 
 use super::ShownRun;
-use super::board::errors_tile;
+use super::tiles::errors_tile;
 use crate::charts::over_time::TimeCharts;
 use crate::document::table::table_row;
 use crate::document::{

@@ -6,7 +6,7 @@ use fwit_chart::number::format_time_range;
 use fwit_quantities::ratio::{ChangeWording, describe_ratio, format_ratio_short};
 use fwit_quantities::units::format_three_significant_digits;
 
-use super::board::errors_tile;
+use super::tiles::errors_tile;
 use super::{ShownRun, has_reads_and_writes};
 use crate::charts::time_series_measure;
 use crate::document::board::kind_heading;

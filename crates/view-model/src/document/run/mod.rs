@@ -7,6 +7,7 @@ mod faults;
 pub mod status;
 pub(super) mod summary_tab;
 pub(super) mod tabs;
+mod tiles;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::select::RunSelection;
@@ -14,7 +15,8 @@ use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_plan::plan::BaseUrl;
 use fwit_quantities::units::capitalize;
 
-pub(super) use self::board::{best_tail, has_reads_and_writes, tail_tile};
+pub(super) use self::board::{best_tail, tail_tile};
+pub(super) use self::tiles::has_reads_and_writes;
 use super::{Cause, Document, Headline, RunFilters, name_filter};
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::percentile_cell;

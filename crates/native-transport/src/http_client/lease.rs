@@ -7,7 +7,7 @@ use fwit_quantities::units::Micros;
 
 use crate::connection::HttpConnection;
 use crate::http_client::ThreadHttpClient;
-use crate::multiplexing::{Grant, StreamLease, acquire_stream};
+use crate::origin::multiplexing::{Grant, StreamLease, acquire_stream};
 use crate::origin::{IdleConnection, OriginEndpoint};
 
 /// After this time without a request, the runtime may not have noticed yet that the node has closed
@@ -80,7 +80,8 @@ impl ThreadHttpClient {
         ticket: &mut Option<u64>,
     ) -> Result<LeasedConnection, TransportError> {
         let began = self.settings.clock.now();
-        let may_share = !is_single_use && origin.may_use_http2() && !origin.shared.is_http1();
+        let may_share =
+            !is_single_use && origin.address.may_use_http2() && !origin.shared.is_http1();
         let grant = match self.settings.connection_limit.filter(|_| may_share) {
             Some(limit) => acquire_stream(origin, limit as usize, ticket).await?,
             None => Grant::Nothing,
@@ -109,10 +110,10 @@ impl ThreadHttpClient {
         &self,
         origin: &OriginEndpoint,
     ) -> Result<HttpConnection, TransportError> {
-        match HttpConnection::open(origin).await {
+        match HttpConnection::open(&origin.address).await {
             Err(TransportError::LocalResource(_)) if self.close_idle_connections() => {
                 tokio::task::yield_now().await;
-                HttpConnection::open(origin).await
+                HttpConnection::open(&origin.address).await
             }
             opened => opened,
         }

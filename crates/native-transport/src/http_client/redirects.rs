@@ -4,7 +4,7 @@ use std::rc::Rc;
 use std::sync::atomic::Ordering;
 
 use fwit_engine::environment::{RedirectMode, TransportError, TransportRequest};
-use fwit_engine::request::same_node::{method_after_redirect, split_origin_and_path};
+use fwit_engine::request::redirect_rules::{method_after_redirect, split_origin_and_path};
 use fwit_plan::plan::BaseUrl;
 use url::{Origin, Position, Url};
 
@@ -31,7 +31,7 @@ impl ThreadHttpClient {
                 completed = self.send_single_hop(&origin, &path, call).await?;
                 completed.reply.final_url = Some(next);
             } else if call.redirects == RedirectMode::SameNode
-                && root == origin.root
+                && root == origin.address.root
                 && method_after_redirect(call.base, call.request, completed.reply.status, next)
                     == Some(call.request.method)
             {

@@ -14,7 +14,7 @@ use tokio::task::{AbortHandle, spawn_local};
 use tokio::time::timeout;
 
 use crate::connection::HttpConnection;
-use crate::http2::Http2Connection;
+use crate::connection::http2::Http2Connection;
 use crate::origin::OriginEndpoint;
 
 /// After a failed connection, the others carry the load for this long.
@@ -170,7 +170,7 @@ fn open_connections(origin: &Rc<OriginEndpoint>, limit: usize) {
 
 async fn open_slot(origin: Rc<OriginEndpoint>, slot: Rc<Slot>) {
     let shared = &origin.shared;
-    match HttpConnection::open(&origin).await {
+    match HttpConnection::open(&origin.address).await {
         Ok(HttpConnection::Http2(connection)) => drop(slot.connection.set(connection)),
         Ok(connection) => {
             shared.remove(&slot);

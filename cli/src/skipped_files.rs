@@ -1,0 +1,14 @@
+//! Files in a folder or an archive that have no results.
+
+use fwit_import::ImportError;
+use fwit_import::error::{SkippedFile, describe_skipped_files};
+use std::io::Read as _;
+
+pub fn is_unrelated(error: &anyhow::Error) -> bool {
+    error.downcast_ref().is_some_and(ImportError::is_unrelated)
+}
+
+pub fn report_skipped_files(skipped: &[SkippedFile]) {
+    let (unrelated, errors) = describe_skipped_files(skipped);
+    unrelated.iter().chain(&errors).for_each(|line| crate::terminal::print_stderr_line(line));
+}

@@ -1,0 +1,12 @@
+//! A node's rate limiters for the API keys.
+
+use governor::DefaultDirectRateLimiter;
+use std::collections::HashMap;
+use std::num::NonZeroU32;
+use std::sync::Mutex;
+
+/// The rate limiters of one node, by namespace, kind of request and rate.
+#[derive(Debug, Default)]
+pub struct KeyRateLimiters(
+    pub(super) Mutex<HashMap<(String, bool, NonZeroU32), DefaultDirectRateLimiter>>,
+);

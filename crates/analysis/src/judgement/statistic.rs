@@ -1,0 +1,89 @@
+//! The terms that describe a figure: what is computed, of which requests, and how exact it is.
+
+use fwit_plan::protocol::OperationKind;
+use serde::{Deserialize, Serialize};
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Statistic {
+    Mean,
+    /// 0 to 1.
+    Percentile(f64),
+    Throughput,
+    Capacity,
+    /// Of the requests that ended, 0 to 1.
+    Share(ResponseClass),
+    /// A benchmark's count or percentage of failures.
+    Failures,
+    Other(BetterDirection),
+}
+
+impl Statistic {
+    /// The smallest ratio that matters unless the user sets another, minus 1.
+    pub fn default_margin(self) -> f64 {
+        match self {
+            Statistic::Percentile(p) if p > 0.9 => 0.2,
+            Statistic::Percentile(p) if p > 0.5 => 0.1,
+            _ => 0.05,
+        }
+    }
+}
+
+/// The requests that a metric is about.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Scope {
+    #[default]
+    All,
+    Kind(OperationKind),
+    Operation(String),
+}
+
+impl Scope {
+    pub fn of_operation(op: Option<&str>) -> Scope {
+        op.map_or(Scope::All, |op| Scope::Operation(op.into()))
+    }
+
+    pub fn operation(&self) -> Option<&str> {
+        if let Scope::Operation(op) = self { Some(op) } else { None }
+    }
+}
+
+/// Responses that are usually cheaper than a success.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ResponseClass {
+    Errors,
+    NotFound,
+    Conflicts,
+}
+
+impl ResponseClass {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Errors => "errors",
+            Self::NotFound => "“not found”",
+            Self::Conflicts => "conflicts",
+        }
+    }
+}
+
+/// How a true value relates to the one in an estimate.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum ValueLimit {
+    #[default]
+    Exact,
+    /// Requests timed out, or a search ended before a rate failed.
+    AtLeast,
+    /// A tool has rounded it to 0, and the estimate has that tool's resolution instead.
+    AtMost,
+}
+
+/// Which direction is better.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BetterDirection {
+    /// More is better.
+    Higher,
+    /// Less is better.
+    Lower,
+    Neither,
+}

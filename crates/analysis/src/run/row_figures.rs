@@ -1,0 +1,45 @@
+//! The rate and the latency summary of one row of a table.
+
+use super::view::{CensoredLatencies, LatencySummary, PERCENTILES};
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_stats::histogram::{histogram_mean, new_latency_histogram};
+use fwit_stats::survival::{self, CensoredEstimate};
+use hdrhistogram::Histogram;
+
+pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
+    if seconds > 0.0 { count as f64 / seconds } else { 0.0 }
+}
+
+/// Count, mean and percentiles.
+pub fn summarize_histogram(histogram: &Histogram<u64>) -> LatencySummary {
+    summarize_with_censored(histogram, &new_latency_histogram())
+}
+
+/// Count, mean and percentiles, including censored requests, for which only a lower bound is known.
+/// Count and mean exclude the censored requests.
+pub fn summarize_with_censored(
+    histogram: &Histogram<u64>,
+    censored: &Histogram<u64>,
+) -> LatencySummary {
+    let Some(found) = survival::kaplan_meier_quantiles(histogram, censored, &PERCENTILES) else {
+        return LatencySummary::default();
+    };
+    let longest = survival::censored_maximum(histogram, censored);
+    let estimate_at = |i: usize| found.get(i).copied();
+    LatencySummary {
+        count: histogram.len(),
+        mean_us: round_to_three_decimals(histogram_mean(histogram)),
+        max_us: longest.map_or(0, CensoredEstimate::value),
+        at_us: std::array::from_fn(|i| estimate_at(i).map_or(0, CensoredEstimate::value)),
+        censored: (!censored.is_empty()).then(|| CensoredLatencies {
+            count: censored.len(),
+            beyond: std::array::from_fn(|i| {
+                estimate_at(i).is_some_and(CensoredEstimate::is_lower_bound)
+            }),
+            max_beyond: longest.is_some_and(CensoredEstimate::is_lower_bound),
+            successes_at_us: PERCENTILES.map(|p| histogram.value_at_quantile(p)),
+        }),
+        reported: None,
+        is_approximate: false,
+    }
+}

@@ -1,0 +1,76 @@
+//! A parsed base URL, and how a connection reaches it.
+
+use crate::options::{HttpVersionChoice, Proxy};
+use crate::settings::HttpClientSettings;
+use fwit_engine::environment::TransportError;
+use fwit_plan::plan::BaseUrl;
+use hyper::Uri;
+use hyper::header::HeaderValue;
+use hyper::http::uri::InvalidUri;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
+#[derive(Debug)]
+pub(crate) struct OriginAddress {
+    pub(crate) settings: Rc<HttpClientSettings>,
+    pub(crate) base: BaseUrl,
+    /// Without the brackets of IPv6.
+    pub(crate) host: String,
+    /// For the header `Host`.
+    pub(crate) authority: HeaderValue,
+    /// `http://host:port`.
+    pub(crate) root: String,
+    /// Prefix of all paths.
+    pub(crate) path: String,
+    /// The target of the last HTTP/1.1 request. A request without variables has the same one.
+    last_target: RefCell<Uri>,
+    /// Whether a connection was opened before.
+    pub(crate) was_reached: Cell<bool>,
+}
+
+impl OriginAddress {
+    pub(crate) fn new(
+        base: &str,
+        settings: Rc<HttpClientSettings>,
+    ) -> Result<OriginAddress, TransportError> {
+        let base = BaseUrl::parse(base).map_err(TransportError::Network)?;
+        let root = base.origin();
+        let authority = root.split_once("://").map_or(root.as_str(), |(_, rest)| rest);
+        let authority = HeaderValue::from_str(authority)
+            .map_err(|_| TransportError::Network(format!("{root} can't be sent as a header")))?;
+        let path = base.path().trim_end_matches('/').to_owned();
+        let host = base.host().trim_matches(['[', ']']).to_owned();
+        let (last_target, was_reached) = Default::default();
+        Ok(OriginAddress { settings, base, host, authority, root, path, last_target, was_reached })
+    }
+
+    /// `HOST:PORT`, also with a default port.
+    pub(crate) fn host_and_port(&self) -> String {
+        format!("{}:{}", self.base.host(), self.base.port())
+    }
+
+    /// The proxy, if it gets the requests themselves instead of opening a tunnel.
+    pub(crate) fn forwarding_proxy(&self) -> Option<&Proxy> {
+        self.settings
+            .options
+            .proxy
+            .as_ref()
+            .filter(|_| !self.base.is_secure() && !self.may_use_http2())
+    }
+
+    pub(crate) fn may_use_http2(&self) -> bool {
+        match self.settings.options.http_version {
+            HttpVersionChoice::Negotiated => self.base.is_secure(),
+            HttpVersionChoice::Http1Only => false,
+            HttpVersionChoice::Http2PriorKnowledge => true,
+        }
+    }
+
+    pub(crate) fn parse_path(&self, path: &str) -> Result<Uri, InvalidUri> {
+        let mut last = self.last_target.borrow_mut();
+        if last.path_and_query().is_none_or(|known| known.as_str() != path) {
+            *last = Uri::try_from(path)?;
+        }
+        Ok(last.clone())
+    }
+}
