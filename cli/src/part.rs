@@ -9,7 +9,7 @@ use fwit_run_file::parts::PartOfRun;
 use fwit_tasks::load::RunTask;
 use jiff::{SignedDuration, Timestamp};
 
-use crate::flags::PartFlags;
+use crate::flags::{PartFlags, RunFlags};
 use crate::scheduler;
 
 /// A start that is further from now is probably mistyped.
@@ -20,13 +20,15 @@ pub struct ScheduledPart {
     share: PartIndex,
     start_at: Timestamp,
     run_id: String,
+    /// The data files that the command line implies, such as a list of URLs. Every part needs all rows.
+    shared_files: Vec<String>,
 }
 
 impl ScheduledPart {
     /// `None` without `--part`.
-    pub fn from_flags(flags: &PartFlags, plan: &Plan) -> Result<Option<ScheduledPart>> {
+    pub fn from_flags(flags: &RunFlags, plan: &Plan) -> Result<Option<ScheduledPart>> {
         let PartFlags { part: Some(choice), start_at: Some(start_at), run_id: Some(run_id) } =
-            flags
+            &flags.part
         else {
             return Ok(None);
         };
@@ -38,14 +40,16 @@ impl ScheduledPart {
             start_at.duration_since(now).abs() <= MAX_START_DISTANCE,
             "--start-at: {start_at} is more than a week from now, which is {now:.0}. Unix time is in seconds"
         );
-        Ok(Some(ScheduledPart { share, start_at: *start_at, run_id: run_id.clone() }))
+        let implied = &flags.browsers.data.from_target.files;
+        let shared_files = implied.iter().map(|file| file.name.clone()).collect();
+        Ok(Some(ScheduledPart { share, shared_files, start_at: *start_at, run_id: run_id.clone() }))
     }
 
     /// Reduces the task of the whole run to this part. Returns what its file must say about that run.
     pub fn apply_to(&self, task: &mut RunTask) -> Result<PartOfRun> {
         let whole = task.plan.clone().with_generated_name_if_unnamed();
         task.inputs
-            .restrict_to_part(&whole, self.share)
+            .restrict_to_part(&whole, self.share, &self.shared_files)
             .map_err(|message| anyhow!("--part: {message}"))?;
         task.plan = plan_for_part(&whole, PartKind::Native, self.share);
         task.start.begin_at_ms = Some(self.start_at.as_millisecond() as f64);

@@ -51,7 +51,7 @@ impl<'a> PlanRunner<'a> {
         checkpoint: &CheckpointFile,
     ) -> Result<(RunFile, BrowserOutcomes)> {
         let PlanRunner { flags, progress, interrupt, .. } = self;
-        let part = ScheduledPart::from_flags(&flags.part, &plan)?;
+        let part = ScheduledPart::from_flags(flags, &plan)?;
         let (file, outcomes) = if plan.cluster.sim.is_some() {
             (
                 simulate::run_simulated_plan(plan, None, interrupt, progress)?,

@@ -126,6 +126,18 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
 }
 
 #[test]
+fn each_part_loads_all_urls_of_a_list() {
+    let (api, folder) = (RestApi::default(), TempDir::new().unwrap());
+    let url = api.serve();
+    fs::write(folder.path().join("urls.txt"), format!("{url}/a\n{url}/b\n")).unwrap();
+    let now = Timestamp::now().as_second();
+    let line = format!("run urls.txt -c 3 -n 60 --part 3/3 --start-at {now} --run-id x --no-save");
+    assert_eq!(run_line(folder.path(), &line).code, 0);
+    let count = |path| api.state().requests_to("GET", path).len();
+    assert!(count("/a") > 0 && count("/b") > 0 && count("/a") + count("/b") == 20);
+}
+
+#[test]
 fn the_load_waits_for_its_start_but_the_setup_does_not() {
     let api = RestApi::default();
     let mut plan = read_plan(&api.serve(), "/items", 1);

@@ -158,14 +158,19 @@ impl RunInputs {
         })
     }
 
-    /// Keeps only the rows of one part of the plan.
+    /// Keeps only the rows of one part of the plan, except in the files with the names in `shared`.
     ///
     /// # Errors
     /// A file has fewer rows than there are parts. The error is a full sentence.
-    pub fn restrict_to_part(&mut self, plan: &Plan, part: PartIndex) -> Result<(), String> {
+    pub fn restrict_to_part(
+        &mut self,
+        plan: &Plan,
+        part: PartIndex,
+        shared: &[String],
+    ) -> Result<(), String> {
         let clients = plan.load.clients;
         self.first_client = Some(part.range_of(clients).start);
-        for (name, file) in &mut self.files {
+        for (name, file) in self.files.iter_mut().filter(|(name, _)| !shared.contains(name)) {
             let Some(table) = &mut file.table else { continue };
             let rows = u32::try_from(table.row_count()).unwrap_or(u32::MAX);
             if rows < part.count {
