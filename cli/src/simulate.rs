@@ -1,32 +1,34 @@
-//! Runs plans and experiments on simulated clusters in virtual time, without a browser or network
-//! requests.
+//! Simulations in the terminal: moves a plan to a simulated cluster, and shows the progress.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
+use fwit_analysis::experiment::ExperimentEvent;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_engine::environment::Clock as _;
-use fwit_engine::live_run::{LiveRun, StopHandle};
 use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
-use fwit_engine::sim::variants::transports_for_variants;
+use fwit_plan::data::RunInputs;
 use fwit_plan::plan::serialization::{self, PlanFile};
 use fwit_plan::plan::{ClusterConfig, Plan, SIM_PRESETS, preset_sim_cluster};
 use fwit_plan::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
-use fwit_runner::early_stop::ThresholdCheckHistory;
-use fwit_runner::experiment::run_experiment;
-use fwit_runner::report::{RunMetadata, RunReporter};
+use fwit_runner::report::RunReporter;
+use fwit_tasks::RunHandle;
+use fwit_tasks::experiment::ExperimentTask;
+use fwit_tasks::load::RunTask;
+use fwit_tasks::simulation::{SimulatedRun, SimulationHost};
 
 use crate::checkpoint::CheckpointFile;
 use crate::interrupt::InterruptFlag;
+use crate::native::block_on_local;
 use crate::periods::{PeriodObserver, new_experiment_task};
 use crate::progress::ProgressReporter;
+use crate::start_error::start_error_with_trust_hint;
 use crate::status_line::StatusLine;
 use crate::{files, run_metadata};
 
@@ -63,49 +65,49 @@ pub fn ensure_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
         .map_err(|problems| files::validation_error("on a simulated cluster, the plan", &problems))
 }
 
-/// Runs a plan.
-///
-/// # Errors
-/// When it has no simulated cluster, or the simulation is stuck.
+/// Simulates on this thread, without pauses.
+struct BlockingHost {
+    created: Instant,
+}
+
+impl SimulationHost for BlockingHost {
+    type Transport = SimTransport;
+    type Clock = VirtualClock;
+
+    fn real_time(&self) -> Micros {
+        Micros::from_secs(self.created.elapsed().as_secs_f64())
+    }
+
+    fn now_rfc3339(&self) -> String {
+        run_metadata::now_rfc3339()
+    }
+
+    async fn advance<F: Future>(&self, clock: &VirtualClock, work: F) -> Result<F::Output, String> {
+        clock.block_on(work).map_err(|error| error.to_string())
+    }
+}
+
 pub fn run_simulated_plan(
     plan: Plan,
     search: Option<CapacitySearch>,
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
 ) -> Result<RunFile> {
-    let sim = plan.cluster.sim.as_ref().context("the plan has no simulated cluster")?;
-    let (started, started_at) = (Instant::now(), run_metadata::now_rfc3339());
-    let transport = SimTransport::new(sim, plan.seed, VirtualClock::default());
-    let (clock, stop) = (transport.clock().clone(), StopHandle::default());
-    let may_abort = plan.thresholds.iter().any(|threshold| threshold.abort);
-    let id = run_metadata::new_run_id()?;
-    let run = LiveRun::new(plan, transport, clock.clone(), id, None, stop.clone());
-    run.capacity.replace(search.map(Rc::new));
-    let (interim_analyses, last_update) =
-        (RefCell::new(ThresholdCheckHistory::default()), Cell::new(started));
-    let work = run.execute(|run| {
+    let start = run_metadata::new_start_request(run_metadata::environment_facts())?;
+    let task = RunTask { plan, search: search.map(Rc::new), start, inputs: RunInputs::default() };
+    let (host, handle) = (BlockingHost { created: Instant::now() }, RunHandle::default());
+    let last_update = Cell::new(host.created);
+    let on_second = |run: &SimulatedRun<BlockingHost>| {
         if interrupt.is_interrupted() {
-            stop.request_stop();
+            handle.stop.request_stop();
         }
-        let due = last_update.get().elapsed() >= PROGRESS_INTERVAL;
-        if may_abort || due {
-            let report = RunReporter::new(run);
-            let snapshot = report.live_snapshot(usize::MAX);
-            if may_abort {
-                report.enforce_abort_thresholds(&snapshot, &mut interim_analyses.borrow_mut());
-            }
-            if due {
-                last_update.set(Instant::now());
-                let status_line = StatusLine::from(&snapshot);
-                progress.update(status_line.progress_fraction(), &status_line.to_text());
-            }
+        if last_update.get().elapsed() >= PROGRESS_INTERVAL {
+            last_update.set(Instant::now());
+            let line = StatusLine::from(&RunReporter::new(run).live_snapshot(usize::MAX));
+            progress.update(line.progress_fraction(), &line.to_text());
         }
-    });
-    let ended = clock.block_on(work)??;
-    let mut environment = describe_simulated_environment();
-    environment.push(("simulated time".into(), describe_simulation_time(&clock, started)));
-    let about = RunMetadata { started_at, finished_at: run_metadata::now_rfc3339(), environment };
-    Ok(RunReporter::new(&run).to_run_file(ended, &about))
+    };
+    block_on_local(task.simulate(&host, &handle, &on_second))?.map_err(start_error_with_trust_hint)
 }
 
 pub fn run_simulated_experiment(
@@ -113,32 +115,12 @@ pub fn run_simulated_experiment(
     interrupt: &InterruptFlag,
     progress: &ProgressReporter,
 ) -> Result<(ExperimentFile, ExperimentView)> {
-    let start = run_metadata::new_start_request(describe_simulated_environment())?;
+    let start = run_metadata::new_start_request(run_metadata::environment_facts())?;
     let mut task = new_experiment_task(file, start)?;
-    let experiment = &task.experiment;
-    let sims: Vec<_> =
-        experiment.variants.iter().filter_map(|a| a.plan.cluster.sim.as_ref()).collect();
-    let (started, time) = (Instant::now(), VirtualClock::default());
-    let transports = transports_for_variants(&sims, experiment.file.seed, &time);
-    let first = transports.first().context("the experiment has no cluster")?;
-    let transport = |variant| transports.get(variant).unwrap_or(first).clone();
+    let host = BlockingHost { created: Instant::now() };
     let observer = PeriodObserver::new(CheckpointFile::default(), &|_| Ok(()), interrupt, progress);
-    let environment = task.environment(&transport, time.clone(), &|_, _| {}, &observer.handle);
-    let outcome = time.block_on(run_experiment(experiment, environment, &|event| {
-        observer.handle_event(&task, &event);
-    }))??;
-    task.start
-        .environment
-        .push(("simulated time".into(), describe_simulation_time(&time, started)));
-    observer.finish(&task, outcome)
-}
-
-fn describe_simulated_environment() -> Vec<(String, String)> {
-    let mut environment = run_metadata::environment_facts();
-    environment.push(("cluster".into(), "simulated".into()));
-    environment
-}
-
-fn describe_simulation_time(clock: &VirtualClock, started: Instant) -> String {
-    format!("{} in {}", clock.now(), Micros::from_secs(started.elapsed().as_secs_f64()))
+    let on_event =
+        |task: &ExperimentTask, event: &ExperimentEvent<'_>| observer.handle_event(task, event);
+    let outcome = block_on_local(task.simulate(&host, &observer.handle, &on_event))?;
+    observer.finish(&task, outcome.map_err(start_error_with_trust_hint)?)
 }

@@ -1,4 +1,4 @@
-//! Runs plans and experiments with the engine, and builds their live snapshots and result files.
+//! Turns the engine's measurements into live snapshots, result files and the periods of an experiment.
 //!
 //! This crate contains all code that needs both the engine and the result views, so that neither
 //! imports the other. Browser types, real clocks and rendering are out of its scope.

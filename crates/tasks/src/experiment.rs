@@ -85,7 +85,7 @@ impl ExperimentTask {
         }
     }
 
-    pub fn environment<'a, T, C>(
+    pub(crate) fn environment<'a, T, C>(
         &self,
         transport: &'a dyn Fn(usize) -> T,
         clock: C,

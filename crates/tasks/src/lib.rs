@@ -1,5 +1,5 @@
-//! The tasks of an engine: runs, experiments, trials and connection checks. The web worker and the
-//! CLI differ only in their [`TaskHost`].
+//! Starts and follows whatever a user asks for: runs, experiments, trials and connection checks. The
+//! web worker and the CLI differ only in their [`TaskHost`] and [`simulation::SimulationHost`].
 //!
 //! Tested in tests/e2e and cli/tests.
 
@@ -8,6 +8,7 @@ pub mod experiment;
 mod host;
 pub mod load;
 mod run_handle;
+pub mod simulation;
 pub mod trial;
 
 use fwit_analysis::run::summary::build_run_view;

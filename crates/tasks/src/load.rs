@@ -4,15 +4,14 @@ use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint};
-use fwit_analysis::run::view::{LiveRunPhase, RunFile};
-use fwit_engine::environment::Clock;
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, RunFile};
+use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
-use fwit_runner::early_stop::ThresholdCheckHistory;
 use fwit_runner::report::{RunMetadata, RunReporter};
 use fwit_worker_protocol::{FromWorker, RunFailure, SerializedRunCheckpoint, StartRequest};
 
@@ -45,24 +44,30 @@ impl RunTask {
         Ok(RunTask { plan, search, start, inputs })
     }
 
+    /// The only place that starts a plan's run, real or simulated. Returns the rest of the request too.
+    pub(crate) fn into_live_run<T: Transport, C: Clock>(
+        self,
+        transport: T,
+        clock: C,
+        handle: &RunHandle,
+    ) -> (LiveRun<T, C>, StartRequest) {
+        let RunTask { plan, search, mut start, inputs } = self;
+        let session = WorkloadSession::new(&start.run_id, start.api_key.take(), inputs.into());
+        let (id, stop) = (start.run_id.clone(), handle.stop.clone());
+        let run = LiveRun::in_session(session, plan, transport, clock, id, stop);
+        run.capacity.replace(search);
+        (run, start)
+    }
+
     /// Sends the load over the host's network.
     pub async fn execute<H: TaskHost>(
-        self,
+        mut self,
         host: &H,
         handle: &RunHandle,
     ) -> Result<RunFile, RunFailure> {
-        let RunTask { mut plan, search, mut start, inputs } = self;
-        let (transport, clock) = (host.connect_plan(&mut plan, &mut start.api_key)?, host.clock());
-        let session = WorkloadSession::new(&start.run_id, start.api_key, inputs.into());
-        let run = LiveRun::in_session(
-            session,
-            plan,
-            transport.clone(),
-            clock.clone(),
-            start.run_id.clone(),
-            handle.stop.clone(),
-        );
-        run.capacity.replace(search);
+        let transport = host.connect_plan(&mut self.plan, &mut self.start.api_key)?;
+        let clock = host.clock();
+        let (run, start) = self.into_live_run(transport.clone(), clock.clone(), handle);
         run.calibration.replace(start.calibration);
         run.begin_at.set(start.begin_at_ms.map(|at| {
             clock.now() + Micros::from_millis((at - clock.unix_time_ms() as f64).max(0.0))
@@ -85,7 +90,9 @@ impl RunTask {
                 &mut run.shared.recording.disturbances.borrow_mut(),
                 clock.now(),
             );
-            send_snapshot_and_enforce_thresholds(host, run, handle, &mut thresholds.borrow_mut());
+            let live = take_snapshot(run, handle);
+            RunReporter::new(run).enforce_abort_thresholds(&live, &mut thresholds.borrow_mut());
+            host.send_message(FromWorker::Snapshot(Box::new(live)));
             checkpoints.send_if_due(host, run, handle);
         };
         match host.execute_run(&run, &on_snapshot).await {
@@ -97,17 +104,14 @@ impl RunTask {
     }
 }
 
-/// The snapshot has only the seconds that the page lacks.
-pub fn send_snapshot_and_enforce_thresholds<H: TaskHost>(
-    host: &H,
-    run: &HostRun<H>,
+/// The snapshot has only the seconds that the earlier ones lack.
+pub fn take_snapshot<T: Transport, C: Clock>(
+    run: &LiveRun<T, C>,
     handle: &RunHandle,
-    thresholds: &mut ThresholdCheckHistory,
-) {
+) -> LiveSnapshot {
     let live = RunReporter::new(run).live_snapshot(handle.seconds_sent.get());
     handle.seconds_sent.update(|sent| sent + live.view.seconds.len());
-    RunReporter::new(run).enforce_abort_thresholds(&live, thresholds);
-    host.send_message(FromWorker::Snapshot(Box::new(live)));
+    live
 }
 
 /// The page saves the checkpoints for recovery.

@@ -132,3 +132,15 @@ pub(super) async fn run_simulation_in_slices<F: Future>(
     };
     virtual_clock.run_in_slices(work, is_slice_over, yield_now).await.map_err(|e| e.to_string())
 }
+
+impl From<SimTransport> for WorkerTransport {
+    fn from(cluster: SimTransport) -> WorkerTransport {
+        WorkerTransport::Simulated(cluster)
+    }
+}
+
+impl From<VirtualClock> for WorkerClock {
+    fn from(clock: VirtualClock) -> WorkerClock {
+        WorkerClock::Virtual(clock)
+    }
+}

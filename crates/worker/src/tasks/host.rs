@@ -4,18 +4,21 @@ use std::cell::OnceCell;
 
 use fwit_analysis::experiment::{Experiment, ExperimentEvent, ExperimentOutcome};
 use fwit_analysis::run::view::RunEndReason;
+use fwit_engine::environment::Clock as _;
 use fwit_engine::live_run::RunStartError;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_engine::sim::clock::VirtualClock;
 use fwit_plan::plan::{ClusterConfig, Plan};
 use fwit_quantities::units::Micros;
 use fwit_runner::experiment::{ExperimentEnvironment, run_experiment};
+use fwit_tasks::simulation::SimulationHost;
 use fwit_tasks::{HostRun, TaskHost};
 use fwit_worker_protocol::{FromWorker, RunFailure};
 use gloo_net::http::Request;
 use web_sys::{RequestCache, RequestMode, ResponseType};
 
 use super::disturbance_watcher::DisturbanceWatcher;
-use super::environment::{WorkerClock, WorkerTransport};
+use super::environment::{WorkerClock, WorkerTransport, run_simulation_in_slices};
 use super::{DisturbanceQueue, PagePort};
 use crate::browser::clock::{BrowserClock, rfc3339_ago};
 use crate::browser::transport::FetchTransport;
@@ -115,5 +118,22 @@ impl TaskHost for BrowserHost {
     async fn has_unreadable_response(&self, url: &str) -> bool {
         let request = Request::get(url).mode(RequestMode::NoCors).cache(RequestCache::NoStore);
         request.send().await.is_ok_and(|response| response.type_() == ResponseType::Opaque)
+    }
+}
+
+impl SimulationHost for BrowserHost {
+    type Transport = WorkerTransport;
+    type Clock = WorkerClock;
+
+    fn real_time(&self) -> Micros {
+        self.real_clock.now()
+    }
+
+    fn now_rfc3339(&self) -> String {
+        rfc3339_ago(Micros::ZERO)
+    }
+
+    async fn advance<F: Future>(&self, clock: &VirtualClock, work: F) -> Result<F::Output, String> {
+        run_simulation_in_slices(clock, &self.real_clock, work).await
     }
 }

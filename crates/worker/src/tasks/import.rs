@@ -2,17 +2,13 @@
 //! its content.
 
 use fwit_analysis::run::merge::PartJoiner;
-use fwit_page_forms::target::Target;
-use fwit_plan::data::{RunInputs, SuppliedFile, SuppliedInputs};
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
 use web_sys::Blob;
 
 use super::PagePort;
 use crate::browser::blob::BlobReader;
 use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
-use fwit_request_import::RequestOrder;
 use fwit_run_file::read_run_file;
-use fwit_worker_protocol::{ApplyText, FromWorker, OpenedExperiment, OpenedItem, OpenedRun};
+use fwit_worker_protocol::{FromWorker, OpenedExperiment, OpenedItem, OpenedRun};
 
 /// Sends the page each item of the file, and a last message at the end. A page that needs no more
 /// items ends the worker.
@@ -77,30 +73,4 @@ pub(super) fn join_parts(files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, 
     }
     let runs = first_files.into_iter().zip(joiner.into_runs());
     runs.map(|(first_file, run)| Ok((first_file, super::to_opened_run(&run?)))).collect()
-}
-
-pub(super) fn apply_text_to_target(
-    ApplyText { target_json, text, only, is_native, is_in_order }: &ApplyText,
-) -> Result<String, String> {
-    let mut target: Target =
-        fwit_plan::json::parse_json(target_json.as_bytes()).map_err(|error| error.to_string())?;
-    target.draft.native = is_native.then(Default::default);
-    let order = if *is_in_order { RequestOrder::Kept } else { RequestOrder::Ignored };
-    let applied = target.apply_text(text, only, order)?;
-    Ok(fwit_plan::json::to_compact_string(&(target, applied)))
-}
-
-/// Returns the file's entry in a plan, as JSON.
-pub(super) fn describe_data_file(
-    protocol_json: &str,
-    file: SuppliedFile,
-) -> Result<String, String> {
-    let protocol = parse_protocol(CUSTOM_PROTOCOL, protocol_json)
-        .map_err(|_| "Correct the requests first.")?;
-    let name = file.name.clone();
-    let inputs = RunInputs::load(
-        &[&protocol],
-        SuppliedInputs { files: vec![file], ..SuppliedInputs::default() },
-    )?;
-    Ok(fwit_plan::json::to_compact_string(&inputs.file(&name).map(|file| &file.entry)))
 }

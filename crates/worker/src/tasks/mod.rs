@@ -10,6 +10,7 @@ mod calibrate;
 mod disturbance_watcher;
 mod environment;
 mod files;
+mod form;
 mod host;
 mod import;
 mod load;
@@ -238,7 +239,7 @@ fn handle_query(
         QueryRequest::DescribeDataFile(DescribeDataFile { protocol_json, file }) => {
             port.send_reply::<DescribeDataFile>(
                 query_id,
-                import::describe_data_file(&protocol_json, file),
+                form::describe_data_file(&protocol_json, file),
             );
         }
         QueryRequest::ListOperations(ListOperations { text }) => {
@@ -248,7 +249,7 @@ fn handle_query(
             );
         }
         QueryRequest::ApplyText(request) => {
-            port.send_reply::<ApplyText>(query_id, import::apply_text_to_target(&request));
+            port.send_reply::<ApplyText>(query_id, form::apply_text_to_target(&request));
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
             port.send_reply::<ExportK6Script>(query_id, files::export_k6_script(&plan_json));
