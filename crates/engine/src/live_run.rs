@@ -299,7 +299,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let shared = &self.shared;
         let set_up_run = async {
             let leader = shared.find_initial_leader().await?;
-            shared.routing.leader_cache.last_result.set(Some((shared.clock.now(), leader)));
+            shared.routing.leader_cache.record_result(shared.clock.now(), leader);
             Box::pin(shared.run_setup()).await.map_err(RunStartError::Preparation)
         };
         self.unless_stopped(Micros::ZERO, set_up_run).await?;

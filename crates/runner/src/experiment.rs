@@ -194,7 +194,7 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
             None => env.clock.sleep_until(env.clock.now() + LEADER_RETRY_INTERVAL).await,
         }
     }
-    if shared.routing.leader_cache.is_unidentified.get() {
+    if shared.routing.leader_cache.is_leader_unidentified() {
         return Err(RunStartError::UnidentifiedLeader);
     }
     same_variants_error("no node names the leader")

@@ -2,9 +2,7 @@
 //! all nodes. All clients that need the leader share one search.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::future::poll_fn;
 use std::pin::pin;
-use std::task::{Poll, Waker};
 
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
@@ -12,7 +10,6 @@ use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::OperationKind;
 
-use super::leader_cache::LeaderCache;
 use crate::environment::RedirectMode;
 use crate::environment::{
     Clock, TimingAvailability, Transport, TransportRequest, next_or_never, with_timeout,
@@ -34,19 +31,6 @@ const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
 
 pub(crate) const TOO_MANY_REQUESTS: u16 = 429;
 
-/// Ends a search and wakes the waiting clients when it is dropped, even if the search was
-/// cancelled.
-struct LeaderSearchGuard<'a> {
-    cache: &'a LeaderCache,
-}
-
-impl Drop for LeaderSearchGuard<'_> {
-    fn drop(&mut self) {
-        self.cache.searching.set(false);
-        self.cache.waiting.take().into_iter().for_each(Waker::wake);
-    }
-}
-
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The next node for a request that `from` redirected, or rejected because it is not the
     /// leader. After the first hop, this is the last known leader, unless that is `from`. Otherwise
@@ -62,7 +46,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             && let Some(known) =
                 self.routing.leader_cache.cached_leader().filter(|known| *known != from)
         {
-            self.routing.leader_cache.redirected_by.set(Some(from));
+            self.routing.leader_cache.record_redirect_from(from);
             return Some(known);
         }
         self.run_or_join_leader_search(sent, Some(from)).await
@@ -78,7 +62,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub async fn refresh_leader_periodically(&self) {
         loop {
             self.clock.sleep_until(self.clock.now() + LEADER_REFRESH_INTERVAL).await;
-            if let Some(node) = self.routing.leader_cache.redirected_by.take() {
+            if let Some(node) = self.routing.leader_cache.take_redirecting_node() {
                 self.run_or_join_leader_search(self.clock.now(), Some(node)).await;
             }
         }
@@ -148,47 +132,33 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         redirected: Option<u16>,
     ) -> Option<u16> {
         let cache = &self.routing.leader_cache;
-        loop {
-            if let Some((at, found)) = cache.last_result.get()
-                && at >= since
-            {
-                return found;
+        while !cache.has_result_since(since) {
+            if let Some(_search) = cache.begin_search() {
+                return self.search_for_leader(redirected).await;
             }
-            if !cache.searching.replace(true) {
-                let search = LeaderSearchGuard { cache };
-                self.routing.trust.borrow_mut().begin_leader_search();
-                let mut found = None;
-                if let Some(node) = redirected {
-                    found = self.fetch_leader_from_node(node).await;
-                }
-                if found.is_none() {
-                    found = self.find_leader_from_statuses(true).await;
-                }
-                // If a status names an untrusted leader, a redirect would lead there too.
-                let saw_untrusted_leader =
-                    self.routing.trust.borrow().current_search_found_untrusted();
-                if let (None, Some(node), false) = (found, redirected, saw_untrusted_leader) {
-                    found = self.find_leader_by_following_redirect(node).await;
-                }
-                cache.last_result.set(Some((self.clock.now(), found)));
-                self.routing
-                    .trust
-                    .borrow_mut()
-                    .end_leader_search(found.is_some() || redirected.is_some());
-                drop(search);
-                return found;
-            }
-            let mut registered = false;
-            poll_fn(|cx| {
-                if registered {
-                    return Poll::Ready(());
-                }
-                registered = true;
-                cache.waiting.borrow_mut().push(cx.waker().clone());
-                Poll::Pending
-            })
-            .await;
+            cache.wait_for_search().await;
         }
+        cache.cached_leader()
+    }
+
+    async fn search_for_leader(&self, redirected: Option<u16>) -> Option<u16> {
+        let trust = &self.routing.trust;
+        trust.borrow_mut().begin_leader_search();
+        let mut found = None;
+        if let Some(node) = redirected {
+            found = self.fetch_leader_from_node(node).await;
+        }
+        if found.is_none() {
+            found = self.find_leader_from_statuses(true).await;
+        }
+        // If a status names an untrusted leader, a redirect would lead there too.
+        let saw_untrusted_leader = trust.borrow().current_search_found_untrusted();
+        if let (None, Some(node), false) = (found, redirected, saw_untrusted_leader) {
+            found = self.find_leader_by_following_redirect(node).await;
+        }
+        self.routing.leader_cache.record_result(self.clock.now(), found);
+        trust.borrow_mut().end_leader_search(found.is_some() || redirected.is_some());
+        found
     }
 
     /// The leader that a node's status names, if the run knows that leader.
@@ -302,10 +272,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// The probe is a write without effect, so a plan that only reads does not send it.
     async fn probe_redirect_target(&self, node: u16, named: &str) -> Option<u16> {
-        let (key, not_redirecting) =
-            ((node, named.to_string()), &self.routing.leader_cache.not_redirecting);
+        let cache = &self.routing.leader_cache;
         let is_needed = self.plan.operations_in_mix().any(|op| op.kind != OperationKind::Read)
-            && !not_redirecting.borrow().contains(&key);
+            && cache.may_redirect(node, named);
         let request = self.protocol.leader_probe_request().filter(|_| is_needed)?;
         let (address, base) = self.routing.topology.borrow().first_address(node)?;
         let _permit = self.routing.permits.acquire_with_priority(address).await;
@@ -316,9 +285,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let target = reply.leader.and_then(|url| {
             self.routing.topology.borrow().find_node(&BaseUrl::parse(&url).ok()?, None)
         });
-        not_redirecting
-            .borrow_mut()
-            .extend((target.is_none() && reply.status < 429).then_some(key));
+        if target.is_none() && reply.status < TOO_MANY_REQUESTS {
+            cache.record_no_redirect(node, named);
+        }
         target
     }
 
@@ -352,12 +321,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let status = reply.text.as_deref().and_then(|text| self.protocol.parse_node_status(text));
         if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
-            self.routing.leader_cache.leader_ever_reported.set(true);
+            self.routing.leader_cache.record_leader_report();
         }
         self.routing.topology.borrow_mut().mark_responded(node);
         // The node is alive, and its last status still applies.
         if reply.status == TOO_MANY_REQUESTS {
-            self.routing.leader_cache.rate_limited_at.borrow_mut().insert(node, self.clock.now());
+            self.routing.leader_cache.record_rate_limit(node, self.clock.now());
             return None;
         }
         self.record_status(node, status.as_ref());
@@ -376,13 +345,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             && (leader.is_some() || status.leader_host.is_some())
         {
             leadership.required_votes = topology.nodes.len().div_ceil(2);
-            self.routing.leader_cache.is_unidentified.set(leader.is_none());
+            self.routing.leader_cache.record_named_leader(leader);
         }
-        let mut non_members = self.routing.leader_cache.non_members.borrow_mut();
-        match status.is_non_member {
-            true => non_members.insert(node),
-            false => non_members.remove(&node),
-        };
+        self.routing.leader_cache.record_membership(node, !status.is_non_member);
         self.faults.is_unsupported.set(status.lacks_faults);
         leadership.record_leader_report(node, leader, status.term, self.clock.now());
     }

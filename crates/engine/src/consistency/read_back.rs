@@ -111,9 +111,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return;
         }
         let node = if self.protocol.supports_leader_discovery()
-            && !self.routing.leader_cache.is_unidentified.get()
+            && !self.routing.leader_cache.is_leader_unidentified()
         {
-            let non_member = self.routing.leader_cache.non_members.borrow().first().copied();
+            let non_member = self.routing.leader_cache.first_non_member();
             self.routing.leader_cache.cached_leader().or(non_member)
         } else {
             self.find_reachable_nodes().await.first().copied()

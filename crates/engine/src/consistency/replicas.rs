@@ -46,7 +46,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .map(|node| self.node_name(node)),
         );
         // They have no copy of their own.
-        nodes.retain(|node| !self.routing.leader_cache.non_members.borrow().contains(node));
+        nodes.retain(|node| self.routing.leader_cache.is_member(*node));
         let settled_at = self.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
         while nodes.len() > 1 {
             let (is_final, failures) = (

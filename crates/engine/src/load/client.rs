@@ -452,7 +452,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         // is the leader, so is any node that responds.
         let writes = operation.kind != OperationKind::Read;
         if outcome.is_success()
-            && (writes || !shared.routing.leader_cache.leader_ever_reported.get())
+            && (writes || !shared.routing.leader_cache.was_leader_ever_reported())
         {
             self.leader_loss.set(None);
         }

@@ -72,27 +72,35 @@ impl ClientKeys {
         let Some(pool) = operation.named_pool().filter(|_| !operation.fills_pool) else {
             return ReservedOperation::new(op, None);
         };
-        let mut pools = self.pools.borrow_mut();
-        let items = pools.entry(pool).or_default();
-        let drawn = self.item_rng.borrow_mut().uniform_below(items.len() as u32) as usize;
         let mut created = shared.session.items.borrow_mut();
-        let permission_at =
-            |index: usize| Some(created.permission_in_load(operation, &items.get(index)?.borrow()));
-        let mut candidates =
-            [drawn].into_iter().chain((0..items.len()).rev().take(MAX_ALTERNATIVE_ITEMS));
-        if let Some(index) =
-            candidates.find(|index| permission_at(*index) == Some(Permission::Allowed))
+        let permission = match self
+            .lend_item(pool, |item| created.permission_in_load(operation, &item.borrow()))
         {
-            return ReservedOperation::new(op, items.remove(index));
-        }
-        let (provider, permission) = (
-            shared.plan.key_provider(pool).unwrap_or(op),
-            permission_at(items.len().saturating_sub(1)),
-        );
+            Ok(item) => return ReservedOperation::new(op, Some(item)),
+            Err(permission) => permission,
+        };
+        let provider = shared.plan.key_provider(pool).unwrap_or(op);
         if permission == Some(Permission::Denied) {
             *created.withheld.entry((op, provider)).or_default() += 1;
         }
         ReservedOperation { op: provider, item: None, sent_for: Some(op), permission }
+    }
+
+    /// Takes a random item out of a pool, or else one of the newest that may be used. The error has
+    /// the permission for the newest item, or `None` if the pool is empty.
+    fn lend_item(
+        &self,
+        pool: u8,
+        permission_for: impl Fn(&SharedPoolItem) -> Permission,
+    ) -> Result<SharedPoolItem, Option<Permission>> {
+        let mut pools = self.pools.borrow_mut();
+        let items = pools.entry(pool).or_default();
+        let drawn = self.item_rng.borrow_mut().uniform_below(items.len() as u32) as usize;
+        let newest = (0..items.len()).rev().take(MAX_ALTERNATIVE_ITEMS);
+        let is_allowed =
+            |index: &usize| items.get(*index).map(&permission_for) == Some(Permission::Allowed);
+        let index = [drawn].into_iter().chain(newest).find(is_allowed);
+        index.and_then(|index| items.remove(index)).ok_or_else(|| items.back().map(permission_for))
     }
 
     /// Puts the reserved key into the request, and returns the request's other values.

@@ -482,7 +482,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                     "The nodes offer no faults.".into()
                 }
                 _ if !lacks_leader => return None,
-                _ if cache.is_unidentified.get() => RunStartError::UnidentifiedLeader.to_string(),
+                _ if cache.is_leader_unidentified() => {
+                    RunStartError::UnidentifiedLeader.to_string()
+                }
                 _ => "No node names the leader at present. Name a node instead.".into(),
             };
             Some(format!("“{}” can't be injected. {reason}", rule.text))

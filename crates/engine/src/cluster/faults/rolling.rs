@@ -209,9 +209,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
                 let status =
                     with_timeout(&self.run.clock, PROBE_TIMEOUT, self.run.fetch_node_status(node))
                         .await;
-                let limited_at =
-                    self.run.routing.leader_cache.rate_limited_at.borrow().get(&node).copied();
-                (status.flatten().is_some(), limited_at.is_some_and(|at| at >= sent))
+                let is_limited = self.run.routing.leader_cache.was_rate_limited_since(node, sent);
+                (status.flatten().is_some(), is_limited)
             } else {
                 let status = self.run.probe_status_code(node).await;
                 (status.is_some_and(|status| status < 500), status == Some(TOO_MANY_REQUESTS))
