@@ -10,13 +10,13 @@ use crate::common::{Fixture, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::ImportedItem;
 use fwit_run_file::format::RunFile;
 
-fn find_fwit_t_fixture(name: &str) -> Option<Fixture> {
-    load_fixtures().into_iter().find(|f| f.folder == "fwit-t" && f.name == name)
+fn fwit_t_fixture(name: &str) -> Fixture {
+    load_fixtures().into_iter().find(|f| f.folder == "fwit-t" && f.name == name).unwrap()
 }
 
 #[test]
 fn client_means_reveal_latency_groups() {
-    let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };
+    let fixture = fwit_t_fixture("three-runs.markdown");
     let view = |run: &RunFile| fwit_analysis::run::summary::build_run_view(run).latency_groups;
     let found: Vec<_> = import_fixture_runs(&fixture).iter().map(view).collect();
     let sizes: Vec<usize> = found[0].groups.iter().map(|g| g.clients.len()).collect();
@@ -31,7 +31,7 @@ fn client_means_reveal_latency_groups() {
 
 #[test]
 fn imports_subscribers_with_lost_events() {
-    let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };
+    let fixture = fwit_t_fixture("three-runs.markdown");
     let lists: Vec<_> = import_fixture_runs(&fixture).into_iter().map(|r| r.subscribers).collect();
     let lost = |run: usize| lists[run].list.iter().map(|s| s.lost).collect::<Vec<u64>>();
     assert_eq!((lost(0), lost(1), lost(2)), (vec![0, 0], vec![3, 0], vec![0, 0]));
@@ -43,7 +43,7 @@ fn imports_subscribers_with_lost_events() {
 /// Wherever the text is truncated, earlier runs and complete rows are preserved.
 #[test]
 fn truncation_leaves_earlier_runs_unchanged() {
-    let Some(fixture) = find_fwit_t_fixture("three-runs.markdown") else { return };
+    let fixture = fwit_t_fixture("three-runs.markdown");
     let whole = import_fixture_runs(&fixture);
     let text = std::str::from_utf8(&fixture.bytes).unwrap();
     let second = text.find("# After the update").unwrap();

@@ -29,12 +29,15 @@ fn experiment_resumes_after_reload_and_can_be_extended() {
         ],
         "design": { "pairs": 4, "period_s": 2.0, "settle_s": 0.5, "extendable": true },
     });
-    // Suppress the confirmation that the page shows before it is closed during an experiment.
+    // Suppress the confirmation that the page shows before it is closed during an experiment. An
+    // observer sees every text of the progress, which polling could miss.
     let script = "addEventListener('beforeunload', (e) => e.stopImmediatePropagation(), true);
+        const hasBegun = () => /now pair [34]/.test(document.querySelector('.progress-phase')?.textContent);
+        new MutationObserver(() => { window.hasTwoPairs ||= hasBegun(); })
+            .observe(document.body, { subtree: true, childList: true, characterData: true });
         fwit.experiment(args[0]).catch(() => {});";
     browser.eval(script, std::slice::from_ref(&experiment)).unwrap();
-    let begun = "document.querySelector('.progress-phase')?.textContent.includes('now pair 3')";
-    browser.wait_for(begun, WAIT_TIMEOUT).unwrap();
+    browser.wait_for("window.hasTwoPairs", WAIT_TIMEOUT).unwrap();
     browser.open("about:blank").unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("document.querySelector('a[href^=\"#/experiment/\"]')", WAIT_TIMEOUT).unwrap();
