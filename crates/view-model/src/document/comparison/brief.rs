@@ -6,11 +6,15 @@ use super::main_table::tails_of;
 use super::{Compared, Shape};
 use crate::comparison::change::{format_number, unit_label};
 use crate::comparison::figures::error_metric;
-use crate::document::table::interval_column;
+use crate::document::table::{ColumnHeader, interval_column};
 use crate::document::{Block, DocumentTable, TableCell, number_column, text_column};
 
 /// With more groups, a sweep gets one line for each.
 const MAX_GROUP_COLUMNS: usize = 5;
+/// The indexes of the groups of a pair, and of its row.
+const BASELINE: usize = 0;
+const CANDIDATE: usize = 1;
+const ONLY_ROW: usize = 0;
 
 /// `None` if the page's table is as short.
 pub(super) fn brief_table(compared: &Compared) -> Option<Block> {
@@ -46,83 +50,115 @@ fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) ->
 /// One line for each metric.
 fn pair_table(compared: &Compared) -> DocumentTable {
     let figures = &compared.figures;
-    let groups = 0..figures.styles.len();
+    let has_candidate = figures.styles.len() > CANDIDATE;
     let mut headers = vec![text_column("")];
-    headers.extend(figures.styles.iter().map(|style| number_column(&style.name)));
-    let second = if groups.len() > 1 { "change" } else { "range" };
-    headers.extend([number_column(second), interval_column("95 % CI")]);
-    let row = |metric: &Metric| {
-        let values =
-            Vec::from_iter(groups.clone().map(|group| figures.value_cell(0, group, metric)));
-        let is_zero = values.iter().all(|cell| cell.value == Some(0.0));
-        let range = figures
-            .value(0, 0, metric)
-            .range()
-            .map(|ends| ends.map(|end| format_number(metric, end)).join(" to "));
-        let change = match groups.len() {
-            _ if is_zero => Default::default(),
-            1 => [range.unwrap_or_default().into(), TableCell::default()],
-            _ => figures.text_change_cells(0, 1, metric),
-        };
-        let has_value = values.iter().any(|cell| cell.text != "–");
-        has_value.then(|| {
-            [label_with_unit(metric).into()].into_iter().chain(values).chain(change).collect()
-        })
-    };
+    headers.extend(group_columns(compared));
+    headers.push(number_column(if has_candidate { "change" } else { "range" }));
+    headers.push(interval_column("95 % CI"));
+
     let tail = tails_of(figures.table).next_back().cloned();
     let flows = compared.input.runs.iter().flat_map(|run| &run.file.flows);
     let durations =
         flows.map(|flow| Metric::new(figures.table.displayed, Scope::Operation(flow.name.clone())));
     let metrics = metrics_of(compared, tail.into_iter().chain(durations).chain([error_metric()]));
-    DocumentTable::new("Changes", headers, metrics.iter().filter_map(row).collect())
+    let rows = metrics.iter().filter_map(|metric| metric_row(compared, metric));
+    DocumentTable::new("Changes", headers, rows.collect())
+}
+
+/// `None` if no group has a value.
+fn metric_row(compared: &Compared, metric: &Metric) -> Option<Vec<TableCell>> {
+    let figures = &compared.figures;
+    let groups = 0..figures.styles.len();
+    let values = Vec::from_iter(groups.clone().map(|group| figures.value(ONLY_ROW, group, metric)));
+    if values.iter().all(|value| value.typical.is_none() && !value.is_rounded_to_zero) {
+        return None;
+    }
+    let mut cells = vec![label_with_unit(metric).into()];
+    cells.extend(groups.map(|group| figures.value_cell(ONLY_ROW, group, metric)));
+    cells.extend(match &values[..] {
+        _ if values.iter().all(|value| value.typical == Some(0.0)) => Default::default(),
+        [only] => {
+            let range =
+                only.range().map(|ends| ends.map(|end| format_number(metric, end)).join(" to "));
+            [range.unwrap_or_default().into(), TableCell::default()]
+        }
+        _ => figures.text_change_cells(ONLY_ROW, CANDIDATE, metric),
+    });
+    Some(cells)
+}
+
+fn group_columns<'a>(compared: &'a Compared) -> impl Iterator<Item = ColumnHeader> + 'a {
+    compared.figures.styles.iter().map(|style| number_column(&style.name))
 }
 
 /// One line for each row: every group's value of the headline's metric, and what fits of the others.
 fn sweep_table(compared: &Compared) -> DocumentTable {
-    let figures = &compared.figures;
-    let grouping = compared.grouping();
     let mut others = metrics_of(compared, []);
     let named = compared.answer.findings.first().map(|finding| &finding.estimate.metric);
-    let main =
-        others.remove(others.iter().position(|metric| Some(metric) == named).unwrap_or_default());
-    let group_count = figures.styles.len();
-    let mut headers = match group_count {
-        1 => vec![text_column(""), number_column(&label_with_unit(&main))],
-        _ => [text_column(&label_with_unit(&main))]
-            .into_iter()
-            .chain(figures.styles.iter().map(|style| number_column(&style.name)))
-            .collect(),
-    };
-    match group_count {
-        1 => headers.extend(others.iter().map(|metric| number_column(&label_with_unit(metric)))),
-        2 => {
-            headers.push(number_column("change"));
-            headers.extend(others.iter().zip(1..).map(|(metric, priority)| {
-                number_column(&metric.name).with_hide_priority(if metric.counts_failures() {
-                    0
-                } else {
-                    priority
-                })
-            }));
-        }
-        _ => {}
+    let position = others.iter().position(|metric| Some(metric) == named);
+    let main = others.remove(position.unwrap_or_default());
+    match compared.figures.styles.len() {
+        1 => curve_table(compared, &[vec![main], others].concat()),
+        2 => with_changes(compared, groups_table(compared, &main), &main, &others),
+        _ => groups_table(compared, &main),
     }
-    let line = |row: usize| {
-        let mut cells = vec![TableCell::from(grouping.rows[row].label.clone())];
-        cells.extend((0..group_count).map(|group| figures.value_cell(row, group, &main)));
-        let change = |metric: &Metric| match metric.counts_failures() {
-            true => {
-                format!("{} → {} %", figures.text(row, 0, metric), figures.text(row, 1, metric))
-                    .into()
-            }
-            false => figures.text_change_cells(row, 1, metric)[0].clone(),
-        };
-        match group_count {
-            1 => cells.extend(others.iter().map(|metric| figures.value_cell(row, 0, metric))),
-            2 => cells.extend([&main].into_iter().chain(&others).map(change)),
-            _ => {}
-        }
-        cells
-    };
-    DocumentTable::new("Changes", headers, (0..grouping.rows.len()).map(line).collect())
+}
+
+/// One column for each metric of the only group.
+fn curve_table(compared: &Compared, metrics: &[Metric]) -> DocumentTable {
+    let mut headers = vec![text_column("")];
+    headers.extend(metrics.iter().map(|metric| number_column(&label_with_unit(metric))));
+    table_of_rows(compared, headers, |row| {
+        metrics.iter().map(|metric| compared.figures.value_cell(row, BASELINE, metric)).collect()
+    })
+}
+
+/// One column for each group.
+fn groups_table(compared: &Compared, metric: &Metric) -> DocumentTable {
+    let figures = &compared.figures;
+    let mut headers = vec![text_column(&label_with_unit(metric))];
+    headers.extend(group_columns(compared));
+    table_of_rows(compared, headers, |row| {
+        (0..figures.styles.len()).map(|group| figures.value_cell(row, group, metric)).collect()
+    })
+}
+
+/// Adds the candidate's change of each metric. The last ones are hidden first, but failures never.
+fn with_changes(
+    compared: &Compared,
+    mut table: DocumentTable,
+    main: &Metric,
+    others: &[Metric],
+) -> DocumentTable {
+    table.headers.push(number_column("change"));
+    for (metric, position) in others.iter().zip(1..) {
+        let hide_priority = if metric.counts_failures() { 0 } else { position };
+        table.headers.push(number_column(&metric.name).with_hide_priority(hide_priority));
+    }
+    for (row, cells) in table.rows.iter_mut().enumerate() {
+        cells.extend(
+            [main].into_iter().chain(others).map(|metric| change_cell(compared, row, metric)),
+        );
+    }
+    table
+}
+
+fn change_cell(Compared { figures, .. }: &Compared, row: usize, metric: &Metric) -> TableCell {
+    if metric.counts_failures() {
+        let text = |group| figures.text(row, group, metric);
+        return format!("{} → {} %", text(BASELINE), text(CANDIDATE)).into();
+    }
+    let [change, _interval] = figures.text_change_cells(row, CANDIDATE, metric);
+    change
+}
+
+/// Each line begins with its row's label.
+fn table_of_rows(
+    compared: &Compared,
+    headers: Vec<ColumnHeader>,
+    cells_of: impl Fn(usize) -> Vec<TableCell>,
+) -> DocumentTable {
+    let rows = compared.grouping().rows.iter().enumerate();
+    let lines = rows.map(|(index, row)| [vec![row.label.clone().into()], cells_of(index)].concat());
+    DocumentTable::new("Changes", headers, lines.collect())
 }
