@@ -6,11 +6,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, anyhow, ensure};
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
+use fwit_analysis::full_store::describe_full_store;
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::intervals::have_same_settings;
 use fwit_analysis::run::view::{Measure, Percentile, RunEndReason};
-use fwit_analysis::sweep::{SweepRun, describe_full_store, plan_sweep};
+use fwit_analysis::sweep::{SweepRun, plan_sweep};
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::describe_settings;

@@ -10,6 +10,7 @@
 
 pub mod checks;
 pub mod experiment;
+pub mod full_store;
 pub mod grouping;
 pub mod judgement;
 pub mod live_summary;

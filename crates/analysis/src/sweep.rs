@@ -1,5 +1,6 @@
 //! Plans a sweep: one run for each combination of values, in several rounds.
 
+use crate::full_store::describe_full_store;
 use crate::run::view::{RunEndReason, RunFile};
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
@@ -8,13 +9,13 @@ use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
 pub const MAX_SWEEP_RUNS: usize = 2_000;
-const INSUFFICIENT_STORAGE: u16 = 507;
-/// etcd sends it with the status 429, which otherwise means a rate limit.
-const ETCD_FULL_MESSAGE: &str = "database space exceeded";
+/// A longer value is left out of a run's name.
+const MAX_NAMED_VALUE_BYTES: usize = 19;
+const MAX_NAME_CHARS: usize = 100;
 
 /// Each of `varied` has a list of values.
 pub fn combinations(varied: &[Setting]) -> Result<Vec<Vec<Setting>>, String> {
-    let mut all = vec![Vec::new()];
+    let mut all: Vec<Vec<Setting>> = vec![Vec::new()];
     for (index, list) in varied.iter().enumerate() {
         let values = list.split_values();
         if all.len() * values.len() > MAX_SWEEP_RUNS {
@@ -23,19 +24,19 @@ pub fn combinations(varied: &[Setting]) -> Result<Vec<Vec<Setting>>, String> {
         if varied[..index].iter().any(|other| saved_path(&other.name) == saved_path(&list.name)) {
             return Err(format!("{} is varied twice: put its values in one list", list.name));
         }
-        if values
-            .iter()
-            .enumerate()
-            .any(|(index, value)| value.value.is_empty() || values[..index].contains(value))
-        {
+        let is_invalid = |(index, value): (usize, &Setting)| {
+            value.value.is_empty() || values[..index].contains(value)
+        };
+        if values.iter().enumerate().any(is_invalid) {
             return Err(format!("{list}: a value is empty or comes twice"));
         }
-        all = all
-            .iter()
-            .flat_map(|settings: &Vec<Setting>| {
-                values.iter().map(move |value| [settings, std::slice::from_ref(value)].concat())
-            })
-            .collect();
+        let mut longer = Vec::new();
+        for settings in &all {
+            longer.extend(
+                values.iter().map(|value| [&settings[..], std::slice::from_ref(value)].concat()),
+            );
+        }
+        all = longer;
     }
     Ok(all)
 }
@@ -60,22 +61,6 @@ pub fn is_finished_sweep_run(run: &RunFile) -> bool {
         && describe_full_store(run).is_none()
 }
 
-/// The store's report that it is full, with the next step. More load would only fail.
-pub fn describe_full_store(run: &RunFile) -> Option<String> {
-    const ADVICE: &str = "Free space in it before you send more load.";
-    const ETCD_ADVICE: &str = "etcd refuses writes until you run `etcdctl compact REVISION`, `etcdctl defrag --cluster` and `etcdctl alarm disarm`.";
-    let mut messages = run.errors.iter().map(|group| group.text.as_str());
-    let (message, advice) = match messages.clone().find(|text| text.contains(ETCD_FULL_MESSAGE)) {
-        Some(message) => (message, ETCD_ADVICE),
-        // The number of distinct messages in a run is limited.
-        None if run.statuses.contains_key(&INSUFFICIENT_STORAGE) => {
-            (messages.find(|text| text.starts_with("HTTP 507")).unwrap_or("HTTP 507"), ADVICE)
-        }
-        None => return None,
-    };
-    Some(format!("The store is full: “{message}”. {advice}"))
-}
-
 /// The runs in order. Each round has all combinations in a new random order, so that a drifting
 /// system favours none, and the next seed of the plan. `duration` is the one that the user has
 /// given, which a varied number of requests keeps.
@@ -90,24 +75,7 @@ pub fn plan_sweep(
     for (combination, settings) in combinations(varied)?.into_iter().enumerate() {
         let mut changed =
             apply_settings(plan, &Vec::from_iter(duration.into_iter().chain(&settings).cloned()))?;
-        let unnamed = Vec::from_iter(
-            settings
-                .iter()
-                .filter(|setting| {
-                    !["clients", "sticky"].iter().any(|word| {
-                        short_name_of_path(&setting.name) == *word
-                            && changed.name.contains(word.trim_end_matches('s'))
-                    }) && setting.value.len() < 20
-                        && !setting.name.starts_with("cluster.custom")
-                })
-                .cloned(),
-        );
-        if !unnamed.is_empty() {
-            changed.name = format!("{}, {}", changed.name, describe_settings(&unnamed))
-                .chars()
-                .take(100)
-                .collect();
-        }
+        changed.name = name_with_settings(&changed.name, &settings);
         round.push(SweepRun { plan: changed, settings, combination });
     }
     if round.len().saturating_mul(repeats as usize) > MAX_SWEEP_RUNS {
@@ -119,6 +87,26 @@ pub fn plan_sweep(
         round.iter_mut().for_each(|run| run.plan.seed = run.plan.seed.wrapping_add(1));
     }
     Ok(runs)
+}
+
+/// Appends the short settings that the name does not state yet.
+fn name_with_settings(name: &str, settings: &[Setting]) -> String {
+    // A generated name has the clients and the stickiness.
+    let is_in_name = |setting: &Setting| match short_name_of_path(&setting.name) {
+        "clients" => name.contains("client"),
+        "sticky" => name.contains("sticky"),
+        _ => false,
+    };
+    let is_short = |setting: &Setting| {
+        setting.value.len() <= MAX_NAMED_VALUE_BYTES && !setting.name.starts_with("cluster.custom")
+    };
+    let added = Vec::from_iter(
+        settings.iter().filter(|setting| is_short(setting) && !is_in_name(setting)).cloned(),
+    );
+    if added.is_empty() {
+        return name.into();
+    }
+    format!("{name}, {}", describe_settings(&added)).chars().take(MAX_NAME_CHARS).collect()
 }
 
 /// Without preloading, verification and cleanup.

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::sweep::{SweepRun, describe_full_store, is_finished_sweep_run};
+use fwit_analysis::full_store::describe_full_store;
+use fwit_analysis::sweep::{SweepRun, is_finished_sweep_run};
 use fwit_plan::plan::serialization::plan_to_json;
 use fwit_view_model::library::groups::{RunGroup, add_group};
 use fwit_view_model::page::route::Route;
