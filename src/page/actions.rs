@@ -8,6 +8,8 @@ mod import;
 mod library;
 mod reconnect;
 mod recover;
+mod report;
+mod rerun;
 mod sweep;
 
 use std::rc::Rc;
@@ -16,7 +18,8 @@ use std::sync::Arc;
 use self::sweep::RunningSweep;
 use leptos::prelude::*;
 
-pub use self::compare::{PendingBaseline, open_embedded_run};
+pub use self::compare::open_embedded_run;
+pub use self::rerun::PendingBaseline;
 use super::state::EngineStatus;
 use super::state::{
     CurrentRoute, EngineClient, ImportQueue, LibraryItem, LibraryListState, NativeStart,
@@ -40,6 +43,22 @@ const MAX_ID_ATTEMPTS: usize = 5;
 
 /// Called with the result of a run.
 pub type RunEndCallback = Rc<dyn Fn(RunOutcome)>;
+
+#[derive(Default)]
+pub struct RunOptions {
+    pub api_key: Option<String>,
+    pub engine: RunStartOptions,
+    pub on_end: Option<RunEndCallback>,
+    /// Otherwise, if another tab is running a load, a user must confirm the start, and a script gets
+    /// an error.
+    pub allows_other_tabs: bool,
+}
+
+impl RunOptions {
+    pub fn with_key(api_key: Option<String>) -> RunOptions {
+        RunOptions { api_key, ..RunOptions::default() }
+    }
+}
 
 /// Retries a run that failed to start, now trusting these origins. It outlives the view that
 /// started the run.
@@ -94,55 +113,28 @@ impl PageActions {
         }
     }
 
-    /// Starts a run and shows its progress. `on_end` is called with the result. A plan without a
-    /// name is named after its settings.
-    ///
-    /// If another tab is running a load, the run does not start: the user is asked to confirm, and
-    /// a script gets an error. `allow_concurrent` skips this check.
-    pub fn start_run(
-        self,
-        plan: Plan,
-        api_key: Option<String>,
-        on_end: Option<RunEndCallback>,
-        allow_concurrent: bool,
-    ) -> Result<(), String> {
-        self.start_run_with_options(
-            RunStartOptions::default(),
-            plan,
-            api_key,
-            on_end,
-            allow_concurrent,
-        )
-    }
-
     pub fn start_load(self, load: PlannedLoad, api_key: Option<String>) -> Result<(), String> {
         match load {
-            PlannedLoad::Run(plan) => self.start_run(plan, api_key, None, false),
+            PlannedLoad::Run(plan) => self.start_run(plan, RunOptions::with_key(api_key)),
             PlannedLoad::Sweep(runs) => self.start_sweep(runs, api_key),
             PlannedLoad::Capacity(plan, search) => {
-                let options =
+                let engine =
                     RunStartOptions { capacity: Some(search), ..RunStartOptions::default() };
-                self.start_run_with_options(options, plan, api_key, None, false)
+                self.start_run(plan, RunOptions { engine, ..RunOptions::with_key(api_key) })
             }
         }
     }
 
-    /// Like [`PageActions::start_run`], with a start time or a capacity search.
-    pub fn start_run_with_options(
-        self,
-        mode: RunStartOptions,
-        plan: Plan,
-        api_key: Option<String>,
-        on_end: Option<RunEndCallback>,
-        allow_concurrent: bool,
-    ) -> Result<(), String> {
+    /// Starts a run and shows its progress. A plan without a name is named after its settings.
+    pub fn start_run(self, plan: Plan, options: RunOptions) -> Result<(), String> {
+        let RunOptions { api_key, engine, on_end, allows_other_tabs } = options;
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
         let plan = plan.with_generated_name_if_unnamed();
-        let skip_tab_check = allow_concurrent || plan.cluster.sim.is_some();
+        let skip_tab_check = allows_other_tabs || plan.cluster.sim.is_some();
         let warning = messages::existing_records_warning(&[&plan]);
         self.start_or_ask(skip_tab_check, warning, on_end, move |on_end| {
-            self.launch_run(mode.clone(), plan.clone(), api_key.clone(), on_end)
+            self.launch_run(engine.clone(), plan.clone(), api_key.clone(), on_end)
         });
         Ok(())
     }
@@ -160,13 +152,9 @@ impl PageActions {
             if plan.cluster.add_trusted_origins(origins).is_ok() {
                 self.plan_form.add_trusted_origins(origins);
                 self.plan_form.save_as_last_plan(&plan);
-                self.notices.ok_or_show_error(self.start_run_with_options(
-                    retry_mode.clone(),
-                    plan,
-                    key.clone(),
-                    None,
-                    false,
-                ));
+                let options =
+                    RunOptions { engine: retry_mode.clone(), ..RunOptions::with_key(key.clone()) };
+                self.notices.ok_or_show_error(self.start_run(plan, options));
             }
         });
         self.start_engine(mode, plan, api_key, on_end, retry_with_trust)?;

@@ -2,6 +2,7 @@
 //! as the buttons. Its names and shapes are stable and documented in docs/reference/automation.md.
 
 use super::state::read_data_file;
+use crate::page::actions::RunOptions;
 use std::rc::Rc;
 
 use fwit_analysis::grouping::GroupingChoice;
@@ -223,13 +224,13 @@ fn start_run(actions: PageActions, plan: &JsValue, options: &JsValue) -> Promise
         Err(error) => return Promise::reject(&error),
     };
     promise_of_result_file(&move |on_end| {
-        actions.start_run_with_options(
-            RunStartOptions { begin_at_ms: start_time_ms, ..RunStartOptions::default() },
-            plan.clone(),
-            api_key.clone(),
-            Some(on_end),
-            allow_concurrent,
-        )
+        let options = RunOptions {
+            api_key: api_key.clone(),
+            engine: RunStartOptions { begin_at_ms: start_time_ms, ..RunStartOptions::default() },
+            on_end: Some(on_end),
+            allows_other_tabs: allow_concurrent,
+        };
+        actions.start_run(plan.clone(), options)
     })
 }
 

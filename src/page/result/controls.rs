@@ -7,6 +7,7 @@ use leptos::prelude::*;
 use super::linked::UnsavedRunMarker;
 use crate::browser::{files, prefs};
 use crate::page::actions::PageActions;
+use crate::page::actions::RunOptions;
 use crate::page::components::{Icon, ManualLink};
 use crate::page::labels::TagsAndNoteLine;
 use crate::page::plan_form::find_addresses_on_user_request;
@@ -121,12 +122,8 @@ fn AdjustAndRerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
         match plan {
             Ok(plan) => {
                 form.save_as_last_plan(&plan);
-                notices.ok_or_show_error(actions.start_run(
-                    plan,
-                    form.entered_api_key(),
-                    None,
-                    false,
-                ));
+                let options = RunOptions::with_key(form.entered_api_key());
+                notices.ok_or_show_error(actions.start_run(plan, options));
             }
             Err(_) => navigate_to(&Route::Plan(PlanPrefill::default())),
         }

@@ -10,6 +10,7 @@ use super::linked::{KeepLinkedRunItems, UnsavedRunMarker};
 use crate::browser::environment::{format_local_date, format_local_date_time};
 use crate::browser::files;
 use crate::page::actions::PageActions;
+use crate::page::actions::RunOptions;
 use crate::page::components::{DropdownMenu, Icon, MenuItem, RenameForm};
 use crate::page::frame::DocumentSource;
 use crate::page::share::RunLink;
@@ -215,13 +216,9 @@ pub(super) fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> i
                 form.fill_from_plan(&plan);
                 let mode =
                     RunStartOptions { capacity: capacity.clone(), ..RunStartOptions::default() };
-                notices.ok_or_show_error(actions.start_run_with_options(
-                    mode,
-                    plan.clone(),
-                    form.entered_api_key(),
-                    None,
-                    false,
-                ));
+                let options =
+                    RunOptions { engine: mode, ..RunOptions::with_key(form.entered_api_key()) };
+                notices.ok_or_show_error(actions.start_run(plan.clone(), options));
             } else {
                 form.open_with_plan(&plan);
             }

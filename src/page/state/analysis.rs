@@ -6,18 +6,16 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use gloo_timers::future::TimeoutFuture;
 
 use super::item::LibraryItem;
+use super::without_worker::{open_first_run_without_worker, parse_small_run_without_worker};
 use crate::browser::worker_link::WorkerLink;
-use crate::browser::worker_module;
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::link::LinkOptions;
 use fwit_analysis::run::select::{ComparedPart, RunSelection, SelectionView, build_selection_view};
 use fwit_analysis::run::view::Measure;
-use fwit_worker_protocol::OpenedItem;
 use fwit_worker_protocol::run_cache::RunCache;
 use fwit_worker_protocol::{
     EncodeLink, ExportRun, ExportedFile, ExtractComparedPart, FromWorker, JoinParts, OpenFile,
@@ -102,11 +100,8 @@ impl AnalysisWorkerClient {
         if let Some(file) = parse_small_run_without_worker(run) {
             return Ok(build_selection_view(&file, &selection));
         }
-        let key = RunKey::from_run(run);
-        let json = self.json_unless_cached(run, &key);
-        let result =
-            self.send_request(SummarizeSelection { run: key.clone(), json, selection }).await;
-        self.invalidate_cache_on_error(&key, result).map(|selected| *selected)
+        let query = |run, json| SummarizeSelection { run, json, selection };
+        Ok(*self.send_request_about(run, query).await?)
     }
 
     /// Creates a new run from the compared part of a run.
@@ -119,10 +114,8 @@ impl AnalysisWorkerClient {
             let (file, view) = part.extract_from(&file);
             return Ok(Arc::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view)));
         }
-        let key = RunKey::from_run(run);
-        let json = self.json_unless_cached(run, &key);
-        let result = self.send_request(ExtractComparedPart { run: key.clone(), json, part }).await;
-        self.invalidate_cache_on_error(&key, result).map(Arc::from)
+        let query = |run, json| ExtractComparedPart { run, json, part };
+        Ok(self.send_request_about(run, query).await?.into())
     }
 
     /// Encodes a run as part of a URL.
@@ -131,10 +124,7 @@ impl AnalysisWorkerClient {
         run: &OpenedRun,
         options: LinkOptions,
     ) -> Result<String, String> {
-        let key = RunKey::from_run(run);
-        let json = self.json_unless_cached(run, &key);
-        let result = self.send_request(EncodeLink { run: key.clone(), json, options }).await;
-        self.invalidate_cache_on_error(&key, result)
+        self.send_request_about(run, |run, json| EncodeLink { run, json, options }).await
     }
 
     /// Compresses a run or experiment file for an HTML report.
@@ -144,11 +134,8 @@ impl AnalysisWorkerClient {
 
     /// Writes a run in another format.
     pub async fn export_run(&self, run: &OpenedRun, format: &str) -> Result<ExportedFile, String> {
-        let key = RunKey::from_run(run);
-        let json = self.json_unless_cached(run, &key);
-        let result =
-            self.send_request(ExportRun { run: key.clone(), json, form: format.into() }).await;
-        self.invalidate_cache_on_error(&key, result).map(|file| *file)
+        let query = |run, json| ExportRun { run, json, form: format.into() };
+        Ok(*self.send_request_about(run, query).await?)
     }
 
     /// Returns the run's file if the worker has not cached it yet, and records it as cached.
@@ -161,13 +148,17 @@ impl AnalysisWorkerClient {
         Some(run.json.clone())
     }
 
-    /// After an error, the worker may not have the file, so the next request sends it again.
-    fn invalidate_cache_on_error<R>(
+    /// Sends the run's file with the query, unless the worker has cached it.
+    async fn send_request_about<Q: WorkerQuery>(
         &self,
-        key: &RunKey,
-        result: Result<R, String>,
-    ) -> Result<R, String> {
-        result.inspect_err(|_| self.inner.borrow_mut().run_cache.remove(key))
+        run: &OpenedRun,
+        query: impl FnOnce(RunKey, Option<String>) -> Q,
+    ) -> Result<Q::Reply, String> {
+        let key = RunKey::from_run(run);
+        let json = self.json_unless_cached(run, &key);
+        let reply = self.send_request(query(key.clone(), json)).await;
+        // After an error, the worker may not have the file, so the next request sends it again.
+        reply.inspect_err(|_| self.inner.borrow_mut().run_cache.remove(&key))
     }
 
     async fn send_request<Q: WorkerQuery>(&self, request: Q) -> Result<Q::Reply, String> {
@@ -293,32 +284,4 @@ impl AnalysisWorkerClient {
             }
         });
     }
-}
-
-/// The largest file that the page parses on the main thread. It blocks the page for a few tenths of
-/// a second.
-pub const MAX_MAIN_THREAD_FILE_BYTES: usize = 3_000_000;
-
-/// Opens the first run on the main thread if the workers' module has not loaded yet. Returns `None`
-/// for later files and on errors, which are left to a worker.
-pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
-    static WAS_USED: AtomicBool = AtomicBool::new(false);
-    // Gzip makes a run up to five times smaller.
-    let size = bytes.len() * if bytes.starts_with(b"{") { 1 } else { 5 };
-    if size > MAX_MAIN_THREAD_FILE_BYTES
-        || worker_module::is_loaded()
-        || WAS_USED.swap(true, Ordering::Relaxed)
-    {
-        return None;
-    }
-    let (file, view) = fwit_analysis::run::read_run_with_view(bytes).ok()?;
-    Some(OpenedItem::Run(Box::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view))))
-}
-
-/// Lets a link's filter apply before the workers' module has been downloaded. `None` once it has,
-/// and for files that would block the page.
-fn parse_small_run_without_worker(run: &OpenedRun) -> Option<fwit_run_file::format::RunFile> {
-    let is_small = run.json.len() <= MAX_MAIN_THREAD_FILE_BYTES / 6;
-    (is_small && !worker_module::is_loaded())
-        .then(|| fwit_run_file::read_run_file(run.json.as_bytes()).ok())?
 }

@@ -10,7 +10,7 @@ use futures_util::StreamExt;
 use futures_util::lock::Mutex;
 use leptos::prelude::*;
 
-use super::analysis::{MAX_MAIN_THREAD_FILE_BYTES, open_first_run_without_worker};
+use super::without_worker::{MAX_MAIN_THREAD_FILE_BYTES, open_first_run_without_worker};
 use crate::browser::files::InputFile;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::worker_module;

@@ -20,6 +20,7 @@ mod plan_form;
 mod published_urls;
 mod result_filters;
 mod theme;
+mod without_worker;
 
 pub use self::analysis::{ComparisonHandle, ComparisonUpdate};
 pub use self::engine::{

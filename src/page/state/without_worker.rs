@@ -1,0 +1,38 @@
+//! Reads small runs on the main thread, so that a link shows its result before the workers' module has loaded.
+
+use crate::browser::worker_module;
+use fwit_worker_protocol::OpenedItem;
+use fwit_worker_protocol::OpenedRun;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The largest file that the page parses on the main thread. It blocks the page for a few tenths of
+/// a second.
+pub const MAX_MAIN_THREAD_FILE_BYTES: usize = 3_000_000;
+
+/// Only one run may block the page. A folder of many would freeze it.
+static WAS_USED: AtomicBool = AtomicBool::new(false);
+
+/// Opens the first run on the main thread if the workers' module has not loaded yet. Returns `None`
+/// for later files and on errors, which are left to a worker.
+pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
+    // Gzip makes a run up to five times smaller.
+    let size = bytes.len() * if bytes.starts_with(b"{") { 1 } else { 5 };
+    if size > MAX_MAIN_THREAD_FILE_BYTES
+        || worker_module::is_loaded()
+        || WAS_USED.swap(true, Ordering::Relaxed)
+    {
+        return None;
+    }
+    let (file, view) = fwit_analysis::run::read_run_with_view(bytes).ok()?;
+    Some(OpenedItem::Run(Box::new(OpenedRun::new(fwit_plan::json::to_compact_string(&file), view))))
+}
+
+/// Lets a link's filter apply before the workers' module has been downloaded. `None` once it has,
+/// and for files that would block the page.
+pub(super) fn parse_small_run_without_worker(
+    run: &OpenedRun,
+) -> Option<fwit_run_file::format::RunFile> {
+    let is_small = run.json.len() <= MAX_MAIN_THREAD_FILE_BYTES / 6;
+    (is_small && !worker_module::is_loaded())
+        .then(|| fwit_run_file::read_run_file(run.json.as_bytes()).ok())?
+}
