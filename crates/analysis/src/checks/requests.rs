@@ -9,7 +9,7 @@ use fwit_run_file::format::{OutcomeCounts, RunFile};
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;
-use crate::judgement::failures::MOSTLY_FAILED_SHARE;
+use crate::judgement::failures::{MOSTLY_FAILED_SHARE, are_most_requests};
 use crate::run::useless_responses::describe_useless_operation;
 
 /// With fewer requests, an operation's failures may be due to chance.
@@ -92,7 +92,7 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
         sum_counts(file.totals.iter().filter(|(op, _)| has_no_threshold(op)).map(|(_, c)| c));
     let ended = rest.successes().saturating_add(rest.errors());
     let has_enough = thresholds.is_empty() || ended >= MIN_REQUESTS_TO_FAIL;
-    if has_enough && rest.errors() as f64 > MOSTLY_FAILED_SHARE * ended as f64 {
+    if has_enough && are_most_requests(rest.errors() as f64 / ended as f64) {
         let scope = if thresholds.is_empty() { "" } else { " in operations without a threshold" };
         let error = describe_most_frequent_error(file, has_no_threshold);
         return (Failed, format!("{}{scope}{error}", describe_failure_count(&rest)));

@@ -20,6 +20,7 @@ mod metric;
 pub(crate) mod metric_choice;
 mod overall;
 mod profile;
+pub mod run_findings;
 pub mod sentence;
 pub mod series;
 pub mod single_run;

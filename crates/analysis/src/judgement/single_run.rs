@@ -1,4 +1,4 @@
-//! Decides what a headline reports of single runs: which medians, and what explains them.
+//! Decides what explains the latency of a single run: a component of it, or the load generator.
 
 use super::generator_error::{GeneratorProfile, LoadGenerator};
 use super::profile::RunProfile;
@@ -7,40 +7,11 @@ use crate::run::view::{
     LatencyBreakdown, LatencySummary, Measure, OperationKind, Percentile, RunView,
 };
 
-/// From this ratio of their medians on, reads and writes are reported separately.
-const MIN_READ_WRITE_RATIO: f64 = 1.03;
-/// From this ratio on, the medians before and after an event are reported separately.
-const MIN_LATENCY_SHIFT_RATIO: f64 = 2.0;
-/// Latency and RTT are both rounded, so a request to the leader can appear slightly faster than the
-/// RTT.
-const RTT_ROUNDING_FACTOR: f64 = 0.9;
-/// The RTT to the leader explains a median if it exceeds this share of it.
-const MIN_LEADER_RTT_SHARE: f64 = 0.4;
-/// Another part of the mean response time explains it if it exceeds this share.
+/// A part of the mean response time explains it if it exceeds this share.
 const MIN_CAUSE_SHARE: f64 = 0.3;
 /// A client-side delay is large if it exceeds both this many µs and this share of a median.
 const MIN_LARGE_DELAY_US: f64 = 5_000.0;
 const MIN_LARGE_DELAY_SHARE: f64 = 0.1;
-
-fn larger_over_smaller(a_us: u64, b_us: u64) -> f64 {
-    a_us.max(b_us) as f64 / a_us.min(b_us).max(1) as f64
-}
-
-pub fn reads_and_writes_differ(read_us: u64, write_us: u64) -> bool {
-    larger_over_smaller(read_us, write_us) >= MIN_READ_WRITE_RATIO
-}
-
-pub fn has_latency_shifted(before_us: u64, after_us: u64) -> bool {
-    larger_over_smaller(before_us, after_us) >= MIN_LATENCY_SHIFT_RATIO
-}
-
-pub fn rtt_explains_median(rtt_us: u64, median_us: u64) -> bool {
-    rtt_us as f64 > MIN_LEADER_RTT_SHARE * median_us as f64
-}
-
-pub fn median_can_include_rtt(median_us: u64, rtt_us: u64) -> bool {
-    median_us as f64 > RTT_ROUNDING_FACTOR * rtt_us as f64
-}
 
 /// A part of the mean response time, with its mean in µs.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -13,8 +13,8 @@ use crate::charts::distributions::comparison_client_chart;
 use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::format_percent;
-use crate::run::node_status::is_unresponsive;
 use crate::run::stickiness::nothing_redirects;
+use fwit_analysis::judgement::run_findings::is_unresponsive;
 
 const CLIENT_ROW_HEIGHT: f64 = 44.0;
 /// The room beside the main table, CSS pixels. The shares of more nodes are only in the diagram.

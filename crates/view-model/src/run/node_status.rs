@@ -8,6 +8,7 @@ use crate::number_format::{
     format_count_with_noun, format_integer, format_percent, join_some_with_and,
 };
 use crate::tone::ColorTone;
+use fwit_analysis::judgement::run_findings::is_unresponsive;
 use fwit_analysis::run::view::Percentile;
 
 const MAX_NODES_SHOWN: usize = 8;
@@ -68,14 +69,6 @@ pub fn describe_slow_node(run: &RunView, node: &NodeRecord) -> Option<String> {
 
 fn stats_row_for_node<'a>(run: &'a RunView, node: &NodeRecord) -> Option<&'a StatsRow> {
     run.by_node.iter().find(|row| row.node.as_ref() == Some(&node.name))
-}
-
-/// Whether a node did not respond to status requests while another node did.
-pub fn is_unresponsive(run: &RunView, node: &NodeRecord) -> bool {
-    node.status_requests > 0
-        && node.rtt_us.is_none()
-        && run.file.nodes.iter().any(|other| other.rtt_us.is_some())
-        && stats_row_for_node(run, node).is_none_or(|row| row.successes() == 0)
 }
 
 /// `n1`, `n1 and n2`, `n1, n2 and 3 more`.

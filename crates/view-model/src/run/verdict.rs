@@ -2,19 +2,19 @@
 
 use fwit_analysis::judgement::failures;
 use fwit_analysis::judgement::generator_error::LoadGenerator;
-use fwit_analysis::judgement::single_run::{self, LatencyCause};
-use fwit_analysis::run::view::{
-    LatencySummary, NodeRecord, PercentileVisibility, RunView, StatsRow, percentile_visibility,
+use fwit_analysis::judgement::run_findings::{
+    DistantLeader, FailingNodes, LatencyExplanation, LatencyShift, Medians, RoundTripShare,
 };
+use fwit_analysis::judgement::single_run::{self, LatencyCause};
+use fwit_analysis::run::view::{LatencySummary, NodeRecord, RunView, StatsRow};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::{Micros, capitalize};
 
 use super::event_descriptions::{describe_election_outcome, describe_worst_fault};
-use super::node_status::{describe_slow_node, format_node_names, is_unresponsive};
+use super::node_status::{describe_slow_node, format_node_names};
 use super::stickiness::{describe_cause, describe_client_groups, dividing_kind};
 use super::{capacity, rolling};
 use crate::number_format::{format_count_with_noun, format_integer, format_ms, format_percent};
-use fwit_analysis::run::view::Percentile;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunVerdict {
@@ -45,43 +45,38 @@ impl RunVerdict {
 
 /// Summarizes a run in a headline and its likely cause.
 pub fn run_verdict(run: &RunView) -> RunVerdict {
+    describe_unusual_run(run).map_or_else(|| verdict_on_speed(run), RunVerdict::from_sentences)
+}
+
+/// The sentences for a run whose latency is not its main result.
+fn describe_unusual_run(run: &RunView) -> Option<Vec<String>> {
     if let Some(sentences) = rolling::describe_rolling_fault(run).and(describe_faults(run)) {
-        return RunVerdict::from_sentences(sentences);
+        return Some(sentences);
     }
-    let failing_nodes = describe_failing_nodes(run);
-    let failures = format!("{} of the requests failed.", format_percent(run.total.error_share()));
     if failures::has_mostly_failed(run) {
         // The latency of the few successful requests is not representative.
-        return RunVerdict::from_sentences([failures].into_iter().chain(failing_nodes));
+        let nodes = FailingNodes::find(run).map(describe_failing_nodes);
+        return Some([describe_error_share(run)].into_iter().chain(nodes).collect());
     }
     if let Some(redirects) = &run.common_page {
         // The latencies are those of the redirects and of that page.
-        let sentences =
-            [capitalize(redirects) + "."].into_iter().chain(describe_median_latencies(run));
-        return RunVerdict::from_sentences(sentences);
+        let medians = Medians::find(run).map(describe_medians);
+        return Some([capitalize(redirects) + "."].into_iter().chain(medians).collect());
     }
     if let Some(reason) = &run.inconclusive_reason {
-        return RunVerdict::from_sentences([format!("Inconclusive: {reason}.")]);
+        return Some(vec![format!("Inconclusive: {reason}.")]);
     }
     if run.total.successes() == 0 {
-        return RunVerdict::default();
+        return Some(Vec::new());
     }
-    if let Some(found) = &run.file.capacity {
-        return RunVerdict::from_sentences([
-            capacity::capacity_headline(found),
-            capacity::capacity_reason(found),
-        ]);
-    }
-    let shifted = describe_latency_shift_after_event(run);
-    let has_shifted = shifted.is_some();
-    let speed = shifted
-        .or_else(|| describe_median_latencies(run))
-        .unwrap_or_else(|| describe_successes(run));
-    let delay = describe_client_delay(run);
-    let speed = match &delay {
-        Some(delay) => format!("{}; {delay}.", speed.trim_end_matches('.')),
-        None => speed,
-    };
+    let found = run.file.capacity.as_ref()?;
+    Some(vec![capacity::capacity_headline(found), capacity::capacity_reason(found)])
+}
+
+fn verdict_on_speed(run: &RunView) -> RunVerdict {
+    let (shift, delay) = (LatencyShift::find(run), describe_client_delay(run));
+    let speed = describe_speed(run, shift, delay.as_deref());
+    let failing_nodes = FailingNodes::find(run).map(describe_failing_nodes);
     if let Some(mut sentences) = describe_faults(run) {
         // A new leader explains why the medians before and after differ.
         let elections = run.file.leadership.iter().flat_map(|leadership| leadership.elections());
@@ -90,28 +85,50 @@ pub fn run_verdict(run: &RunView) -> RunVerdict {
             sentences.into_iter().chain(failing_nodes).chain([speed]),
         );
     }
-    let failing_nodes =
-        failing_nodes.or(failures::are_notable(run.total.error_share()).then_some(failures));
-    // The final leader does not explain the latency before an event.
-    let leader = || describe_latency_cause(run).filter(|_| !has_shifted);
+    let has_notable_errors = failures::are_notable(run.total.error_share());
+    let errors = failing_nodes.or_else(|| has_notable_errors.then(|| describe_error_share(run)));
     let mut followers = run.file.nodes.iter().filter(|node| node.leads != Some(true));
     let slow_node = followers.find_map(|node| describe_slow_node(run, node));
-    let (cause, has_distant_leader) = slow_node.map(|text| (text, false)).or_else(leader).unzip();
-    let states_only_medians = !has_shifted && failing_nodes.is_none() && delay.is_none();
-    let kind = dividing_kind(run).filter(|_| failing_nodes.is_none());
-    if let Some((kind, groups)) =
-        kind.and_then(|kind| Some((kind, describe_client_groups(run, kind)?)))
+    // The final leader does not explain the latency before an event.
+    let explanation =
+        LatencyExplanation::find(run).filter(|_| slow_node.is_none() && shift.is_none());
+    let cause = slow_node.or_else(|| Some(describe_explanation(run, explanation.as_ref()?)));
+    let states_only_medians = shift.is_none() && errors.is_none() && delay.is_none();
+
+    if let Some(kind) = dividing_kind(run).filter(|_| errors.is_none())
+        && let Some(groups) = describe_client_groups(run, kind)
     {
-        let sentences = [speed, format!("{groups} (means).")]
-            .into_iter()
-            .chain(describe_cause(run, kind).or(cause));
+        let cause = describe_cause(run, kind).or(cause);
+        let sentences = [speed, format!("{groups} (means).")].into_iter().chain(cause);
         return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
     }
+    let has_nearer_nodes = matches!(&explanation, Some(LatencyExplanation::DistantLeader(leader)) if !leader.nearer_nodes.is_empty());
     RunVerdict {
-        has_distant_leader: has_distant_leader.unwrap_or_default(),
+        has_distant_leader: has_nearer_nodes && run.is_sticky(),
         states_only_medians,
-        ..RunVerdict::from_sentences(failing_nodes.into_iter().chain([speed]).chain(cause))
+        ..RunVerdict::from_sentences(errors.into_iter().chain([speed]).chain(cause))
     }
+}
+
+fn describe_speed(
+    run: &RunView,
+    shift: Option<LatencyShift>,
+    client_delay: Option<&str>,
+) -> String {
+    let speed = match shift {
+        Some(LatencyShift { event, before, after }) => {
+            format!("Requests took {before} before “{event}”, and {after} after it (medians).")
+        }
+        None => Medians::find(run).map_or_else(|| describe_successes(run), describe_medians),
+    };
+    match client_delay {
+        Some(delay) => format!("{}; {delay}.", speed.trim_end_matches('.')),
+        None => speed,
+    }
+}
+
+fn describe_error_share(run: &RunView) -> String {
+    format!("{} of the requests failed.", format_percent(run.total.error_share()))
 }
 
 /// `the browser added up to 90.0 ms`, if that is a large part of a median.
@@ -131,20 +148,6 @@ fn describe_successes(run: &RunView) -> String {
     format!("{} succeeded.", format_count_with_noun(run.total.successes(), "request"))
 }
 
-/// Describes the medians before and after the first event that changed them substantially.
-fn describe_latency_shift_after_event(run: &RunView) -> Option<String> {
-    run.event_impacts.iter().find_map(|episode| {
-        let ([before, _], [after, _]) = (episode.before?.cluster_us?, episode.after?.cluster_us?);
-        single_run::has_latency_shifted(before.into(), after.into()).then(|| {
-            let (before, after) = (Micros(before.into()), Micros(after.into()));
-            format!(
-                "Requests took {before} before “{}”, and {after} after it (medians).",
-                episode.description
-            )
-        })
-    })
-}
-
 /// The effects of the worst fault, the most important first. If a fault was not injected, its
 /// apparent effect is coincidence.
 pub(crate) fn describe_faults(run: &RunView) -> Option<Vec<String>> {
@@ -158,86 +161,34 @@ pub(crate) fn describe_faults(run: &RunView) -> Option<Vec<String>> {
     (!sentences.is_empty()).then_some(sentences)
 }
 
-fn reliable_median_us(summary: &LatencySummary) -> Option<u64> {
-    let known = percentile_visibility(0.5, summary.count_including_censored())
-        != PercentileVisibility::Hidden
-        && summary.has_percentile(Percentile::P50);
-    (known && !summary.is_percentile_lower_bound(Percentile::P50))
-        .then(|| summary.at_us[Percentile::P50])
+fn describe_failing_nodes(failing: FailingNodes) -> String {
+    match failing {
+        FailingNodes::Unresponsive(nodes) => {
+            format!("{} did not respond.", format_node_names(&nodes))
+        }
+        FailingNodes::MostErrors { node, errors, requests } => format!(
+            "Most errors are at {node}: {} of its {} requests failed.",
+            format_integer(errors),
+            format_integer(requests)
+        ),
+    }
 }
 
-/// Names the nodes that did not respond, or else the node with most of the errors.
-fn describe_failing_nodes(run: &RunView) -> Option<String> {
-    let silent: Vec<&NodeRecord> =
-        run.file.nodes.iter().filter(|node| is_unresponsive(run, node)).collect();
-    if !silent.is_empty() {
-        return Some(format!("{} did not respond.", format_node_names(&silent)));
+fn describe_medians(medians: Medians) -> String {
+    match medians {
+        Medians::OfAll(median) => format!("Requests take {median} (median)."),
+        Medians::SameForBothKinds(median) => format!("Reads and writes take {median} (median)."),
+        Medians::ByKind { read, write } => format!("Reads take {read}, writes {write} (medians)."),
     }
-    let errors = run.total.errors();
-    let worst_node = run.by_node.iter().map(StatsRow::at_last_hop).max_by_key(StatsRow::errors)?;
-    let name = worst_node.node.as_ref()?;
-    let has_most_errors = 2 * worst_node.errors() > errors && errors > 0 && run.by_node.len() > 1;
-    // Without a quorum, all nodes fail alike, and the one with the most requests is not the cause.
-    let rows = || run.by_node.iter().map(StatsRow::at_last_hop).filter(|row| row.issued > 0);
-    let has_healthier_node = rows().any(|row| {
-        2.0 * row.error_share() < worst_node.error_share()
-            && row.successes() > worst_node.successes() / 10
-    });
-    (has_most_errors
-        && has_healthier_node
-        && errors > 2
-        && failures::are_notable(worst_node.error_share()))
-    .then(|| {
-        format!(
-            "Most errors are at {name}: {} of its {} requests failed.",
-            format_integer(worst_node.errors()),
-            format_integer(worst_node.issued)
-        )
-    })
 }
 
-fn describe_median_latencies(run: &RunView) -> Option<String> {
-    if run.latencies_include_failures() {
-        return None;
-    }
-    let median_of = |kind| {
-        run.by_kind
-            .iter()
-            .find(|(known_kind, _)| *known_kind == kind)
-            .and_then(|(_, s)| reliable_median_us(s))
+fn describe_explanation(run: &RunView, explanation: &LatencyExplanation) -> String {
+    let (cause, all) = match explanation {
+        LatencyExplanation::DistantLeader(leader) => return describe_distant_leader(leader),
+        LatencyExplanation::Component { cause, mean_latency } => (*cause, mean_latency),
     };
-    let time = |us| Micros(us).to_string();
-    Some(match (median_of(OperationKind::Write), median_of(OperationKind::Read)) {
-        (Some(write), Some(read)) => {
-            if !single_run::reads_and_writes_differ(read, write) {
-                format!(
-                    "Reads and writes take {} (median).",
-                    time(reliable_median_us(&run.total.cluster)?)
-                )
-            } else {
-                format!("Reads take {}, writes {} (medians).", time(read), time(write))
-            }
-        }
-        _ => {
-            format!("Requests take {} (median).", time(reliable_median_us(&run.total.cluster)?))
-        }
-    })
-}
-
-/// Describes the largest latency component, if it is large enough to mention. The flag is
-/// [`RunVerdict::has_distant_leader`].
-fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
-    let slowest = run.by_kind.iter().filter_map(|(_, s)| reliable_median_us(s)).max()?;
-    let leader = run.file.nodes.iter().find(|node| node.leads == Some(true));
-    if let Some((leader, leader_rtt_us)) = leader.and_then(|node| Some((node, node.rtt_us?)))
-        && single_run::rtt_explains_median(leader_rtt_us, slowest)
-    {
-        return Some(describe_distant_leader(run, leader, leader_rtt_us, slowest));
-    }
-    let parts = run.total.parts.as_ref()?;
     let micros = |us: f64| Micros(us as u64);
-    let all = micros(parts.redirect_us + parts.service_us);
-    let text = match single_run::find_latency_cause(parts)? {
+    match cause {
         // At a fixed rate, the wait also includes the lateness of timers.
         LatencyCause::Wait(us) if run.file.plan.load.is_open() => {
             format!("Requests were sent {} after they were due (mean).", micros(us))
@@ -252,51 +203,31 @@ fn describe_latency_cause(run: &RunView) -> Option<(String, bool)> {
         LatencyCause::Nodes(us) => {
             format!("The nodes themselves take {} of the mean latency of {all}.", micros(us))
         }
-    };
-    Some((text, false))
+    }
 }
 
-/// Describes the high RTT to the leader and names the nodes that are closer.
 fn describe_distant_leader(
-    run: &RunView,
-    leader: &NodeRecord,
-    leader_rtt_us: u64,
-    slowest_median_us: u64,
-) -> (String, bool) {
-    let near: Vec<&NodeRecord> = run
-        .file
-        .nodes
-        .iter()
-        .filter(|node| node.rtt_us.is_some_and(|us| 2 * us < leader_rtt_us))
-        .collect();
-    let rtts = || near.iter().filter_map(|node| node.rtt_us);
-    let others = rtts().max().map_or(String::new(), |us| {
-        let are = match rtts().min() {
-            _ if near.len() == 1 => "has an RTT of",
-            Some(least) if us > least => "have an RTT of up to",
-            _ => "have an RTT of",
-        };
-        format!("; {} {are} {}", format_node_names(&near), Micros(us))
-    });
-    let (name, leader_rtt) = (&leader.name, Micros(leader_rtt_us));
-    // Only operations that take longer than the round trip can include it.
-    let longer = |kind| {
-        let matching = run.by_kind.iter().find(|(known_kind, _)| *known_kind == kind);
-        matching
-            .and_then(|(_, summary)| reliable_median_us(summary))
-            .is_none_or(|us| single_run::median_can_include_rtt(us, leader_rtt_us))
+    DistantLeader { name, rtt, nearer_nodes, included_in }: &DistantLeader,
+) -> String {
+    let others = describe_nearer_nodes(nearer_nodes).unwrap_or_default();
+    let whole = match included_in {
+        RoundTripShare::NoMedian => {
+            return format!("The leader, {name}, has a round-trip time of {rtt}{others}.");
+        }
+        RoundTripShare::Reads => "a read",
+        RoundTripShare::Writes => "a write",
+        RoundTripShare::AllRequests => "the median latency",
     };
-    let text = if leader_rtt_us < slowest_median_us {
-        let scope = match (longer(OperationKind::Read), longer(OperationKind::Write)) {
-            (true, false) => "Of a read, ",
-            (false, true) => "Of a write, ",
-            _ => "Of the median latency, ",
-        };
-        format!("{scope}{leader_rtt} is the round trip to {name}, the leader{others}.")
-    } else {
-        format!("The leader, {name}, has a round-trip time of {leader_rtt}{others}.")
-    };
-    (text, run.is_sticky() && !near.is_empty())
+    format!("Of {whole}, {rtt} is the round trip to {name}, the leader{others}.")
+}
+
+/// `; n2 and n3 have an RTT of up to 5.10 ms`.
+fn describe_nearer_nodes(nodes: &[&NodeRecord]) -> Option<String> {
+    let rtts_us = || nodes.iter().filter_map(|node| node.rtt_us);
+    let (shortest_us, longest_us) = rtts_us().min().zip(rtts_us().max())?;
+    let verb = if nodes.len() == 1 { "has" } else { "have" };
+    let bound = if longest_us > shortest_us { "up to " } else { "" };
+    Some(format!("; {} {verb} an RTT of {bound}{}", format_node_names(nodes), Micros(longest_us)))
 }
 
 #[cfg(test)]
