@@ -13,6 +13,7 @@ pub mod intervals;
 pub mod latency_groups;
 pub mod link;
 mod log_bins;
+pub mod memory_growth;
 pub mod merge;
 pub mod operation_aliases;
 pub mod outages;

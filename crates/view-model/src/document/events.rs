@@ -14,12 +14,13 @@ use super::{
 };
 use crate::number_format::{format_count_with_noun, format_integer};
 use crate::run::verification::{self, VerificationSeverity};
-use crate::run::{browser_table, contradiction, event_descriptions, subscribers};
+use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
 use crate::tone::ColorTone;
 
 pub(super) fn cluster_event_blocks(run: &RunView) -> Vec<Block> {
     let sentences = run.file.leadership.iter().flat_map(event_descriptions::describe_leadership);
-    let mut blocks: Vec<Block> = sentences.map(text_block).collect();
+    let memory = run.file.vitals.iter().flat_map(server_metrics::describe_memory_growth);
+    let mut blocks: Vec<Block> = sentences.chain(memory).map(text_block).collect();
     if !run.event_impacts.is_empty() {
         let rows = run.event_impacts.iter().map(|e| {
             let [before, during, after] = [e.before, e.during, e.after]
