@@ -14,7 +14,9 @@ use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 /// When the plan can't be read, or can't be written as such a script.
 pub fn export_plan_as_script(task: &ExportCommand) -> Result<()> {
     let ExportCommand::K6(ScriptExportFlags { plan, output }) = task;
-    let script = fwit_export::k6::export_k6_script(&crate::targets::load_plan_or_preset(plan)?)?;
+    let plan = crate::targets::load_plan_or_preset(plan)?;
+    let script = fwit_export::k6::export_k6_script(&plan)?;
+    crate::inputs::warn_of_literal_secrets(&plan, &[]);
     files::write_output(&output.clone().unwrap_or_else(|| PathBuf::from("-")), &script.text)?;
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     if !script.limitations.is_empty() {

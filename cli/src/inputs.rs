@@ -75,6 +75,13 @@ pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &Pro
     }
 }
 
+/// For commands that write a plan, which people commit. `unsaved_headers` are not written.
+pub fn warn_of_literal_secrets(plan: &Plan, unsaved_headers: &[&str]) {
+    if let Some(warning) = messages::literal_secrets_warning(&[plan], unsaved_headers) {
+        crate::terminal::print_stderr_line(&warning);
+    }
+}
+
 /// The nodes' API key.
 pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
     let Some(name) = &flags.key_env else { return Ok(None) };

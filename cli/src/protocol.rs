@@ -60,6 +60,7 @@ pub fn run_protocol_import(flags: &ProtocolImportFlags) -> Result<()> {
         // Without a name, each run is named after the load that the plan has at that time.
         plan.name.clear();
         plan.mix = imported.file.default_mix().into_iter().collect();
+        crate::inputs::warn_of_literal_secrets(&plan, &[]);
         serialization::plan_to_json(&plan)
     } else {
         fwit_plan::json::to_pretty_string(&imported.file)

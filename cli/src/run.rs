@@ -17,6 +17,7 @@ use crate::exit::ExitOutcome;
 use crate::files::{self, LoadedRun};
 use crate::flags::{CheckFlags, PlanFlags, RunFlags};
 use crate::gate::{self, BaselineRules};
+use crate::inputs::warn_of_literal_secrets;
 use crate::native::NativeClientConfig;
 use crate::plan_runner::PlanRunner;
 use crate::save::{
@@ -36,6 +37,7 @@ pub fn print_plan(flags: &PlanFlags) -> Result<()> {
         text = plan_to_yaml(&redacted).map_err(anyhow::Error::msg)?;
     }
     terminal::print_stdout(&text)?;
+    warn_of_literal_secrets(&plan, &Vec::from_iter(inputs.secret_templates.names()));
     for name in inputs.secret_headers.names().chain(inputs.secret_templates.names()) {
         terminal::print_stderr_line(&format!(
             "The plan does not contain the value of {name}. Give it to `fwit run` with -H."

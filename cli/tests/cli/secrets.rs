@@ -308,3 +308,15 @@ fn an_error_never_quotes_the_password_of_a_url() {
         }
     }
 }
+
+#[test]
+fn every_command_that_writes_a_plan_warns_of_its_secrets() {
+    let folder = TempDir::new().unwrap();
+    let url = "http://127.0.0.1:9/items?api_key=s3cr3t-value";
+    let (_, plan, _) = crate::shell::run_fwit(folder.path(), &["plan", url]);
+    std::fs::write(folder.path().join("plan.json"), plan).unwrap();
+    for line in [&format!("plan {url}"), "plan plan.json --yaml", "export k6 plan.json"] {
+        let printed = crate::run_line(folder.path(), line);
+        assert!(printed.text.contains("“api_key” looks like a credential"), "{line}: {printed:?}");
+    }
+}
