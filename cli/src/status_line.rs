@@ -18,7 +18,7 @@ pub struct StatusLine {
     pub elapsed: Micros,
     /// Length of the warm-up and the measured time.
     pub total: Micros,
-    /// Successful requests in the last second; after the load, their mean rate.
+    /// Successful requests in the last second. After the load, and at a low rate, their mean.
     pub rate_per_s: f64,
     /// Median and 99th percentile of the latency, ms; dashes if they are not known.
     pub p50_p99_ms: [String; 2],
@@ -75,12 +75,7 @@ impl From<&LiveSnapshot> for StatusLine {
             progress: live.progress.clone(),
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
-            rate_per_s: live
-                .view
-                .seconds
-                .last()
-                .filter(|_| live.elapsed_us < live.total_us)
-                .map_or(live.view.total.rate_per_s, |second| second.successes.into()),
+            rate_per_s: current_rate_per_s(live),
             p50_p99_ms: [percentile(Percentile::P50), percentile(Percentile::P99)],
             errors: live.view.total.errors(),
             search: live
@@ -90,6 +85,17 @@ impl From<&LiveSnapshot> for StatusLine {
                 .as_ref()
                 .map(|found| capacity::capacity_search_progress_message(found, live.target_load)),
         }
+    }
+}
+
+fn current_rate_per_s(live: &LiveSnapshot) -> f64 {
+    /// Below this rate, the count of one second is mostly chance.
+    const MIN_RATE_PER_S: f64 = 5.0;
+    let mean = live.view.total.rate_per_s;
+    let is_low = mean > 0.0 && mean < MIN_RATE_PER_S;
+    match live.view.seconds.last() {
+        Some(second) if !is_low && live.elapsed_us < live.total_us => second.successes.into(),
+        _ => mean,
     }
 }
 

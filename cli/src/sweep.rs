@@ -209,7 +209,9 @@ pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Re
         None => (Document::new(&plan.name, Vec::new(), ""), None),
     };
     let mut checks = Vec::from_iter(incomplete_check(runs.len(), planned.len(), error.as_ref()));
-    let early_end = checks.first().map(describe_check);
+    let early_end = checks.first().map(|check| {
+        format!("The sweep was stopped: {}.", check.detail.trim_end_matches(": stopped"))
+    });
     document
         .notes
         .extend(checks.iter().map(|check| Block::Check(check.status, describe_check(check))));

@@ -128,10 +128,15 @@ pub fn format_mean_and_max(summary: &LatencySummary) -> (String, String) {
         format_ms_or_lower_bound(summary.is_max_lower_bound(), summary.max_us)
     };
     if summary.is_approximate && summary.count > 0 {
-        (format!("≈{mean}"), format!("≈{max}"))
+        (mark_as_rough(mean), mark_as_rough(max))
     } else {
         (mean, max)
     }
+}
+
+/// A lower bound already says that the value is not exact.
+pub fn mark_as_rough(value: String) -> String {
+    if value.starts_with('>') { value } else { format!("≈{value}") }
 }
 
 /// Milliseconds, with `>` if only a lower bound is known.

@@ -440,6 +440,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             (_, Some(reply)) if exchange.outcome == RequestOutcome::WrongAnswer => {
                 protocol_mismatch_message(reply, &mask)
             }
+            _ if matches!(exchange.response, Ok(None)) => {
+                format!("no response within the timeout of {} (--timeout)", self.plan.load.timeout)
+            }
             _ => failure_message(&exchange.response, &mask),
         }
     }

@@ -261,7 +261,11 @@ fn slow_responses_time_out_and_late_timings_are_matched() {
     let (_, view) = run_on_fake_cluster(slow, &cluster, None);
     assert_eq!(view.total.successes(), 0);
     assert!(view.total.outcome_count(RequestOutcome::Timeout) > 500);
-    assert_eq!(view.file.errors[0].text, "no response within the timeout");
+    let limit = fwit_quantities::units::Micros::from_millis(view.file.plan.load.timeout_ms);
+    assert_eq!(
+        view.file.errors[0].text,
+        format!("no response within the timeout of {limit} (--timeout)")
+    );
 
     let (_, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(20.0), None);
     assert_eq!(view.file.time_sources.page_clock, 0, "late wire times are not lost");

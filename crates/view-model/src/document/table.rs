@@ -274,7 +274,9 @@ impl From<number_format::FormattedValue> for TableCell {
     fn from(figure: number_format::FormattedValue) -> TableCell {
         let (text, tone) = match figure.visibility {
             PercentileVisibility::Full => (figure.text, ColorTone::Plain),
-            PercentileVisibility::Greyed => (format!("≈{}", figure.text), ColorTone::Faint),
+            PercentileVisibility::Greyed => {
+                (number_format::mark_as_rough(figure.text), ColorTone::Faint)
+            }
             PercentileVisibility::Hidden => (figure.text, ColorTone::Faint),
         };
         TableCell { tooltip: figure.caveat, ..TableCell::with_tone(text, tone) }

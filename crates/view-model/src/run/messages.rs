@@ -241,7 +241,7 @@ pub fn describe_client_side_cause(health: &GeneratorHealth) -> Option<&'static s
         Some("The tab was hidden during the run. Keep it visible and run again.")
     } else {
         Some(
-            "The computer that sent the load was busy or paused. Lower the load, or close other programs.",
+            "The computer that sent the load was busy or paused. Close other programs. If the load is high, lower it.",
         )
     }
 }
