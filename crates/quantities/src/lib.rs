@@ -7,4 +7,5 @@
 
 pub mod ratio;
 pub mod sample;
+pub mod sides;
 pub mod units;

@@ -1,6 +1,7 @@
 //! Experiments whose load comes from the user's own command (`fwit ab --load`). Each period has a
 //! few metrics instead of a run. They are evaluated with the same statistical tests.
 
+use fwit_quantities::sides::Sides;
 use fwit_run_file::RunFileError;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
@@ -85,7 +86,7 @@ pub(super) fn fill_benchmark_view(
 }
 
 impl BenchmarkMetric {
-    fn to_paired_values(&self, values: [Vec<f64>; 2]) -> PairedValues {
+    fn to_paired_values(&self, values: Sides<Vec<f64>>) -> PairedValues {
         let statistic = match self.kind {
             _ if self.higher_is_better => Statistic::Other(BetterDirection::Higher),
             BenchmarkMetricKind::Failures => Statistic::Failures,
@@ -105,7 +106,7 @@ impl BenchmarkMetric {
 }
 
 /// A line for the first variant that has periods much worse than its others.
-fn describe_outliers(paired: &PairedValues, names: [&str; 2]) -> Option<String> {
+fn describe_outliers(paired: &PairedValues, names: Sides<&str>) -> Option<String> {
     let sign = if paired.metric.is_higher_better() { -1.0 } else { 1.0 };
     let mut variants = paired.values.iter().zip(names).filter(|_| paired.scale().is_none());
     variants.find_map(|(values, name)| {
@@ -147,7 +148,7 @@ fn metrics_vary_check(family: &[PairedValues]) -> Check {
     let mut rates = family.iter().filter(|number| number.metric.is_higher_better()).peekable();
     let is_zero = |rate: &PairedValues| rate.values.iter().flatten().all(|value| *value == 0.0);
     let is_constant = |PairedValues { values, .. }: &PairedValues| {
-        values.iter().flatten().all(|value| Some(value) == values[0].first())
+        values.iter().flatten().all(|value| Some(value) == values.baseline.first())
     };
     if family.is_empty() {
         check.with_result(NotChecked, format!("no number is in all periods. {advice}"))
@@ -182,7 +183,7 @@ fn compare_benchmark_variants(
     view: &mut ExperimentView,
 ) -> Result<Vec<Check>, StatsError> {
     let pairs = benchmark.complete_pairs(file.design.pairs);
-    let names = [tests.variants.a, tests.variants.b];
+    let names = Sides::new(tests.variants.a, tests.variants.b);
     let excluded = [0, 1].map(|variant| {
         let periods = || benchmark.periods.iter().filter(|p| p.variant == variant);
         [periods().filter(|p| p.failure.is_some()).count() as u32, periods().count() as u32]
@@ -202,8 +203,10 @@ fn compare_benchmark_variants(
             [0, 1].map(|v| pairs.iter().map(|pair| pair[v].value_of_metric(i, number)).collect());
         let check = tests.new_check(&number.name);
         if is_missing_only_in_b(number, &values) {
-            let detail =
-                format!("“{}” is absent or zero in every period of {}", number.name, names[1]);
+            let detail = format!(
+                "“{}” is absent or zero in every period of {}",
+                number.name, names.candidate
+            );
             checks.push(check.with_result(Failed, detail));
             continue;
         }
@@ -213,7 +216,7 @@ fn compare_benchmark_variants(
             checks.extend(is_usual.then(|| check.with_result(NotChecked, "some periods lack it")));
             continue;
         };
-        let paired = number.to_paired_values([a, b]);
+        let paired = number.to_paired_values(Sides::new(a, b));
         caveats.add(Cause::Outliers, describe_outliers(&paired, names));
         family.push(paired);
     }
@@ -242,13 +245,13 @@ fn compare_benchmark_variants(
         primaries.push(reported);
     }
     view.headline = Headline::new(match failure {
-        Some(failure) => format!("{} is worse: {failure}.", names[1]),
+        Some(failure) => format!("{} is worse: {failure}.", names.candidate),
         None if is_useless => "Not checked: the numbers can't show a difference.".into(),
         None => describe_comparison(file, pairs.len(), &judgement, names),
     });
     view.comparisons = vec![VariantComparison {
-        a: names[0].into(),
-        b: names[1].into(),
+        a: names.baseline.into(),
+        b: names.candidate.into(),
         variant: 1,
         headline: view.headline.text.clone(),
         warnings: caveats.lines(),

@@ -2,6 +2,7 @@
 //! the shift function.
 
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
+use fwit_quantities::sides::Sides;
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::traffic_notes::describe_redirects;
@@ -115,7 +116,7 @@ impl VariantComparisons {
         variant: usize,
         analysis: Analysis,
     ) -> Result<(), StatsError> {
-        let names = [0, variant].map(|variant| file.variants[variant].name.as_str());
+        let names = Sides::new(0, variant).map(|variant| file.variants[variant].name.as_str());
         let design = inference_design_for(file);
         let tests = PairTests {
             permutations: RandomizationTest::new(&self.pair_orders(file, variant), file.seed),
@@ -123,23 +124,25 @@ impl VariantComparisons {
                 is_sequential: design.is_sequential || analysis == Analysis::Interim,
                 ..design
             },
-            variants: VariantNames { a: names[0], b: names[1] },
+            variants: VariantNames { a: names.baseline, b: names.candidate },
             p_among_experiments: match analysis {
                 Analysis::Interim => 0.0,
                 Analysis::Final { p_among_experiments } => p_among_experiments,
             },
         };
-        let records = [0, variant].map(|variant| {
+        let records = Sides::new(0, variant).map(|variant| {
             Vec::from_iter(self.pairs.iter().map(|pair| &file.periods[pair[variant]]))
         });
         let runs = records
-            .each_ref()
+            .as_ref()
             .map(|records| Vec::from_iter(records.iter().map(|record| &record.run)));
-        let runs = runs.each_ref().map(Vec::as_slice);
-        let measured = [0, variant].map(|variant| self.included_period_metrics(variant));
-        let periods = measured.each_ref().map(Vec::as_slice);
-        let variants =
-            [0, 1].map(|side| VariantPeriods { records: &records[side], metrics: periods[side] });
+        let runs = runs.as_ref().map(Vec::as_slice);
+        let measured = Sides::new(0, variant).map(|variant| self.included_period_metrics(variant));
+        let periods = measured.as_ref().map(Vec::as_slice);
+        let variants = records
+            .as_ref()
+            .zip(periods)
+            .map(|(records, metrics)| VariantPeriods { records, metrics });
         let estimator =
             PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
         let TestedEvidence { evidence, tested } = match analysis {
@@ -165,8 +168,8 @@ impl VariantComparisons {
 
         let warnings = list_warnings(names, runs, periods);
         let mut comparison = VariantComparison {
-            a: names[0].into(),
-            b: names[1].into(),
+            a: names.baseline.into(),
+            b: names.candidate.into(),
             variant: variant as u32,
             headline: describe_comparison(file, self.pairs.len(), &judgement, names),
             warnings: warnings.lines(),
@@ -209,7 +212,7 @@ pub(super) fn describe_comparison(
     file: &ExperimentFile,
     pairs: usize,
     judgement: &Judgement,
-    names: [&str; 2],
+    names: Sides<&str>,
 ) -> String {
     let needed = min_pairs_for_significance(file.variants.len());
     match Conclusion::new(&[judgement]) {
@@ -222,9 +225,9 @@ pub(super) fn describe_comparison(
 }
 
 fn list_warnings(
-    names: [&str; 2],
-    runs: [&[&RunFile]; 2],
-    periods: [&[&PeriodMetrics]; 2],
+    names: Sides<&str>,
+    runs: Sides<&[&RunFile]>,
+    periods: Sides<&[&PeriodMetrics]>,
 ) -> Caveats {
     let mut warnings = Caveats::default();
     warnings.add(Cause::Timing, client_delay::generator_overload_warning(names, periods));
@@ -338,8 +341,9 @@ impl VariantComparisons {
             .map(|(i, j)| (&self.period_metrics[*i], &self.period_metrics[*j]))
             .unzip();
         let selectors = primary_metrics();
-        let family =
-            selectors.iter().filter_map(|selector| paired_values(file, selector, [&a, &b]));
+        let family = selectors
+            .iter()
+            .filter_map(|selector| paired_values(file, selector, Sides::new(&a, &b)));
         let builder = EvidenceBuilder::new([], [], compared_measure(self.has_different_clocks));
         Ok(report_without_gate(&tests, &builder, tests.test_family(family.collect())?))
     }

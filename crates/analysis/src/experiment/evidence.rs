@@ -1,6 +1,7 @@
 //! The estimator of an experiment: it tests the chosen metrics of two variants pair by pair.
 
 use fwit_quantities::sample::Measure;
+use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 
 use super::format::{ExperimentFile, MetricComparison};
@@ -16,9 +17,9 @@ use crate::judgement::{
 
 pub(super) struct PairEstimator<'a> {
     file: &'a ExperimentFile,
-    variants: [VariantPeriods<'a>; 2],
+    variants: Sides<VariantPeriods<'a>>,
     measure: Measure,
-    profiles: [Vec<RunProfile>; 2],
+    profiles: Sides<Vec<RunProfile>>,
 }
 
 /// The evidence, and the tests that its estimates come from, in the same order.
@@ -31,23 +32,23 @@ pub(super) struct TestedEvidence {
 pub(super) fn paired_values(
     file: &ExperimentFile,
     selector: &PeriodMetricSelector,
-    periods: [&[&PeriodMetrics]; 2],
+    periods: Sides<&[&PeriodMetrics]>,
 ) -> Option<PairedValues> {
-    let [a, b] = periods.map(|periods| {
+    let Sides { baseline: a, candidate: b } = periods.map(|periods| {
         periods.iter().map(|period| selector.value_in_period(period)).collect::<Option<Vec<f64>>>()
     });
     Some(PairedValues {
         id: selector.id(),
         metric: selector.to_metric(&file.margins),
         unit: selector.unit(),
-        values: [a.filter(|values| !values.is_empty())?, b?],
+        values: Sides::new(a.filter(|values| !values.is_empty())?, b?),
     })
 }
 
 impl<'a> PairEstimator<'a> {
     pub(super) fn new(
         file: &'a ExperimentFile,
-        variants: [VariantPeriods<'a>; 2],
+        variants: Sides<VariantPeriods<'a>>,
         measure: Measure,
     ) -> PairEstimator<'a> {
         let is_native = file.is_native();
@@ -63,10 +64,10 @@ impl<'a> PairEstimator<'a> {
     }
 
     fn builder(&self) -> EvidenceBuilder<'_> {
-        EvidenceBuilder::new(&self.profiles[0], &self.profiles[1], self.measure)
+        EvidenceBuilder::new(&self.profiles.baseline, &self.profiles.candidate, self.measure)
     }
 
-    fn periods(&self) -> [&[&PeriodMetrics]; 2] {
+    fn periods(&self) -> Sides<&[&PeriodMetrics]> {
         self.variants.map(|variant| variant.metrics)
     }
 
@@ -83,7 +84,7 @@ impl<'a> PairEstimator<'a> {
 
     /// Those that any period has requests for.
     fn primary_selectors(&self) -> Vec<PeriodMetricSelector> {
-        let periods = self.periods().concat();
+        let periods = Vec::from_iter(self.periods().into_iter().flatten().copied());
         let applies = |selector: &PeriodMetricSelector| {
             periods.iter().any(|period| selector.applies_to(period))
         };
@@ -129,7 +130,7 @@ impl<'a> PairEstimator<'a> {
             }
         }
 
-        let has_enough_pairs = self.variants[0].records.len()
+        let has_enough_pairs = self.variants.baseline.records.len()
             >= min_pairs_for_significance(self.file.variants.len()) as usize;
         let is_tested = |selector: &PeriodMetricSelector| {
             primaries.iter().any(|tested| tested.paired.id == selector.id())
@@ -159,7 +160,7 @@ impl<'a> PairEstimator<'a> {
 
     /// With the experiment's names and margins.
     fn choose_operations(&self) -> (Vec<ChosenMetric>, Vec<PeriodMetricSelector>) {
-        let periods = self.periods().concat();
+        let periods = Vec::from_iter(self.periods().into_iter().flatten().copied());
         let names = periods.iter().flat_map(|period| period.by_op.keys()).map(String::as_str);
         let names = Vec::from_iter(std::collections::BTreeSet::from_iter(names));
         let with_selector = |ChosenMetric { metric, role }| {

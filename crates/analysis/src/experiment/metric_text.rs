@@ -82,6 +82,8 @@ fn format_percent(share: f64) -> String {
 
 #[cfg(test)]
 mod tests {
+    use fwit_quantities::sides::Sides;
+
     use super::*;
     use crate::judgement::{Metric, Scope, Statistic};
 
@@ -89,7 +91,8 @@ mod tests {
     fn each_verdict_has_its_sentence() {
         use ReportedVerdict::*;
         let metric = Metric::new(Statistic::Percentile(0.5), Scope::All);
-        let estimate = Estimate { interval: Some([1.1, 1.3]), ..Estimate::new(metric, [1.0, 1.2]) };
+        let estimate =
+            Estimate { interval: Some([1.1, 1.3]), ..Estimate::new(metric, Sides::new(1.0, 1.2)) };
         let change = "p50: B is 20 % slower than A (95 % confidence interval +10 % to +30 %)";
         for (verdict, start, end) in [
             (Different, change, "%)"),

@@ -1,6 +1,7 @@
 //! Tests metrics pair by pair, and writes their verdicts in the fields of an experiment's file.
 
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
+use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::{InferenceDesign, MetricTests, evaluate_metric_family};
 use fwit_stats::paired::{LogRatioInterval, paired_log_ratios};
@@ -20,7 +21,7 @@ pub(super) struct PairedValues {
     pub metric: Metric,
     pub unit: MetricUnit,
     /// Of A and of B, one per pair.
-    pub values: [Vec<f64>; 2],
+    pub values: Sides<Vec<f64>>,
 }
 
 pub(super) struct TestedMetric {
@@ -52,13 +53,13 @@ impl PairedValues {
     /// ratios. It is the larger of the two means, so that the margin is still a fraction of the
     /// metric.
     pub fn scale(&self) -> Option<f64> {
-        let [a, b] = &self.values;
+        let Sides { baseline: a, candidate: b } = &self.values;
         let has_zero = a.contains(&0.0) || b.contains(&0.0);
         has_zero.then(|| mean(a).max(mean(b)).max(f64::MIN_POSITIVE))
     }
 
     fn changes(&self) -> Result<Vec<f64>, StatsError> {
-        let [a, b] = &self.values;
+        let Sides { baseline: a, candidate: b } = &self.values;
         match self.scale() {
             Some(scale) => Ok(a.iter().zip(b).map(|(a, b)| (b - a) / scale).collect()),
             None => paired_log_ratios(a, b),
@@ -90,7 +91,7 @@ impl PairTests<'_> {
         result: &MetricTests,
     ) -> Estimate {
         let has_ratios = paired.scale().is_none();
-        let values = paired.values.each_ref().map(|values| {
+        let values = paired.values.as_ref().map(|values| {
             geometric_mean(values).filter(|_| has_ratios).unwrap_or_else(|| mean(values))
         });
         let basis = Basis::Pairs {
@@ -113,7 +114,7 @@ impl PairTests<'_> {
 
     pub fn report(&self, tested: &TestedMetric, verdict: Verdict) -> MetricComparison {
         let TestedMetric { paired, estimate, comparison, result } = tested;
-        let [a, b] = estimate.values;
+        let Sides { baseline: a, candidate: b } = estimate.values;
         // The tests of a pooled tail are of shares, whose sizes say nothing about the latency.
         let is_pooled = matches!(estimate.basis, Basis::PooledPairs { .. });
         let difference = paired.scale().filter(|_| !is_pooled).map(|scale| AbsoluteDifference {
@@ -186,7 +187,8 @@ impl PairTests<'_> {
             return format!("{name}: not comparable, because {}", reason.describe());
         }
         let VariantNames { a: a_name, b: b_name } = self.variants;
-        let [a, b] = estimate.values.map(|value| paired.unit.format(value));
+        let Sides { baseline: a, candidate: b } =
+            estimate.values.map(|value| paired.unit.format(value));
         let values = format!("{b} with {b_name} instead of {a} with {a_name}");
         if verdict.bound().is_some() {
             let size =

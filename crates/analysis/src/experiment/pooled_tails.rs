@@ -5,6 +5,7 @@
 //! stays exact. One period with a stall can't pass it.
 
 use fwit_quantities::sample::Measure;
+use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 
@@ -26,7 +27,7 @@ pub(super) struct VariantPeriods<'a> {
 pub(super) fn test_pooled_tails(
     tests: &PairTests,
     groups: &[OperationGroup],
-    variants: [VariantPeriods; 2],
+    variants: Sides<VariantPeriods>,
     measure: Measure,
     margins: &MetricMargins,
 ) -> Result<Vec<TestedMetric>, StatsError> {
@@ -36,7 +37,7 @@ pub(super) fn test_pooled_tails(
     let pool = |records: &[&PeriodRecord]| {
         Some(extract_period_metrics(&merge_periods(records, "")?, measure))
     };
-    let [a, b] = variants.map(|variant| variant.records);
+    let Sides { baseline: a, candidate: b } = variants.map(|variant| variant.records);
     let (Some(before), Some(after), Some(both)) = (pool(a), pool(b), pool(&[a, b].concat())) else {
         return Ok(Vec::new());
     };
@@ -55,8 +56,9 @@ pub(super) fn test_pooled_tails(
             unit: selector.unit(),
             values: variants.map(|variant| variant.metrics.iter().map(slow_share).collect()),
         };
-        let values = [selector.value_in_period(&before)?, selector.value_in_period(&after)?];
-        let limits = [&before, &after].map(|pooled| {
+        let values =
+            Sides::new(selector.value_in_period(&before)?, selector.value_in_period(&after)?);
+        let limits = Sides::new(&before, &after).map(|pooled| {
             if selector.is_lower_bound(pooled) { ValueLimit::AtLeast } else { ValueLimit::Exact }
         });
         let pooled = Estimate { limits, ..Estimate::new(shares.metric.clone(), values) };

@@ -1,5 +1,6 @@
 //! The metrics of two variants' errors and other cheap responses.
 
+use fwit_quantities::sides::Sides;
 use fwit_run_file::format::RunFile;
 use fwit_stats::error::StatsError;
 
@@ -15,7 +16,7 @@ use crate::run::columns::BetterDirection;
 pub(super) fn report_main_shift(
     tests: &PairTests,
     judgement: &Judgement,
-    periods: [&[&RunFile]; 2],
+    periods: Sides<&[&RunFile]>,
 ) -> Result<Vec<(MetricComparison, Verdict)>, StatsError> {
     let named = Conclusion::new(&[judgement]).findings().next();
     let index = judgement.responses.iter().position(|judged| Some(judged) == named).unwrap_or(0);
@@ -35,7 +36,7 @@ pub(super) fn report_main_shift(
 
 /// The percentage of a shift's responses in each period, followed by that of the useful responses
 /// if most of them are lost.
-fn percentages(shift: &OutcomeShift, periods: [&[&RunFile]; 2]) -> Vec<PairedValues> {
+fn percentages(shift: &OutcomeShift, periods: Sides<&[&RunFile]>) -> Vec<PairedValues> {
     let paired = |id: &str, name: String, statistic, share: &dyn Fn(ResponseCounts) -> f64| {
         let percent = |run: &&RunFile| {
             let responses = RunResponses::of_period(run);

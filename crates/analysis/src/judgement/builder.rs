@@ -1,6 +1,7 @@
 //! Builds the evidence of every kind of comparison: it asks an estimator for each chosen metric, and
 //! attaches what speaks against the estimate.
 
+use fwit_quantities::sides::Sides;
 use fwit_stats::repeats::geometric_mean;
 
 use super::evidence::{Estimate, Evidence, Reason};
@@ -33,7 +34,7 @@ impl<'a> EvidenceBuilder<'a> {
     ) -> EvidenceBuilder<'a> {
         let baseline = Vec::from_iter(baseline);
         let candidate = Vec::from_iter(candidate);
-        let work = compare_work([&baseline, &candidate]);
+        let work = compare_work(Sides::new(&baseline, &candidate));
         EvidenceBuilder { baseline, candidate, measure, work }
     }
 
@@ -60,7 +61,7 @@ impl<'a> EvidenceBuilder<'a> {
     }
 
     fn with_objections(&self, mut estimate: Estimate) -> Estimate {
-        let [before, after] = estimate.limits;
+        let Sides { baseline: before, candidate: after } = estimate.limits;
         let (smaller, larger) =
             if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
         estimate.is_lower_bound = smaller != ValueLimit::Exact || larger != ValueLimit::Exact;
@@ -99,10 +100,10 @@ impl<'a> EvidenceBuilder<'a> {
         self.is_beyond_each_operation(estimate).then_some(Reason::Mix)
     }
 
-    fn is_within_rounding(&self, [before_us, after_us]: [f64; 2]) -> bool {
+    fn is_within_rounding(&self, values_us: Sides<f64>) -> bool {
         let steps =
             self.baseline.iter().chain(&self.candidate).filter_map(|run| run.latency_step_us);
-        let difference_us = (after_us - before_us).abs();
+        let difference_us = (values_us.candidate - values_us.baseline).abs();
         steps
             .reduce(f64::max)
             .is_some_and(|step_us| difference_us > 0.0 && difference_us <= step_us)
@@ -155,11 +156,11 @@ fn typical_us(side: &Side, op: &str, percentile: Percentile) -> Option<f64> {
     geometric_mean(&Vec::from_iter(values.map(|us| us.max(1) as f64)))
 }
 
-fn compare_work(sides: [&Side; 2]) -> WorkDifference {
+fn compare_work(sides: Sides<&Side>) -> WorkDifference {
     if !sides.iter().all(|side| side.iter().any(|run| run.has_load())) {
         return WorkDifference::default();
     }
-    let [baseline, candidate] =
+    let Sides { baseline, candidate } =
         sides.map(|side| Vec::from_iter(side.iter().map(|run| run.responses.clone())));
     // One stall does not count.
     let has_mostly_unsent =
@@ -171,7 +172,7 @@ fn compare_work(sides: [&Side; 2]) -> WorkDifference {
             .flatten()
             .any(|run| run.latencies_include_failures),
         has_unsent_load: sides.map(has_mostly_unsent),
-        rate_differs: matches!(rates, [Some(before), Some(after)] if before != after),
-        ..WorkDifference::between_responses([&baseline, &candidate])
+        rate_differs: rates.transpose().is_some_and(|rates| rates.baseline != rates.candidate),
+        ..WorkDifference::between_responses(Sides::new(&baseline, &candidate))
     }
 }

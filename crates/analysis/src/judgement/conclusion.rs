@@ -3,6 +3,7 @@
 use super::evidence::{Basis, Reason, Role};
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::statistic::{Scope, Statistic};
+use fwit_quantities::sides::Sides;
 
 /// A tail, one operation or the throughput leads only if it has changed clearly more than the
 /// medians, which usually move them along.
@@ -40,7 +41,7 @@ impl JudgedMetric {
         let metric = &self.estimate.metric;
         let is_broad = metric.operation().is_none();
         if metric.counts_failures() {
-            let [before, after] = estimate.values;
+            let Sides { baseline: before, candidate: after } = estimate.values;
             let base = if after > before { MORE_FAILURES_WEIGHT } else { FEWER_FAILURES_WEIGHT };
             return base + f64::from(is_broad) + (after - before).abs().min(1.0);
         }

@@ -5,6 +5,7 @@ use super::metric::Metric;
 use super::statistic::ResponseClass;
 use super::statistic::ValueLimit;
 use super::work::WorkDifference;
+use fwit_quantities::sides::Sides;
 
 /// B against A.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -79,13 +80,13 @@ impl Reason {
 pub struct Estimate {
     pub metric: Metric,
     /// Of A and of B.
-    pub values: [f64; 2],
+    pub values: Sides<f64>,
     /// B over A. Infinite if only A is zero.
     pub ratio: f64,
     /// The 95 % confidence interval of the ratio.
     pub interval: Option<[f64; 2]>,
     pub basis: Basis,
-    pub limits: [ValueLimit; 2],
+    pub limits: Sides<ValueLimit>,
     /// Whether a value comes from the coarse data of a link.
     pub is_approximate: bool,
     // The evidence builder sets the remaining fields.
@@ -99,8 +100,8 @@ pub struct Estimate {
 
 impl Estimate {
     /// From single runs, without an interval.
-    pub fn new(metric: Metric, values: [f64; 2]) -> Estimate {
-        let [a, b] = values;
+    pub fn new(metric: Metric, values: Sides<f64>) -> Estimate {
+        let Sides { baseline: a, candidate: b } = values;
         Estimate {
             metric,
             values,

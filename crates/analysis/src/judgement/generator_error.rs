@@ -1,6 +1,7 @@
 //! Bounds the error that the load generator itself adds to a figure. docs/reference/latency.md
 //! describes the rules for users, and `cargo xtask prove delays` checks them.
 
+use fwit_quantities::sides::Sides;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::warning::WarningKind;
 use serde::{Deserialize, Serialize};
@@ -202,7 +203,7 @@ impl GeneratorError {
         candidate: Side,
         metric: &Metric,
         measure: Measure,
-        values: [f64; 2],
+        values: Sides<f64>,
     ) -> GeneratorError {
         let is_throughput = metric.statistic == Statistic::Throughput;
         if !is_throughput && (!metric.is_latency() || measure == Measure::Wait) {
@@ -219,7 +220,7 @@ impl GeneratorError {
             stall_us: lower_of(|run| run.stall_us, IDLE_BROWSER_STALL_US),
         };
         let error_us = |run: &GeneratorProfile| run.error_us(metric, measure, shared);
-        let [before, after] = values;
+        let Sides { baseline: before, candidate: after } = values;
         let (baseline_delay, candidate_delay) = if is_throughput {
             let share = |run: &GeneratorProfile| {
                 run.cycle_us.map_or(0.0, |cycle_us| error_us(run) / cycle_us)

@@ -1,5 +1,6 @@
 //! The typical values of each group of runs, and their judgement against the baseline of its row.
 
+use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
 use fwit_stats::multiplicity::hochberg_adjust;
@@ -273,15 +274,13 @@ impl<'a> GroupTable<'a> {
         for (row, cells) in grouping.rows.iter().zip(&cells) {
             evidence.push(Evidence::default());
             for (group, cell) in row.runs.iter().zip(cells).skip(1) {
-                let groups = [&row.runs[0][..], group];
-                let [baseline, candidate] =
+                let groups = Sides::new(&row.runs[0][..], group);
+                let Sides { baseline, candidate } =
                     groups.map(|group| group.iter().map(|run| &profiles[*run]));
                 let builder = EvidenceBuilder::new(baseline, candidate, measure);
-                evidence.push(
-                    builder.build(chosen, |metric| {
-                        estimator.estimate(metric, groups, [&cells[0], cell])
-                    }),
-                );
+                evidence.push(builder.build(chosen, |metric| {
+                    estimator.estimate(metric, groups, Sides::new(&cells[0], cell))
+                }));
             }
         }
         for role in [Role::Main, Role::Selected, Role::Supplementary] {
@@ -370,26 +369,30 @@ impl Estimator<'_> {
     fn estimate(
         &self,
         metric: &Metric,
-        groups: [&[usize]; 2],
-        cells: [&GroupCell; 2],
+        groups: Sides<&[usize]>,
+        cells: Sides<&GroupCell>,
     ) -> Option<Estimate> {
         let index = self.metrics.iter().position(|known| known == metric)?;
-        let [before, after] = cells.map(|cell| &cell.metrics[index]);
+        let Sides { baseline: before, candidate: after } = cells.map(|cell| &cell.metrics[index]);
         if before.is_rounded_to_zero && after.is_rounded_to_zero {
             return None;
         }
-        let values =
-            [geometric_mean(&before.positive_values)?, geometric_mean(&after.positive_values)?];
+        let values = Sides::new(
+            geometric_mean(&before.positive_values)?,
+            geometric_mean(&after.positive_values)?,
+        );
         let mut estimate = Estimate {
-            limits: [before.limit(), after.limit()],
+            limits: Sides::new(before.limit(), after.limit()),
             is_approximate: before.is_approximate || after.is_approximate,
             ..Estimate::new(metric.clone(), values)
         };
         let test = self.variances[index]
             .test_ratio(before.exact_values(), after.exact_values())
             .or_else(|| {
-                let [a, b] = groups.map(|group| members(self.runs, group));
-                test_capacities([&a, &b]).filter(|_| metric.statistic == Statistic::Capacity)
+                let Sides { baseline: a, candidate: b } =
+                    groups.map(|group| members(self.runs, group));
+                test_capacities(Sides::new(&a, &b))
+                    .filter(|_| metric.statistic == Statistic::Capacity)
             });
         let needs_samples = metric.is_tail() || test.is_none();
         match test {
@@ -402,8 +405,9 @@ impl Estimator<'_> {
             }
             None if estimate.limits.contains(&ValueLimit::AtMost) => {}
             None => {
-                estimate.interval =
-                    self.single_runs.and_then(|runs| runs.interval_of(&estimate, groups[1][0]));
+                estimate.interval = self
+                    .single_runs
+                    .and_then(|runs| runs.interval_of(&estimate, groups.candidate[0]));
             }
         }
         Some(estimate)
@@ -424,7 +428,7 @@ fn correct_p_values(evidence: &mut [Evidence], role: Role) {
 
 /// Without enough repeats, capacities differ if the confidence intervals of their searches are
 /// disjoint.
-fn test_capacities(groups: [&[&RunView]; 2]) -> Option<RatioTest> {
+fn test_capacities(groups: Sides<&[&RunView]>) -> Option<RatioTest> {
     /// The most that two equally wide 95 % intervals are disjoint by chance.
     const P_IF_DISJOINT: f64 = 0.006;
     let hull = |runs: &[&RunView]| {
@@ -432,7 +436,7 @@ fn test_capacities(groups: [&[&RunView]; 2]) -> Option<RatioTest> {
             run.file.capacity.as_ref()?.interval_per_s.map(|[a, b]| [low.min(a), high.max(b)])
         })
     };
-    let (a, b) = (hull(groups[0])?, hull(groups[1])?);
+    let (a, b) = (hull(groups.baseline)?, hull(groups.candidate)?);
     let interval = [b[0] / a[1], b[1] / a[0]];
     Some(RatioTest {
         interval,

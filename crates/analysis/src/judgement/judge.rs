@@ -1,5 +1,6 @@
 //! The policy that turns evidence into verdicts. docs/reference/statistics.md describes it for users.
 
+use fwit_quantities::sides::Sides;
 use fwit_run_file::checks::CheckStatus;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 
@@ -123,7 +124,9 @@ impl JudgedMetric {
 
     /// Whether B measured worse by more than the margin, proven or not.
     pub fn looks_like_regression(&self) -> bool {
-        let Estimate { metric, ratio, values: [before, after], .. } = &self.estimate;
+        let Estimate {
+            metric, ratio, values: Sides { baseline: before, candidate: after }, ..
+        } = &self.estimate;
         match metric.statistic {
             _ if self.verdict.excludes_regression => false,
             Statistic::Share(_) => after - before > MIN_ERROR_RISE,
@@ -420,7 +423,9 @@ fn what_could_explain(estimate: &Estimate, work: &WorkDifference) -> Option<Reas
         (shift.rise() > 0.0) == looks_better
             && (looks_better || shift.class != ResponseClass::Errors)
     });
-    let has_less_load = metric.is_latency() && work.has_unsent_load[usize::from(looks_better)];
+    let unsent = work.has_unsent_load;
+    let better_side_sent_less = if looks_better { unsent.candidate } else { unsent.baseline };
+    let has_less_load = metric.is_latency() && better_side_sent_less;
     (shift.map(|shift| Reason::Responses(shift.class)))
         .or(what_distorts(metric, work))
         .or(has_less_load.then_some(Reason::UnsentLoad))
@@ -447,7 +452,7 @@ fn what_could_hide_a_regression(metric: &Metric, work: &WorkDifference) -> Optio
     });
     (rise.map(|shift| Reason::Responses(shift.class)))
         .or(what_distorts(metric, work))
-        .or((metric.is_latency() && work.has_unsent_load[1]).then_some(Reason::UnsentLoad))
+        .or((metric.is_latency() && work.has_unsent_load.candidate).then_some(Reason::UnsentLoad))
 }
 
 fn judge_share(class: ResponseClass, op: Option<&str>, work: &WorkDifference) -> Verdict {

@@ -1,6 +1,7 @@
 //! The templates of headlines that experiment files store. Other comparisons use them too.
 
 use fwit_quantities::ratio::{describe_ratio, describe_ratio_rounded_down};
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_run_file::count_format::format_percent;
 use fwit_run_file::count_format::join_with_and;
@@ -113,12 +114,13 @@ impl JudgedMetric {
         let Estimate { metric, values, ratio, .. } = &self.estimate;
         let verb = if *ratio > 1.0 { "rose" } else { "fell" };
         if let Statistic::Share(class) = metric.statistic {
-            let [before, after] = values.map(format_percent);
+            let Sides { baseline: before, candidate: after } = values.map(format_percent);
             let op = metric.operation().map(|op| format!(" in “{op}”")).unwrap_or_default();
             return format!("{} {verb} from {before} to {after}{op}", class.label());
         }
         if metric.unit == ValueUnit::Count && (metric.counts_failures() || values.contains(&0.0)) {
-            let [before, after] = values.map(format_three_significant_digits);
+            let Sides { baseline: before, candidate: after } =
+                values.map(format_three_significant_digits);
             return format!("{} {verb} from {before} to {after}", metric.name);
         }
         format!("{} {qualifier}{}", metric.subject(), self.describe_size(AT_LEAST))
@@ -150,8 +152,8 @@ pub fn sentence_end<'a>(mut findings: impl Iterator<Item = &'a JudgedMetric>) ->
 
 /// `names` are those of the baseline and of the other side. `place` is empty, or a part of a sweep
 /// such as ` at 8 clients`.
-pub fn describe_conclusion(conclusion: Conclusion, names: [&str; 2], place: &str) -> String {
-    let [baseline, name] = names;
+pub fn describe_conclusion(conclusion: Conclusion, names: Sides<&str>, place: &str) -> String {
+    let Sides { baseline, candidate: name } = names;
     match conclusion {
         Conclusion::Changed { first, second } => format!(
             "{}{place}{}{}",
@@ -267,7 +269,7 @@ fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {
 pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Headline {
     let conclusion_of = |variant: usize| Conclusion::new(&[variants[variant].1]);
     let describe = |variant: usize| {
-        describe_conclusion(conclusion_of(variant), [baseline, variants[variant].0], "")
+        describe_conclusion(conclusion_of(variant), Sides::new(baseline, variants[variant].0), "")
     };
     match variants {
         [] => return Headline::new("There are no values to compare."),

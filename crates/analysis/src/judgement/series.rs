@@ -1,5 +1,6 @@
 //! Finds and judges the steps in a series of runs.
 
+use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
 pub use fwit_stats::steps::MIN_SERIES_LENGTH;
@@ -150,8 +151,8 @@ impl JudgedStep {
 /// A step of one value.
 struct LevelChange {
     /// The runs of the old level and of the new one.
-    levels: [Vec<usize>; 2],
-    values: [f64; 2],
+    levels: Sides<Vec<usize>>,
+    values: Sides<f64>,
 }
 
 fn find_level_changes(
@@ -165,8 +166,11 @@ fn find_level_changes(
     let inner_edges = steps.iter().map(|step| step.index);
     let edges = Vec::from_iter([0].into_iter().chain(inner_edges).chain([values.len()]));
     let changes = steps.iter().zip(edges.windows(3)).map(|(step, edges)| LevelChange {
-        levels: [indexes[edges[0]..edges[1]].to_vec(), indexes[edges[1]..edges[2]].to_vec()],
-        values: [step.before, step.after],
+        levels: Sides::new(
+            indexes[edges[0]..edges[1]].to_vec(),
+            indexes[edges[1]..edges[2]].to_vec(),
+        ),
+        values: Sides::new(step.before, step.after),
     });
     changes.collect()
 }
@@ -174,14 +178,18 @@ fn find_level_changes(
 /// The values that step at one run.
 struct Step {
     /// Those of the first value.
-    levels: [Vec<usize>; 2],
+    levels: Sides<Vec<usize>>,
     metrics: Vec<ChosenMetric>,
     estimates: Vec<Estimate>,
 }
 
 /// The step at which a change begins. `steps` are by the first run of their new level.
-fn step_of(steps: &mut BTreeMap<usize, Step>, levels: [Vec<usize>; 2]) -> &mut Step {
-    steps.entry(levels[1][0]).or_insert(Step { levels, metrics: Vec::new(), estimates: Vec::new() })
+fn step_of(steps: &mut BTreeMap<usize, Step>, levels: Sides<Vec<usize>>) -> &mut Step {
+    steps.entry(levels.candidate[0]).or_insert(Step {
+        levels,
+        metrics: Vec::new(),
+        estimates: Vec::new(),
+    })
 }
 
 /// The steps with a finding, in the order of the runs.
@@ -215,12 +223,13 @@ pub fn judge_steps(runs: &[&RunFigures], measure: Measure) -> Vec<JudgedStep> {
         }
     }
     let judge_step = |(run_after, Step { levels, metrics, estimates })| {
-        let [old, new] = levels.each_ref().map(|level| level.iter().map(|run| &runs[*run].profile));
+        let Sides { baseline: old, candidate: new } =
+            levels.as_ref().map(|level| level.iter().map(|run| &runs[*run].profile));
         let estimate =
             |metric: &Metric| estimates.iter().find(|estimate| estimate.metric == *metric).cloned();
         let evidence = EvidenceBuilder::new(old, new, measure).build(&metrics, estimate);
         JudgedStep {
-            run_before: levels[0][levels[0].len() - 1],
+            run_before: levels.baseline[levels.baseline.len() - 1],
             run_after,
             judgement: judge(evidence, Policy::Report),
         }

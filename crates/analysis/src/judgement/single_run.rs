@@ -6,6 +6,7 @@ use super::statistic::Scope;
 use crate::run::view::{
     LatencyBreakdown, LatencySummary, Measure, OperationKind, Percentile, RunView,
 };
+use fwit_quantities::sides::Sides;
 
 /// A part of the mean response time explains it if it exceeds this share.
 const MIN_CAUSE_SHARE: f64 = 0.3;
@@ -65,7 +66,7 @@ pub fn large_client_delay(run: &RunView) -> Option<(LoadGenerator, f64)> {
 
 /// The rate that the leader served in two runs, if it is saturated: one run had more requests in
 /// flight there, but the leader served hardly more.
-pub fn saturated_leader_rate(runs: [&RunView; 2]) -> Option<f64> {
+pub fn saturated_leader_rate(runs: Sides<&RunView>) -> Option<f64> {
     /// The leader must have had this many requests in flight, and this much more in one run.
     const MIN_IN_FLIGHT: f64 = 2.0;
     const MIN_IN_FLIGHT_RATIO: f64 = 1.05;
@@ -79,8 +80,8 @@ pub fn saturated_leader_rate(runs: [&RunView; 2]) -> Option<f64> {
         let rate = leader.hops as f64 / run.file.window.measured_s;
         (is_inside_nodes && leader.in_flight >= MIN_IN_FLIGHT).then_some((leader.in_flight, rate))
     };
-    let (first_in_flight, first_rate) = load_of(runs[0])?;
-    let (second_in_flight, second_rate) = load_of(runs[1])?;
+    let (first_in_flight, first_rate) = load_of(runs.baseline)?;
+    let (second_in_flight, second_rate) = load_of(runs.candidate)?;
     let load_rise = libm::log(first_in_flight / second_in_flight).abs();
     let rate_rise = libm::log(first_rate / second_rate).abs();
     // The mean rate of several stages is none that the leader has served.

@@ -1,6 +1,7 @@
 //! Decides whether two sides have done the same work: the same mix of operations, with the same
 //! kinds of responses. Otherwise a lower latency does not mean a faster system.
 
+use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
@@ -141,8 +142,8 @@ pub struct OutcomeShift {
     /// `None` for all operations together.
     pub op: Option<String>,
     pub class: ResponseClass,
-    /// In the baseline and in the other run, 0 to 1.
-    pub shares: [f64; 2],
+    /// 0 to 1.
+    pub shares: Sides<f64>,
     #[serde(skip)]
     pub kind: ShiftKind,
     /// Whether the share of `ok` responses has fallen by more than half.
@@ -152,30 +153,30 @@ pub struct OutcomeShift {
 
 impl OutcomeShift {
     pub fn rise(&self) -> f64 {
-        self.shares[1] - self.shares[0]
+        self.shares.candidate - self.shares.baseline
     }
 
     /// `sums` are those of the runs of each side.
     fn find(
         class: ResponseClass,
         op: Option<&str>,
-        sides: [&[RunResponses]; 2],
-        sums: &[RunResponses; 2],
+        sides: Sides<&[RunResponses]>,
+        sums: &Sides<RunResponses>,
     ) -> Option<OutcomeShift> {
-        let counts = [sums[0].of(op)?, sums[1].of(op)?];
+        let counts = sums.as_ref().map(|sum| sum.of(op)).transpose()?;
         let (shares, standard_errors) =
             compare_shares(counts.map(|side| side.count(class)), counts.map(ResponseCounts::ended));
-        let rise = shares[1] - shares[0];
+        let rise = shares.candidate - shares.baseline;
         let is_errors = class == ResponseClass::Errors;
         let margin = if is_errors { MIN_ERROR_RISE } else { MIN_MISS_RISE };
         let is_large = rise.abs() > margin;
-        let [a, b] = sides.map(|runs| {
+        let Sides { baseline: a, candidate: b } = sides.map(|runs| {
             Vec::from_iter(runs.iter().filter_map(|run| Some(run.of(op)?.share(class))))
         });
         let is_each_beyond =
             |margin: f64| a.iter().all(|a| b.iter().all(|b| (b - a) * rise.signum() > margin));
         let is_counted = standard_errors > MIN_STANDARD_ERRORS;
-        let [useful_before, useful_after] =
+        let Sides { baseline: useful_before, candidate: useful_after } =
             counts.map(|side| side.ok as f64 / side.issued.max(1) as f64);
         let has_lost_most =
             is_counted && is_large && rise > 0.0 && 2.0 * useful_after < useful_before;
@@ -219,9 +220,9 @@ pub struct WorkDifference {
     pub mix_differs: bool,
     /// Whether a file's latencies include a material share of failed requests.
     pub latencies_include_failures: bool,
-    /// For A and for B: whether a material share of the scheduled requests was never sent.
+    /// Whether a material share of the scheduled requests was never sent.
     #[serde(skip)]
-    pub has_unsent_load: [bool; 2],
+    pub has_unsent_load: Sides<bool>,
     /// Whether the plans ask for different rates, which then decide the throughput.
     #[serde(skip)]
     pub rate_differs: bool,
@@ -232,13 +233,13 @@ pub struct WorkDifference {
 
 impl WorkDifference {
     /// Each side has the responses of its runs or periods.
-    pub fn between_responses(sides: [&[RunResponses]; 2]) -> WorkDifference {
+    pub fn between_responses(sides: Sides<&[RunResponses]>) -> WorkDifference {
         let sums = sides.map(RunResponses::sum);
-        let [a, b] = [&sums[0].by_op, &sums[1].by_op];
+        let [a, b] = [&sums.baseline.by_op, &sums.candidate.by_op];
         let shared = Vec::from_iter(a.keys().filter(|op| b.contains_key(*op)));
         // A tool's summary has one operation, under any name, for all requests.
         let is_summary = shared.is_empty() && a.len().min(b.len()) <= 1;
-        let mix_differs = !is_summary && (shared.is_empty() || mixes_differ([a, b]));
+        let mix_differs = !is_summary && (shared.is_empty() || mixes_differ(Sides::new(a, b)));
         let mut all = Vec::new();
         for class in [ResponseClass::Errors, ResponseClass::NotFound, ResponseClass::Conflicts] {
             let total = (class == ResponseClass::Errors || !mix_differs).then_some(None);
@@ -253,8 +254,8 @@ impl WorkDifference {
             .into_iter()
             .partition(|shift| matches!(shift.kind, ShiftKind::Repeated | ShiftKind::Counted));
         let error_rise = |op: Option<String>| {
-            let [a, b] =
-                sums.each_ref().map(|sum| sum.of(op.as_deref()).copied().unwrap_or_default());
+            let Sides { baseline: a, candidate: b } =
+                sums.as_ref().map(|sum| sum.of(op.as_deref()).copied().unwrap_or_default());
             let rise = b.share(ResponseClass::Errors) - a.share(ResponseClass::Errors);
             (rise > 0.0).then_some((op, rise))
         };
@@ -308,20 +309,24 @@ impl WorkDifference {
 }
 
 /// The two shares, and their difference in standard errors.
-fn compare_shares(counts: [u64; 2], totals: [u64; 2]) -> ([f64; 2], f64) {
-    let [a, b] = counts.map(|count| count as f64);
-    let [m, n] = totals.map(|total| total as f64);
+fn compare_shares(counts: Sides<u64>, totals: Sides<u64>) -> (Sides<f64>, f64) {
+    let Sides { baseline: a, candidate: b } = counts.map(|count| count as f64);
+    let Sides { baseline: m, candidate: n } = totals.map(|total| total as f64);
     let pooled = (a + b) / (m + n);
-    ([a / m, b / n], (b / n - a / m).abs() / (pooled * (1.0 - pooled) * (1.0 / m + 1.0 / n)).sqrt())
+    (
+        Sides::new(a / m, b / n),
+        (b / n - a / m).abs() / (pooled * (1.0 - pooled) * (1.0 / m + 1.0 / n)).sqrt(),
+    )
 }
 
-fn mixes_differ(sides: [&BTreeMap<String, ResponseCounts>; 2]) -> bool {
+fn mixes_differ(sides: Sides<&BTreeMap<String, ResponseCounts>>) -> bool {
     let totals = sides.map(|ops| ops.values().map(|op| op.issued).fold(0, u64::saturating_add));
-    let only_in_b = sides[1].keys().filter(|op| !sides[0].contains_key(*op));
+    let only_in_b = sides.candidate.keys().filter(|op| !sides.baseline.contains_key(*op));
     let mut moved = 0.0;
-    for op in sides[0].keys().chain(only_in_b) {
+    for op in sides.baseline.keys().chain(only_in_b) {
         let counts = sides.map(|ops| ops.get(op).map_or(0, |op| op.issued));
-        let ([before, after], standard_errors) = compare_shares(counts, totals);
+        let (Sides { baseline: before, candidate: after }, standard_errors) =
+            compare_shares(counts, totals);
         // Equal plans must practically never count as different.
         if standard_errors > MIN_STANDARD_ERRORS + 1.0 {
             // Even a rare operation can make up the slowest percent.

@@ -3,6 +3,7 @@
 //! Every run is compared with the first. Confidence intervals come from `run::intervals`.
 
 use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
+use fwit_quantities::sides::Sides;
 use serde::Serialize;
 
 use super::columns::{BetterDirection, StatColumn, ValueUnit};
@@ -79,7 +80,8 @@ impl MetricChange {
     pub(super) fn new(estimate: Estimate, work: &WorkDifference) -> MetricChange {
         let verdict = judge_metric(&estimate, work, Policy::Report);
         let judged = JudgedMetric { estimate, verdict };
-        let Estimate { metric, ratio, values: [first, value], .. } = &judged.estimate;
+        let Estimate { metric, ratio, values: Sides { baseline: first, candidate: value }, .. } =
+            &judged.estimate;
         let assessment = judged.assess(work);
         let mut description = match metric.unit {
             _ if assessment == ChangeAssessment::Same => "the same".into(),
@@ -367,7 +369,7 @@ impl MetricBuilder<'_> {
         let metric = Metric::new(Statistic::Other(better), Scope::All);
         // These counts are what they are, whatever work the runs have done.
         let change = |run: usize| {
-            let estimate = Estimate::new(metric.clone(), [values[0]?, values[run]?]);
+            let estimate = Estimate::new(metric.clone(), Sides::new(values[0]?, values[run]?));
             (run > 0).then(|| MetricChange::new(estimate, &WorkDifference::default()))
         };
         values.iter().any(Option::is_some).then(|| MetricAcrossRuns {
@@ -417,7 +419,7 @@ impl MetricBuilder<'_> {
             let estimate = Estimate {
                 basis,
                 is_approximate,
-                ..Estimate::new(metric.clone(), [values[0]?, values[run]?])
+                ..Estimate::new(metric.clone(), Sides::new(values[0]?, values[run]?))
             };
             if column == StatColumn::Redirected {
                 return Some(MetricChange::new(estimate, &WorkDifference::default()));

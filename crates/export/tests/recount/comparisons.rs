@@ -190,7 +190,7 @@ fn check_value(
 ) {
     let expected = recount(&estimate.metric, log, filter);
     assert_near(
-        Some(estimate.values[run]),
+        estimate.values.into_iter().nth(run),
         expected,
         precision_of(filter),
         &format!("{estimate:?}, {filter:?}"),

@@ -4,6 +4,7 @@
 use fwit_analysis::judgement::{JudgedMetric, Metric, Outcome, Statistic};
 use fwit_analysis::run::columns::ValueUnit;
 use fwit_quantities::ratio::{format_percentage_points, format_ratio_range, format_ratio_short};
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use crate::document::TableCell;
@@ -71,7 +72,7 @@ impl ChangeDescription {
                 };
             }
         };
-        let [before, after] = estimate.values;
+        let Sides { baseline: before, candidate: after } = estimate.values;
         let size = match estimate.metric.unit {
             ValueUnit::Share if tone == ColorTone::Faint => {
                 format_percentage_points(after - before)
@@ -133,7 +134,8 @@ mod tests {
             (2.5, Some([0.9, 4.0]), "2.5×", ColorTone::Faint),
         ] {
             let metric = Metric::new(Statistic::Percentile(0.5), Scope::All);
-            let estimates = vec![Estimate { interval, ..Estimate::new(metric, [1.0, factor]) }];
+            let estimates =
+                vec![Estimate { interval, ..Estimate::new(metric, Sides::new(1.0, factor)) }];
             let judgement = judge(Evidence { estimates, ..Evidence::default() }, Policy::Report);
             let description = ChangeDescription::new(&judgement.metrics[0]);
             assert_eq!((description.text.as_str(), description.tone), (text, tone));

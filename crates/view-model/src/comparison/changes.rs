@@ -1,5 +1,6 @@
 //! The line that says what was changed between two runs or groups: commits, tags and settings.
 
+use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::view::{RunView, UserLabels};
@@ -54,8 +55,8 @@ pub fn commit_of(labels: &UserLabels) -> Option<String> {
 }
 
 /// The value that each side has in all its runs, if the two differ. `values` has one for each run.
-fn values_by_side<'v>(sides: &[ChangedSide; 2], values: &'v [String]) -> Option<[&'v str; 2]> {
-    let (before, after) = values.split_at_checked(sides[0].runs.len())?;
+fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Option<[&'v str; 2]> {
+    let (before, after) = values.split_at_checked(sides.baseline.runs.len())?;
     let common = |values: &'v [String]| {
         values.first().filter(|first| values.iter().all(|other| other == *first))
     };
@@ -69,7 +70,7 @@ fn lowercase_first(text: &str) -> String {
 }
 
 /// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out.
-pub fn describe_changes(sides: &[ChangedSide; 2]) -> Option<String> {
+pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
     let is_in_names = |texts: [&str; 2]| {
         sides.iter().zip(texts).all(|(side, text)| side.name.split(", ").any(|part| part == text))
@@ -125,16 +126,16 @@ mod tests {
         run
     }
 
-    fn changes(names: [&str; 2], before: &[RunView], after: &[RunView]) -> Option<String> {
+    fn changes(names: Sides<&str>, before: &[RunView], after: &[RunView]) -> Option<String> {
         let side = |name, runs| ChangedSide { name, runs: Vec::from_iter(runs) };
-        describe_changes(&[side(names[0], before), side(names[1], after)])
+        describe_changes(&Sides::new(side(names.baseline, before), side(names.candidate, after)))
     }
 
     #[test]
     fn commits_come_first_and_names_are_not_repeated() {
         let before = [run("pool=20, 4143d3a9c01e2f, nightly, v=1.4, run=1", 500.0)];
         let after = [run("pool=5, sha=9c01e2f, nightly, v=1.5, run=2", 900.0)];
-        let line = changes(["1.4", "1.5"], &before, &after).unwrap();
+        let line = changes(Sides::new("1.4", "1.5"), &before, &after).unwrap();
         assert!(
             line.starts_with("Changed: commit 4143d3a → 9c01e2f, pool 20 → 5, timeout"),
             "{line}"
@@ -146,6 +147,6 @@ mod tests {
     fn what_varies_between_repeats_is_no_change() {
         let before = [run("host=a", 500.0), run("host=b", 500.0)];
         let after = [run("host=c", 500.0), run("host=c", 500.0)];
-        assert_eq!(changes(["A", "B"], &before, &after), None);
+        assert_eq!(changes(Sides::new("A", "B"), &before, &after), None);
     }
 }

@@ -4,6 +4,7 @@ use fwit_analysis::judgement::ResponseClass;
 use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::OperationKind;
+use fwit_quantities::sides::Sides;
 
 use super::change::{CANT_TELL, ChangeDescription, format_number};
 use super::compared_runs::RunStyle;
@@ -61,8 +62,10 @@ impl Figures<'_> {
             Some(judged.find(|judged| judged.estimate.metric == *metric)?.estimate.values)
         };
         match group {
-            0 => (1..self.styles.len()).find_map(shares_of).map(|[before, _]| before),
-            _ => shares_of(group).map(|[_, after]| after),
+            0 => (1..self.styles.len())
+                .find_map(shares_of)
+                .map(|Sides { baseline: before, candidate: _ }| before),
+            _ => shares_of(group).map(|Sides { baseline: _, candidate: after }| after),
         }
     }
 

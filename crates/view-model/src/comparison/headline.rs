@@ -15,6 +15,7 @@ use fwit_analysis::judgement::series::{
 use fwit_analysis::judgement::single_run::saturated_leader_rate;
 use fwit_analysis::judgement::{Conclusion, JudgedMetric, Outcome, Ranking, Reason};
 use fwit_analysis::run::view::RunView;
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{capitalize, format_three_significant_digits};
 
 use super::caveats::side_effects;
@@ -182,7 +183,7 @@ fn peak_row(table: &GroupTable) -> usize {
 
 fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> Headline {
     let (all_names, rows) = (&table.grouping.names, &table.grouping.rows);
-    let names = [all_names[0].as_str(), &all_names[group]];
+    let names = Sides::new(all_names[0].as_str(), &all_names[group]);
     let place_of = |finding: &JudgedMetric| {
         row_of(table, group, finding)
             .map(|row| format!(" at {}", rows[row].label))
@@ -197,7 +198,7 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
                 format!("No clear difference among all {}.", all_names.len())
             }
             Conclusion::NoValues => {
-                format!("No row has values of both {} and {}.", names[0], names[1])
+                format!("No row has values of both {} and {}.", names.baseline, names.candidate)
             }
             _ => describe_conclusion(conclusion, names, &place),
         });
@@ -224,7 +225,7 @@ fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> H
         ("up to ", place)
     };
     let (qualifier, place) = qualifier_and_place(first);
-    let mut headline = Headline::new(describe_variant(names[1], first, qualifier) + &place);
+    let mut headline = Headline::new(describe_variant(names.candidate, first, qualifier) + &place);
     if let Some(second) = second.filter(|second| second.verdict.outcome() != Outcome::Undecided) {
         let (qualifier, place) = qualifier_and_place(second);
         let estimate = &second.estimate;
@@ -415,12 +416,13 @@ fn describe_stickiness(
     names.iter().zip(whole_runs).rev().find_map(|(name, run)| {
         let kind = dividing_kind(run)?;
         let groups = format!("In “{name}”, {} (means).", describe_client_groups(run, kind)?);
-        let cause = describe_saturated_leader([a, b]).or_else(|| describe_cause(run, kind));
+        let cause =
+            describe_saturated_leader(Sides::new(a, b)).or_else(|| describe_cause(run, kind));
         Some(cause.map_or(groups.clone(), |cause| format!("{groups} {cause}")))
     })
 }
 
-fn describe_saturated_leader(runs: [&RunView; 2]) -> Option<String> {
+fn describe_saturated_leader(runs: Sides<&RunView>) -> Option<String> {
     let rate = format_three_significant_digits(saturated_leader_rate(runs)?);
     Some(format!(
         "The leader is saturated at {rate} requests/s, so more clients there only wait longer."

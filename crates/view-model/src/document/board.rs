@@ -1,5 +1,6 @@
 //! The board of a result: columns of tiles, each of which titles the chart below it.
 
+use fwit_quantities::sides::Sides;
 use std::sync::Arc;
 
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope};
@@ -115,7 +116,8 @@ impl MetricTile {
 
     pub(super) fn from_change(judged: &JudgedMetric) -> MetricTile {
         let metric = &judged.estimate.metric;
-        let [before, value] = judged.estimate.values.map(|value| format_number(metric, value));
+        let Sides { baseline: before, candidate: value } =
+            judged.estimate.values.map(|value| format_number(metric, value));
         let change = Some(ChangeDescription::new(judged).tone_and_text());
         MetricTile { before: Some(before), value, change, ..MetricTile::from_metric(metric) }
     }

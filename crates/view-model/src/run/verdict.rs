@@ -6,8 +6,7 @@ use fwit_analysis::judgement::run_findings::{
     DistantLeader, FailingNodes, LatencyExplanation, LatencyShift, Medians, RoundTripShare,
 };
 use fwit_analysis::judgement::single_run::{self, LatencyCause};
-use fwit_analysis::run::view::{LatencySummary, NodeRecord, RunView, StatsRow};
-use fwit_plan::protocol::OperationKind;
+use fwit_analysis::run::view::{NodeRecord, RunView};
 use fwit_quantities::units::{Micros, capitalize};
 
 use super::event_descriptions::{describe_election_outcome, describe_worst_fault};
@@ -235,6 +234,7 @@ mod tests {
     use super::*;
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::view::{LatencyBreakdown, StatsRow};
+    use fwit_analysis::run::view::{LatencySummary, OperationKind};
     use fwit_quantities::sample::RequestOutcome;
 
     fn node_with_rtt(name: &str, rtt_us: Option<u64>, leads: bool) -> NodeRecord {

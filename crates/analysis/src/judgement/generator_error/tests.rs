@@ -1,5 +1,6 @@
 //! The verdicts of pairs whose load generators had a known delay.
 
+use fwit_quantities::sides::Sides;
 use fwit_run_file::warning::WarningLevel;
 
 use super::*;
@@ -30,12 +31,15 @@ fn having_waited(mut run: RunView, in_flight: f64) -> RunView {
     run
 }
 
-fn median(scope: Scope, values_ms: [f64; 2]) -> Estimate {
-    Estimate::new(Metric::new(Statistic::Percentile(0.5), scope), values_ms.map(|ms| 1e3 * ms))
+fn median(scope: Scope, [before_ms, after_ms]: [f64; 2]) -> Estimate {
+    Estimate::new(
+        Metric::new(Statistic::Percentile(0.5), scope),
+        Sides::new(1e3 * before_ms, 1e3 * after_ms),
+    )
 }
 
-fn judge_pair(runs: [&RunView; 2], measure: Measure, estimates: &[Estimate]) -> Judgement {
-    let [baseline, candidate] = runs.map(|run| RunProfile::from_run(run, measure));
+fn judge_pair(runs: Sides<&RunView>, measure: Measure, estimates: &[Estimate]) -> Judgement {
+    let Sides { baseline, candidate } = runs.map(|run| RunProfile::from_run(run, measure));
     let chosen = Vec::from_iter(estimates.iter().map(|estimate| estimate.metric.clone().into()));
     let estimator =
         |metric: &Metric| estimates.iter().find(|known| known.metric == *metric).cloned();
@@ -48,7 +52,9 @@ fn judge_pair(runs: [&RunView; 2], measure: Measure, estimates: &[Estimate]) -> 
 fn headline(judgement: &Judgement) -> String {
     let conclusion = Conclusion::new(&[judgement]);
     let open = describe_open_figures(conclusion, judgement).unwrap_or_default();
-    format!("{} {open}", describe_conclusion(conclusion, ["A", "B"], "")).trim_end().into()
+    format!("{} {open}", describe_conclusion(conclusion, Sides::new("A", "B"), ""))
+        .trim_end()
+        .into()
 }
 
 #[test]
@@ -57,8 +63,13 @@ fn each_figure_has_its_own_error() {
         median(Scope::Kind(OperationKind::Read), [447.0, 52.6]),
         median(Scope::Kind(OperationKind::Write), [502.0, 550.0]),
     ];
-    let judge_with =
-        |delay_ms| judge_pair([&browser_run(delay_ms); 2], Measure::Cluster, &estimates);
+    let judge_with = |delay_ms| {
+        judge_pair(
+            Sides::new(&browser_run(delay_ms), &browser_run(delay_ms)),
+            Measure::Cluster,
+            &estimates,
+        )
+    };
     assert_eq!(headline(&judge_with(4.0)), "B: reads 8.5× faster (unconfirmed).");
     assert_eq!(judge_with(4.0).work.browser_limit, None);
     assert_eq!(
@@ -78,8 +89,11 @@ fn the_delay_of_a_redirect_counts_only_against_the_redirected_side() {
     let mut redirected = direct.clone();
     redirected.by_op.iter_mut().for_each(|row| row.redirected = row.issued);
     let outcome = |candidate, values_ms| {
-        let judgement =
-            judge_pair([&direct, candidate], Measure::Cluster, &[median(Scope::All, values_ms)]);
+        let judgement = judge_pair(
+            Sides::new(&direct, candidate),
+            Measure::Cluster,
+            &[median(Scope::All, values_ms)],
+        );
         judgement.metrics[0].verdict.outcome()
     };
     assert_eq!(outcome(&direct, [3.0, 6.0]), Outcome::Worse);
@@ -102,17 +116,25 @@ fn a_wait_for_connections_explains_only_one_direction() {
         (Measure::Cluster, latency([10.0, 20.0]), Outcome::Worse),
         (Measure::Response, latency([10.0, 20.0]), masked),
         (Measure::Response, latency([20.0, 10.0]), Outcome::Better),
-        (Measure::Cluster, throughput([200.0, 100.0]), masked),
-        (Measure::Cluster, throughput([100.0, 200.0]), Outcome::Better),
+        (Measure::Cluster, throughput(Sides::new(200.0, 100.0)), masked),
+        (Measure::Cluster, throughput(Sides::new(100.0, 200.0)), Outcome::Better),
     ] {
         let outcome = |runs, estimate: &Estimate| {
             judge_pair(runs, measure, std::slice::from_ref(estimate)).metrics[0].verdict.outcome()
         };
-        assert_eq!(outcome([&free, &waited], &estimate), expected, "{measure:?} {estimate:?}");
-        let [before, after] = estimate.values;
-        let swapped = Estimate::new(estimate.metric.clone(), [after, before]);
-        assert_eq!(outcome([&waited, &free], &swapped) == masked, expected == masked);
-        assert_ne!(outcome([&waited, &waited], &estimate), masked, "both had the same limit");
+        assert_eq!(
+            outcome(Sides::new(&free, &waited), &estimate),
+            expected,
+            "{measure:?} {estimate:?}"
+        );
+        let Sides { baseline: before, candidate: after } = estimate.values;
+        let swapped = Estimate::new(estimate.metric.clone(), Sides::new(after, before));
+        assert_eq!(outcome(Sides::new(&waited, &free), &swapped) == masked, expected == masked);
+        assert_ne!(
+            outcome(Sides::new(&waited, &waited), &estimate),
+            masked,
+            "both had the same limit"
+        );
     }
 }
 
@@ -126,10 +148,10 @@ fn a_wait_on_both_sides_bounds_the_throughput() {
         (run.file.plan.load.clients, run.total.rate_per_s) = (25, 25e3 / cycle_ms);
         run
     };
-    let runs = [run(285.0, 1_190.0), run(17.0, 72.0)];
-    let rates = runs.each_ref().map(|run| run.total.rate_per_s);
+    let runs = Sides::new(run(285.0, 1_190.0), run(17.0, 72.0));
+    let rates = runs.as_ref().map(|run| run.total.rate_per_s);
     let throughput = Estimate::new(Metric::new(Statistic::Throughput, Scope::All), rates);
-    let verdict = judge_pair(runs.each_ref(), Measure::Cluster, &[throughput]).metrics[0].verdict;
+    let verdict = judge_pair(runs.as_ref(), Measure::Cluster, &[throughput]).metrics[0].verdict;
     let without_limit = (285.0 + 50.0) / (17.0 + 50.0);
     assert!((4.0..=without_limit).contains(&verdict.bound().unwrap()), "{verdict:?}");
 }
@@ -138,7 +160,9 @@ fn a_wait_on_both_sides_bounds_the_throughput() {
 fn a_large_delay_prevents_equivalence() {
     let estimate = Estimate { interval: Some([0.98, 1.02]), ..median(Scope::All, [20.0, 20.0]) };
     let verdict = |run: RunView| {
-        judge_pair([&run; 2], Measure::Cluster, std::slice::from_ref(&estimate)).metrics[0].verdict
+        judge_pair(Sides::new(&run, &run), Measure::Cluster, std::slice::from_ref(&estimate))
+            .metrics[0]
+            .verdict
     };
     assert_eq!(verdict(browser_run(4.0)).outcome(), Outcome::Equivalent);
     assert_eq!(verdict(native_run(3)).outcome(), Outcome::Equivalent);
@@ -148,10 +172,13 @@ fn a_large_delay_prevents_equivalence() {
 
 #[test]
 fn a_rule_fails_only_on_what_the_added_delay_does_not_explain() {
-    let outcome = |lateness_ms: [u64; 2]| {
+    let outcome = |[before_ms, after_ms]: [u64; 2]| {
         let estimate = Estimate { interval: Some([1.4, 1.6]), ..median(Scope::All, [10.0, 15.0]) };
-        let judgement =
-            judge_pair(lateness_ms.map(native_run).each_ref(), Measure::Cluster, &[estimate]);
+        let judgement = judge_pair(
+            Sides::new(before_ms, after_ms).map(native_run).as_ref(),
+            Measure::Cluster,
+            &[estimate],
+        );
         let rule = RuleEvidence { limit: 1.1, section_ratios: [0.1, 10.0] };
         judge_rule(&judgement.metrics[0].estimate, &judgement.work, rule).outcome()
     };

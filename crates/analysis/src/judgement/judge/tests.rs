@@ -4,12 +4,13 @@ use super::Certainty::{BeyondNoise, Unconfirmed, WithinNoise};
 use super::Outcome::{Better, Equivalent, NotComparable, Undecided, Worse};
 use super::*;
 use crate::judgement::work::{ResponseCounts, RunResponses};
+use fwit_quantities::sides::Sides;
 
 const MORE_ERRORS: Outcome = NotComparable(Reason::Responses(ResponseClass::Errors));
 
 fn latency(p: f64, ratio: f64, interval: Option<[f64; 2]>) -> Estimate {
     let metric = Metric::new(Statistic::Percentile(p), Scope::All);
-    Estimate { interval, ..Estimate::new(metric, [1_000.0, 1_000.0 * ratio]) }
+    Estimate { interval, ..Estimate::new(metric, Sides::new(1_000.0, 1_000.0 * ratio)) }
 }
 
 /// Healthy runs against runs with these errors, of 10,000 requests each.
@@ -20,7 +21,7 @@ fn work_with_errors(errors: &[u64]) -> WorkDifference {
         RunResponses { total, ..Default::default() }
     };
     let other = Vec::from_iter(errors.iter().copied().map(run));
-    WorkDifference::between_responses([&vec![run(0); errors.len()], &other])
+    WorkDifference::between_responses(Sides::new(&vec![run(0); errors.len()], &other))
 }
 
 #[test]
@@ -71,7 +72,7 @@ fn errors_are_worse_only_beyond_a_point_and_the_noise_between_runs() {
 fn a_rule_fails_beyond_its_limit_and_passes_only_within_it() {
     let rate = |interval| Estimate {
         interval,
-        ..Estimate::new(Metric::new(Statistic::Throughput, Scope::All), [1.0, 1.0])
+        ..Estimate::new(Metric::new(Statistic::Throughput, Scope::All), Sides::new(1.0, 1.0))
     };
     let outcome = |estimate: Estimate, limit, errors| {
         let rule = RuleEvidence { limit, section_ratios: [0.1, 10.0] };

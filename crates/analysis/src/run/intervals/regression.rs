@@ -9,6 +9,7 @@
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric, parse_operation_and_metric};
 use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::Measure;
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::parse_decimal;
 use fwit_stats::sections::{
     MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_percentiles_or_rates,
@@ -145,7 +146,7 @@ pub fn evaluate_baseline_rules(
     let level = 1.0 - 0.05 / rules.len().max(1) as f64;
     let evaluate = |rule: &BaselineRule| {
         let (status, detail) = match change_from_baseline(rule, baseline, run, level) {
-            Ok(change) => change.evaluate(rule, [baseline.view, run.view]),
+            Ok(change) => change.evaluate(rule, Sides::new(baseline.view, run.view)),
             Err(reason) => (CheckStatus::NotChecked, reason),
         };
         Check::new(CheckKind::BaselineRule, &rule.text).with_result(status, detail)
@@ -165,7 +166,7 @@ struct BaselineChange {
 }
 
 impl BaselineChange {
-    fn evaluate(&self, rule: &BaselineRule, runs: [&RunView; 2]) -> (CheckStatus, String) {
+    fn evaluate(&self, rule: &BaselineRule, runs: Sides<&RunView>) -> (CheckStatus, String) {
         let op = rule.op.as_deref();
         let (statistic, measure) = match rule.metric {
             RuleMetric::Rate => (Statistic::Throughput, Measure::Cluster),
@@ -174,9 +175,9 @@ impl BaselineChange {
         let metric = Metric::new(statistic, Scope::of_operation(op));
         let measured = Estimate {
             interval: self.interval.clone().ok(),
-            ..Estimate::new(metric.clone(), [self.value, self.value * self.ratio])
+            ..Estimate::new(metric.clone(), Sides::new(self.value, self.value * self.ratio))
         };
-        let [baseline, run] = runs.map(|run| RunProfile::from_run(run, measure));
+        let Sides { baseline, candidate: run } = runs.map(|run| RunProfile::from_run(run, measure));
         let evidence = EvidenceBuilder::new([&baseline], [&run], measure)
             .build(&[metric.into()], |_| Some(measured.clone()));
         let estimate = evidence.estimates.first().unwrap_or(&measured);

@@ -18,6 +18,7 @@ use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
+use fwit_quantities::sides::Sides;
 use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 pub use self::board::{preview_board, sweep_charts_block};
@@ -166,7 +167,7 @@ fn build_document(input: ComparisonInput) -> Document {
     headline.text = labels.apply_to(&headline.text);
     headline.reason = labels.apply_to(&headline.reason);
     if shape != Shape::Sweep && !answer.is_of_step && answer.group > 0 {
-        let sides = [0, answer.group].map(|group| ChangedSide {
+        let sides = Sides::new(0, answer.group).map(|group| ChangedSide {
             name: &grouping.names[group],
             runs: grouping.rows[0].runs[group].iter().map(|run| input.whole_runs[*run]).collect(),
         });

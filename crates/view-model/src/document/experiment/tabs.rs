@@ -3,6 +3,7 @@
 use fwit_analysis::experiment::view::{ExperimentView, MetricComparison, VariantComparison};
 use fwit_analysis::run::select::RunSelection;
 use fwit_quantities::ratio::format_ratio_short;
+use fwit_quantities::sides::Sides;
 
 use super::{comparison_label, format_metric_interval, verdict_cell};
 use crate::document::SectionLayout::{Folded, Main, Titled};
@@ -82,7 +83,7 @@ pub(super) fn detail_sections(view: &ExperimentView) -> Vec<Section> {
 /// `has_corrected_p_values`: whether p-values are corrected for the number of rows.
 fn statistics_table(
     label: String,
-    variant_names: [&str; 2],
+    variant_names: Sides<&str>,
     metrics: &[MetricComparison],
     has_corrected_p_values: bool,
 ) -> Block {
@@ -114,8 +115,8 @@ fn statistics_table(
     });
     let mut heads = vec![
         text_column("metric"),
-        number_column(variant_names[0]),
-        number_column(variant_names[1]),
+        number_column(variant_names.baseline),
+        number_column(variant_names.candidate),
     ];
     heads.extend(
         ["change", "95 % CI", "p", "e-value", "margin (p of equivalence)"].map(number_column),
@@ -126,7 +127,7 @@ fn statistics_table(
 
 fn primary_test_blocks(c: &VariantComparison) -> Vec<Block> {
     let label = format!("Primary metrics, {}", comparison_label(c));
-    vec![statistics_table(label, [&c.a, &c.b], &c.primaries, true)]
+    vec![statistics_table(label, Sides::new(&c.a, &c.b), &c.primaries, true)]
 }
 
 fn aa_control_blocks(c: &VariantComparison) -> Vec<Block> {
@@ -140,7 +141,7 @@ fn aa_control_blocks(c: &VariantComparison) -> Vec<Block> {
         ),
         statistics_table(
             format!("A-A control, {}", comparison_label(c)),
-            ["one half", "the other half"],
+            Sides::new("one half", "the other half"),
             &c.control,
             true,
         ),
@@ -158,7 +159,7 @@ fn exploratory_metric_blocks(c: &VariantComparison) -> Vec<Block> {
         ),
         statistics_table(
             format!("Further metrics, {}", comparison_label(c)),
-            [&c.a, &c.b],
+            Sides::new(&c.a, &c.b),
             &c.exploratory,
             false,
         ),
