@@ -16,20 +16,21 @@ thread_local! {
 
 /// Tracks the mouse button until the listeners are dropped. A tap has the same events.
 pub fn watch_clicks() -> Vec<EventListener> {
-    let press = EventListener::on_window("mousedown", |_| {
-        POSTPONED.with_borrow_mut(|postponed| {
-            postponed.get_or_insert_default();
-        });
-    });
+    let press = EventListener::on_window("mousedown", |_| begin_postponing());
     // A menu or a drag that the press opens swallows the release.
-    let releases = ["mouseup", "dragend", "keydown", "contextmenu"].map(|event| {
-        EventListener::on_window(event, |_| {
-            let changes = POSTPONED.take().unwrap_or_default();
-            // The click event follows in the same task.
-            Timeout::new(0, move || changes.into_iter().for_each(|change| change())).forget();
-        })
-    });
+    let releases = ["mouseup", "dragend", "keydown", "contextmenu"]
+        .map(|event| EventListener::on_window(event, |_| make_postponed_changes()));
     [press].into_iter().chain(releases).flatten().collect()
+}
+
+fn begin_postponing() {
+    POSTPONED.set(Some(POSTPONED.take().unwrap_or_default()));
+}
+
+fn make_postponed_changes() {
+    let changes = POSTPONED.take().unwrap_or_default();
+    // The click event follows in the same task.
+    Timeout::new(0, move || changes.into_iter().for_each(|change| change())).forget();
 }
 
 /// Makes a change that may move controls: after the click in progress, or else at once.

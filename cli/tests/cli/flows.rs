@@ -106,3 +106,19 @@ fn the_summary_names_a_point_that_may_separate_thousands() {
     let run = run_line(folder.path(), &format!("{RUN} -n 20 --no-save --data rows=rows.csv"));
     assert!(run.text.contains("In line 3 of the data file “rows”, “count” has a point"), "{run:?}");
 }
+
+#[test]
+fn the_readme_has_the_plan_of_the_guide() {
+    let plan_of = |page: &str| {
+        let (_, example) = page.split_once(" example=shop\n").unwrap();
+        let folder = TempDir::new().unwrap();
+        fs::write(folder.path().join("shop.yaml"), example.split_once("```").unwrap().0).unwrap();
+        let printed = run_line(folder.path(), "plan shop.yaml");
+        assert_eq!(printed.code, 0, "{printed:?}");
+        printed.text
+    };
+    assert_eq!(
+        plan_of(include_str!("../../../README.md")),
+        plan_of(include_str!("../../../docs/flows.md"))
+    );
+}

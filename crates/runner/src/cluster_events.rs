@@ -97,31 +97,47 @@ pub(crate) fn collect_server_metrics<T: Transport, C: Clock>(
 ) -> Option<ServerMetrics> {
     let shared = &run.shared;
     let start = shared.recording.windows.get().start;
-    let vitals = shared.recording.server_metrics.borrow();
-    let rounds = vitals.round_start_times();
-    let count = rounds.iter().take_while(|at| **at <= to).count();
-    let rounds = rounds.get(..count)?;
-    let value = |v: f64| Some(round_to_three_decimals(v)).filter(|v| v.is_finite());
-    let node_vitals = |(node, readings): (u16, &[Option<ServerMetricsSample>])| {
-        let at = |i: usize| readings.get(i).copied().flatten();
-        let all = |metric: usize| {
-            (0..count).map(|i| at(i).and_then(|r| value(r.values[metric]))).collect()
-        };
-        let cpu = (0..count).map(|i| {
-            let (before, now) = (at(i.checked_sub(1)?)?, at(i)?);
-            let elapsed_s = now.at.since(before.at).as_secs();
-            // The CPU time of a restarted node begins again at 0.
-            value((now.values[0] - before.values[0]) / elapsed_s).filter(|cores| *cores >= 0.0)
-        });
-        NodeMetricSeries {
-            node: shared.node_name(node),
-            cpu: cpu.collect(),
-            memory_bytes: all(1),
-            tasks: all(2),
-            open_files: all(3),
-        }
-    };
-    let nodes: Vec<NodeMetricSeries> = vitals.samples_by_node().map(node_vitals).collect();
-    let t_s = rounds.iter().map(|at| round_to_three_decimals(at.since(start).as_secs())).collect();
+    let metrics = shared.recording.server_metrics.borrow();
+    let rounds = metrics.round_start_times();
+    let finished = rounds.iter().take_while(|at| **at <= to);
+    let t_s = Vec::from_iter(finished.map(|at| round_to_three_decimals(at.since(start).as_secs())));
+    let mut nodes = Vec::new();
+    for (node, samples) in metrics.samples_by_node() {
+        let by_round =
+            Vec::from_iter((0..t_s.len()).map(|round| samples.get(round).copied().flatten()));
+        nodes.push(to_metric_series(shared.node_name(node), &by_round));
+    }
     (!nodes.is_empty()).then_some(ServerMetrics { t_s, nodes })
+}
+
+/// The positions in a sample's values.
+const CPU_SECONDS: usize = 0;
+const MEMORY_BYTES: usize = 1;
+const TASKS: usize = 2;
+const OPEN_FILES: usize = 3;
+
+/// A sample is `None` in a round in which the node did not respond.
+fn to_metric_series(node: String, samples: &[Option<ServerMetricsSample>]) -> NodeMetricSeries {
+    let column =
+        |metric: usize| samples.iter().map(|sample| rounded((*sample)?.values[metric])).collect();
+    let cpu = (0..samples.len())
+        .map(|round| cores_in_use(samples[round.checked_sub(1)?]?, samples[round]?));
+    NodeMetricSeries {
+        node,
+        cpu: cpu.collect(),
+        memory_bytes: column(MEMORY_BYTES),
+        tasks: column(TASKS),
+        open_files: column(OPEN_FILES),
+    }
+}
+
+fn cores_in_use(before: ServerMetricsSample, now: ServerMetricsSample) -> Option<f64> {
+    let cpu_s = now.values[CPU_SECONDS] - before.values[CPU_SECONDS];
+    // The CPU time of a restarted node begins again at 0.
+    rounded(cpu_s / now.at.since(before.at).as_secs()).filter(|cores| *cores >= 0.0)
+}
+
+/// `None` for a metric that the node does not report.
+fn rounded(value: f64) -> Option<f64> {
+    Some(round_to_three_decimals(value)).filter(|value| value.is_finite())
 }

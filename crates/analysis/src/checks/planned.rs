@@ -122,45 +122,40 @@ fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> 
 /// Infers the checks of a file that lists none, because it comes from an earlier release or another
 /// tool. Its protocol may have changed since, so the list is derived from the evidence in the file.
 pub(super) fn infer_checks_from_evidence(file: &RunFile) -> Vec<Check> {
-    let has_counts = file.source.is_none() || file.totals.values().any(|counts| counts.issued > 0);
-    let has_kind = |kind| {
-        let mut operations = file.operations.iter().filter(|op| op.kind == kind);
-        operations.any(|op| file.totals.get(&op.name).is_some_and(|counts| counts.issued > 0))
-    };
-    let verification = file.verification.as_ref();
-    let verifies = file.plan.verify && file.source.is_none();
-    let has = |is_there: fn(&fwit_run_file::verification::VerificationResult) -> bool| {
-        verification.is_some_and(is_there)
-    };
-    let has_counters = has(|v| {
-        let counters = &v.counters;
-        counters.right > 0 || !counters.unchecked.is_empty()
-    });
-    let has_keys = has(|v| v.read_back_key_count() > 0 || v.unchecked > 0);
+    let is_own = file.source.is_none();
+    let has_counts = is_own || file.totals.values().any(|counts| counts.issued > 0);
+    let verifies = file.plan.verify && is_own;
+    let verified = file.verification.clone().unwrap_or_default();
+    let has_counters = verified.counters.right > 0 || !verified.counters.unchecked.is_empty();
+    let has_keys = verified.read_back_key_count() > 0 || verified.unchecked > 0;
+    let has_events = !file.subscribers.list.is_empty() && has_sent(file, OperationKind::Publish);
     let kinds = [
-        (CheckKind::LoadCompleted, file.source.is_none()),
+        (CheckKind::LoadCompleted, is_own),
         (CheckKind::Requests, has_counts && file.capacity.is_none()),
         (CheckKind::Operations, has_counts),
-        (CheckKind::ReadsReturnValues, verifies && has_kind(OperationKind::Read)),
+        (CheckKind::ReadsReturnValues, verifies && has_sent(file, OperationKind::Read)),
         (CheckKind::WritesKept, has_keys || verifies && !has_counters),
-        (CheckKind::ValuesMatch, has(|v| v.present > v.not_compared)),
-        (CheckKind::ReadsAreFresh, has(|v| v.reads.iter().any(|reads| reads.checked > 0))),
+        (CheckKind::ValuesMatch, verified.present > verified.not_compared),
+        (CheckKind::ReadsAreFresh, verified.reads.iter().any(|reads| reads.checked > 0)),
         (CheckKind::Counters, has_counters),
         (
             CheckKind::Linearizable,
-            has(|v| v.linearizable.as_ref().is_some_and(|order| order.not_checked.is_none())),
+            verified.linearizable.is_some_and(|order| order.not_checked.is_none()),
         ),
-        (
-            CheckKind::EventsDelivered,
-            verifies && !file.subscribers.list.is_empty() && has_kind(OperationKind::Publish),
-        ),
+        (CheckKind::EventsDelivered, verifies && has_events),
     ];
-    let fixed = kinds
-        .into_iter()
-        .filter(|(_, is_on)| *is_on)
-        .map(|(kind, _)| check_with_default_name(kind));
-    let limit =
-        file.capacity.iter().map(|found| Check::new(CheckKind::CapacityLimit, &found.limit));
-    let thresholds = file.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text));
-    fixed.chain(limit).chain(thresholds).collect()
+    let applicable = kinds.into_iter().filter_map(|(kind, applies)| applies.then_some(kind));
+    let mut checks = Vec::from_iter(applicable.map(check_with_default_name));
+    checks.extend(
+        file.capacity.iter().map(|found| Check::new(CheckKind::CapacityLimit, &found.limit)),
+    );
+    checks.extend(
+        file.thresholds.iter().map(|threshold| Check::new(CheckKind::Threshold, &threshold.text)),
+    );
+    checks
+}
+
+fn has_sent(file: &RunFile, kind: OperationKind) -> bool {
+    let operations = file.operations.iter().filter(|op| op.kind == kind);
+    operations.filter_map(|op| file.totals.get(&op.name)).any(|counts| counts.issued > 0)
 }

@@ -1,6 +1,8 @@
 //! Compares a run before, during and after each of its events: faults, notes, changes of the load,
 //! elections.
 
+use std::ops::Range;
+
 use serde::{Deserialize, Serialize};
 
 use fwit_run_file::format::{PerSecondRecord, RunFile};
@@ -77,92 +79,167 @@ pub enum ThroughputRecovery {
 
 /// The events of a run, in order.
 pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
-    let elections = file.leadership.iter().flat_map(LeadershipHistory::elections);
-    let mut all: Vec<(f64, f64, Option<TimelineEventKind>, String)> = elections
-        .map(|e| {
-            let description = match e.to {
-                Some(to) if to == e.from => format!("{to} leads again"),
-                Some(to) => format!("leader changes from {} to {to}", e.from),
-                None => format!("{} is no longer the leader", e.from),
-            };
-            (e.at_s, e.at_s + e.no_leader_s, None, description)
-        })
-        .chain(file.timeline.iter().map(|event: &TimelineEvent| {
-            (event.at_s, event.until_s, Some(event.kind), event.description.clone())
-        }))
-        .filter(|(at, until, ..)| at.is_finite() && until.is_finite() && *at >= 0.0)
-        .collect();
-    all.sort_by(|a, b| a.0.total_cmp(&b.0));
-    all.truncate(MAX_EVENTS);
+    let events = list_events(file);
     let end = floor_seconds(file.window.warmup_s + file.window.measured_s);
-    let begin = file.window.warmup_s.ceil().max(0.0) as u32;
-    // If the load itself changes, throughput says nothing about the cluster.
-    let changed = |from_s: f64| {
-        !file.plan.load.stages.is_empty()
-            || file.timeline.iter().any(|e| e.kind == TimelineEventKind::Level && e.at_s >= from_s)
+    let run = RunWithEvents {
+        file,
+        events: &events,
+        seconds: file.series.seconds.iter().filter(|second| second.t_s < end).collect(),
+        write_gaps_s: Vec::from_iter(
+            super::outages::write_gaps_of_cluster(file).iter().map(|gap| gap.from_s..gap.until_s),
+        ),
+        end,
     };
-    let seconds: Vec<&PerSecondRecord> =
-        file.series.seconds.iter().filter(|s| s.t_s < end).collect();
-    let gaps = super::outages::write_gaps_of_cluster(file);
-    (0..all.len())
-        .map(|i| {
-            let (at_s, until_s, kind, description) = &all[i];
-            let from = floor_seconds(*at_s).min(end);
-            let until = until_s.ceil().min(f64::from(end)) as u32;
-            let last = all[..i].iter().map(|e| e.1.ceil() as u32).filter(|s| *s <= from).max();
-            // If this event happens during others, the time before it ends where the first of them
-            // began.
-            let within = all[..i].iter().filter(|e| e.1.ceil() as u32 > from);
-            let edge = within.map(|e| floor_seconds(e.0)).min().unwrap_or(from).min(from);
-            let next = all[i + 1..].iter().map(|e| floor_seconds(e.0)).find(|s| *s > until);
-            let before_from = from.saturating_sub(MAX_CONTEXT_S).max(last.unwrap_or(0)).max(begin);
-            let after_to = (until + MAX_CONTEXT_S).min(next.unwrap_or(end)).min(end);
-            let has_duration = until_s - at_s >= 0.5;
-            let before = time_range_stats(&seconds, before_from, edge);
-            // A later dip belongs to the next fault.
-            let faults = all[i + 1..].iter().filter(|e| e.2 == Some(TimelineEventKind::Fault));
-            let next_fault = faults.map(|e| floor_seconds(e.0)).find(|s| *s >= until && *s > from);
-            let own_seconds =
-                &seconds[..seconds.partition_point(|s| next_fault.is_none_or(|next| s.t_s < next))];
-            EventImpact {
-                description: description.clone(),
-                kind: *kind,
-                at_s: *at_s,
-                until_s: *until_s,
-                before,
-                // Only the seconds that lie within it.
-                during: time_range_stats(
-                    &seconds,
-                    at_s.ceil() as u32,
-                    floor_seconds(*until_s).min(end),
-                )
-                .filter(|_| has_duration),
-                after: time_range_stats(&seconds, until, after_to),
-                recovery: match before {
-                    Some(before)
-                        if matches!(kind, None | Some(TimelineEventKind::Fault))
-                            && !changed(f64::from(before_from)) =>
-                    {
-                        match measure_throughput_recovery(own_seconds, before, *at_s, from, until) {
-                            ThroughputRecovery::Never if next_fault.is_some() => {
-                                ThroughputRecovery::Unknown
-                            }
-                            // Reads alone may reach the earlier rate, and a mean over seconds
-                            // reaches it early.
-                            ThroughputRecovery::After(s) => ThroughputRecovery::After(
-                                gaps.iter()
-                                    .filter(|gap| gap.from_s <= at_s + s)
-                                    .map(|gap| gap.until_s - at_s)
-                                    .fold(s, f64::max),
-                            ),
-                            other => other,
-                        }
-                    }
-                    _ => ThroughputRecovery::Unknown,
-                },
+    (0..events.len()).map(|index| run.impact_of(index)).collect()
+}
+
+/// An entry of the timeline, or an election, which has no kind.
+struct Event {
+    at_s: f64,
+    until_s: f64,
+    kind: Option<TimelineEventKind>,
+    description: String,
+}
+
+impl Event {
+    fn first_second(&self) -> u32 {
+        floor_seconds(self.at_s)
+    }
+
+    fn first_second_after(&self) -> u32 {
+        self.until_s.ceil() as u32
+    }
+}
+
+/// In the order of their starts.
+fn list_events(file: &RunFile) -> Vec<Event> {
+    let mut events = Vec::new();
+    for election in file.leadership.iter().flat_map(LeadershipHistory::elections) {
+        let description = match election.to {
+            Some(to) if to == election.from => format!("{to} leads again"),
+            Some(to) => format!("leader changes from {} to {to}", election.from),
+            None => format!("{} is no longer the leader", election.from),
+        };
+        let until_s = election.at_s + election.no_leader_s;
+        events.push(Event { at_s: election.at_s, until_s, kind: None, description });
+    }
+    for TimelineEvent { at_s, until_s, kind, description, .. } in &file.timeline {
+        events.push(Event {
+            at_s: *at_s,
+            until_s: *until_s,
+            kind: Some(*kind),
+            description: description.clone(),
+        });
+    }
+    events.retain(|event| event.at_s.is_finite() && event.until_s.is_finite() && event.at_s >= 0.0);
+    events.sort_by(|a, b| a.at_s.total_cmp(&b.at_s));
+    events.truncate(MAX_EVENTS);
+    events
+}
+
+/// Whole numbers are seconds since the start of the run.
+struct RunWithEvents<'a> {
+    file: &'a RunFile,
+    events: &'a [Event],
+    /// The complete ones.
+    seconds: Vec<&'a PerSecondRecord>,
+    /// When no write was acknowledged.
+    write_gaps_s: Vec<Range<f64>>,
+    end: u32,
+}
+
+impl RunWithEvents<'_> {
+    fn impact_of(&self, index: usize) -> EventImpact {
+        /// A shorter event has no figures of its own.
+        const MIN_DURATION_S: f64 = 0.5;
+        let Event { at_s, until_s, kind, ref description } = self.events[index];
+        let (before, after) = (self.seconds_before(index), self.seconds_after(index));
+        let stats_before = time_range_stats(&self.seconds, before.start, before.end);
+        // Only the seconds that lie within it.
+        let during = time_range_stats(
+            &self.seconds,
+            at_s.ceil() as u32,
+            floor_seconds(until_s).min(self.end),
+        );
+        let may_recover = matches!(kind, None | Some(TimelineEventKind::Fault))
+            && !self.has_load_changed_since(before.start);
+        EventImpact {
+            description: description.clone(),
+            kind,
+            at_s,
+            until_s,
+            before: stats_before,
+            during: during.filter(|_| until_s - at_s >= MIN_DURATION_S),
+            after: time_range_stats(&self.seconds, after.start, after.end),
+            recovery: match stats_before {
+                Some(before) if may_recover => self.recovery_from(index, before),
+                _ => ThroughputRecovery::Unknown,
+            },
+        }
+    }
+
+    /// The seconds that the event touches.
+    fn seconds_of(&self, index: usize) -> Range<u32> {
+        let event = &self.events[index];
+        event.first_second().min(self.end)..event.first_second_after().min(self.end)
+    }
+
+    /// If the event happens during others, the time before it ends where the first of them began.
+    fn seconds_before(&self, index: usize) -> Range<u32> {
+        let from = self.seconds_of(index).start;
+        let warmup_end = self.file.window.warmup_s.ceil().max(0.0) as u32;
+        let mut range = from.saturating_sub(MAX_CONTEXT_S).max(warmup_end)..from;
+        for earlier in &self.events[..index] {
+            if earlier.first_second_after() <= from {
+                range.start = range.start.max(earlier.first_second_after());
+            } else {
+                range.end = range.end.min(earlier.first_second());
             }
-        })
-        .collect()
+        }
+        range
+    }
+
+    fn seconds_after(&self, index: usize) -> Range<u32> {
+        let until = self.seconds_of(index).end;
+        let mut later_starts = self.events[index + 1..].iter().map(Event::first_second);
+        let next = later_starts.find(|start| *start > until).unwrap_or(self.end);
+        until..(until + MAX_CONTEXT_S).min(next).min(self.end)
+    }
+
+    /// If the load itself changes, throughput says nothing about the cluster.
+    fn has_load_changed_since(&self, second: u32) -> bool {
+        let is_later_change = |event: &TimelineEvent| {
+            event.kind == TimelineEventKind::Level && event.at_s >= f64::from(second)
+        };
+        !self.file.plan.load.stages.is_empty() || self.file.timeline.iter().any(is_later_change)
+    }
+
+    fn recovery_from(&self, index: usize, before: TimeRangeStats) -> ThroughputRecovery {
+        let (at_s, own) = (self.events[index].at_s, self.seconds_of(index));
+        // A later dip belongs to the next fault.
+        let faults = self.events[index + 1..]
+            .iter()
+            .filter(|event| event.kind == Some(TimelineEventKind::Fault));
+        let next_fault =
+            faults.map(Event::first_second).find(|start| *start >= own.end && *start > own.start);
+        let own_count =
+            self.seconds.partition_point(|second| second.t_s < next_fault.unwrap_or(u32::MAX));
+        match measure_throughput_recovery(
+            &self.seconds[..own_count],
+            before,
+            at_s,
+            own.start,
+            own.end,
+        ) {
+            ThroughputRecovery::Never if next_fault.is_some() => ThroughputRecovery::Unknown,
+            // Reads alone may reach the earlier rate, and a mean over seconds reaches it early.
+            ThroughputRecovery::After(delay_s) => {
+                let gaps = self.write_gaps_s.iter().filter(|gap| gap.start <= at_s + delay_s);
+                ThroughputRecovery::After(gaps.map(|gap| gap.end - at_s).fold(delay_s, f64::max))
+            }
+            other => other,
+        }
+    }
 }
 
 fn floor_seconds(s: f64) -> u32 {

@@ -195,61 +195,91 @@ fn run_duration_s(
 
 /// Adds counts and latencies: of all requests, and of each name for which k6 has submetrics.
 fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) {
-    let metric_of = |name: &str, tag: &str| {
-        metrics.get(&format!("{name}{tag}")).or_else(|| {
-            // Some shapes have a space after the colon.
-            metrics.get(&format!("{name}{}", tag.replace(':', ": ")))
-        })
-    };
-    let failed_of = |tag: &str, count: u64| -> Option<u64> {
-        let metric = metric_of("http_req_failed", tag)?;
-        let share =
-            || metric.first_value_named(&["rate", "value"]).map(|share| share * count as f64);
-        let known = metric.first_count_named(&["passes", "matches"]);
-        let by_share =
-            || share().filter(|n| (0.0..=MAX_COUNT).contains(n)).map(|n| n.round() as u64);
-        known.or_else(by_share).map(|n| n.min(count))
-    };
-    let failed = failed_of("", total);
+    let failed = count_failed(metrics, "", total);
     if failed.is_none() {
         draft.warn("It does not say how many requests failed: none is counted as failed.");
     }
-    let (mut rest, mut rest_failed) = (total, failed.unwrap_or_default().min(total));
-    let (mut named, mut skipped_tags) = (false, Vec::new());
-    let grouping_key = choose_grouping_tag(metrics, total);
+    let all = RequestCounts { total, failed: failed.unwrap_or_default() };
+    let rest = add_tagged_requests(draft, metrics, all, failed == Some(0));
+    let has_names = rest.total < total;
+    if rest.total > 0 {
+        let op = if has_names { "other requests" } else { "request" };
+        add_ok_and_failed_counts(draft, op, rest.total, rest.failed);
+    }
+    let Some(trend) = metrics.get("http_req_duration") else {
+        draft.warn("It has no “http_req_duration”: latencies are not known.");
+        return;
+    };
+    let whole = trend_to_summary(draft, trend, None, total);
+    if !has_names {
+        draft
+            .reported_summaries
+            .push(ReportedSummary { op: Some("request".into()), ..whole.clone() });
+    }
+    draft.reported_summaries.push(whole);
+    if all.failed > 0 {
+        draft.warn(
+            "It does not say why requests failed (refused, timed out, a bad status): all failures \
+             count as network errors.",
+        );
+    }
+    draft.warn("k6 counts each hop of a redirect as a request of its own.");
+}
+
+#[derive(Clone, Copy)]
+struct RequestCounts {
+    total: u64,
+    failed: u64,
+}
+
+impl RequestCounts {
+    /// `None` if `part` is empty, or can't be a part of these.
+    fn without(self, part: RequestCounts) -> Option<RequestCounts> {
+        let (total, failed) =
+            (self.total.checked_sub(part.total)?, self.failed.checked_sub(part.failed)?);
+        (part.total > 0 && failed <= total).then_some(RequestCounts { total, failed })
+    }
+}
+
+/// Adds one operation for each value of the tag that groups the requests. Returns the other requests.
+fn add_tagged_requests(
+    draft: &mut RunDraft,
+    metrics: &K6MetricMap,
+    all: RequestCounts,
+    has_no_failures: bool,
+) -> RequestCounts {
+    let grouping_key = choose_grouping_tag(metrics, all.total);
+    let (mut rest, mut skipped_tags) = (all, Vec::new());
     for (tag, metric) in submetrics(metrics, "http_reqs").take(crate::draft::MAX_OPERATIONS) {
         let Some((key, value)) =
             parse_single_tag(tag).filter(|(key, _)| Some(*key) == grouping_key)
         else {
             continue;
         };
-        let Some(count) = metric.first_count_named(&["count"]) else { continue };
-        let op = crate::error::truncate_to_line(&match key {
-            "name" => value.to_string(),
-            key => format!("{key}:{value}"),
-        });
-        let none_failed = (failed == Some(0)).then_some(0);
-        let Some(bad) = failed_of(tag, count).or(none_failed) else {
+        let Some(total) = metric.first_count_named(&["count"]) else { continue };
+        let Some(failed) = count_failed(metrics, tag, total).or(has_no_failures.then_some(0))
+        else {
             skipped_tags.push(tag);
             continue;
         };
-        let left = rest.checked_sub(count).zip(rest_failed.checked_sub(bad));
-        let Some((after, after_failed)) = left.filter(|(all, bad)| bad <= all && count > 0) else {
-            continue;
-        };
-        (rest, rest_failed) = (after, after_failed);
-        named = true;
-        add_ok_and_failed_counts(draft, &op, count, bad);
-        if let Some(trend) = metric_of("http_req_duration", tag) {
-            let summary = trend_to_summary(draft, trend, Some(op), count);
+        let Some(smaller_rest) = rest.without(RequestCounts { total, failed }) else { continue };
+        rest = smaller_rest;
+        let name = if key == "name" { value.to_string() } else { format!("{key}:{value}") };
+        let op = crate::error::truncate_to_line(&name);
+        add_ok_and_failed_counts(draft, &op, total, failed);
+        if let Some(trend) = metrics.get(&tagged_name(metrics, "http_req_duration", tag)) {
+            let summary = trend_to_summary(draft, trend, Some(op), total);
             draft.reported_summaries.push(summary);
         }
     }
-    let timed = submetrics(metrics, "http_req_duration").map(|(tag, _)| tag);
-    // k6 adds the tag `expected_response` itself.
-    let other = |key: &str| Some(key) != grouping_key && key != "expected_response";
-    skipped_tags
-        .extend(timed.filter(|tag| parse_single_tag(tag).is_some_and(|(key, _)| other(key))));
+    for (tag, _) in submetrics(metrics, "http_req_duration") {
+        // k6 adds the tag `expected_response` itself.
+        if parse_single_tag(tag)
+            .is_some_and(|(key, _)| Some(key) != grouping_key && key != "expected_response")
+        {
+            skipped_tags.push(tag);
+        }
+    }
     if let Some(first) = skipped_tags.first() {
         draft.warn(format!(
             "Tags that were left out: {}, the first is {first}: the numbers of requests are missing. \
@@ -258,32 +288,23 @@ fn add_request_metrics(draft: &mut RunDraft, metrics: &K6MetricMap, total: u64) 
             skipped_tags.len()
         ));
     }
-    if rest > 0 {
-        add_ok_and_failed_counts(
-            draft,
-            if named { "other requests" } else { "request" },
-            rest,
-            rest_failed,
-        );
+    rest
+}
+
+/// Some shapes of the file have a space after the tag's colon.
+fn tagged_name(metrics: &K6MetricMap, name: &str, tag: &str) -> String {
+    let plain = format!("{name}{tag}");
+    if metrics.contains_key(&plain) { plain } else { format!("{name}{}", tag.replace(':', ": ")) }
+}
+
+/// Of the `total` requests with this tag, which may be empty.
+fn count_failed(metrics: &K6MetricMap, tag: &str, total: u64) -> Option<u64> {
+    let metric = metrics.get(&tagged_name(metrics, "http_req_failed", tag))?;
+    if let Some(count) = metric.first_count_named(&["passes", "matches"]) {
+        return Some(count.min(total));
     }
-    let Some(trend) = metrics.get("http_req_duration") else {
-        draft.warn("It has no “http_req_duration”: latencies are not known.");
-        return;
-    };
-    let whole = trend_to_summary(draft, trend, None, total);
-    if !named {
-        draft
-            .reported_summaries
-            .push(ReportedSummary { op: Some("request".into()), ..whole.clone() });
-    }
-    draft.reported_summaries.push(whole);
-    if failed.is_some_and(|n| n > 0) {
-        draft.warn(
-            "It does not say why requests failed (refused, timed out, a bad status): all failures \
-             count as network errors.",
-        );
-    }
-    draft.warn("k6 counts each hop of a redirect as a request of its own.");
+    let count = metric.first_value_named(&["rate", "value"])? * total as f64;
+    (0.0..=MAX_COUNT).contains(&count).then_some((count.round() as u64).min(total))
 }
 
 fn add_ok_and_failed_counts(draft: &mut RunDraft, op: &str, count: u64, failed: u64) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::select::RunSelection;
+use fwit_analysis::run::view::LogHistogram;
 use fwit_analysis::run::view::{RunView, VirtualClientView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
@@ -19,47 +20,44 @@ pub fn comparison_histogram(
     runs: &[&RunView],
     styles: &[RunStyle],
 ) -> Result<OptionalChart, ChartError> {
-    let histograms = || {
-        let totals = runs.iter().map(|run| run.histograms.iter().find(|h| h.op.is_none()));
-        totals.zip(styles).filter_map(|(histogram, style)| Some((histogram?, style)))
-    };
+    let mut histograms = Vec::new();
+    for (run, style) in runs.iter().zip(styles) {
+        let total = run.histograms.iter().find(|histogram| histogram.op.is_none());
+        histograms.extend(total.map(|histogram| (histogram, style)));
+    }
     // All runs have their edges on one logarithmic grid.
-    let Some(step) =
-        histograms().find_map(|(h, _)| Some((h.edges_us.get(1)? / h.edges_us.first()?).ln()))
-    else {
+    let Some(log_step) = histograms.iter().find_map(|(histogram, _)| log_step_of(histogram)) else {
         return Ok(None);
     };
-    let grid_index = |edge: &f64| (edge.ln() / step).round() as i64;
-    let indices = || histograms().flat_map(|(h, _)| h.edges_us.iter().map(grid_index));
-    let (first, last) = (indices().min().unwrap_or_default(), indices().max().unwrap_or_default());
-    let series = distinct_styles(styles)
-        .into_iter()
-        .filter(|style| histograms().any(|(_, other)| other == *style))
-        .map(|style| {
-            let mut counts = BTreeMap::<i64, u64>::new();
-            for (edge, count) in histograms()
-                .filter(|(_, other)| *other == style)
-                .flat_map(|(h, _)| h.edges_us.iter().zip(&h.counts))
-            {
-                *counts.entry(grid_index(edge)).or_default() += count;
-            }
-            let counts = (first..last).map(|index| counts.get(&index).copied().unwrap_or_default());
-            HistogramSeries {
-                label: style.name.clone(),
-                color: style.color(),
-                counts: counts.collect(),
-            }
-        });
-    let edges = (first..=last).map(|index| (index as f64 * step).exp()).collect();
+    let grid_index = |edge_us: &f64| (edge_us.ln() / log_step).round() as i64;
+    let indices = histograms.iter().flat_map(|(histogram, _)| &histogram.edges_us).map(grid_index);
+    let (first, last) =
+        (indices.clone().min().unwrap_or_default(), indices.max().unwrap_or_default());
+    let mut series = Vec::new();
+    for style in distinct_styles(styles) {
+        let repeats = Vec::from_iter(histograms.iter().filter(|(_, other)| *other == style));
+        if repeats.is_empty() {
+            continue;
+        }
+        let mut by_index = BTreeMap::<i64, u64>::new();
+        for (edge_us, count) in repeats
+            .iter()
+            .flat_map(|(histogram, _)| histogram.edges_us.iter().zip(&histogram.counts))
+        {
+            *by_index.entry(grid_index(edge_us)).or_default() += count;
+        }
+        let counts =
+            (first..last).map(|index| by_index.get(&index).copied().unwrap_or_default()).collect();
+        series.push(HistogramSeries { label: style.name.clone(), color: style.color(), counts });
+    }
+    let edges_us = (first..=last).map(|index| (index as f64 * log_step).exp()).collect();
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    HistogramChart::new(
-        "Latency distribution",
-        axis,
-        edges,
-        series.collect(),
-        BarHeightMode::Fraction,
-    )
-    .map(some_chart)
+    HistogramChart::new("Latency distribution", axis, edges_us, series, BarHeightMode::Fraction)
+        .map(some_chart)
+}
+
+fn log_step_of(histogram: &LogHistogram) -> Option<f64> {
+    Some((histogram.edges_us.get(1)? / histogram.edges_us.first()?).ln())
 }
 
 /// One dot per client at its mean latency, with a row for each run's reads and one for its writes.

@@ -46,14 +46,13 @@ impl FilterOptions {
     }
 
     fn new(runs: &[&RunView], length_s: impl Fn(&RunView) -> u32) -> FilterOptions {
-        let has_kind =
-            |kind| runs.iter().any(|run| run.by_kind.iter().any(|(known, _)| *known == kind));
+        let kinds = Vec::from_iter(runs.iter().flat_map(|run| &run.by_kind).map(|(kind, _)| *kind));
         let operations = runs.iter().flat_map(|run| &run.by_op).filter(|row| row.issued > 0);
         let nodes = runs.iter().flat_map(|run| &run.by_node).filter(|row| row.issued > 0);
         let totals: Vec<_> = runs.iter().map(|run| &run.total).collect();
         let timed = runs.iter().filter(|run| !run.seconds.is_empty());
         FilterOptions {
-            kinds: choices(OPERATION_KINDS.into_iter().filter(|(kind, _)| has_kind(*kind))),
+            kinds: choices(OPERATION_KINDS.into_iter().filter(|(kind, _)| kinds.contains(kind))),
             operations: choices(operations.filter_map(|row| row.op.clone())),
             nodes: choices(
                 nodes.filter_map(|row| row.node.clone()).filter(|name| !name.is_empty()),
@@ -61,14 +60,9 @@ impl FilterOptions {
             warmup_s: CommonTimeAxis::new(runs.iter().map(|run| &run.file)).warmup_s,
             origin_s: time_origin_s(runs),
             endpoints: runs.iter().all(|run| is_api(run)).then(|| EndpointLabels::new(runs)),
-            // The limit of a capacity search decides its percentile.
-            percentiles: choices(MAIN_PERCENTILES.into_iter().filter(|percentile| {
-                runs.iter().any(|run| {
-                    run.file.capacity.is_none()
-                        && run.total.successes() > 0
-                        && run.total.cluster.has_percentile(*percentile)
-                })
-            })),
+            percentiles: choices(
+                MAIN_PERCENTILES.into_iter().filter(|percentile| is_selectable(runs, *percentile)),
+            ),
             measures: choices(available_measures(&totals).into_iter()),
             length_s: timed.map(|run| length_s(run)).max().unwrap_or_default(),
         }
@@ -84,4 +78,10 @@ fn choices<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
         }
     }
     if distinct.len() > 1 { distinct } else { Vec::new() }
+}
+
+/// The limit of a capacity search decides its percentile.
+fn is_selectable(runs: &[&RunView], percentile: Percentile) -> bool {
+    let mut ordinary = runs.iter().filter(|run| run.file.capacity.is_none());
+    ordinary.any(|run| run.total.successes() > 0 && run.total.cluster.has_percentile(percentile))
 }

@@ -65,22 +65,13 @@ pub fn run_errors_chart(run: &RunView, ops: &[String]) -> Result<OptionalChart, 
     if run.op_seconds.is_empty() {
         return Ok(None);
     }
-    let series: Vec<_> = run.op_seconds.iter().filter(|s| ops.contains(&s.op)).collect();
-    let selected_second = |(i, second): (usize, &PerSecondView)| {
-        let op_seconds = || series.iter().filter_map(|s| s.seconds.get(i));
-        let kinds = RequestOutcome::ALL.into_iter().map(|kind| {
-            let all = op_seconds().flat_map(|s| &s.kinds).filter(|(k, _)| *k == kind);
-            (kind, all.map(|(_, n)| *n).sum::<u32>())
-        });
-        PerSecondView {
-            t_s: second.t_s,
-            errors: op_seconds().map(|s| s.errors).sum(),
-            kinds: kinds.filter(|(_, n)| *n > 0).collect(),
-            ..PerSecondView::default()
-        }
-    };
-    let seconds: Vec<PerSecondView> =
-        without_partial_last_second(run).iter().enumerate().map(selected_second).collect();
+    let selected = Vec::from_iter(run.op_seconds.iter().filter(|series| ops.contains(&series.op)));
+    let mut seconds = Vec::new();
+    for (index, second) in without_partial_last_second(run).iter().enumerate() {
+        let of_operations =
+            Vec::from_iter(selected.iter().filter_map(|series| series.seconds.get(index)));
+        seconds.push(sum_errors(second.t_s, &of_operations));
+    }
     errors_by_kind_chart(&seconds, TimelineMarks::from_run(run))
 }
 
@@ -160,6 +151,18 @@ pub(crate) fn format_counts_by_name<'a>(list: impl Iterator<Item = (&'a str, u64
     let more = sums.len().saturating_sub(MAX_NAMES_PER_CELL);
     let rest = if more > 0 { format!(" and {more} more") } else { String::new() };
     format!("{}{rest}", listed.join(", "))
+}
+
+/// A second with only the errors of these operations.
+fn sum_errors(t_s: u32, of_operations: &[&PerSecondView]) -> PerSecondView {
+    let mut kinds = Vec::new();
+    for outcome in RequestOutcome::ALL {
+        let all = of_operations.iter().flat_map(|second| &second.kinds);
+        let count: u32 = all.filter(|(kind, _)| *kind == outcome).map(|(_, count)| count).sum();
+        kinds.extend((count > 0).then_some((outcome, count)));
+    }
+    let errors = of_operations.iter().map(|second| second.errors).sum();
+    PerSecondView { t_s, errors, kinds, ..PerSecondView::default() }
 }
 
 #[cfg(test)]

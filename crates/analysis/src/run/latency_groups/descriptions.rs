@@ -132,41 +132,45 @@ pub(super) fn describe_operation_grouping(r: &OperationGrouping, min_samples: u6
 }
 
 /// Sets the name and the node list (`place`) of every group.
-pub(super) fn assign_group_names(latency_groups: &mut [LatencyGroup]) {
-    let node_list = |c: &LatencyGroup| {
-        let role = match (c.role.as_deref(), c.nodes.len()) {
-            (Some("leader"), _) => " (leader)",
-            (Some(_), 1) => " (follower)",
-            (Some(_), _) => " (followers)",
-            (None, _) => "",
-        };
-        let mut names: Vec<&str> = c.nodes.iter().map(|n| n.0.as_str()).collect();
-        names.sort_by(Ord::cmp);
-        format!("{}{role}", names.join(", "))
-    };
-    let node_lists: Vec<String> = latency_groups.iter().map(node_list).collect();
-    let roles: Vec<Option<String>> = latency_groups.iter().map(|c| c.role.clone()).collect();
-    let nodes: Vec<Vec<(String, u32)>> = latency_groups.iter().map(|c| c.nodes.clone()).collect();
-    for (i, group) in latency_groups.iter_mut().enumerate() {
-        let is_unique =
-            |predicate: &dyn Fn(usize) -> bool| (0..roles.len()).all(|j| j == i || !predicate(j));
-        let shares_a_node = |j: usize| {
-            nodes
-                .get(j)
-                .is_some_and(|n| n.iter().any(|n| group.nodes.iter().any(|node| node.0 == n.0)))
-        };
-        group.name = match &group.role {
-            Some(role) if is_unique(&|j| roles.get(j) == Some(&group.role)) => {
-                format!("{role} group")
-            }
-            _ if !group.nodes.is_empty() && is_unique(&shares_a_node) => {
-                let names: Vec<&str> = group.nodes.iter().map(|n| n.0.as_str()).collect();
-                format!("group on {}", names.join(", "))
-            }
-            _ => format!("group {}", i + 1),
-        };
-        group.place = node_lists.get(i).cloned().unwrap_or_default();
+pub(super) fn assign_group_names(groups: &mut [LatencyGroup]) {
+    for index in 0..groups.len() {
+        groups[index].name = distinguishing_name(groups, index);
+        groups[index].place = describe_place(&groups[index]);
     }
+}
+
+/// By its role if no other group has that, or else by its nodes if it shares none.
+fn distinguishing_name(groups: &[LatencyGroup], index: usize) -> String {
+    let group = &groups[index];
+    let others = || groups[..index].iter().chain(&groups[index + 1..]);
+    if let Some(role) = &group.role
+        && others().all(|other| other.role != group.role)
+    {
+        return format!("{role} group");
+    }
+    let nodes = node_names(group);
+    let shares_a_node = others().flat_map(node_names).any(|node| nodes.contains(&node));
+    if nodes.is_empty() || shares_a_node {
+        return format!("group {}", index + 1);
+    }
+    format!("group on {}", nodes.join(", "))
+}
+
+/// `n2, n3 (followers)`.
+fn describe_place(group: &LatencyGroup) -> String {
+    let role = match (group.role.as_deref(), group.nodes.len()) {
+        (Some("leader"), _) => " (leader)",
+        (Some(_), 1) => " (follower)",
+        (Some(_), _) => " (followers)",
+        (None, _) => "",
+    };
+    let mut names = node_names(group);
+    names.sort_unstable();
+    format!("{}{role}", names.join(", "))
+}
+
+fn node_names(group: &LatencyGroup) -> Vec<&str> {
+    group.nodes.iter().map(|(name, _)| name.as_str()).collect()
 }
 
 /// `reads 2.1 times faster (1.20 ms instead of 2.50)`.

@@ -20,6 +20,7 @@ use super::view::Measure;
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::parse_decimal;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_stats::buckets::BucketedSample;
 use fwit_stats::histogram::new_latency_histogram;
 use fwit_stats::latency_groups::clients::{
@@ -28,6 +29,7 @@ use fwit_stats::latency_groups::clients::{
 use fwit_stats::latency_groups::labels::{LatenciesByLabel, label_effect};
 use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_bimodal_split};
 use fwit_stats::latency_groups::profile::profile_latency_groups;
+use fwit_stats::latency_groups::profile::{GroupProfile, LatencyGroupProfiles};
 
 /// A client's mean is used only if it has at least this many successful requests. With five, skewed
 /// latencies would make equal clients differ by Cochran's Q in every second run (see the test in
@@ -261,53 +263,57 @@ fn reliable_client_mean(
 }
 
 fn groups_from_profile(
-    p: &fwit_stats::latency_groups::profile::LatencyGroupProfiles,
+    profiles: &LatencyGroupProfiles,
     roles: &[(String, bool)],
 ) -> Vec<LatencyGroup> {
-    // Use the same mix for all groups: the operations that every group has, weighted by their total
-    // number of successful requests.
-    let weight = |i: usize| -> Option<f64> {
-        let counts =
-            p.latency_groups.iter().map(|c| c.ops.get(i).copied().flatten().map(|m| m.count));
-        counts.sum::<Option<u64>>().map(|n| n as f64)
+    let to_mean = |pooled: PooledMeanLatency| GroupMeanLatency {
+        count: pooled.count,
+        mean_us: round_to_three_decimals(pooled.mean_us),
     };
-    let weights: Vec<(DataAccessKind, Option<f64>)> =
-        p.ops.iter().enumerate().map(|(i, o)| (o.1, weight(i))).collect();
-    let mixed = |ops: &[Option<PooledMeanLatency>], kind: DataAccessKind| {
-        let (mut sum, mut all) = (0.0, 0.0);
-        for (op, (op_kind, weight)) in ops.iter().zip(&weights) {
-            if let (Some(mean), Some(weight), true) = (op, weight, *op_kind == kind) {
-                sum += mean.mean_us * weight;
-                all += weight;
-            }
-        }
-        (all > 0.0).then(|| sum / all)
-    };
-    let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
-    let group = |c: &fwit_stats::latency_groups::profile::GroupProfile| {
-        let mut known = c.nodes.iter().map(|(node, _)| leads(node));
-        let first = known.next().flatten();
-        let role = first.filter(|f| known.all(|k| k == Some(*f)));
-        LatencyGroup {
-            clients: c.members.clone(),
-            nodes: c.nodes.iter().map(|(n, count)| (n.clone(), *count as u32)).collect(),
-            role: role.map(|leads| if leads { "leader" } else { "follower" }.into()),
-            ops: c
-                .ops
-                .iter()
-                .map(|m| {
-                    m.map(|m| GroupMeanLatency {
-                        count: m.count,
-                        mean_us: fwit_run_file::histogram_codec::round_to_three_decimals(m.mean_us),
-                    })
-                })
-                .collect(),
-            read_us: mixed(&c.ops, DataAccessKind::Read),
-            write_us: mixed(&c.ops, DataAccessKind::Write),
+    let mut groups = Vec::new();
+    for group in &profiles.latency_groups {
+        groups.push(LatencyGroup {
+            clients: group.members.clone(),
+            nodes: group.nodes.iter().map(|(node, count)| (node.clone(), *count as u32)).collect(),
+            role: common_role(group, roles).map(String::from),
+            ops: group.ops.iter().map(|pooled| pooled.map(to_mean)).collect(),
+            read_us: mean_with_common_mix_us(profiles, group, DataAccessKind::Read),
+            write_us: mean_with_common_mix_us(profiles, group, DataAccessKind::Write),
             ..LatencyGroup::default()
+        });
+    }
+    groups
+}
+
+/// `None` unless all nodes of the group have the same known role. `roles` says which nodes lead.
+fn common_role(group: &GroupProfile, roles: &[(String, bool)]) -> Option<&'static str> {
+    let leads =
+        |node: &String| roles.iter().find(|(name, _)| name == node).map(|(_, leads)| *leads);
+    let (first_node, _) = group.nodes.first()?;
+    let first = leads(first_node)?;
+    let is_common = group.nodes.iter().all(|(node, _)| leads(node) == Some(first));
+    is_common.then_some(if first { "leader" } else { "follower" })
+}
+
+/// All groups get the same mix: the operations that every group has, weighted by their total number
+/// of successful requests.
+fn mean_with_common_mix_us(
+    profiles: &LatencyGroupProfiles,
+    group: &GroupProfile,
+    kind: DataAccessKind,
+) -> Option<f64> {
+    let (mut weighted_sum_us, mut total_weight) = (0.0, 0.0);
+    for (index, (op, pooled)) in profiles.ops.iter().zip(&group.ops).enumerate() {
+        let counts =
+            profiles.latency_groups.iter().map(|other| Some((*other.ops.get(index)?)?.count));
+        if let Some((pooled, weight)) = pooled.zip(counts.sum::<Option<u64>>())
+            && op.1 == kind
+        {
+            weighted_sum_us += pooled.mean_us * weight as f64;
+            total_weight += weight as f64;
         }
-    };
-    p.latency_groups.iter().map(group).collect()
+    }
+    (total_weight > 0.0).then(|| weighted_sum_us / total_weight)
 }
 
 fn find_groups_within_operation(
