@@ -66,7 +66,6 @@ mod unavailable;
 use std::process::ExitCode;
 
 use anyhow::Result;
-
 use exit::ExitOutcome;
 use flags::CliCommand;
 

@@ -1,12 +1,5 @@
 //! The settings and the runtime of a load that the CLI sends itself, without a browser.
 
-use crate::checkpoint::CheckpointFile;
-use crate::inputs;
-use fwit_gateway::client_certificate::ClientCertificate;
-use fwit_native_transport::options::{ConnectionOptions, HttpVersionChoice, Proxy};
-use fwit_native_transport::transport::CertificateAdvice;
-use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedInputs};
-use fwit_run_file::connection_settings::{CONNECTIONS, HTTP_VERSION, KEEP_ALIVE, PROXY, RESOLVE};
 use std::cell::{Cell, RefCell};
 use std::num::NonZero;
 use std::path::PathBuf;
@@ -19,19 +12,26 @@ use fwit_engine::environment::{
     with_timeout,
 };
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_gateway::client_certificate::ClientCertificate;
 use fwit_gateway::tls;
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::cpu_usage::CpuUsageSampler;
 use fwit_native_transport::open_file_limit::raise_and_get_connection_limit;
+use fwit_native_transport::options::{ConnectionOptions, HttpVersionChoice, Proxy};
+use fwit_native_transport::transport::CertificateAdvice;
 use fwit_native_transport::transport::{NativeTransport, NativeTransportConfig};
+use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedInputs};
 use fwit_plan::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_quantities::units::Micros;
+use fwit_run_file::connection_settings::{CONNECTIONS, HTTP_VERSION, KEEP_ALIVE, PROXY, RESOLVE};
 use fwit_run_file::health::DisturbanceKind;
 use rustls::ClientConfig;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
+use crate::checkpoint::CheckpointFile;
 use crate::flags::{BrowserFlags, NativeSenderFlags, RequestLogFlags};
+use crate::inputs;
 use crate::part::ScheduledPart;
 use crate::progress::ProgressReporter;
 use crate::run_metadata;

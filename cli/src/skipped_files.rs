@@ -1,8 +1,9 @@
 //! Files in a folder or an archive that have no results.
 
+use std::io::Read as _;
+
 use fwit_import::ImportError;
 use fwit_import::error::{SkippedFile, describe_skipped_files};
-use std::io::Read as _;
 
 pub fn is_unrelated(error: &anyhow::Error) -> bool {
     error.downcast_ref().is_some_and(ImportError::is_unrelated)

@@ -177,9 +177,11 @@ fn strip_token(token: &str, path: &PathAndQuery) -> Option<PathAndQuery> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use axum::http::Request;
     use std::net::Ipv4Addr;
+
+    use axum::http::Request;
+
+    use super::*;
 
     const LOOPBACK_IP: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
     const LAN_IP: IpAddr = IpAddr::V4(Ipv4Addr::new(10, 0, 0, 5));

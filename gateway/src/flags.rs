@@ -1,11 +1,11 @@
 //! The command line. All flags are checked before the gateway opens a port.
 
-use fwit_plan::protocol::{Protocol, built_in_protocol};
 use std::path::PathBuf;
 
 use anyhow::{Context, bail, ensure};
 use axum::http::{HeaderName, header};
 use clap::Parser;
+use fwit_plan::protocol::{Protocol, built_in_protocol};
 use url::Url;
 
 use crate::client_certificate::ClientCertificateFlags;

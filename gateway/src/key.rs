@@ -67,8 +67,9 @@ impl GatewayApiKey {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use axum::http::header::AUTHORIZATION;
+
+    use super::*;
 
     fn bearer_key(text: &str) -> anyhow::Result<GatewayApiKey> {
         GatewayApiKey::new(AUTHORIZATION, &format!("Bearer {text}"), text)

@@ -3,16 +3,16 @@
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 
-use wasm_bindgen::Clamped;
-use wasm_bindgen::prelude::*;
-use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, ImageData};
-
-use super::theme;
 use fwit_chart::color::{ColorName, ColorPalette, Fill};
 use fwit_chart::scene::{
     ChartSize, MarkerShape, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke, StrokeWidth,
     TextAnchor, TextBaseline, TextLabel, TextSize,
 };
+use wasm_bindgen::Clamped;
+use wasm_bindgen::prelude::*;
+use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, ImageData};
+
+use super::theme;
 
 /// Maximum number of text widths in the cache. After that, the cache is cleared.
 const MAX_CACHED_TEXT_WIDTHS: usize = 2000;

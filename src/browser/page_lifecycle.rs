@@ -1,7 +1,8 @@
 //! Reports when the page is hidden, shown, frozen or resumed.
 
-use super::listener::EventListener;
 use fwit_run_file::health::DisturbanceKind;
+
+use super::listener::EventListener;
 
 /// Listens to the page's visibility and life cycle until it is dropped.
 #[derive(Debug)]

@@ -1,12 +1,12 @@
 //! The page's colours and font for the painter, read from CSS.
 
+use fwit_chart::color::{ColorName, ColorPalette};
+use fwit_chart::ramp::RgbColor;
 use wasm_bindgen::prelude::*;
 use web_sys::{CanvasRenderingContext2d, Element, HtmlCanvasElement, HtmlElement};
 
 use super::listener::EventListener;
 use super::observers::MutationWatcher;
-use fwit_chart::color::{ColorName, ColorPalette};
-use fwit_chart::ramp::RgbColor;
 
 /// Returns whether the user prefers a dark colour scheme.
 pub fn prefers_dark() -> bool {

@@ -12,14 +12,14 @@ use std::collections::HashMap;
 use std::rc::Rc;
 
 use futures_channel::{mpsc, oneshot};
+use fwit_worker_protocol::native::MAX_MESSAGE_BYTES;
+use fwit_worker_protocol::{FromWorker, MessageCodecError, QueryReply, ToWorker, WorkerQuery};
 use js_sys::{Array, Uint8Array};
 use wasm_bindgen::JsCast;
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use super::listener::EventListener;
 use super::{native_engine, worker_module};
-use fwit_worker_protocol::native::MAX_MESSAGE_BYTES;
-use fwit_worker_protocol::{FromWorker, MessageCodecError, QueryReply, ToWorker, WorkerQuery};
 
 /// The worker's loader, in the folder of the page's glue code.
 const LOADER_FILE: &str = "worker_loader.js";

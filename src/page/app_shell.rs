@@ -1,6 +1,8 @@
 //! The application shell around every view: header, routing, keyboard shortcuts, drop zone and
 //! notices.
 
+use fwit_view_model::comparison::compared_runs::ComparedRuns;
+use fwit_view_model::page::route::{PlanPrefill, Route, TrendQuery};
 use leptos::prelude::*;
 
 use super::actions::PageActions;
@@ -24,8 +26,6 @@ use super::watch::WatchView;
 use crate::browser::focus_keeper::FocusKeeper;
 use crate::browser::listener::EventListener;
 use crate::browser::{document, native_engine, prefs, worker_module};
-use fwit_view_model::comparison::compared_runs::ComparedRuns;
-use fwit_view_model::page::route::{PlanPrefill, Route, TrendQuery};
 
 /// Replaces the static placeholder in index.html with the application.
 pub fn mount_app() {

@@ -1,11 +1,16 @@
 //! `window.fwit`, the API for scripts, headless browsers and CI jobs. It performs the same actions
 //! as the buttons. Its names and shapes are stable and documented in docs/reference/automation.md.
 
-use super::state::read_data_file;
-use crate::page::actions::RunOptions;
 use std::rc::Rc;
 
+use fwit_analysis::experiment::{self, ExperimentReadError};
 use fwit_analysis::grouping::GroupingChoice;
+use fwit_analysis::live_summary::LiveSummary;
+use fwit_engine::cluster::addresses;
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_engine::load::controls::RunControl;
+use fwit_plan::plan::{Plan, ValidationProblem, preset_plan, serialization};
+use fwit_view_model::page::route::Route;
 use js_sys::{Array, Error, Function, JSON, Object, Promise, Reflect};
 use leptos::prelude::WithUntracked;
 use leptos::prelude::*;
@@ -13,17 +18,12 @@ use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::future_to_promise;
 
 use super::actions::{PageActions, RunEndCallback};
+use super::state::read_data_file;
 use super::state::{
     EngineClient, EngineStatus, PlanFormState, RunLibrary, RunOutcome, RunStartOptions, navigate_to,
 };
 use crate::browser::files::InputFile;
-use fwit_analysis::experiment::{self, ExperimentReadError};
-use fwit_analysis::live_summary::LiveSummary;
-use fwit_engine::cluster::addresses;
-use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_engine::load::controls::RunControl;
-use fwit_plan::plan::{Plan, ValidationProblem, preset_plan, serialization};
-use fwit_view_model::page::route::Route;
+use crate::page::actions::RunOptions;
 
 /// Adds `fwit` to the window.
 pub fn install_window_api() {

@@ -6,13 +6,13 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use leptos::prelude::*;
-
-use super::chart::{ChartFigure, SelectedRange};
 use fwit_view_model::document::{
     Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, RowKind, StatusNote,
     html,
 };
+use leptos::prelude::*;
+
+use super::chart::{ChartFigure, SelectedRange};
 
 /// The controls and shared chart state that a view adds to its document.
 #[derive(Clone, Copy, Default)]

@@ -1,10 +1,10 @@
 //! Import views: the progress bar, and the view that imports files from a link.
 
+use fwit_view_model::number_format::format_bytes;
 use leptos::prelude::*;
 
 use super::actions::PageActions;
 use super::state::{FileImportProgress, ImportQueue};
-use fwit_view_model::number_format::format_bytes;
 
 /// A progress bar while files are being opened, with a button to cancel.
 #[component]

@@ -3,16 +3,16 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
-use fwit_analysis::run::intervals::add_intervals_to_comparison;
-use leptos::prelude::*;
-
-use super::state::{ComparisonHandle, ComparisonUpdate, RunLibrary};
 use fwit_analysis::run::compare::ControlRun;
+use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::ComparisonIntervals;
+use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::view::Measure;
 use fwit_view_model::charts::time_series_measure;
 use fwit_worker_protocol::OpenedRun;
+use leptos::prelude::*;
+
+use super::state::{ComparisonHandle, ComparisonUpdate, RunLibrary};
 
 /// The state of the computation.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,14 +1,14 @@
 //! A run's tags and note: shown in the details of its result, and edited in a dialog.
 
-use leptos::prelude::*;
-
-use super::components::Icon;
-use super::state::{CurrentRoute, LibraryEditError, RunLibrary, navigate_to};
 use fwit_run_file::labels::{MAX_NOTE_CHARS, MAX_TAG_CHARS, MAX_TAGS, UserLabels};
 use fwit_view_model::library::LibraryCard;
 use fwit_view_model::library::edit::LibraryEdit;
 use fwit_view_model::library::search::add_tag_filter;
 use fwit_view_model::page::route::Route;
+use leptos::prelude::*;
+
+use super::components::Icon;
+use super::state::{CurrentRoute, LibraryEditError, RunLibrary, navigate_to};
 
 /// Tags as buttons that search for them.
 #[component]

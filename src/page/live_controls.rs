@@ -1,14 +1,14 @@
 //! Controls for a run in progress: manual steps that the plan requests, load changes, fault
 //! injection and notes. All of them are recorded in the run.
 
-use leptos::prelude::*;
-
-use super::components::{Icon, Popover};
-use super::state::EngineClient;
 use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::{LoadModel, Plan};
 use fwit_plan::protocol::ProtocolFault;
 use fwit_quantities::units::{format_three_significant_digits, parse_decimal};
+use leptos::prelude::*;
+
+use super::components::{Icon, Popover};
+use super::state::EngineClient;
 
 #[component]
 pub fn LiveControls(engine: EngineClient) -> impl IntoView {

@@ -11,7 +11,9 @@ use fwit_analysis::run::select::SelectionView;
 use fwit_analysis::run::summary::build_first_screen_view;
 use fwit_analysis::run::time_buckets::{CommonTimeAxis, bucket_width_s, build_time_buckets};
 use fwit_analysis::run::view::{RunFile, RunView};
+use fwit_chart::viewport::Viewport;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
+use fwit_view_model::document::ChartSync;
 use fwit_view_model::document::comparison::preview_board;
 use fwit_view_model::document::run::first_screen_document;
 use fwit_view_model::document::{Document, Headline, MetricTile, RunFilters, frame_html};
@@ -20,8 +22,6 @@ use fwit_view_model::page::view_state::ResultViewState;
 
 use crate::browser::document;
 use crate::browser::static_chart::{paint_chart_once, set_height};
-use fwit_chart::viewport::Viewport;
-use fwit_view_model::document::ChartSync;
 
 const LOADING_HEADLINE: &str = "Loading…";
 

@@ -1,14 +1,14 @@
 //! Watches a run that other browsers execute. `fwit run` serves this page and reports the run's
 //! state to it.
 
+use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
+use fwit_view_model::document::watch::watch_document;
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
 use super::blocks::DocumentInteraction;
 use super::frame::{FrameParts, render_frame};
 use crate::browser::fetch::fetch_text;
-use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
-use fwit_view_model::document::watch::watch_document;
 
 /// The URL of the run's state, and the interval between requests for it.
 const STATE_URL: &str = "watch.json";

@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::fmt;
 use std::path::Path;
 use std::time::Duration;
 
@@ -15,7 +16,6 @@ use fwit_plan::plan::{ClusterConfig, Plan};
 use serde_json::json;
 
 use super::benchmark::{self, DecimalCommaResolver};
-
 use super::command;
 use super::output::BenchmarkOutputParser;
 use super::process_faults::{self, SignalFaultInjector};
@@ -27,7 +27,6 @@ use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::native_load;
 use crate::progress::ProgressReporter;
-use std::fmt;
 
 /// The fraction at the start of a period that is not measured.
 const SETTLE_FRACTION: f64 = 0.2;

@@ -9,12 +9,12 @@ use std::time::{Duration, Instant};
 use std::{fs, thread};
 
 use anyhow::{Context as _, Result};
+use fwit_process::{ProcessStat, list_process_ids, shell_command, use_new_process_group};
 use rustix::process::{
     Pid, Signal, WaitOptions, kill_process, kill_process_group, test_kill_process_group, wait,
 };
 
 use crate::flags::ProcessGuardFlags;
-use fwit_process::{ProcessStat, list_process_ids, shell_command, use_new_process_group};
 
 /// How long a build may take to exit after SIGTERM before it is killed.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(5);

@@ -8,9 +8,9 @@ use std::process::Child;
 use anyhow::{Context as _, Result, bail, ensure};
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::plan::serialization::NodeEntry;
+use fwit_process::shell_command;
 
 use crate::progress::ProgressReporter;
-use fwit_process::shell_command;
 
 pub const PORTS_PER_BUILD: u16 = 20;
 /// Where to look for free ports: below the ephemeral port range.

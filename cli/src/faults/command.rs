@@ -5,11 +5,11 @@ use std::io::{Read as _, Seek as _, SeekFrom};
 use std::process::{Command, ExitStatus, Stdio};
 use std::time::Duration;
 
+use fwit_process::{GroupSignal, signal_process_group, use_new_process_group};
 use tokio::process::Child;
 use tokio::time::timeout;
 
 use crate::terminal;
-use fwit_process::{GroupSignal, signal_process_group, use_new_process_group};
 
 /// How much of the end of the output is read.
 const TAIL_BYTES: i64 = 2_000;

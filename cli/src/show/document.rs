@@ -1,13 +1,13 @@
 //! Writes a document for a terminal: its frame, and on request its details.
 
 use fwit_view_model::document::{self, Block, CheckStatus, Document, TextStyle};
+use fwit_view_model::tone;
 
 use crate::flags::TextFlags;
 use crate::terminal::{
     TerminalCell, TerminalColumn, TerminalTable, TerminalTextBuilder, TerminalTone,
     truncate_distinctly,
 };
-use fwit_view_model::tone;
 
 const MAX_HEADER_CHARS: usize = 16;
 

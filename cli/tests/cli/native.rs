@@ -1,8 +1,6 @@
 //! Tests of `fwit run --native` against faulty servers, and at the resource limits of its machine.
 #![cfg(unix)]
 
-use fwit_test_support::faulty_server;
-
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _};
 use std::path::Path;
@@ -14,6 +12,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use faulty_server::{FaultyServerState, ServerFault};
+use fwit_test_support::faulty_server;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 

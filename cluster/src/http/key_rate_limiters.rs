@@ -1,9 +1,10 @@
 //! A node's rate limiters for the API keys.
 
-use governor::DefaultDirectRateLimiter;
 use std::collections::HashMap;
 use std::num::NonZeroU32;
 use std::sync::Mutex;
+
+use governor::DefaultDirectRateLimiter;
 
 /// The rate limiters of one node, by namespace, kind of request and rate.
 #[derive(Debug, Default)]

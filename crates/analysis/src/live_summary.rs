@@ -72,9 +72,10 @@ pub fn p50_and_p99(summary: &LatencySummary) -> [Option<u64>; 2] {
 
 #[cfg(test)]
 mod tests {
+    use fwit_quantities::sample::RequestOutcome;
+
     use super::*;
     use crate::run::view::StatsRow;
-    use fwit_quantities::sample::RequestOutcome;
 
     #[test]
     fn summary_matches_the_live_view_totals() {

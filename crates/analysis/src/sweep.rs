@@ -1,12 +1,13 @@
 //! Plans a sweep: one run for each combination of values, in several rounds.
 
-use crate::full_store::describe_full_store;
-use crate::run::view::{RunEndReason, RunFile};
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
 use fwit_plan::plan::spellings::saved_path;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
+
+use crate::full_store::describe_full_store;
+use crate::run::view::{RunEndReason, RunFile};
 
 pub const MAX_SWEEP_RUNS: usize = 2_000;
 /// A longer value is left out of a run's name.

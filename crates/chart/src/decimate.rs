@@ -162,8 +162,9 @@ pub fn nearest_index(x: &[f64], target: f64) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     fn test_scales(n: usize) -> (AxisScale, AxisScale) {
         let x = AxisScale::new(ScaleKind::Linear, [0.0, (n - 1) as f64], [0.0, 100.0]);

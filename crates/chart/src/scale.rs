@@ -152,8 +152,9 @@ impl PlotFrame {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn percentile_scale_spaces_nines_evenly() {

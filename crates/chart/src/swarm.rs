@@ -55,8 +55,9 @@ pub fn dot_radius(dot_count: usize, length: f64, height: f64) -> f64 {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn dots_with_equal_values_stack_vertically() {

@@ -336,9 +336,10 @@ fn thin_until_labels_fit(
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::super::scene::estimate_text_width;
     use super::*;
-    use proptest::prelude::*;
 
     fn tick_labels(t: &AxisTicks) -> Vec<&str> {
         t.major.iter().map(|t| t.label.as_str()).collect()

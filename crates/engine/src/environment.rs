@@ -1,7 +1,6 @@
 //! The `Clock` and `Transport` traits, through which the engine does all I/O. The browser, the
 //! native transport and the simulation each implement both.
 
-use fwit_plan::protocol::Operation;
 use std::fmt::Debug;
 use std::future::Future;
 use std::pin::{Pin, pin};
@@ -10,6 +9,7 @@ use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::{BaseUrl, NodeConfig};
+use fwit_plan::protocol::Operation;
 use fwit_plan::protocol::{EventSubscription, Protocol, ProtocolRequest, ProtocolResponse};
 use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestOutcome};
 use fwit_quantities::units::Micros;

@@ -2,13 +2,13 @@
 
 use fwit_analysis::run::view::RunView;
 use fwit_run_file::format::RunFile;
+use fwit_view_model::document;
 use fwit_view_model::document::run;
 use fwit_view_model::library::run_file_name;
 
 use crate::error::ExportError;
 use crate::format::{ExportFormat, ExportSelection, RunExportFile};
 use crate::{hgrm, hlog, html, markdown, openmetrics, seconds_csv, summary_csv};
-use fwit_view_model::document;
 
 /// Exports a run in the given format.
 ///

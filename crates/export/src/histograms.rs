@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use hdrhistogram::Histogram;
-
 use fwit_quantities::sample::Measure;
 use fwit_run_file::format::RunFile;
 use fwit_stats::histogram::new_latency_histogram;
+use hdrhistogram::Histogram;
 
 /// The latencies of the successful requests of some operations and nodes.
 #[derive(Clone, Debug)]

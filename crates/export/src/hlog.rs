@@ -7,12 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
-use hdrhistogram::Histogram;
-
 use fwit_quantities::sample::Measure;
 use fwit_run_file::format::{OperationSecondStats, RunFile};
 use fwit_run_file::histogram_codec;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
+use hdrhistogram::Histogram;
 
 use crate::error::ExportError;
 use crate::seconds_csv::{RunPhase, phase_of_second};

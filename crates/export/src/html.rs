@@ -1,6 +1,8 @@
 //! Writes a document as one HTML file: the page without its buttons. It has no scripts and loads
 //! nothing; its Content Security Policy forbids both.
 
+use std::io::Write as _;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use flate2::Compression;
@@ -16,7 +18,6 @@ use fwit_view_model::document::{
 };
 use fwit_view_model::page::view_state::{ResultTab, ResultViewState};
 use maud::{Markup, PreEscaped, html};
-use std::io::Write as _;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

@@ -2,6 +2,7 @@
 //! kind and percentiles.
 
 use fwit_analysis::run::columns::percentile_name;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
     PERCENTILES, PercentileVisibility, RunView, StatsRow, percentile_visibility,
 };
@@ -10,7 +11,6 @@ use fwit_view_model::run::import_source::has_start_time;
 
 use crate::csv_writer;
 use crate::error::ExportError;
-use fwit_analysis::run::view::Percentile;
 
 /// Outcomes from this index on were added later. Their columns come last, so that the others keep
 /// their positions.

@@ -2,14 +2,14 @@
 //! `UPDATE_GOLDEN=1` rewrites the files.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
-use crate::simulated;
-
 use std::path::PathBuf;
 
 use fwit_analysis::run::summary;
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::Measure;
 use fwit_run_file::histogram_codec;
+
+use crate::simulated;
 
 fn assert_matches_golden(name: &str, text: &str) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name);

@@ -2,8 +2,6 @@
 //! return a reason, and no text in a run may become markup, a formula or an extra line.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
-use crate::simulated;
-
 use std::io::Cursor;
 
 use fwit_analysis::run::compare::build_run_comparison;
@@ -18,6 +16,8 @@ use fwit_view_model::comparison::compared_runs::RunStyle;
 use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use proptest::prelude::*;
 use serde_json::Value;
+
+use crate::simulated;
 
 /// A text that must be escaped in every format.
 const HOSTILE_NAME: &str = "=cmd|' /C calc'!A0\"><script>alert(1)</script><img src=x onerror=y>\n| a | \

@@ -2,14 +2,14 @@
 //! self-contained.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
-use crate::simulated;
-
 use fwit_analysis::run::summary;
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{HealthVerdict, PercentileVisibility, RunView, ThresholdResult};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_quantities::sample::Measure;
 use fwit_view_model::run::table_cells::{StatColumn, latency_table_cell};
+
+use crate::simulated;
 
 fn export_html_report(file: &fwit_run_file::format::RunFile) -> (String, RunView) {
     let view = summary::build_run_view(file);

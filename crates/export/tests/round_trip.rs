@@ -1,8 +1,6 @@
 //! Reads the exports back with fwit's importers and a CSV reader. The result must equal the run.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
-use crate::simulated;
-
 use std::collections::BTreeMap;
 use std::io::Cursor;
 
@@ -13,6 +11,8 @@ use fwit_export::{ExportFormat, ExportSelection, export_run};
 use fwit_import::{ImportedItem, import_file};
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::RunFile;
+
+use crate::simulated;
 
 fn simulated_run() -> (RunFile, RunView) {
     let file = simulated::sample_run_file(20.0);

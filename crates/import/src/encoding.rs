@@ -82,8 +82,9 @@ impl<R: Read> ChunkSource for Windows1252FallbackReader<R> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     /// Returns a few bytes per read.
     struct ShortReader<'b>(&'b [u8], usize);

@@ -145,9 +145,10 @@ impl<R: Read> ChunkSource for JsonLinesExtractingReader<R> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::input::ChunkReader;
-    use proptest::prelude::*;
 
     fn extract_json_lines(text: &str) -> String {
         let mut all = String::new();

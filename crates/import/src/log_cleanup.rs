@@ -235,8 +235,9 @@ impl<R: Read> ChunkSource for LogStripper<R> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     fn strip_log_decoration(text: &str) -> String {
         let mut all = String::new();

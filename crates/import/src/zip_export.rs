@@ -127,10 +127,11 @@ impl Write for SharedOutputBuffer {
 mod tests {
     use std::io::Cursor;
 
-    use super::*;
-    use crate::{ImportedItem, import_file};
     use fwit_run_file::labels::UserLabels;
     use fwit_run_file::relabel::{replace_labels_in_json, replace_name_in_json};
+
+    use super::*;
+    use crate::{ImportedItem, import_file};
 
     /// A run's file, imported from another tool.
     fn imported_run_json() -> String {

@@ -13,11 +13,12 @@
 
 #![allow(clippy::panic, reason = "a test says what is wrong")]
 
+use fwit_import::{ImportEntry, ImportError, ImportedItem, tools};
+use fwit_run_file::format::RunFile;
+
 use crate::common::{
     self, Fixture, format_golden_summary, import_bytes, import_fixture_runs, load_fixtures,
 };
-use fwit_import::{ImportEntry, ImportError, ImportedItem, tools};
-use fwit_run_file::format::RunFile;
 
 #[test]
 fn exactly_one_importer_recognizes_each_fixture() {

@@ -6,9 +6,10 @@
     reason = "a test fails there"
 )]
 
-use crate::common::{Fixture, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::ImportedItem;
 use fwit_run_file::format::RunFile;
+
+use crate::common::{Fixture, import_bytes, import_fixture_runs, load_fixtures};
 
 fn fwit_t_fixture(name: &str) -> Fixture {
     load_fixtures().into_iter().find(|f| f.folder == "fwit-t" && f.name == name).unwrap()

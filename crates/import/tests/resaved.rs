@@ -1,10 +1,11 @@
 //! Tables that were saved again with a spreadsheet or a script must give the same run.
 #![allow(clippy::panic, reason = "a test says what is wrong")]
 
-use crate::common::{self, import_bytes, import_fixture_runs, load_fixtures};
 use fwit_import::detection::detect_importer;
 use fwit_import::tools;
 use fwit_run_file::format::RunFile;
+
+use crate::common::{self, import_bytes, import_fixture_runs, load_fixtures};
 
 /// Changes a row's cells to the notation of another program.
 type RowTransform = fn(Vec<String>) -> Vec<String>;

@@ -1,14 +1,16 @@
 //! A parsed base URL, and how a connection reaches it.
 
-use crate::options::{HttpVersionChoice, Proxy};
-use crate::settings::HttpClientSettings;
+use std::cell::{Cell, RefCell};
+use std::rc::Rc;
+
 use fwit_engine::environment::TransportError;
 use fwit_plan::plan::BaseUrl;
 use hyper::Uri;
 use hyper::header::HeaderValue;
 use hyper::http::uri::InvalidUri;
-use std::cell::{Cell, RefCell};
-use std::rc::Rc;
+
+use crate::options::{HttpVersionChoice, Proxy};
+use crate::settings::HttpClientSettings;
 
 #[derive(Debug)]
 pub(crate) struct OriginAddress {

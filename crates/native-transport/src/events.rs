@@ -2,7 +2,6 @@
 
 use std::rc::Rc;
 use std::time::Duration;
-use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 
 use bytes::Bytes;
 use futures_util::{SinkExt as _, StreamExt as _};
@@ -15,6 +14,7 @@ use hyper::{Method, Request, StatusCode};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
+use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 
 use crate::body::BodyTextReader;
 use crate::connection::HttpConnection;

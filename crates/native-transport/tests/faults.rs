@@ -2,18 +2,16 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking")]
 
 mod common;
-use fwit_engine::environment::Transport as _;
-use fwit_test_support::faulty_server;
-
 use std::time::Duration;
-
-use fwit_engine::environment::{TransportError, TransportResponse};
-use fwit_native_transport::transport::NativeTransport;
-use fwit_plan::protocol::{HttpMethod, ProtocolRequest};
-use tokio::task::LocalSet;
 
 use common::single_node_transport;
 use faulty_server::{FaultyServerState, ServerFault, start_faulty_server};
+use fwit_engine::environment::Transport as _;
+use fwit_engine::environment::{TransportError, TransportResponse};
+use fwit_native_transport::transport::NativeTransport;
+use fwit_plan::protocol::{HttpMethod, ProtocolRequest};
+use fwit_test_support::faulty_server;
+use tokio::task::LocalSet;
 
 async fn get_test_item(
     transport: &NativeTransport,

@@ -15,6 +15,7 @@ use axum::extract::ConnectInfo;
 use axum::extract::ws::{Message, WebSocketUpgrade};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::routing::{any, get};
+use common::single_node_transport;
 use futures_util::SinkExt as _;
 use futures_util::future::join_all;
 use fwit_engine::environment::{
@@ -33,8 +34,6 @@ use tokio::net::TcpListener;
 use tokio::sync::Notify;
 use tokio::task::LocalSet;
 use tokio::time::timeout;
-
-use common::single_node_transport;
 
 async fn start_test_server(router: Router) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

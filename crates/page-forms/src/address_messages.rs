@@ -67,8 +67,9 @@ fn not_found_message_template(reason: &ExtraAddressError) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::{BaseUrl, preset_plan};
+
+    use super::*;
 
     fn plan_with_nodes(node_count: usize) -> Plan {
         let mut plan = preset_plan("quick").unwrap();

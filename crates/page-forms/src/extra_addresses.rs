@@ -198,9 +198,10 @@ pub fn address_count_to_add(draft: &PlanDraft) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_engine::diagnostics::connection_check::AddressProbeResult;
     use fwit_plan::plan::preset_plan;
+
+    use super::*;
 
     fn quick_preset_draft() -> PlanDraft {
         PlanDraft::from_plan(&preset_plan("quick").unwrap())

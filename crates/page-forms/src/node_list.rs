@@ -6,12 +6,12 @@ use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeve
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_quantities::units::Micros;
+use fwit_view_model::number_format::join_with_and;
 use fwit_view_model::tone::ColorTone;
 
 use crate::request_rows::parse_draft_protocol;
 use crate::sentence::host_and_port;
 use crate::target::is_local_cluster;
-use fwit_view_model::number_format::join_with_and;
 
 const LOCAL_CLUSTER_ADVICE: &str = "No response. Start the local cluster with “cargo run -p fwit-cluster -- up --client-ms 400,5,5”, or enter your own URLs.";
 

@@ -42,9 +42,9 @@ pub fn custom_protocol_json_from_built_in(name: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-
     use fwit_plan::protocol::{CUSTOM_PROTOCOL, parse_protocol};
+
+    use super::*;
 
     #[test]
     fn untested_protocols_are_marked() {

@@ -303,9 +303,10 @@ pub(crate) fn parse_plain_scalar(text: &str) -> Value {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
     use serde_json::json;
+
+    use super::*;
 
     #[test]
     fn parses_yaml_features_used_by_openapi() {

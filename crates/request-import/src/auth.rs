@@ -1,14 +1,15 @@
 //! Chooses the header that carries the API key. Values of secrets never enter a protocol.
 
+use std::collections::BTreeMap;
+
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
-
-use super::{ImportedRequest, VARIABLE_MARKERS};
-use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::file::AuthSpec;
 use fwit_plan::secret::{AUTH_SCHEMES, is_csrf_name, is_literal_secret};
-use std::collections::BTreeMap;
+
+use super::{ImportedRequest, VARIABLE_MARKERS};
+use crate::notes::{NoteKind, Notes};
 
 /// The headers with secrets, and the number of requests that send each.
 #[derive(Debug, Default)]

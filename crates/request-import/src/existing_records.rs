@@ -1,14 +1,14 @@
 //! Keeps imported operations away from existing records. An ID in an example, a recording or a
 //! command usually belongs to one.
 
-use serde_json::{Map, Value};
-
-use super::urls::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
-use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::edit::{edit_body_fields, strip_query, unused_pool_name, use_pool};
 use fwit_plan::protocol::existing_records_addressed_by;
 use fwit_plan::protocol::file::{CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile};
 use fwit_plan::protocol::{ExistingRecords, HttpMethod, OperationKind};
+use serde_json::{Map, Value};
+
+use super::urls::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
+use crate::notes::{NoteKind, Notes};
 
 pub(super) const LOGIN_WORDS: [&str; 6] =
     ["authenticate", "login", "logon", "session", "signin", "token"];
@@ -279,7 +279,6 @@ pub(super) fn fixed_identifying_fields(spec: &mut OperationSpec) -> Vec<String> 
 #[cfg(test)]
 mod tests {
     use super::*;
-
     use crate::import_protocol;
 
     /// Each operation's weight, method, path and body.

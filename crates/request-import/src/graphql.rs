@@ -1,10 +1,11 @@
 //! Adapts GraphQL requests, whose errors come with the status 200.
 
-use crate::notes::Notes;
 use fwit_plan::protocol::OperationKind;
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::file::{BodyConditionSpec, OperationSpec, RequestSpec, ResponseRuleSpec};
 use serde_json::Value;
+
+use crate::notes::Notes;
 
 pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
     let request = &spec.request;

@@ -5,6 +5,8 @@ use std::rc::Rc;
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::encode_query_value;
 use serde_json::Value;
 
 use super::har_responses::{ResponseValues, connect_responses, find_login, list_response_values};
@@ -16,8 +18,6 @@ use super::{
 };
 use crate::flow::recording::{RecordedResponse, merge_redirects};
 use crate::notes::Notes;
-use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::encode_query_value;
 
 /// Resource types that are not API calls, as browsers name them. Some of their responses never end.
 const NON_API_RESOURCE_TYPES: [&str; 5] =
@@ -292,8 +292,9 @@ fn encode_form_field_if_needed(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::import_protocol;
     use serde_json::json;
+
+    use super::super::import_protocol;
 
     /// Proxies don't record what a request was for, and some write only the fields of a form.
     #[test]

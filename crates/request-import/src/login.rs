@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use super::auth::{AuthHeaderCounts, ImportedCredentials, auth_spec_from_header};
-use super::response_variables::ResponseVariable;
-use super::service_filter::LOGIN_ENDPOINTS;
-use super::{ImportedRequest, last_path_segment, request, urls};
-use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::edit::{edit_body_fields, set_login};
 use fwit_plan::protocol::file::{CaptureSpec, ProtocolFile, RequestSpec};
 use fwit_plan::protocol::percent_decode;
 use fwit_plan::secret::is_secret_name;
+
+use super::auth::{AuthHeaderCounts, ImportedCredentials, auth_spec_from_header};
+use super::response_variables::ResponseVariable;
+use super::service_filter::LOGIN_ENDPOINTS;
+use super::{ImportedRequest, last_path_segment, request, urls};
+use crate::notes::{NoteKind, Notes};
 
 /// Removes the request that yields the token of the others, and returns it with its `token` set.
 pub(super) fn take_login_request(

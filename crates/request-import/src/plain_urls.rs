@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::urls::{percent_encode_url, split_before_path, split_origin_and_path};
-use super::{escape_unknown_placeholders, is_read};
 use fwit_plan::protocol::edit::unique_operation_name;
 use fwit_plan::protocol::file::{
     KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec,
 };
 use fwit_plan::protocol::{OperationKind, percent_decode};
+
+use super::urls::{percent_encode_url, split_before_path, split_origin_and_path};
+use super::{escape_unknown_placeholders, is_read};
 
 /// The parts of a URL that a user has typed.
 #[derive(Clone, PartialEq, Eq)]

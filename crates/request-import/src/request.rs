@@ -1,10 +1,14 @@
 //! Converts an imported request to a protocol's request: decides which headers stay, and whether
 //! the body is JSON.
 
-use fwit_plan::json::keep_digits_of_body;
-use fwit_plan::protocol::edit::edit_body_fields;
 use std::collections::{BTreeMap, BTreeSet};
 
+use fwit_plan::json::keep_digits_of_body;
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::edit::edit_body_fields;
+use fwit_plan::protocol::file::RequestSpec;
+use fwit_plan::protocol::is_forbidden_header;
+use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 use serde_json::Value;
 
 use super::ImportedRequest;
@@ -12,10 +16,6 @@ use super::auth::{AuthHeaderCounts, auth_spec_from_header};
 use crate::cookies::cookie_auth;
 use crate::notes::{NoteKind, Notes};
 use crate::response_variables::RESPONSE_VARIABLE_PREFIX;
-use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::file::RequestSpec;
-use fwit_plan::protocol::is_forbidden_header;
-use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 
 /// Headers that a browser adds by itself, so they are left out of its recordings. Conditional
 /// headers are included, because their responses have no content.

@@ -3,16 +3,17 @@
 
 use std::collections::BTreeMap;
 
-use super::shell::OutputAssignment;
-use super::urls::{is_id_or_key_name, looks_like_url, split_before_path};
-use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
-use crate::notes::Notes;
 use fwit_plan::protocol::edit::{
     item_id_in_path, link_item_operations, make_key_provider, removes_item, strip_query, use_pool,
 };
 use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec};
 use fwit_plan::protocol::{HttpMethod, OperationKind};
 use fwit_plan::protocol::{is_identifier, is_reserved_name};
+
+use super::shell::OutputAssignment;
+use super::urls::{is_id_or_key_name, looks_like_url, split_before_path};
+use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
+use crate::notes::Notes;
 
 /// The start of the placeholder that stands for such a variable during the import:
 /// `${~response-1~}`.

@@ -1,11 +1,12 @@
 //! URLs in imported requests: splitting, encoding, glob expansion and placeholders.
 
-use super::{VARIABLE_MARKERS, last_path_segment};
-use crate::notes::{NoteKind, Notes};
 use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::is_url_safe_char;
 use fwit_plan::secret::is_secret_parameter;
+
+use super::{VARIABLE_MARKERS, last_path_segment};
+use crate::notes::{NoteKind, Notes};
 
 /// Maximum number of requests generated from one URL with lists or ranges.
 const MAX_GLOB_EXPANSIONS: usize = 10;

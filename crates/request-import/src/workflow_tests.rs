@@ -1,9 +1,9 @@
 //! Tests of importing logins, IDs from responses, and a selection of OpenAPI operations.
 
+use fwit_plan::protocol::compile_protocol;
 use serde_json::{Value, json};
 
 use super::{import_protocol, import_selected_operations};
-use fwit_plan::protocol::compile_protocol;
 
 /// The imported protocol as JSON. It must compile.
 fn import(text: &str) -> Value {

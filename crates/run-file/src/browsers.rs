@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::timeline::RunEndReason;
+use fwit_quantities::sample::TimeSourceCounts;
 use serde::{Deserialize, Serialize};
 
 use crate::health::GeneratorHealth;
 use crate::percentiles::LatencySummary;
-use fwit_quantities::sample::TimeSourceCounts;
+use crate::timeline::RunEndReason;
 
 /// One browser of a merged run. Its counts are in the run's totals.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

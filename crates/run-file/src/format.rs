@@ -1,10 +1,15 @@
 //! The file format of runs, described in docs/reference/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
-use crate::shared_view::SharedView;
-use crate::workload::{CleanupResult, LoginResult};
 use std::collections::BTreeMap;
 
+use fwit_plan::plan::serialization::PlanFile;
+use fwit_plan::plan::split::PartKind;
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::{BodyByteCounts, RequestOutcome};
+use fwit_quantities::sample::{Measure, TimeSourceCounts};
+use fwit_stats::error_groups::ErrorSample;
+use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::browsers::BrowserResult;
@@ -20,19 +25,14 @@ use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::leadership::LeadershipHistory;
 use crate::parts::{JoinedParts, PartOfRun};
 use crate::server_metrics::ServerMetrics;
+use crate::shared_view::SharedView;
 use crate::slowest::{SlowRequest, SlowestRequestOfSecond};
 use crate::subscribers::SubscriberResults;
 use crate::timeline::RunEndReason;
 use crate::timeline::TimelineEvent;
 use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
-use fwit_plan::plan::serialization::PlanFile;
-use fwit_plan::plan::split::PartKind;
-use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::{BodyByteCounts, RequestOutcome};
-use fwit_quantities::sample::{Measure, TimeSourceCounts};
-use fwit_stats::error_groups::ErrorSample;
-use fwit_stats::sparse::SparseHistogram;
+use crate::workload::{CleanupResult, LoginResult};
 
 /// The newest version of the file format.
 pub const RUN_FORMAT_VERSION: u32 = 3;

@@ -1,13 +1,13 @@
 //! Histograms in files: HdrHistogram V2, deflated, base64. The size of a histogram from a file is
 //! checked before it is decoded.
 
-use fwit_stats::histogram::{deserialize_histogram, serialize_histogram};
-use fwit_stats::sparse::SparseHistogram;
 use std::io::Read;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::read::ZlibDecoder;
+use fwit_stats::histogram::{deserialize_histogram, serialize_histogram};
+use fwit_stats::sparse::SparseHistogram;
 use hdrhistogram::Histogram;
 
 /// Magic number of the compressed format, then of the format inside it.
@@ -67,10 +67,10 @@ pub fn p50_and_p99(sparse: &SparseHistogram) -> Option<[u32; 2]> {
 
 #[cfg(test)]
 mod tests {
+    use fwit_stats::histogram::new_latency_histogram;
     use proptest::prelude::*;
 
     use super::*;
-    use fwit_stats::histogram::new_latency_histogram;
 
     proptest! {
         #[test]

@@ -1,10 +1,9 @@
 //! The breakdown of response times: connection wait, redirects, browser queue, service, page
 //! processing.
 
-use serde::{Deserialize, Serialize};
-
 use fwit_quantities::sample::{LatencyBreakdown, TimeSource};
 use fwit_quantities::units::Micros;
+use serde::{Deserialize, Serialize};
 
 /// Exact sums over successful requests. The five parts add up to the response times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

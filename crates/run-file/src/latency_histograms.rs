@@ -1,11 +1,11 @@
 //! Accumulates the latency histograms of a group of requests.
 
-use hdrhistogram::Histogram;
-
-use crate::latency_breakdown::LatencyBreakdownSums;
 use fwit_quantities::sample::{LatencyBreakdown, Measure, RequestSample, TimeSource};
 use fwit_quantities::units::Micros;
 use fwit_stats::histogram::{new_latency_histogram, record_latency};
+use hdrhistogram::Histogram;
+
+use crate::latency_breakdown::LatencyBreakdownSums;
 
 /// Latencies in the order of [`Measure::ALL`]. Each histogram is created for its first value.
 #[derive(Clone, Debug, Default)]

@@ -7,6 +7,10 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
+use fwit_stats::histogram::{
+    add_histogram, canonical_histogram, histogram_mean, new_latency_histogram,
+};
 use hdrhistogram::Histogram;
 
 use crate::format::{
@@ -17,10 +21,6 @@ use crate::histogram_codec;
 use crate::latencies::EncodedHistogram;
 use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::latency_histograms::LatencyHistograms;
-use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome, TimeSourceCounts};
-use fwit_stats::histogram::{
-    add_histogram, canonical_histogram, histogram_mean, new_latency_histogram,
-};
 
 /// The name of a node that stands for all nodes, for sums that are not known by node.
 pub const ALL_NODES: &str = "";

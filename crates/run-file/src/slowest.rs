@@ -1,8 +1,7 @@
 //! The slowest requests of a run, in the format of its file.
 
-use serde::{Deserialize, Serialize};
-
 use fwit_quantities::sample::RequestOutcome;
+use serde::{Deserialize, Serialize};
 
 /// One of the slowest requests of its operation.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,12 +1,13 @@
 //! Upgrades run files from older versions.
 
+use fwit_quantities::sample::Measure;
+
 use crate::faults::FaultResult;
 use crate::format::{LatencyRecord, RunFile};
 use crate::health::GeneratorHealth;
 use crate::timeline::TimelineEventKind;
 use crate::verification::{UncheckedReason, VerificationResult};
 use crate::warning::{RunWarning, WarningKind, WarningLevel};
-use fwit_quantities::sample::Measure;
 
 /// Upgrades a file of any known version to the current meaning of its fields.
 pub fn upgrade_run(file: &mut RunFile) {

@@ -5,21 +5,21 @@
 //! once in half of all cases. Its confidence bound from [`fwit_stats::sequential`] is therefore
 //! compared instead.
 
+use fwit_analysis::run::columns::percentile_name;
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::health::ThresholdResult;
 use fwit_stats::histogram::{histogram_mean, recorded_buckets};
 use fwit_stats::sequential::{self, BatchedRatioEstimator, ConfidenceBounds};
 use hdrhistogram::Histogram;
 
 use crate::report::RunReporter;
-use fwit_analysis::run::columns::percentile_name;
-use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
-use fwit_engine::run_windows::RunWindows;
-use fwit_run_file::health::ThresholdResult;
 
 /// Measured time between checks, and before the first one.
 const CHECK_INTERVAL: Micros = Micros(1_000_000);
@@ -226,9 +226,10 @@ fn describe_violated_bound(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::threshold::parse_threshold;
     use fwit_stats::histogram::new_latency_histogram;
+
+    use super::*;
 
     #[test]
     fn compares_confidence_bound_with_limit() {

@@ -1,14 +1,9 @@
 //! Runs a whole experiment with the in-process engine.
 
-use fwit_engine::workload::session::WorkloadSession;
-use fwit_plan::data::RunInputs;
-use fwit_plan::plan::ClusterConfig;
-use fwit_run_file::workload::CleanupResult;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use crate::period::{self, PeriodEnvironment};
 use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::{
     Experiment, ExperimentEvent, ExperimentOutcome, ExperimentStartingPoint, PeriodId,
@@ -19,9 +14,14 @@ use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::run_state::SharedRunState;
+use fwit_engine::workload::session::WorkloadSession;
+use fwit_plan::data::RunInputs;
+use fwit_plan::plan::ClusterConfig;
 use fwit_quantities::units::Micros;
-
 use fwit_run_file::health::BrowserCalibration;
+use fwit_run_file::workload::CleanupResult;
+
+use crate::period::{self, PeriodEnvironment};
 
 /// Leader discovery is retried because an election may be in progress.
 const LEADER_DISCOVERY_ATTEMPTS: u32 = 10;

@@ -6,9 +6,6 @@
 
 use std::collections::BTreeMap;
 
-use hdrhistogram::Histogram;
-
-use crate::littles_law;
 use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
@@ -27,6 +24,9 @@ use fwit_run_file::health::{
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::measurements::{RequestCounts, RunPhase};
 use fwit_run_file::warning::{WarningKind, WarningLevel};
+use hdrhistogram::Histogram;
+
+use crate::littles_law;
 
 /// If a larger fraction of the clients waits for a connection, the connection limit is the
 /// bottleneck, not the cluster.

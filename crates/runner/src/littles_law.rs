@@ -49,10 +49,11 @@ pub fn violating_intervals(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_quantities::sample::{
         BodyByteCounts, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
     };
+
+    use super::*;
 
     const SECOND_US: u64 = 1_000_000;
 

@@ -1,10 +1,8 @@
 //! Runs one period with a variant's plan.
 
-use fwit_engine::workload::session::WorkloadSession;
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use crate::report::{RunMetadata, RunReporter};
 use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::experiment::{Experiment, PeriodId, period_from_run};
 use fwit_analysis::run::view::LiveSnapshot;
@@ -12,9 +10,12 @@ use fwit_engine::consistency::history::UnresolvedWrites;
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::{LiveRun, RunStartError, StopHandle};
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
+use fwit_engine::workload::session::WorkloadSession;
 use fwit_quantities::units::Micros;
 use fwit_run_file::health::BrowserCalibration;
 use fwit_run_file::timeline::RunEndReason;
+
+use crate::report::{RunMetadata, RunReporter};
 
 /// What a period needs besides its plan: transport, clock, and data of the experiment.
 #[allow(missing_debug_implementations, reason = "holds a closure")]

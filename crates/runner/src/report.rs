@@ -1,7 +1,9 @@
 //! Creates the file of a finished run, and snapshots of a run in progress for the page.
 
-use crate::cluster_events;
-use crate::verification::collect_verification;
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::rc::Rc;
+
 use fwit_analysis::checks;
 use fwit_analysis::run::view::{
     ErrorGroup, LiveRunPhase, LiveSnapshot, RunEndReason, RunView, SubscriberResults,
@@ -30,9 +32,9 @@ use fwit_run_file::warning::WarningKind;
 use fwit_run_file::warning::WarningLevel;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 use fwit_stats::slowest::SlowRequestRecord;
-use std::collections::BTreeMap;
-use std::ops::Range;
-use std::rc::Rc;
+
+use crate::cluster_events;
+use crate::verification::collect_verification;
 
 const MAX_LIVE_ERROR_GROUPS: usize = 20;
 

@@ -1,9 +1,6 @@
 //! The metrics of a run so far: health, thresholds and per-second data. Both live snapshots and the
 //! run file use them.
 
-use crate::health::{self, HealthInput};
-use crate::littles_law;
-use crate::report::RunReporter;
 use fwit_analysis::run::headline_warnings::{self, SecondActivity};
 use fwit_analysis::run::threshold::{self, ThresholdInput};
 use fwit_analysis::run::view::Percentile;
@@ -21,6 +18,10 @@ use fwit_run_file::format::RunFile;
 use fwit_run_file::format::{FlowSecondStats, PerSecondRecord};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::traffic::TrafficCounts;
+
+use crate::health::{self, HealthInput};
+use crate::littles_law;
+use crate::report::RunReporter;
 
 impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     /// The load generator's health so far.

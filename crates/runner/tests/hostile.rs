@@ -12,7 +12,6 @@
 
 use std::sync::LazyLock;
 
-use crate::cluster::FakeCluster;
 use fwit_analysis::run::recovery::{RunCheckpoint, recover_run};
 use fwit_analysis::{experiment, run};
 use fwit_engine::live_run::StopHandle;
@@ -22,6 +21,8 @@ use fwit_quantities::units::Micros;
 use fwit_runner::report::RunMetadata;
 use fwit_test_support::test_run::TestRun;
 use proptest::prelude::*;
+
+use crate::cluster::FakeCluster;
 
 /// A whole run on a fake cluster, with stages, thresholds, events and a read-back.
 static SAMPLE_RUN: LazyLock<fwit_run_file::format::RunFile> = LazyLock::new(|| {

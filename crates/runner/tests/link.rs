@@ -1,7 +1,6 @@
 //! A run from a link is displayed like the original run, and lists its missing data.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use crate::fixed_run;
 use fwit_analysis::run::link::{
     LinkError, LinkOptions, MAX_LINK_CHARS, decode_run_link, encode_run_link,
 };
@@ -9,6 +8,8 @@ use fwit_analysis::run::select::{RunSelection, build_selection_view};
 use fwit_analysis::run::summary::build_run_view;
 use fwit_analysis::run::view::{Measure, OperationKind, Percentile, StatsRow};
 use fwit_run_file::read_run_file;
+
+use crate::fixed_run;
 
 #[test]
 fn link_preserves_tables_and_verdicts() {

@@ -256,9 +256,10 @@ pub fn percentile_visibility(p: f64, n: u64) -> PercentileVisibility {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use hdrhistogram::Histogram;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn percentile_visibility_changes_at_its_thresholds() {

@@ -95,8 +95,9 @@ pub fn aa_control_pairs(periods: usize) -> Vec<(usize, usize)> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn pair_orders_are_balanced_and_seeded() {

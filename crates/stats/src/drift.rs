@@ -62,9 +62,10 @@ pub fn mann_kendall_test(x: &[f64]) -> Result<MannKendallTrend, StatsError> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
-    use proptest::prelude::*;
 
     #[test]
     fn matches_reference_values() {

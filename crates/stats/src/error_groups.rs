@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
-
 use fwit_quantities::sample::RequestOutcome;
+use serde::{Deserialize, Serialize};
 
 /// Maximum number of groups. Beyond it, requests with new messages are counted in one overflow
 /// group per outcome, operation and node.

@@ -1,8 +1,9 @@
 //! Tests of `metric_family`.
 
+use proptest::prelude::*;
+
 use super::*;
 use crate::design::PairOrder;
-use proptest::prelude::*;
 
 /// ln(1.05).
 const MARGIN: f64 = 0.048_790_164_169_432;

@@ -34,9 +34,10 @@ fn indices_by_ascending_p(p: &[f64]) -> Result<Vec<usize>, StatsError> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::reference_values;
-    use proptest::prelude::*;
 
     #[test]
     fn matches_reference_values() {

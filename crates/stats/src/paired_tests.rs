@@ -1,9 +1,10 @@
 //! Tests of `paired`.
 
+use proptest::prelude::*;
+
 use super::*;
 use crate::error::mean_and_variance;
 use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
-use proptest::prelude::*;
 
 #[test]
 fn matches_reference_values() {

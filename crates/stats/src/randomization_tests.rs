@@ -1,8 +1,9 @@
 //! Tests of `randomization`. The reference values come from a separate numpy program, which follows
 //! the definitions: it tries all 70 orders, and true differences in steps of 0.0005.
 
-use super::*;
 use PairOrder::{Ab, Ba};
+
+use super::*;
 
 const ORDERS: [PairOrder; 8] = [Ab, Ba, Ab, Ba, Ba, Ab, Ab, Ba];
 const FAMILY: [[f64; 8]; 3] = [

@@ -12,8 +12,9 @@
 //! Modeling and Analysis; bias of the lag-1 correlation, Marriott and Pope, Biometrika 41, 1954;
 //! degrees of freedom of a ratio, Welch, Biometrika 34, 1947.
 
-use serde::{Deserialize, Serialize};
 use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
 
 use super::buckets::{PercentileVisibility, percentile_visibility};
 use super::distributions::t_quantile;

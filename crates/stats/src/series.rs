@@ -43,9 +43,10 @@ pub fn effective_sample_size(x: &[f64]) -> Result<f64, StatsError> {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::reference_values::{as_f64, as_f64_list, assert_close, load_reference_values};
-    use proptest::prelude::*;
 
     /// The series of the reference file: AR(1) with coefficient 0.7, from Marsaglia's xorshift32.
     fn reference_ar1_series() -> Vec<f64> {

@@ -111,8 +111,9 @@ impl SlowestPerOperationTracker {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_quantities::sample::{BodyByteCounts, RequestOutcome};
+
+    use super::*;
 
     fn successful_sample(issued: u64, latency_us: u64) -> RequestSample {
         RequestSample {

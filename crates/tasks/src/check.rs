@@ -5,17 +5,17 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 
 use futures_util::future::join_all;
-use fwit_engine::environment::RedirectMode;
-use fwit_plan::secret::SecretMask;
-
-use crate::TaskHost;
 use fwit_engine::diagnostics::connection_check::{AddressProbeResult, NodeConnectionCheck};
+use fwit_engine::environment::RedirectMode;
 use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, TimingAvailability, Transport, TransportRequest};
 use fwit_engine::identity::authenticator::with_api_key;
 use fwit_plan::plan::{BaseUrl, Plan};
+use fwit_plan::secret::SecretMask;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
+
+use crate::TaskHost;
 
 /// Timings of requests to any address, by ticket.
 type TimingsByTicket = RefCell<HashMap<u64, Option<NetworkTiming>>>;

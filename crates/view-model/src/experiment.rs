@@ -2,11 +2,6 @@
 
 use std::sync::Arc;
 
-use super::charts::OptionalChart;
-use crate::comparison::change::{AT_LEAST, CANT_TELL, NOT_COMPARABLE};
-use crate::comparison::compared_runs::RunStyle;
-use crate::run::checks::check_headline;
-use crate::tone::ColorTone;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver};
 use fwit_analysis::experiment::view::{
     ExperimentProgress, ExperimentView, MetricComparison, MetricUnit, PeriodView, ReportedVerdict,
@@ -25,6 +20,12 @@ use fwit_quantities::ratio::{
     describe_ratio, describe_ratio_rounded_down, format_ratio_range, format_ratio_short,
 };
 use fwit_quantities::units::format_three_significant_digits;
+
+use super::charts::OptionalChart;
+use crate::comparison::change::{AT_LEAST, CANT_TELL, NOT_COMPARABLE};
+use crate::comparison::compared_runs::RunStyle;
+use crate::run::checks::check_headline;
+use crate::tone::ColorTone;
 
 /// A value of a metric with its unit.
 pub fn format_metric_value(unit: MetricUnit, v: f64) -> String {
@@ -299,7 +300,6 @@ fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Op
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::experiment::sample::sample_latency_metric;
     use fwit_analysis::experiment::stickiness_experiment;
     use fwit_analysis::experiment::view::{
@@ -307,6 +307,8 @@ mod tests {
     };
     use fwit_plan::plan::preset_plan;
     use fwit_plan::plan::serialization::to_plan_file;
+
+    use super::*;
 
     fn sample_experiment_view() -> ExperimentView {
         let shift = |p, ratio| VariantPercentileRatio {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use fwit_analysis::live_summary::LiveSummary;
 use fwit_analysis::run::recovery;
+use fwit_analysis::run::remote_progress::RemoteBrowserState;
 use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep};
@@ -14,7 +15,6 @@ use crate::fleet::ReadyBrowser;
 use crate::session::{BrowserCommandError, COMMAND_TIMEOUT, json_array_strings};
 use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
-use fwit_analysis::run::remote_progress::RemoteBrowserState;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);

@@ -9,6 +9,7 @@ use fwit_analysis::experiment::{
     self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentStartingPoint, PeriodId,
     run_periods_in_order,
 };
+use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgressSnapshot};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::plan::split::split_plan;
 use fwit_plan::plan::{serialization, validate_plan};
@@ -25,7 +26,6 @@ use crate::plan::{self, await_with_progress, browser_session_result, page_option
 use crate::settings::BrowserSettings;
 use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
-use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgressSnapshot};
 
 /// Time that an experiment may take in addition to its periods: for calibration at the start, and
 /// analysis at the end.

@@ -1,12 +1,13 @@
 //! Runs a plan that is split between the browsers: they start together, and the result is one run.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use std::pin::pin;
 use std::time::Duration;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use futures_util::future::try_join_all;
 use fwit_analysis::run::merge::{MergeError, RunMerger, RunPart};
+use fwit_analysis::run::remote_progress::RemoteProgressSnapshot;
 use fwit_plan::plan::split::PlanSplit;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_quantities::units::Micros;
@@ -22,7 +23,6 @@ use crate::session::unix_time_ms;
 use crate::settings::BrowserSettings;
 use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
-use fwit_analysis::run::remote_progress::RemoteProgressSnapshot;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// Time before the common start of several browsers, s, in which they look for the leader.

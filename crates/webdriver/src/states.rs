@@ -4,16 +4,15 @@ use std::cell::RefCell;
 use std::sync::Arc;
 
 use fwit_analysis::live_summary::{LiveSummary, p50_and_p99};
+use fwit_analysis::run::remote_progress::{
+    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
+};
 use fwit_analysis::run::summary::summarize_histogram;
 use fwit_analysis::run::view::LiveRunPhase;
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::latencies::EncodedHistogram;
-
-use fwit_analysis::run::remote_progress::{
-    BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
-};
 
 /// One browser's state.
 #[derive(Debug)]

@@ -13,12 +13,7 @@
 pub mod native;
 pub mod run_cache;
 
-use fwit_plan::data::{SuppliedFile, SuppliedInputs};
-
-use fwit_request_import::OperationChoice;
 use std::hash::{DefaultHasher, Hash, Hasher};
-
-use serde::{Deserialize, Serialize};
 
 use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
 use fwit_analysis::run::intervals::ComparisonIntervals;
@@ -32,6 +27,9 @@ use fwit_engine::diagnostics::trial::TrialReport;
 use fwit_engine::live_run::RunStartError;
 use fwit_engine::load::capacity;
 use fwit_engine::load::controls::RunControl;
+use fwit_plan::data::{SuppliedFile, SuppliedInputs};
+use fwit_request_import::OperationChoice;
+use serde::{Deserialize, Serialize};
 
 /// Differs between builds whose messages may differ.
 pub const BUILD_ID: &str = env!("FWIT_MESSAGES");

@@ -8,8 +8,17 @@ use fwit_analysis::grouping::{GroupingChoice, entry_path, source_path};
 use fwit_import::error::{describe_errors, describe_skipped_files};
 use fwit_import::{ImportError, MAX_RESULT_FILES, MAX_SCANNED_FILES};
 use fwit_page_forms::target::has_requests;
+use fwit_plan::plan::serialization;
 use fwit_plan::text_encoding::decode_text_file;
+use fwit_run_file::relabel::{
+    is_same_run_ignoring_labels, replace_id_in_json, replace_name_in_json, unused_run_id,
+};
+use fwit_view_model::comparison::compared_runs::{MAX_COMPARED_RUNS, RunSource};
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::edit::LibraryEdit;
 use fwit_view_model::library::groups::{add_group, group_by_folder, group_sweep_files};
+use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_worker_protocol::{OpenedItem, OpenedRun};
 use leptos::prelude::*;
 
 use super::{MAX_ID_ATTEMPTS, PageActions};
@@ -24,15 +33,6 @@ use crate::page::state::{
     AmbiguousImportFile, LibraryItem, navigate_to, published_url, remember_published_url,
     with_current_filters,
 };
-use fwit_plan::plan::serialization;
-use fwit_run_file::relabel::{
-    is_same_run_ignoring_labels, replace_id_in_json, replace_name_in_json, unused_run_id,
-};
-use fwit_view_model::comparison::compared_runs::{MAX_COMPARED_RUNS, RunSource};
-use fwit_view_model::library::LibraryCard;
-use fwit_view_model::library::edit::LibraryEdit;
-use fwit_view_model::page::route::{PlanPrefill, Route};
-use fwit_worker_protocol::{OpenedItem, OpenedRun};
 
 /// A larger file is not read as a HAR file or an OpenAPI document.
 const MAX_REQUESTS_FILE_BYTES: u64 = 300_000_000;

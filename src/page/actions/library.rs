@@ -1,17 +1,17 @@
 //! Bulk actions on the library: delete, tag and export.
 
-use leptos::prelude::*;
-
-use super::PageActions;
-use crate::browser::document;
-use crate::browser::download::ChunkedDownload;
-use crate::browser::environment::now_rfc3339;
 use fwit_import::MAX_RESULT_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
 use fwit_run_file::labels::UserLabels;
 use fwit_view_model::library::edit::LibraryEdit;
 use fwit_view_model::library::labels;
 use fwit_view_model::library::{LibraryCard, run_file_name};
+use leptos::prelude::*;
+
+use super::PageActions;
+use crate::browser::document;
+use crate::browser::download::ChunkedDownload;
+use crate::browser::environment::now_rfc3339;
 
 impl PageActions {
     /// Deletes runs and experiments atomically, and offers to undo it.

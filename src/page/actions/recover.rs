@@ -1,5 +1,7 @@
 //! Recovers interrupted runs: when the page opens, and when the worker of a run stops.
 
+use fwit_view_model::library::labels;
+use fwit_view_model::library::run_file_name;
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
@@ -7,8 +9,6 @@ use super::PageActions;
 use crate::browser::run_store::RunStoreError;
 use crate::browser::{files, locks};
 use crate::page::state::{LibraryItem, ProgressCheckpoint, navigate_to, run_lock_name};
-use fwit_view_model::library::labels;
-use fwit_view_model::library::run_file_name;
 
 /// Time after which an interrupted run can be told apart from one in progress.
 const RECOVERY_RETRY_DELAY_MS: u32 = 25_000;

@@ -1,10 +1,11 @@
 //! Saves a result as an HTML report.
 
-use super::PageActions;
-use crate::browser::files;
 use fwit_export::ExportFormat;
 use fwit_view_model::document::Document;
 use fwit_view_model::page::view_state::ResultViewState;
+
+use super::PageActions;
+use crate::browser::files;
 
 impl PageActions {
     /// Downloads a document as an HTML report that contains these run or experiment files. `name`

@@ -1,17 +1,19 @@
 //! Runs a plan again with another setting, and compares the result with the earlier run.
 
-use super::PageActions;
-use super::RunOptions;
-use crate::page::state::LibraryItem;
-use crate::page::state::RunOutcome;
+use std::rc::Rc;
+use std::sync::Arc;
+
 use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
-use std::rc::Rc;
-use std::sync::Arc;
+
+use super::PageActions;
+use super::RunOptions;
+use crate::page::state::LibraryItem;
+use crate::page::state::RunOutcome;
 
 /// The saved run that the next run is compared with when it ends.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,11 +1,17 @@
 //! The chart component: plot, legend, pointer and keyboard cursor, value readout, data table and
 //! export.
 
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+
+use fwit_chart::figure::Chart;
+use fwit_chart::readout::CursorReadout;
+use fwit_chart::scene::PixelPoint;
+use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
+use fwit_view_model::run::selection::round_out_to_seconds;
 use gloo_timers::callback::Timeout;
 use leptos::html;
 use leptos::prelude::*;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU32, Ordering};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Element, KeyboardEvent, PointerEvent};
 
@@ -16,11 +22,6 @@ use super::table::PaginatedTable;
 use super::tooltip::render_cursor_tooltip;
 use crate::browser::describe_js_error;
 use crate::page::components::{DropdownMenu, MenuItem};
-use fwit_chart::figure::Chart;
-use fwit_chart::readout::CursorReadout;
-use fwit_chart::scene::PixelPoint;
-use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
-use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// How long the cursor must rest before its values are announced to screen readers.
 const ANNOUNCE_DELAY_MS: u32 = 600;

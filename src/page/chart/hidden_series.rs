@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use leptos::prelude::*;
-
 use fwit_chart::readout::LegendEntry;
+use leptos::prelude::*;
 
 /// The names of hidden series, by the title of their chart. A view that provides this context keeps
 /// the hidden series of its charts there.

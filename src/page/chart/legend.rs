@@ -1,10 +1,9 @@
 //! The legend: a button for each series.
 
-use leptos::prelude::*;
-
 use fwit_chart::legend_symbol;
 use fwit_chart::readout::LegendEntry;
 use fwit_chart::viewport::{ChartInput, Viewport};
+use leptos::prelude::*;
 
 /// Clicking a series shows or hides it; double-clicking shows only that series. Entries without a
 /// series only explain a symbol.

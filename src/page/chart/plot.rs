@@ -1,8 +1,14 @@
 //! A figure's two canvases (data and overlay), and their redrawing in animation frames.
 
-use leptos::prelude::*;
 use std::cell::RefCell;
 use std::sync::Arc;
+
+use fwit_chart::figure::{Chart, DrawnChart};
+use fwit_chart::scale::PlotFrame;
+use fwit_chart::scene::{ChartSize, Scene};
+use fwit_chart::svg;
+use fwit_chart::viewport::Viewport;
+use leptos::prelude::*;
 use wasm_bindgen::JsValue;
 use web_sys::{Element, HtmlCanvasElement};
 
@@ -10,11 +16,6 @@ use crate::browser::canvas::{CanvasPainter, CanvasSurface, device_pixel_ratio};
 use crate::browser::frame_scheduler::FrameScheduler;
 use crate::browser::observers::ResizeWatcher;
 use crate::browser::{download, theme};
-use fwit_chart::figure::{Chart, DrawnChart};
-use fwit_chart::scale::PlotFrame;
-use fwit_chart::scene::{ChartSize, Scene};
-use fwit_chart::svg;
-use fwit_chart::viewport::Viewport;
 
 /// The state of a figure, as signals.
 #[derive(Clone, Copy)]

@@ -1,9 +1,9 @@
 //! A chart's data as a paginated table, which is rendered only while it is open.
 
-use leptos::prelude::*;
 use std::sync::Arc;
 
 use fwit_chart::figure::Chart;
+use leptos::prelude::*;
 
 const ROWS_PER_PAGE: usize = 50;
 

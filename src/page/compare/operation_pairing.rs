@@ -1,13 +1,13 @@
 //! Menus for pairing operations that have different names in different runs. The pairs are stored
 //! in the URL.
 
+use fwit_analysis::run::operation_aliases::{
+    OperationAliases, suggest_aliases, unmatched_operations,
+};
 use leptos::prelude::*;
 
 use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::CurrentRoute;
-use fwit_analysis::run::operation_aliases::{
-    OperationAliases, suggest_aliases, unmatched_operations,
-};
 
 /// Renders one menu per operation that the baseline lacks. `runs` must have their original
 /// operation names.

@@ -1,13 +1,6 @@
 //! The list of compared runs: each run's name, colour and line style, their order, and the
 //! baseline. All of it is stored in the URL.
 
-use leptos::prelude::*;
-
-use crate::browser::document;
-use crate::browser::environment::format_local_date_time;
-use crate::page::components::{Icon, SimulatedBadge};
-use crate::page::intervals::OpenedComparisonRuns;
-use crate::page::state::{CurrentRoute, RunLibrary, with_current_filters};
 use fwit_chart::color::ColorName;
 use fwit_chart::legend_symbol;
 use fwit_chart::readout::LegendSymbol;
@@ -18,6 +11,13 @@ use fwit_view_model::comparison::compared_runs::{
 use fwit_view_model::library::LibraryCardKind;
 use fwit_view_model::page::route::Route;
 use fwit_view_model::run::import_source::has_start_time;
+use leptos::prelude::*;
+
+use crate::browser::document;
+use crate::browser::environment::format_local_date_time;
+use crate::page::components::{Icon, SimulatedBadge};
+use crate::page::intervals::OpenedComparisonRuns;
+use crate::page::state::{CurrentRoute, RunLibrary, with_current_filters};
 
 /// Renders a run's symbol, as in the chart legends.
 pub(super) fn run_legend_symbol(run_style: &RunStyle) -> impl IntoView + use<> {

@@ -1,8 +1,7 @@
 //! Links to the manual: to the statistical method behind a number, or to a page.
 
-use leptos::prelude::*;
-
 use fwit_view_model::statistical_methods::StatisticalMethod;
+use leptos::prelude::*;
 
 /// A question mark that shows the name of a method on hover, and links to its explanation.
 #[component]

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
+use fwit_analysis::experiment::view::ReportedVerdict;
+use fwit_plan::plan::{PlanDraft, validate_plan};
+use fwit_quantities::units::parse_decimal;
+use fwit_view_model::statistical_methods::POWER;
+use fwit_worker_protocol::OpenedExperiment;
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
 use crate::page::components::{Icon, Popover, StatisticalMethodLink};
 use crate::page::plan_form::ApiKeyField;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue};
-use fwit_analysis::experiment::view::ReportedVerdict;
-use fwit_plan::plan::{PlanDraft, validate_plan};
-use fwit_quantities::units::parse_decimal;
-use fwit_view_model::statistical_methods::POWER;
-use fwit_worker_protocol::OpenedExperiment;
 
 /// Maximum number of pairs that are proposed at once.
 const MAX_SUGGESTED_PAIRS: u64 = 40;

@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use fwit_view_model::document::PageControl;
+use fwit_view_model::document::experiment::{experiment_document, tested_percentiles};
+use fwit_view_model::library::{LibraryCard, run_file_name};
+use fwit_view_model::page::route::Route;
+use fwit_worker_protocol::OpenedExperiment;
 use leptos::prelude::*;
 
 use super::add_pairs::AddPairsPanel;
@@ -16,11 +21,6 @@ use crate::page::labels::TagsAndNoteLine;
 use crate::page::resource::run_to_completion_resource;
 use crate::page::share::{SaveDocumentItems, ShareButton};
 use crate::page::state::{NoticeQueue, ResultFilters, RunLibrary, navigate_to};
-use fwit_view_model::document::PageControl;
-use fwit_view_model::document::experiment::{experiment_document, tested_percentiles};
-use fwit_view_model::library::{LibraryCard, run_file_name};
-use fwit_view_model::page::route::Route;
-use fwit_worker_protocol::OpenedExperiment;
 
 /// Opens a saved experiment by its id and shows it.
 #[component]

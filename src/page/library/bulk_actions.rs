@@ -1,14 +1,14 @@
 //! Actions on the selected runs.
 
+use fwit_view_model::library::labels;
+use fwit_view_model::library::{LibraryCard, LibraryCardKind};
+use fwit_view_model::page::route::{Route, TrendQuery};
 use leptos::prelude::*;
 
 use super::search::SEARCH_FIELD_ID;
 use crate::browser::document;
 use crate::page::actions::PageActions;
 use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary, navigate_to};
-use fwit_view_model::library::labels;
-use fwit_view_model::library::{LibraryCard, LibraryCardKind};
-use fwit_view_model::page::route::{Route, TrendQuery};
 
 /// Returns the selected cards, newest first.
 fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCard> {

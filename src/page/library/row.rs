@@ -1,13 +1,5 @@
 //! One row of the library table.
 
-use leptos::prelude::*;
-
-use crate::browser::document;
-use crate::browser::environment::{format_local_date, format_local_date_time, now_rfc3339};
-use crate::page::actions::PageActions;
-use crate::page::components::{Badge, BadgeTone, DropdownMenu, MenuItem, RenameForm};
-use crate::page::labels::TagButtons;
-use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_quantities::units::format_three_significant_digits;
 use fwit_view_model::document::Headline;
@@ -18,6 +10,14 @@ use fwit_view_model::library::{LibraryCard, LibraryCardKind};
 use fwit_view_model::number_format;
 use fwit_view_model::run::import_source::has_start_time;
 use fwit_view_model::run::messages;
+use leptos::prelude::*;
+
+use crate::browser::document;
+use crate::browser::environment::{format_local_date, format_local_date_time, now_rfc3339};
+use crate::page::actions::PageActions;
+use crate::page::components::{Badge, BadgeTone, DropdownMenu, MenuItem, RenameForm};
+use crate::page::labels::TagButtons;
+use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary};
 
 /// The time for today's runs, and the date for others.
 pub(super) fn render_start_time(started_at: &str) -> impl IntoView + use<> {

@@ -1,10 +1,10 @@
 //! The library's search field. The query is stored in the URL.
 
+use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::state::{CurrentRoute, navigate_to};
-use fwit_view_model::page::route::Route;
 
 pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
 

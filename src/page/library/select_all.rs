@@ -1,7 +1,8 @@
 //! The checkbox that selects all runs of a table or a group.
 
-use crate::page::state::LibraryListState;
 use leptos::prelude::*;
+
+use crate::page::state::LibraryListState;
 
 /// Selects all of these runs, or none.
 #[component]

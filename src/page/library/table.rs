@@ -3,14 +3,14 @@
 //! Narrow windows show each row as a block (style/library.css), so that no metric is hidden. The
 //! `role` attributes preserve the table semantics in that layout.
 
+use fwit_view_model::library::groups::ListEntry;
+use fwit_view_model::library::order::LibrarySortColumn;
 use leptos::prelude::*;
 
 use super::group_row::GroupRows;
 use super::row::LibraryRow;
 use super::select_all::SelectAllCheckbox;
 use crate::page::state::LibraryListState;
-use fwit_view_model::library::groups::ListEntry;
-use fwit_view_model::library::order::LibrarySortColumn;
 
 #[component]
 pub(super) fn LibraryTable(

@@ -1,14 +1,14 @@
 //! The result of the connection check for each address of each node, with advice.
 
-use leptos::prelude::*;
-
-use crate::page::components::{Badge, BadgeTone, ManualLink};
-use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
 use fwit_engine::diagnostics::connection_check::{
     AddressProbeResult, FindingSeverity, NodeConnectionCheck,
 };
 use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
+use leptos::prelude::*;
+
+use crate::page::components::{Badge, BadgeTone, ManualLink};
+use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
 
 /// The report. Empty until the user starts a check.
 #[component]

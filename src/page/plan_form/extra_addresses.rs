@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use futures_channel::oneshot;
+use fwit_page_forms::address_messages::describe_address_search;
+use fwit_page_forms::extra_addresses::AddressSearchTrigger;
+use fwit_plan::plan::PlanDraft;
+use fwit_view_model::page::plan_form::is_loopback_host;
 use leptos::leptos_dom::helpers::TimeoutHandle;
 use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::components::Icon;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
-use futures_channel::oneshot;
-use fwit_page_forms::address_messages::describe_address_search;
-use fwit_page_forms::extra_addresses::AddressSearchTrigger;
-use fwit_plan::plan::PlanDraft;
-use fwit_view_model::page::plan_form::is_loopback_host;
 
 /// How long a node's address must stay unchanged in the form before the node is probed.
 pub(super) const PROBE_DEBOUNCE: Duration = Duration::from_millis(400);

@@ -4,16 +4,16 @@
 use std::pin::pin;
 
 use futures_util::future::{join_all, select};
-use gloo_timers::future::TimeoutFuture;
-use leptos::prelude::*;
-
-use crate::browser::{document, fetch, permissions};
-use crate::page::state::{NoticeQueue, PlanFormState};
 use fwit_page_forms::reachability::{
     BrowserPermissionState, IpAddressSpace, ReachabilityReport, predict_browser_reachability,
     safari_loopback_warning,
 };
 use fwit_plan::plan::{BaseUrl, PlanDraft};
+use gloo_timers::future::TimeoutFuture;
+use leptos::prelude::*;
+
+use crate::browser::{document, fetch, permissions};
+use crate::page::state::{NoticeQueue, PlanFormState};
 
 /// How long an unresponsive node may delay the start.
 const PERMISSION_PROBE_TIMEOUT_MS: u32 = 30_000;

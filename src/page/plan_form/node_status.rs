@@ -5,6 +5,11 @@
 
 use futures_channel::oneshot;
 use futures_util::future::join_all;
+use fwit_engine::diagnostics::connection_check::AddressProbeResult;
+use fwit_page_forms::node_list::NodeProbeState;
+use fwit_plan::plan::{NodeConfig, PlanDraft, serialization};
+use fwit_view_model::page::plan_form::is_loopback_host;
+use fwit_worker_protocol::IdentifyNode;
 use gloo_timers::callback::Timeout;
 use leptos::prelude::*;
 
@@ -12,11 +17,6 @@ use super::extra_addresses::PROBE_DEBOUNCE;
 use crate::browser::click_guard::after_click;
 use crate::browser::document;
 use crate::page::state::{BoxStatus, EngineClient, EngineStatus, PlanFormState};
-use fwit_engine::diagnostics::connection_check::AddressProbeResult;
-use fwit_page_forms::node_list::NodeProbeState;
-use fwit_plan::plan::{NodeConfig, PlanDraft, serialization};
-use fwit_view_model::page::plan_form::is_loopback_host;
-use fwit_worker_protocol::IdentifyNode;
 
 /// Probes each node whose state passes `should_probe`, independently of the others. The future
 /// completes when all probes have finished. The form is updated even if the future is dropped.

@@ -1,19 +1,19 @@
 //! The report of a trial, which sends one request per operation: the request, the response, and how
 //! the protocol classifies it.
 
-use crate::browser::document;
 use fwit_engine::diagnostics::response_fields::ResponseField;
 use fwit_engine::diagnostics::trial::TrialRole;
+use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult};
 use fwit_page_forms::request_rows::{is_picked_as_token, pick_response_field};
+use fwit_plan::plan::PlanDraft;
+use fwit_quantities::units::Micros;
 use fwit_quantities::units::capitalize;
 use fwit_view_model::run::messages::{describe_trial, existing_records_warning};
 use leptos::prelude::*;
 
+use crate::browser::document;
 use crate::page::components::{Badge, BadgeTone};
 use crate::page::state::{EngineClient, NoticeQueue, PlanFormState, TrialState};
-use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult};
-use fwit_plan::plan::PlanDraft;
-use fwit_quantities::units::Micros;
 
 /// Starts a trial, and moves the focus to its report.
 pub(super) fn start_trial(form: PlanFormState, engine: EngineClient, notices: NoticeQueue) {

@@ -1,13 +1,13 @@
 //! The list of the results that are published with the page.
 
+use fwit_view_model::library::published::{MAX_INDEX_BYTES, PublishedRunEntry, PublishedRunIndex};
+use fwit_view_model::page::route::Route;
+use fwit_view_model::run::import_source::has_start_time;
 use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::browser::environment::format_local_date;
 use crate::browser::fetch::fetch_text;
-use fwit_view_model::library::published::{MAX_INDEX_BYTES, PublishedRunEntry, PublishedRunIndex};
-use fwit_view_model::page::route::Route;
-use fwit_view_model::run::import_source::has_start_time;
 
 /// The list of a hosted page. Other pages have an empty one.
 #[derive(Clone, Copy)]

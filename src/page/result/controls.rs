@@ -2,6 +2,13 @@
 
 use std::sync::Arc;
 
+use fwit_analysis::run::view::RunView;
+use fwit_plan::plan::validate_plan;
+use fwit_view_model::document::{Cause, PageControl};
+use fwit_view_model::page::route::{PlanPrefill, Route};
+use fwit_view_model::run::import_source::reimport_button_label;
+use fwit_view_model::run::slowest_requests::describe_slowest_in_second;
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use super::linked::UnsavedRunMarker;
@@ -14,13 +21,6 @@ use crate::page::plan_form::find_addresses_on_user_request;
 use crate::page::state::{
     EngineClient, EngineStatus, NoticeQueue, PlanFormState, ResultFilters, navigate_to,
 };
-use fwit_analysis::run::view::RunView;
-use fwit_plan::plan::validate_plan;
-use fwit_view_model::document::{Cause, PageControl};
-use fwit_view_model::page::route::{PlanPrefill, Route};
-use fwit_view_model::run::import_source::reimport_button_label;
-use fwit_view_model::run::slowest_requests::describe_slowest_in_second;
-use fwit_worker_protocol::OpenedRun;
 
 /// Number of connections that a browser opens to a node without extra addresses.
 const CONNECTIONS_PER_ORIGIN: u32 =

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
+use fwit_export::ExportFormat;
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use crate::browser::files;
 use crate::page::components::MenuItem;
 use crate::page::state::{NoticeQueue, RunLibrary};
-use fwit_export::ExportFormat;
-use fwit_worker_protocol::OpenedRun;
 
 /// One menu item per format. Each one saves the run as a file.
 #[component]

@@ -2,7 +2,15 @@
 
 use std::sync::Arc;
 
+use fwit_engine::load::capacity::CapacityOptions;
+use fwit_plan::plan::validate_plan;
+use fwit_view_model::comparison::compared_runs::RunStyle;
+use fwit_view_model::document::frame_html::render_keys;
+use fwit_view_model::library::{LibraryCard, LibraryCardKind, run_file_name};
+use fwit_view_model::page::route::Route;
+use fwit_view_model::run::import_source::has_start_time;
 use fwit_view_model::run::stickiness::opposite_stickiness;
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use super::export::ExportItems;
@@ -20,14 +28,6 @@ use crate::page::state::{
     EngineClient, EngineStatus, NoticeQueue, PlanFormState, RunLibrary, RunStartOptions,
     navigate_to,
 };
-use fwit_engine::load::capacity::CapacityOptions;
-use fwit_plan::plan::validate_plan;
-use fwit_view_model::comparison::compared_runs::RunStyle;
-use fwit_view_model::document::frame_html::render_keys;
-use fwit_view_model::library::{LibraryCard, LibraryCardKind, run_file_name};
-use fwit_view_model::page::route::Route;
-use fwit_view_model::run::import_source::has_start_time;
-use fwit_worker_protocol::OpenedRun;
 
 /// Shows when a recovered run will be deleted, and a button to keep it.
 #[component]

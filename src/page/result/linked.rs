@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
+use fwit_view_model::page::route::Route;
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::page::actions::PageActions;
 use crate::page::components::MenuItem;
 use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, navigate_to};
-use fwit_view_model::page::route::Route;
-use fwit_worker_protocol::OpenedRun;
 
 /// A context that marks the run as not in the library. It cannot be renamed, tagged, compared or
 /// deleted.

@@ -11,6 +11,10 @@ mod linked;
 
 use std::sync::Arc;
 
+use fwit_view_model::document::RunFilters;
+use fwit_view_model::document::run::run_document;
+use fwit_view_model::page::filter_options::FilterOptions;
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use self::header::{EditableRunName, RecoveredRunExpiryNotice, RunActionButtons};
@@ -21,10 +25,6 @@ use super::filter_bar::FilterBar;
 use super::frame::{FrameParts, render_frame};
 use super::resource::{compute_latest, run_to_completion_resource};
 use super::state::{NoticeQueue, ResultFilters, RunLibrary};
-use fwit_view_model::document::RunFilters;
-use fwit_view_model::document::run::run_document;
-use fwit_view_model::page::filter_options::FilterOptions;
-use fwit_worker_protocol::OpenedRun;
 
 /// Opens a saved run by its id and shows it.
 #[component]

@@ -7,11 +7,6 @@ use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use gloo_timers::future::TimeoutFuture;
-
-use super::item::LibraryItem;
-use super::without_worker::{open_first_run_without_worker, parse_small_run_without_worker};
-use crate::browser::worker_link::WorkerLink;
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::link::LinkOptions;
 use fwit_analysis::run::select::{ComparedPart, RunSelection, SelectionView, build_selection_view};
@@ -21,6 +16,11 @@ use fwit_worker_protocol::{
     EncodeLink, ExportRun, ExportedFile, ExtractComparedPart, FromWorker, JoinParts, OpenFile,
     OpenedRun, PackForReport, RecoverRun, RunKey, SummarizeSelection, ToWorker, WorkerQuery,
 };
+use gloo_timers::future::TimeoutFuture;
+
+use super::item::LibraryItem;
+use super::without_worker::{open_first_run_without_worker, parse_small_run_without_worker};
+use crate::browser::worker_link::WorkerLink;
 
 /// A message about a comparison of separate runs.
 #[derive(Clone, Debug)]

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use leptos::prelude::*;
-
 use fwit_plan::plan::ValidationProblem;
 use fwit_view_model::page::plan_form::{control_path_for_field, problem_messages_for_field};
+use leptos::prelude::*;
 
 /// A form's validation state. A field's problems are shown once the user has left the field or has
 /// tried to start.

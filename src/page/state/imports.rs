@@ -8,13 +8,13 @@ use std::rc::Rc;
 use futures_channel::mpsc::{Receiver, channel};
 use futures_util::StreamExt;
 use futures_util::lock::Mutex;
+use fwit_worker_protocol::{FromWorker, OpenedItem, ToWorker};
 use leptos::prelude::*;
 
 use super::without_worker::{MAX_MAIN_THREAD_FILE_BYTES, open_first_run_without_worker};
 use crate::browser::files::InputFile;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
 use crate::browser::worker_module;
-use fwit_worker_protocol::{FromWorker, OpenedItem, ToWorker};
 
 /// The progress of the import.
 #[derive(Clone, Debug, PartialEq)]

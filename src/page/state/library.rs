@@ -11,6 +11,13 @@ use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::{LocalBoxFuture, Shared};
+use fwit_analysis::run::intervals::{ComparisonIntervals, have_same_settings, settings_hash};
+use fwit_analysis::run::view::Measure;
+use fwit_view_model::library::{
+    LibraryCard, expired_run_ids, nearest_run_with_settings_hash, next_card_to_evict,
+    parse_card_expiry, sort_newest_first,
+};
+use fwit_worker_protocol::{OpenedExperiment, OpenedRun, RunKey};
 use leptos::prelude::*;
 
 use self::deleted::UndoableDeletion;
@@ -19,13 +26,6 @@ use super::item::LibraryItem;
 use crate::browser::environment::now_rfc3339;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
 use crate::browser::tab_channel::TabChannel;
-use fwit_analysis::run::intervals::{ComparisonIntervals, have_same_settings, settings_hash};
-use fwit_analysis::run::view::Measure;
-use fwit_view_model::library::{
-    LibraryCard, expired_run_ids, nearest_run_with_settings_hash, next_card_to_evict,
-    parse_card_expiry, sort_newest_first,
-};
-use fwit_worker_protocol::{OpenedExperiment, OpenedRun, RunKey};
 
 /// Enough for a large sweep, so that a comparison does not read its runs twice.
 const MAX_CACHED_ITEMS: usize = 256;

@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use leptos::prelude::*;
-
-use crate::browser::prefs;
 use fwit_plan::json;
 use fwit_view_model::library::groups::RunGroup;
 use fwit_view_model::library::order::LibrarySortOrder;
 use fwit_view_model::library::selection::LibrarySelection;
+use leptos::prelude::*;
+
+use crate::browser::prefs;
 
 const GROUPS_KEY: &str = "groups";
 

@@ -1,11 +1,11 @@
 //! The current route, parsed from the URL, as a signal.
 
-use leptos::prelude::*;
-
-use crate::browser::document;
 use fwit_view_model::comparison::compared_runs::ComparedRuns;
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::page::view_state::ResultViewState;
+use leptos::prelude::*;
+
+use crate::browser::document;
 
 /// The route that the page shows.
 #[derive(Clone, Copy)]

@@ -4,15 +4,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use fwit_analysis::run::select::{RunSelection, SelectionView};
+use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
+use fwit_view_model::page::view_state::{EnlargedView, ResultTab, ResultViewState};
+use fwit_view_model::run::selection::round_out_to_seconds;
 use gloo_timers::callback::Timeout;
 use leptos::prelude::*;
 
 use crate::browser::document;
 use crate::browser::listener::EventListener;
-use fwit_analysis::run::select::{RunSelection, SelectionView};
-use fwit_analysis::run::view::{Measure, OperationKind, Percentile};
-use fwit_view_model::page::view_state::{EnlargedView, ResultTab, ResultViewState};
-use fwit_view_model::run::selection::round_out_to_seconds;
 
 /// Debounce delay for URL updates. Browsers reject hundreds of updates in a row, which a drag would
 /// cause.

@@ -1,9 +1,11 @@
 //! Reads small runs on the main thread, so that a link shows its result before the workers' module has loaded.
 
-use crate::browser::worker_module;
+use std::sync::atomic::{AtomicBool, Ordering};
+
 use fwit_worker_protocol::OpenedItem;
 use fwit_worker_protocol::OpenedRun;
-use std::sync::atomic::{AtomicBool, Ordering};
+
+use crate::browser::worker_module;
 
 /// The largest file that the page parses on the main thread. It blocks the page for a few tenths of
 /// a second.

@@ -20,6 +20,7 @@ mod measured {
 
 use std::time::Duration;
 
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{Measure, RunView};
 use fwit_e2e::reference_loop::{self, ReferenceLoopConfig};
 use fwit_e2e::server::{MockServer, MockServerOptions, RequestRecords};
@@ -28,7 +29,6 @@ use fwit_run_file::format::RunFile;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, merge_plan_changes, start_run, wait_for_run};
-use fwit_analysis::run::view::Percentile;
 
 /// Warm-up and measured window of a single run, seconds.
 const WARMUP_S: f64 = 1.0;

@@ -1,15 +1,15 @@
 //! A user-defined protocol, created in the page from pasted curl commands, for a server that is not
 //! a cluster: a simple store of items.
 
-use fwit_quantities::units::Micros;
-use fwit_test_support::redirecting_api;
-use fwit_test_support::rest_api::{CREDENTIALS, RestApi, TOKEN_PREFIX};
-use serde_json::json;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use fwit_e2e::{Browser, PageServer};
+use fwit_quantities::units::Micros;
 use fwit_run_file::format::OutcomeCounts;
+use fwit_test_support::redirecting_api;
+use fwit_test_support::rest_api::{CREDENTIALS, RestApi, TOKEN_PREFIX};
+use serde_json::json;
 
 use crate::clicks::{BOX, click_button, fill_field};
 use crate::plain_server::{self, PlainRequest};

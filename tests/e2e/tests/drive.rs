@@ -9,6 +9,7 @@ use std::time::Instant;
 
 use fwit_analysis::experiment::stickiness_experiment;
 use fwit_analysis::run::summary;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{Measure, PERCENTILES, RunEndReason, RunView};
 use fwit_e2e::grid::SeleniumGrid;
 use fwit_e2e::{PageServer, TestCluster};
@@ -24,7 +25,6 @@ use tempfile::TempDir;
 
 use crate::load::assert_counts_match_cluster;
 use crate::runs::RUN_TIMEOUT;
-use fwit_analysis::run::view::Percentile;
 
 fn cluster_plan(cluster: &TestCluster, clients: u32, seconds: u64) -> Plan {
     plan_with_think_time(cluster, clients, seconds, 180)

@@ -4,15 +4,14 @@
 use std::time::Duration;
 
 use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::Percentile;
 use fwit_e2e::server::{LatencyProfile, MockServer, MockServerOptions};
 use fwit_e2e::{Browser, PageServer};
 use fwit_plan::plan::serialization;
+use fwit_test_support::fixed_run;
 use serde_json::{Value, json};
 
 use crate::runs::{RUN_TIMEOUT, start_run, wait_for_run};
-
-use fwit_analysis::run::view::Percentile;
-use fwit_test_support::fixed_run;
 
 #[test]
 fn engine_works_in_chromium() {

@@ -17,10 +17,9 @@ use fwit_engine::consistency::linearizability::{
 use fwit_quantities::units::Micros;
 use fwit_run_file::verification::LinearizabilityResult;
 use fwit_stats::random::RandomStream;
+use fwit_test_support::linearizability;
 use reqwest::blocking::Client;
 use serde_json::{Value, json};
-
-use fwit_test_support::linearizability;
 
 use crate::runs::{RUN_TIMEOUT, open_library, start_run, wait_for_run};
 

@@ -8,11 +8,10 @@ use fwit_analysis::run::summary;
 use fwit_e2e::axe::{AUDITED_LAYOUTS, AxeAuditor};
 use fwit_e2e::{Browser, PageServer};
 use fwit_export::{ExportFormat, ExportSelection, export_run};
+use fwit_test_support::simulated;
 use serde_json::{Value, json};
 
 use crate::runs::RUN_TIMEOUT;
-
-use fwit_test_support::simulated;
 
 /// The cells of the table of operations in an element, row by row.
 const TABLE_CELLS_SCRIPT: &str =

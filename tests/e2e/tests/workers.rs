@@ -5,7 +5,6 @@ use std::fs;
 use std::process::Command;
 
 use fwit_e2e::{Browser, PageServer};
-
 use serde_json::json;
 
 use crate::runs::RUN_TIMEOUT;

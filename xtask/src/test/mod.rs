@@ -13,14 +13,13 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_builder::PageBuildProfile;
+use summary_table::{StepOutcome, StepResult};
 
 use crate::browser::{self, ChromeInstallation, FirefoxInstallation};
 use crate::tools::{
     self, CLIPPY_WRAPPER_ARGS, cargo_command, with_low_priority, workspace_cargo_command,
 };
 use crate::{build, e2e, optional_tools, process, prove, workspace};
-
-use summary_table::{StepOutcome, StepResult};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub enum TestStep {

@@ -2,6 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use fwit_run_file::RunFileError;
+use fwit_stats::drift::mann_kendall_test;
+use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
+
 use super::benchmark::fill_benchmark_view;
 use super::caveats::exclusion_reason;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
@@ -13,9 +17,6 @@ use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, Va
 use crate::judgement::Conclusion;
 use crate::judgement::sentence::{Headline, describe_open_figures, describe_variants};
 use crate::run::summary;
-use fwit_run_file::RunFileError;
-use fwit_stats::drift::mann_kendall_test;
-use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
 
 /// The percentiles at which the curves have points.
 const CURVE_QUANTILES: [f64; 23] = [
@@ -197,11 +198,12 @@ fn percentile_curve_points(periods: &[&LatencyDistribution]) -> Vec<[f64; 4]> {
 
 #[cfg(test)]
 mod tests {
+    use fwit_quantities::sample::{Measure, TimeSourceCounts};
+    use fwit_stats::histogram::new_latency_histogram;
+
     use super::super::compare::tests::experiment_with_slowdown;
     use super::super::merge::tests::sample_period;
     use super::*;
-    use fwit_quantities::sample::{Measure, TimeSourceCounts};
-    use fwit_stats::histogram::new_latency_histogram;
 
     #[test]
     fn variants_with_different_clocks_are_compared_by_response_time() {

@@ -30,8 +30,9 @@ pub(super) fn apply_changes_and_list_problems(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     #[test]
     fn sets_values_inside_objects_and_arrays() {

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use fwit_run_file::RunFileError;
 use fwit_run_file::checks::Check;
 use fwit_run_file::format::RunFile;
+use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
 use fwit_stats::sparse::SparseHistogram;
 
 use super::format::{ExperimentFile, PeriodRecord};
 use super::view::ExperimentView;
 use super::{Experiment, analyze_experiment};
-use fwit_run_file::timeline::RunEndReason;
 
 /// Identifies a period.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

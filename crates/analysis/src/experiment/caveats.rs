@@ -4,12 +4,11 @@ use fwit_run_file::count_format::{format_count_with_noun, format_integer, format
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 use super::compare::VariantComparisons;
+use super::format::VariantSpec;
 use super::format::{ExperimentFile, PeriodRecord};
 use super::metrics::primary_metrics;
-use super::model::min_pairs_for_significance;
-
-use super::format::VariantSpec;
 use super::metrics::{PeriodMetricSelector, count_successes_and_errors};
+use super::model::min_pairs_for_significance;
 use super::outlier_detection::{carryover_effect_note, outlier_period_note};
 use crate::judgement::caveat::{Cause, Caveats};
 

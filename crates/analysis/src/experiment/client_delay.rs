@@ -1,8 +1,9 @@
 //! The warning that the load generator was busy during an experiment.
 
-use super::metrics::{PeriodMetrics, median};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
+
+use super::metrics::{PeriodMetrics, median};
 
 /// Delays below these (mean, p99) are not reported, µs.
 const MIN_REPORTED_DELAY_US: [f64; 2] = [5_000.0, 10_000.0];

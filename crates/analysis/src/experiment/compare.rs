@@ -391,11 +391,12 @@ impl VariantComparisons {
 
 #[cfg(test)]
 pub(super) mod tests {
+    use fwit_plan::plan::preset_plan;
+
     use super::super::merge::tests::sample_period;
     use super::super::model::stickiness_experiment;
     use super::super::view::ReportedVerdict;
     use super::*;
-    use fwit_plan::plan::preset_plan;
 
     /// Ten pairs, the second variant `factor` times slower, with random noise in each period.
     pub(in crate::experiment) fn experiment_with_slowdown(factor: f64) -> ExperimentFile {

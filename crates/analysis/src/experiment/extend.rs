@@ -1,9 +1,10 @@
 //! Adds pairs to a finished experiment, and combines several experiments with the same plan.
 
-use super::format::ExperimentFile;
-use super::model::MAX_PAIRS;
 use fwit_plan::plan::ValidationProblem;
 use fwit_plan::plan::serialization::PlanFile;
+
+use super::format::ExperimentFile;
+use super::model::MAX_PAIRS;
 
 /// Returns the experiment with `extra_pairs` more pairs to run. Existing pairs are kept. From then
 /// on its verdicts are based on e-values, which are valid at any time.

@@ -5,10 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use crate::judgement::Statistic;
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
-
 use fwit_plan::json;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::ratio::ChangeWording;
@@ -17,6 +13,10 @@ use fwit_run_file::format::BASE_RUN_VERSION;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timeline::RunEndReason;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::judgement::Statistic;
 
 /// The newest version of the file format.
 pub const EXPERIMENT_FORMAT_VERSION: u32 = 5;

@@ -4,11 +4,12 @@
 //! Each pair has its own seed, so a client may use another node in each pair. It is therefore
 //! treated as a different client in each pair.
 
-use super::format::PeriodRecord;
-use crate::run::merge::{Arrangement, RunSums};
 use fwit_run_file::format::{ClientRecord, RunFile};
 use fwit_run_file::health::GeneratorHealth;
 use fwit_run_file::warning::WarningLevel;
+
+use super::format::PeriodRecord;
+use crate::run::merge::{Arrangement, RunSums};
 
 /// The periods as one run; `None` if there are no periods. It has no seconds, and the leaders and
 /// events of the first period. The times of errors count from the start of the experiment.
@@ -48,9 +49,10 @@ fn add_warnings(merged: &mut GeneratorHealth, period: &GeneratorHealth) {
 
 #[cfg(test)]
 pub(crate) mod tests {
-    use super::*;
     use fwit_run_file::fixtures::sample_run_with_slowdown;
     use fwit_run_file::format::ErrorGroup;
+
+    use super::*;
 
     pub(in crate::experiment) fn sample_period(
         pair: u32,

@@ -2,6 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::{Measure, RequestOutcome};
+use fwit_run_file::format::RunFile;
+use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
+use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::survival;
 use hdrhistogram::Histogram;
 
 use super::format::MetricMargins;
@@ -9,12 +15,6 @@ use super::model::PRIMARY_METRIC_COUNT;
 use super::view::MetricUnit;
 use crate::judgement::{Metric, Scope, Statistic};
 use crate::run::columns::percentile_name;
-use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::{Measure, RequestOutcome};
-use fwit_run_file::format::RunFile;
-use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
-use fwit_stats::histogram::new_latency_histogram;
-use fwit_stats::survival;
 
 /// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
 /// service), or response times if the variants' clocks differ.

@@ -1,12 +1,9 @@
 //! An experiment that can be run: the plans of its variants, the order of its periods, its
 //! defaults.
 
-use fwit_plan::data::{RunInputs, SuppliedInputs};
-use serde_json::Value;
 use std::collections::BTreeMap;
 
-use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
-use crate::judgement::Statistic;
+use fwit_plan::data::{RunInputs, SuppliedInputs};
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
@@ -14,6 +11,10 @@ use fwit_stats::design::draw_variant_order_for_pair;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 use fwit_stats::random::RandomStream;
 use fwit_stats::randomization::smallest_attainable_p;
+use serde_json::Value;
+
+use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
+use crate::judgement::Statistic;
 
 /// The smallest number of pairs of an experiment: a pilot, which shows how many are needed.
 pub const PILOT_PAIRS: u32 = 2;

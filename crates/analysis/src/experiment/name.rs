@@ -1,7 +1,8 @@
 //! Default names of experiments: the question, followed by a description of the plan.
 
-use super::model::Experiment;
 use fwit_plan::plan::name::GeneratedNameParts;
+
+use super::model::Experiment;
 
 /// The names that experiment files got from the page's templates.
 const QUESTIONS: [&str; 5] = [
@@ -39,9 +40,10 @@ impl Experiment {
 
 #[cfg(test)]
 mod tests {
+    use fwit_plan::plan::preset_plan;
+
     use super::*;
     use crate::experiment::stickiness_experiment;
-    use fwit_plan::plan::preset_plan;
 
     #[test]
     fn default_name_describes_the_plan() {

@@ -2,12 +2,13 @@
 //! estimates are robust, so a variant that stalls in two of ten periods would otherwise go
 //! unnoticed.
 
+use fwit_quantities::units::Micros;
+use fwit_stats::error::mean_and_variance;
+
 use super::compare::VariantComparisons;
 use super::format::ExperimentFile;
 use super::metrics::median;
 use super::metrics::{PeriodMetricSelector, primary_metrics};
-use fwit_quantities::units::Micros;
-use fwit_stats::error::mean_and_variance;
 
 /// A period is an outlier if its value is worse than the variant's median by more than this many
 /// standard deviations (estimated from the median absolute deviation) …

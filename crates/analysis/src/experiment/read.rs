@@ -1,6 +1,11 @@
 //! Reads an experiment file: untrusted bytes become an experiment, or an error that says what is
 //! wrong.
 
+use fwit_plan::plan::ValidationProblem;
+use fwit_plan::plan::spellings::WrittenFile;
+use fwit_run_file::upgrade_run;
+use fwit_run_file::validation;
+use fwit_run_file::{MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode};
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::Value;
@@ -8,11 +13,6 @@ use serde_json::Value;
 use super::format::{EXPERIMENT_FORMAT_VERSION, ExperimentFile};
 use super::model::{Experiment, MAX_PAIRS, MAX_VARIANTS};
 use super::view::ExperimentView;
-use fwit_plan::plan::ValidationProblem;
-use fwit_plan::plan::spellings::WrittenFile;
-use fwit_run_file::upgrade_run;
-use fwit_run_file::validation;
-use fwit_run_file::{MAX_RUN_FILE_BYTES, RunFileError, decompress_and_decode};
 
 /// Earlier versions repeated up to this many pairs with an excluded period.
 const MAX_REPEATED_PAIRS: u32 = MAX_PAIRS / 2;

@@ -3,6 +3,9 @@
 
 use std::fmt::Display;
 
+use fwit_quantities::units::Micros;
+use fwit_run_file::timeline::RunEndReason;
+
 use super::assemble::ExperimentOutcome;
 use super::assemble::PeriodId;
 use super::compare;
@@ -10,8 +13,6 @@ use super::format::{ExperimentFile, PeriodRecord};
 use super::model::Experiment;
 use super::view::{ExperimentProgress, InterimVerdict, ReportedVerdict, VariantComparison};
 use crate::run::view::LiveSnapshot;
-use fwit_quantities::units::Micros;
-use fwit_run_file::timeline::RunEndReason;
 
 /// An event during an experiment.
 #[allow(missing_debug_implementations, reason = "holds a closure")]

@@ -2,17 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use super::apply_changes::apply_changes_and_list_problems;
-use super::format::ExperimentFile;
-use super::metrics::PRIMARY_METRIC_NAMES;
-use super::model::{
-    Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S, PILOT_PAIRS,
-};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::{Plan, ValidationProblem, validate_plan};
 use fwit_quantities::units::Micros;
 use fwit_stats::design::{
     PairOrder, balanced_block_orders, balanced_pair_orders, draw_variant_order_for_pair,
+};
+
+use super::apply_changes::apply_changes_and_list_problems;
+use super::format::ExperimentFile;
+use super::metrics::PRIMARY_METRIC_NAMES;
+use super::model::{
+    Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S, PILOT_PAIRS,
 };
 
 /// Longest name of an experiment or a variant, in characters.
@@ -238,13 +239,14 @@ fn resolve_period_order(
 
 #[cfg(test)]
 mod tests {
+    use fwit_plan::plan::preset_plan;
+    use serde_json::json;
+
     use super::super::format::VariantSpec;
     use super::super::model::{
         min_pairs_for_period_order, min_pairs_for_significance, stickiness_experiment,
     };
     use super::*;
-    use fwit_plan::plan::preset_plan;
-    use serde_json::json;
 
     fn sample_experiment_file() -> ExperimentFile {
         stickiness_experiment(&preset_plan("quick").unwrap())

@@ -1,8 +1,7 @@
 //! Finds the dimensions of runs: the tags, folders, names and settings in which they differ.
 
-use crate::run::compare::{PlanDifference, diff_run_plans};
-use crate::run::view::RunView;
 use fwit_plan::plan::settings::short_name_of_path;
+use fwit_run_file::count_format::format_count_with_noun;
 use serde::Serialize;
 
 use super::MAX_NAME_CHARS;
@@ -15,7 +14,8 @@ use super::paths::{RunPath, folder_columns};
 use super::pattern::{PathMatch, REPEAT_NAME};
 use super::settings::load_generator_name;
 use super::settings::{DifferingSetting, is_generated_field, tool_setting, tool_setting_names};
-use fwit_run_file::count_format::format_count_with_noun;
+use crate::run::compare::{PlanDifference, diff_run_plans};
+use crate::run::view::RunView;
 
 const MISSING: &str = "–";
 /// Bounds the work for a hostile name.

@@ -1,7 +1,5 @@
 //! Decides which dimension is compared, and arranges the runs in rows and groups.
 
-use crate::judgement::failures::has_mostly_failed;
-use crate::run::view::{RunView, StatsRow};
 use fwit_plan::plan::settings::short_name_of_path;
 use fwit_run_file::checks::CheckStatus;
 use serde::Serialize;
@@ -17,6 +15,8 @@ use super::names::{
 use super::paths::{are_from_different_days, are_from_different_sweeps, start_time_us};
 use super::pattern::PathMatch;
 use super::run_names::distinguishing_names;
+use crate::judgement::failures::has_mostly_failed;
+use crate::run::view::{RunView, StatsRow};
 
 /// Selects no dimension.
 pub const NO_DIMENSION: &str = "none";

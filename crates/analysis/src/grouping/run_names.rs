@@ -1,10 +1,10 @@
 //! Names compared runs by what distinguishes them.
 
-use crate::run::view::{RunFile, RunView, TimelineEventKind};
 use fwit_quantities::units::capitalize;
 
 use super::MAX_NAME_CHARS;
 use super::settings::{DifferingSetting, NOT_STICKY, STICKY, differing_settings};
+use crate::run::view::{RunFile, RunView, TimelineEventKind};
 
 const WITH_FAULT: &str = "with fault";
 const NO_FAULT: &str = "no fault";

@@ -1,13 +1,13 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
-use crate::run::compare::{PlanDifference, diff_run_plans};
-use crate::run::view::{RunEndReason, RunView};
-use fwit_quantities::units::{Micros, capitalize};
-
 use fwit_plan::plan::field_labels::{field_label, format_field_value};
 use fwit_quantities::units::format_planned_duration;
+use fwit_quantities::units::{Micros, capitalize};
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::count_format::format_count_with_noun;
+
+use crate::run::compare::{PlanDifference, diff_run_plans};
+use crate::run::view::{RunEndReason, RunView};
 
 pub(super) const STICKY: &str = "sticky";
 pub(super) const NOT_STICKY: &str = "not sticky";

@@ -1,9 +1,10 @@
 //! Chooses the findings that a headline names.
 
+use fwit_quantities::sides::Sides;
+
 use super::evidence::{Basis, Reason, Role};
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::statistic::{Scope, Statistic};
-use fwit_quantities::sides::Sides;
 
 /// A tail, one operation or the throughput leads only if it has changed clearly more than the
 /// medians, which usually move them along.

@@ -1,11 +1,12 @@
 //! What an estimator has measured, before it is judged.
 
+use fwit_quantities::sides::Sides;
+
 use super::generator_error::{GeneratorError, LoadGenerator};
 use super::metric::Metric;
 use super::statistic::ResponseClass;
 use super::statistic::ValueLimit;
 use super::work::WorkDifference;
-use fwit_quantities::sides::Sides;
 
 /// B against A.
 #[derive(Clone, Debug, Default, PartialEq)]

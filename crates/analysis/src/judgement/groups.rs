@@ -1,8 +1,8 @@
 //! The typical values of each group of runs, and their judgement against the baseline of its row.
 
-use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
+use fwit_quantities::sides::Sides;
 use fwit_stats::multiplicity::hochberg_adjust;
 use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
 use serde::Serialize;

@@ -3,7 +3,6 @@
 use fwit_quantities::sides::Sides;
 use fwit_run_file::checks::CheckStatus;
 use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
-
 use serde::Serialize;
 
 use super::evidence::{Basis, Estimate, Evidence, Reason, Role};

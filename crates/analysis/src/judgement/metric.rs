@@ -1,16 +1,15 @@
 //! What is compared, and its value in a run.
 
+use fwit_run_file::import_source::LATENCY_STEP_US;
 use serde::Serialize;
 
-use super::statistic::Scope;
-use crate::run::view::{Measure, OperationKind, Percentile, RunFile, RunView};
-use fwit_run_file::import_source::LATENCY_STEP_US;
-
 use super::failures::has_mostly_failed;
+use super::statistic::Scope;
 use super::statistic::Statistic;
 use super::statistic::ValueLimit;
 use crate::run::columns::{BetterDirection, StatColumn, ValueUnit};
 use crate::run::view::{CapacityFinding, StatsRow};
+use crate::run::view::{Measure, OperationKind, Percentile, RunFile, RunView};
 
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct Metric {

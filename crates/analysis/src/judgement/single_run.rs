@@ -1,12 +1,13 @@
 //! Decides what explains the latency of a single run: a component of it, or the load generator.
 
+use fwit_quantities::sides::Sides;
+
 use super::generator_error::{GeneratorProfile, LoadGenerator};
 use super::profile::RunProfile;
 use super::statistic::Scope;
 use crate::run::view::{
     LatencyBreakdown, LatencySummary, Measure, OperationKind, Percentile, RunView,
 };
-use fwit_quantities::sides::Sides;
 
 /// A part of the mean response time explains it if it exceeds this share.
 const MIN_CAUSE_SHARE: f64 = 0.3;

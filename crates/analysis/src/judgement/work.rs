@@ -1,10 +1,10 @@
 //! Decides whether two sides have done the same work: the same mix of operations, with the same
 //! kinds of responses. Otherwise a lower latency does not mean a faster system.
 
-use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::sides::Sides;
 use fwit_stats::repeats::test_difference;
 use serde::{Deserialize, Serialize};
 

@@ -3,13 +3,12 @@
 
 use std::ops::Range;
 
-use serde::{Deserialize, Serialize};
-
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 use fwit_run_file::histogram_codec::p50_and_p99;
 use fwit_run_file::leadership::LeadershipHistory;
 use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
 use fwit_stats::sparse::SparseHistogram;
+use serde::{Deserialize, Serialize};
 
 /// Longest time span before and after an event, s.
 const MAX_CONTEXT_S: u32 = 30;
@@ -322,8 +321,9 @@ fn measure_throughput_recovery(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_run_file::format::OperationSecondStats;
+
+    use super::*;
 
     fn second_with_successes(t_s: u32, successes: u32) -> PerSecondRecord {
         let op = OperationSecondStats { successes, ..OperationSecondStats::default() };

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeMap;
 
-use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
-use super::view::{ErrorGroup, StatsRow};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::timeline::TimelineEventKind;
+
+use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
+use super::view::{ErrorGroup, StatsRow};
 
 /// If more than this fraction of the non-error responses is “not found” …
 const MOSTLY_NOT_FOUND_SHARE: f64 = 0.95;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use hdrhistogram::Histogram;
-
-use super::view::LogHistogram;
 use fwit_stats::buckets::BucketedSample;
 use fwit_stats::histogram::recorded_buckets;
 use fwit_stats::latency_groups::valley::find_mode_bins;
+use hdrhistogram::Histogram;
+
+use super::view::LogHistogram;
 
 /// Bins per power of ten of latency.
 const BINS_PER_DECADE: f64 = 20.0;

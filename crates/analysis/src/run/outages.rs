@@ -3,12 +3,12 @@
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::PerSecondRecord;
+use fwit_run_file::format::RunFile;
 use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
 use fwit_run_file::leadership::WriteGap;
 use serde::{Deserialize, Serialize};
 
 use super::time_buckets::{end_of_complete_seconds, first_measured_second};
-use fwit_run_file::format::RunFile;
 
 /// Seconds without a successful request are an outage only if the run's usual throughput would have
 /// had this many requests in them. By chance, that happens once in e^15 times.
@@ -201,9 +201,10 @@ fn idle_periods(file: &RunFile) -> Vec<Outage> {
 
 #[cfg(test)]
 mod tests {
+    use fwit_run_file::leadership::{LeadershipHistory, WriteGap};
+
     use super::super::sample::sample_run_file;
     use super::*;
-    use fwit_run_file::leadership::{LeadershipHistory, WriteGap};
 
     fn run_with_idle_seconds(requests_per_operation: usize) -> RunFile {
         let count = |t_s| if (7..10).contains(&t_s) { 0 } else { requests_per_operation };

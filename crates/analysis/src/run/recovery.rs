@@ -6,11 +6,12 @@
 //!
 //! Tests: tests/engine/recovery.rs.
 
-use super::view::RunEndReason;
 use fwit_plan::json;
 use fwit_run_file::format::{OutcomeCounts, PerSecondRecord, RunFile};
 use fwit_run_file::warning::WarningKind;
 use fwit_run_file::{RunFileError, read_run_file};
+
+use super::view::RunEndReason;
 
 /// Number of seconds by which a part overlaps the previous one. Wire timings arrive after the
 /// response, and may have changed these seconds.

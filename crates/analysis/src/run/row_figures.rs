@@ -1,10 +1,11 @@
 //! The rate and the latency summary of one row of a table.
 
-use super::view::{CensoredLatencies, LatencySummary, PERCENTILES};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_stats::histogram::{histogram_mean, new_latency_histogram};
 use fwit_stats::survival::{self, CensoredEstimate};
 use hdrhistogram::Histogram;
+
+use super::view::{CensoredLatencies, LatencySummary, PERCENTILES};
 
 pub(super) fn rate_per_second(count: u64, seconds: f64) -> f64 {
     if seconds > 0.0 { count as f64 / seconds } else { 0.0 }

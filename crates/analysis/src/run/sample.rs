@@ -2,14 +2,14 @@
 #![allow(clippy::unwrap_used, reason = "for tests only")]
 
 use fwit_plan::plan::{preset_plan, serialization};
-use fwit_quantities::sample::RequestOutcome;
-
-use super::summary;
-use super::view::{LatencySummary, OperationKind, RunView, StatsRow, TimeSourceCounts};
 use fwit_quantities::sample::Measure;
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::{ConcurrencyStats, RunFile, WindowDurations};
 use fwit_run_file::format::{NodeRecord, NodeSecondStats, OperationRecord, PerSecondRecord};
 use fwit_run_file::measurements::{Measurements, RunPhase};
+
+use super::summary;
+use super::view::{LatencySummary, OperationKind, RunView, StatsRow, TimeSourceCounts};
 
 /// A run whose latencies are multiplied by `factor`.
 pub fn sample_run_view(id: &str, factor: f64) -> RunView {

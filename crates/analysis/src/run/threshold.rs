@@ -1,15 +1,16 @@
 //! Evaluates thresholds against the measurements so far.
 
-use super::view::{
-    Measure, PercentileVisibility, RunView, StatsRow, SubscriberResults, percentile_visibility,
-};
-use crate::run::view::Percentile;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{LatencyStatistic, ThresholdMetric};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::count_format::format_integer;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
+
+use super::view::{
+    Measure, PercentileVisibility, RunView, StatsRow, SubscriberResults, percentile_visibility,
+};
+use crate::run::view::Percentile;
 
 /// Minimum measured time to evaluate a rate, s.
 const MIN_S_FOR_RATE: f64 = 2.0;
@@ -210,10 +211,11 @@ fn is_among_timeouts(row: &StatsRow, metric: ThresholdMetric) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
-    use crate::run::view::LatencySummary;
     use fwit_plan::plan::threshold::parse_threshold;
     use fwit_run_file::subscribers::SubscriberStats;
+
+    use super::*;
+    use crate::run::view::LatencySummary;
 
     #[test]
     fn evaluates_thresholds_against_rows() {

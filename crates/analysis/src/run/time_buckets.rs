@@ -6,13 +6,13 @@ use std::sync::Arc;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
+use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::percentiles::{PERCENTILES, Percentile};
+use fwit_stats::sparse::SparseHistogram;
 use fwit_stats::sparse::bucket_index;
 use serde::{Deserialize, Serialize};
 
 use super::selection::RunSelection;
-use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
-use fwit_stats::sparse::SparseHistogram;
 
 /// More points than this overlap in a chart that is half as wide as the page.
 pub const MAX_TIME_BUCKETS: u32 = 200;

@@ -1,8 +1,9 @@
 //! Converts the seconds of a run's file into a heat map.
 
-use super::view::LatencyHeatMap;
 use fwit_run_file::format::RunFile;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
+
+use super::view::LatencyHeatMap;
 
 const MAX_HEAT_MAP_COLUMNS: usize = 300;
 /// Rows per power of ten, the finest first. The finest row has two buckets of a second's histogram.
@@ -63,8 +64,9 @@ pub(super) fn build_heat_map(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_run_file::format::PerSecondRecord;
+
+    use super::*;
 
     /// The heat map of one second of warm-up and one measured second, with these latencies in µs.
     fn two_second_heat_map(warm_up: &[u64], measured: &[u64]) -> LatencyHeatMap {

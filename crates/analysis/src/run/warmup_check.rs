@@ -1,8 +1,9 @@
 //! Checks after a run whether the warm-up was long enough, with MSER-5 over the seconds of the
 //! measured window.
 
-use super::view::PerSecondView;
 use fwit_stats::warmup::mser5_truncation;
+
+use super::view::PerSecondView;
 
 /// With fewer seconds, there are too few batches of five for the test.
 const MIN_MEASURED_S: usize = 30;

@@ -167,8 +167,9 @@ fn responds_as_node(probe_result: &AddressProbeResult) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::preset_plan;
+
+    use super::*;
 
     fn plan_with_nodes(urls: &[&str]) -> Plan {
         let mut plan = preset_plan("quick").unwrap();

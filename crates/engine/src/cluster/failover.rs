@@ -8,10 +8,10 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
+use fwit_quantities::units::Micros;
 
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::run_state::SharedRunState;
-use fwit_quantities::units::Micros;
 
 /// The backoff after the first failed connection. It doubles with each further failure, up to the
 /// maximum. Each pause is a random 50 to 100 % of that, so that clients don't retry at the same

@@ -2,12 +2,13 @@
 
 use std::cell::{Cell, RefCell};
 
-use super::rolling_state::RollingObservations;
-use crate::load::permits::ConnectionPermit;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::chaos::{ChaosSchedule, FaultId};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
+
+use super::rolling_state::RollingObservations;
+use crate::load::permits::ConnectionPermit;
 
 /// Maximum number of faults with a separate result. Further faults are added to the last one.
 const MAX_FAULT_RESULTS: usize = 200;

@@ -8,15 +8,15 @@ use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::NodeStatus;
 use fwit_plan::protocol::OperationKind;
+use fwit_quantities::units::Micros;
 
 use crate::environment::RedirectMode;
 use crate::environment::{
     Clock, TimingAvailability, Transport, TransportRequest, next_or_never, with_timeout,
 };
 use crate::run_state::SharedRunState;
-use fwit_plan::protocol::NodeStatus;
-use fwit_quantities::units::Micros;
 
 /// How long a search waits for further statuses after the first one, or three times the first one's
 /// response time if that is longer.

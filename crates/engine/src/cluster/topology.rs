@@ -227,9 +227,10 @@ impl ClusterTopology {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::NodeConfig;
     use fwit_plan::protocol::built_in_protocol;
+
+    use super::*;
 
     fn parse_base_url(text: &str) -> BaseUrl {
         BaseUrl::parse(text).unwrap()

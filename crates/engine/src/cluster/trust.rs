@@ -97,8 +97,9 @@ impl OriginTrust {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::preset_plan;
+
+    use super::*;
 
     fn parse_base_url(text: &str) -> BaseUrl {
         BaseUrl::parse(text).unwrap()

@@ -1,8 +1,9 @@
 //! Tracks which nodes the clients have abandoned, and when they respond again.
 
-use fwit_quantities::units::Micros;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
+
+use fwit_quantities::units::Micros;
 
 /// Nodes that clients have abandoned, each with the time since which it responds again.
 #[derive(Debug, Default)]

@@ -9,13 +9,13 @@ use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
+use fwit_run_file::verification::ViolationKind;
 
 use super::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
 use super::register::hash_value;
 use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement};
 use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
 use super::value_locator::ResponseValueLocator;
-use fwit_run_file::verification::ViolationKind;
 
 /// Maximum number of keys that are tracked and read back.
 pub(crate) const MAX_TRACKED_KEYS: usize = 100_000;
@@ -491,8 +491,9 @@ impl OperationHistory {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::protocol::built_in_protocol;
+
+    use super::*;
 
     struct HistoryFixture {
         history: OperationHistory,

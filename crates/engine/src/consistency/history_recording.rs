@@ -1,13 +1,14 @@
 //! Passes the result of a request to the history, for the checks.
 
+use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
+use fwit_quantities::sample::{RequestOutcome, RequestSample};
+
 use super::history::{ReadContext, WriteInProgress, observed_value_from_outcome};
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
 use crate::request::exchange::Exchange;
 use crate::run_state::SharedRunState;
-use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
-use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
-use fwit_quantities::sample::{RequestOutcome, RequestSample};
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Whether the check needs the texts of an operation's responses, because they have the value.

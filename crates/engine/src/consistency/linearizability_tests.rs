@@ -1,10 +1,10 @@
 //! Compares the linearizability check with a search through all orders, and tests typical
 //! histories.
 
-use super::*;
 use fwit_stats::random::RandomStream;
-
 use fwit_test_support::linearizability;
+
+use super::*;
 
 /// An operation for the search: a write or a read of a value.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -8,6 +8,9 @@ use std::pin::pin;
 
 use futures_util::future::{Either, join_all, select};
 use futures_util::stream::{self, StreamExt};
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
+use fwit_quantities::units::Micros;
+use fwit_run_file::verification::{UncheckedCount, UncheckedReason, ViolationKind};
 
 use super::history::{CounterHistory, observed_value_from_outcome};
 use super::register::{ObservedValue, ReadVerdict};
@@ -16,9 +19,6 @@ use crate::environment::{Clock, Transport};
 use crate::load::request_generator::counter_key;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
-use fwit_plan::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
-use fwit_quantities::units::Micros;
-use fwit_run_file::verification::{UncheckedCount, UncheckedReason, ViolationKind};
 
 /// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
 const MIN_CONCURRENCY: usize = 2;

@@ -6,10 +6,10 @@
 //! outcome (a timeout, a broken connection) may take effect at any later time.
 
 use std::collections::VecDeque;
-
-use fwit_quantities::units::Micros;
 use std::collections::hash_map::DefaultHasher;
 use std::hash::{Hash as _, Hasher as _};
+
+use fwit_quantities::units::Micros;
 
 /// Maximum number of tracked writes per key. Beyond it, the oldest replaced writes are forgotten.
 const MAX_WRITES_PER_KEY: usize = 1_024;

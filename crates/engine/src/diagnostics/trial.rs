@@ -3,12 +3,28 @@
 //!
 //! This writes to the cluster like a run, with the same keys.
 
+use std::rc::Rc;
+
+use futures_util::future::join_all;
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::ProtocolRequest;
+use fwit_plan::protocol::{
+    CUSTOM_PROTOCOL, Flow, KeySelection, Operation, OperationKind, SET_COOKIE,
+};
+use fwit_plan::secret::{SecretMask, is_secret_name};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+use serde::{Deserialize, Serialize};
+
 use super::response_fields::{ResponseField, list_response_fields, mask_secret_fields};
 use super::trial_notes::describe_writes;
 use crate::consistency::register::hash_value;
+use crate::environment::{Clock, Transport, with_timeout};
 use crate::identity::client_setup::SetupStep;
 use crate::identity::login::LoginAttempt;
 use crate::identity::state::Identity;
+use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
 use crate::request::error_message::{MaskFn, mask_beginning};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::request::unmeasured::RetryPolicy;
@@ -22,21 +38,6 @@ use crate::workload::pass_state::Pass;
 use crate::workload::session::WorkloadSession;
 use crate::workload::setup::StepResult;
 use crate::workload::upsert_check::EXISTING_RECORDS_ADVICE;
-use futures_util::future::join_all;
-use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::{
-    CUSTOM_PROTOCOL, Flow, KeySelection, Operation, OperationKind, SET_COOKIE,
-};
-use serde::{Deserialize, Serialize};
-use std::rc::Rc;
-
-use crate::environment::{Clock, Transport, with_timeout};
-use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use fwit_plan::plan::Plan;
-use fwit_plan::protocol::ProtocolRequest;
-use fwit_plan::secret::{SecretMask, is_secret_name};
-use fwit_quantities::sample::RequestOutcome;
-use fwit_quantities::units::Micros;
 
 /// Maximum number of characters shown of a text.
 const MAX_EXCERPT_CHARS: usize = 600;
@@ -677,10 +678,11 @@ fn preflight_reasons(
 
 #[cfg(test)]
 mod tests {
+    use fwit_plan::plan::{SIM_PRESETS, preset_plan};
+
     use super::*;
     use crate::sim::clock::VirtualClock;
     use crate::sim::transport::SimTransport;
-    use fwit_plan::plan::{SIM_PRESETS, preset_plan};
 
     #[test]
     fn sends_each_operation_once_and_reads_its_response() {

@@ -3,11 +3,11 @@
 
 use std::collections::VecDeque;
 
+use fwit_quantities::units::Micros;
+use fwit_stats::histogram::{MAX_LATENCY_US, new_latency_histogram};
 use hdrhistogram::Histogram;
 
 use super::excused_times::ExcusedTimeRanges;
-use fwit_quantities::units::Micros;
-use fwit_stats::histogram::{MAX_LATENCY_US, new_latency_histogram};
 
 /// Maximum number of stored interruptions per stream.
 const MAX_STORED_INTERRUPTIONS: usize = 10_000;

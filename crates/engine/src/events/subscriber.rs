@@ -3,11 +3,12 @@
 
 use std::rc::Rc;
 
+use fwit_plan::protocol::{EventStreamKind, StreamPosition};
+use fwit_quantities::units::Micros;
+
 use crate::environment::{Clock, EventStream, EventStreamItem, Transport, TransportError};
 use crate::request::error_message::extract_stream_error;
 use crate::run_state::SharedRunState;
-use fwit_plan::protocol::{EventStreamKind, StreamPosition};
-use fwit_quantities::units::Micros;
 
 /// Pause before a broken stream is opened again.
 const RECONNECT_DELAY: Micros = Micros(500_000);

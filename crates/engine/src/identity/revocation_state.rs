@@ -1,8 +1,9 @@
 //! What is known about one revoked client.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
-use std::collections::{BTreeMap, BTreeSet};
 
 /// What the requests of a revoked client have shown.
 #[derive(Debug, Default)]

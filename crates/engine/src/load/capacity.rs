@@ -6,6 +6,7 @@ mod steps;
 
 use std::cell::RefCell;
 
+use bottleneck::{StepMeasurements, find_bottleneck};
 use fwit_plan::plan::chaos::ChaosAction;
 use fwit_plan::plan::threshold::{self, ComparisonOperator, LatencyStatistic, ThresholdMetric};
 use fwit_plan::plan::{ArrivalDistribution, LoadModel, Plan, Threshold};
@@ -14,8 +15,6 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::capacity::{Bottleneck, CapacityFinding, CapacityResult, CapacityStep};
 use fwit_stats::capacity::{CapacityEstimator, CapacityInterval, RateStepResult};
 use serde::{Deserialize, Serialize};
-
-use bottleneck::{StepMeasurements, find_bottleneck};
 
 /// The default of the highest rate that is tried, as a multiple of the plan's rate.
 const DEFAULT_MAX_RATE_FACTOR: f64 = 10.0;

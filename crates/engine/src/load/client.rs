@@ -1,13 +1,14 @@
 //! One simulated client. In a loop it chooses an operation or a flow, and for each request waits for
 //! a connection permit, sends it, records the result, and waits for its think time.
 
-use crate::request::exchange::{Exchange, Hop, OperationRequest};
-use crate::workload::client_keys::{ClientKeys, ReservedOperation};
-use crate::workload::pass::step_outcome;
-use crate::workload::pass_state::Pass;
-use crate::workload::request_values::SharedPoolItem;
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
+
+use fwit_plan::plan::{LoadModel, Plan};
+use fwit_plan::protocol::{Operation, OperationKind};
+use fwit_quantities::sample::{RequestOutcome, RequestSample};
+use fwit_quantities::units::Micros;
+use fwit_stats::random::RandomStream;
 
 use super::completed_request::CompletedRequest;
 use super::guards::ActiveClientGuard;
@@ -18,13 +19,13 @@ use crate::cluster::failover::{
 };
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
+use crate::request::exchange::{Exchange, Hop, OperationRequest};
 use crate::run_state::SharedRunState;
 use crate::run_windows::RunWindows;
-use fwit_plan::plan::{LoadModel, Plan};
-use fwit_plan::protocol::{Operation, OperationKind};
-use fwit_quantities::sample::{RequestOutcome, RequestSample};
-use fwit_quantities::units::Micros;
-use fwit_stats::random::RandomStream;
+use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::pass::step_outcome;
+use crate::workload::pass_state::Pass;
+use crate::workload::request_values::SharedPoolItem;
 
 /// Longest pause that a node's `Retry-After` can cause.
 const MAX_RETRY_AFTER: Micros = Micros(60_000_000);

@@ -1,5 +1,6 @@
 //! Records what a request's sample lacks: its status, redirects, ID and error.
 
+use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_run_file::other_pages::OtherPageCount;
 use fwit_stats::error_groups::ErrorGroupKey;
@@ -10,7 +11,6 @@ use crate::request::error_message::replace_item_key_with_placeholder;
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
 use crate::workload::request_values::SharedPoolItem;
-use fwit_quantities::sample::NetworkTiming;
 
 const SEE_OTHER: u16 = 303;
 const KEY_PLACEHOLDER: &str = "${key}";

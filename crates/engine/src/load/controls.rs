@@ -1,16 +1,16 @@
 //! The user's actions during a run: notes, changes of the load, and faults.
 
-use crate::cluster::faults::FaultController;
 use futures_channel::mpsc::Receiver;
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::{LoadModel, chaos};
+use fwit_run_file::timeline::TimelineEventKind;
 use serde::{Deserialize, Serialize};
 
+use crate::cluster::faults::FaultController;
 use crate::environment::{Clock, Transport, next_or_never};
 use crate::run_state::SharedRunState;
-use fwit_run_file::timeline::TimelineEventKind;
 
 /// One action of the user during a run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

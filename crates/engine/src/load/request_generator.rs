@@ -2,17 +2,18 @@
 //! operations and keys. Each purpose has its own random stream, so that the cluster's responses
 //! don't change the other choices.
 
-use fwit_plan::plan::KeyDistribution;
 use std::collections::HashMap;
+
+use fwit_plan::plan::KeyDistribution;
+use fwit_plan::plan::{KeyValueConfig, LoadModel, Plan};
+use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
+use fwit_quantities::units::{Micros, append_integer};
+use fwit_stats::random::RandomStream;
 
 use crate::consistency::register::hash_value;
 use crate::workload::key_owners::{
     BLOB_KEY_PREFIX, COUNTER_KEY_PREFIX, KeyOwners, VALUE_KEY_PREFIX,
 };
-use fwit_plan::plan::{KeyValueConfig, LoadModel, Plan};
-use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
-use fwit_quantities::units::{Micros, append_integer};
-use fwit_stats::random::RandomStream;
 
 pub fn counter_key(number: u32) -> String {
     format!("{COUNTER_KEY_PREFIX}{number}")
@@ -381,9 +382,10 @@ impl RememberedKeys {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::preset_plan;
     use fwit_plan::protocol::built_in_protocol;
+
+    use super::*;
 
     fn quick_plan_generator(seed: u64, client: u32) -> RequestGenerator {
         let mut plan = preset_plan("quick").unwrap();

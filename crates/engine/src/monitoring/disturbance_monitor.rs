@@ -8,11 +8,10 @@
 
 use std::collections::VecDeque;
 
-use hdrhistogram::Histogram;
-
 use fwit_quantities::units::Micros;
 use fwit_run_file::health::DisturbanceKind;
 use fwit_stats::histogram::new_latency_histogram;
+use hdrhistogram::Histogram;
 
 pub const HEARTBEAT_INTERVAL: Micros = Micros(25_000);
 /// A heartbeat that is later than this is recorded as a disturbance.

@@ -2,11 +2,11 @@
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use fwit_quantities::units::Micros;
 
 use super::server_metrics::{ServerMetricsSample, parse_prometheus_metrics};
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::run_state::SharedRunState;
-use fwit_quantities::units::Micros;
 
 /// Time between two rounds. The second interval applies if a node's response is longer than
 /// [`LARGE_RESPONSE_BYTES`].

@@ -1,12 +1,12 @@
 //! Read access to the recorder's sums.
 
+use fwit_quantities::units::Micros;
+use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
+use fwit_stats::gauge::TimeWeightedGauge;
 use hdrhistogram::Histogram;
 
 use super::{ClientTally, NodeConnectionTally, Recorder, SecondTally};
 use crate::run_windows::RunWindows;
-use fwit_quantities::units::Micros;
-use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
-use fwit_stats::gauge::TimeWeightedGauge;
 
 impl Recorder {
     pub fn window_bounds(&self) -> RunWindows {

@@ -1,10 +1,10 @@
 //! Tests of the recorder: it counts every request, in any order.
 
+use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome};
+use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use proptest::prelude::*;
 
 use super::*;
-use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome};
-use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 
 fn request_sample(op: u8, outcome: RequestOutcome, issued: u64, latency_us: u64) -> RequestSample {
     RequestSample {

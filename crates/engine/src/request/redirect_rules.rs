@@ -1,8 +1,9 @@
 //! Whether and how a redirect to another path is followed.
 
+use std::borrow::Cow;
+
 use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders, percent_decode};
-use std::borrow::Cow;
 
 /// A URL's origin, and its path with the query.
 pub fn split_origin_and_path(url: &str) -> Option<(&str, &str)> {

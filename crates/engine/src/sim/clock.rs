@@ -10,8 +10,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, Wake, Waker};
 
-use crate::environment::Clock;
 use fwit_quantities::units::Micros;
+
+use crate::environment::Clock;
 
 #[derive(Clone, Debug, Default)]
 pub struct VirtualClock {

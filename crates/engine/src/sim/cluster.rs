@@ -4,16 +4,17 @@
 //! processing can be computed immediately: when it starts, how long it takes, and whether a crash
 //! interrupts it (crashes are known in advance).
 
-use super::event_streams::SimEventStreams;
-use super::outage_timeline::OutageTimeline;
-use super::request_parser::{self, SimRequest, SimWrite};
-use super::service_time::{DriftProcess, ServiceTimeDistribution, sample_one_way_delay};
-use super::store::{SimKeyValueStore, StoredValue};
 use fwit_plan::plan::{
     FollowerReadMode, FollowerWriteMode, SimCluster, SimRateLimit, SimRoundTrip,
 };
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
+
+use super::event_streams::SimEventStreams;
+use super::outage_timeline::OutageTimeline;
+use super::request_parser::{self, SimRequest, SimWrite};
+use super::service_time::{DriftProcess, ServiceTimeDistribution, sample_one_way_delay};
+use super::store::{SimKeyValueStore, StoredValue};
 
 /// The state of a simulated cluster.
 #[derive(Debug)]

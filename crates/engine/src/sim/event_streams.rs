@@ -6,11 +6,12 @@ use std::collections::BinaryHeap;
 use std::rc::Rc;
 use std::task::Waker;
 
-use super::request_parser::substring_between;
-use super::service_time::sample_one_way_delay;
 use fwit_plan::plan::SimEventDelivery;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
+
+use super::request_parser::substring_between;
+use super::service_time::sample_one_way_delay;
 
 /// All open streams.
 #[derive(Debug)]

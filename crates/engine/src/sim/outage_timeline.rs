@@ -1,10 +1,11 @@
 //! Which nodes are up and which one leads, for the whole time of the simulated cluster. This
 //! depends only on the plan's outages and the seed, so it is computed in advance.
 
-use super::service_time::sample_one_way_delay;
 use fwit_plan::plan::SimCluster;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
+
+use super::service_time::sample_one_way_delay;
 
 /// The outages and leaders of the cluster.
 #[derive(Debug)]
@@ -106,8 +107,9 @@ fn merge_overlapping_outages(list: &mut Vec<(Micros, Micros)>) {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::{SimNode, SimOutage, SimRoundTrip};
+
+    use super::*;
 
     fn timeline_with_outages(outages: &[(&str, f64, Option<f64>)]) -> OutageTimeline {
         let outage = |(node, at_s, back_s): &(&str, f64, Option<f64>)| SimOutage {

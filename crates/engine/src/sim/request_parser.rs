@@ -1,7 +1,8 @@
 //! Parses requests to the simulated cluster, which use insi's protocol.
 
-use super::store::{self, StoredValue};
 use fwit_plan::protocol::ProtocolRequest;
+
+use super::store::{self, StoredValue};
 
 /// A parsed request to the simulated cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -103,10 +104,11 @@ pub fn substring_between<'a>(text: &'a str, start: &str, end: u8) -> &'a str {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::protocol::{
         OperationArgs, OperationKind, SIMULATED_PROTOCOL, built_in_protocol,
     };
+
+    use super::*;
 
     #[test]
     fn parses_every_operation_of_the_protocol() {

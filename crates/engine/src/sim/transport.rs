@@ -10,6 +10,11 @@ use std::pin::pin;
 use std::rc::Rc;
 use std::task::Poll;
 
+use fwit_plan::plan::{BaseUrl, SimCluster, sim_node_index, sim_node_url};
+use fwit_plan::protocol::EventSubscription;
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
+use fwit_quantities::units::Micros;
+
 use super::clock::VirtualClock;
 use super::cluster::{NO_LEADER_MESSAGE, RequestDisposition, SimClusterState, SimResponseBody};
 use super::event_streams::SubscriberInbox;
@@ -18,10 +23,6 @@ use crate::environment::{
     Clock, ConcurrencyLimits, EventStream, EventStreamItem, TimingAvailability, Transport,
     TransportError, TransportRequest, TransportResponse,
 };
-use fwit_plan::plan::{BaseUrl, SimCluster, sim_node_index, sim_node_url};
-use fwit_plan::protocol::EventSubscription;
-use fwit_quantities::sample::{HttpVersion, NetworkTiming};
-use fwit_quantities::units::Micros;
 
 /// Maximum number of hops of one request.
 const MAX_HOPS: usize = 5;

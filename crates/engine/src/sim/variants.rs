@@ -1,8 +1,9 @@
 //! The simulated clusters of an experiment's variants, on one clock.
 
+use fwit_plan::plan::SimCluster;
+
 use super::clock::VirtualClock;
 use super::transport::SimTransport;
-use fwit_plan::plan::SimCluster;
 
 /// One transport per variant. Variants with the same parameters share a cluster. The others have
 /// their own, with the same seed, so that all have the same drift.
@@ -25,8 +26,9 @@ pub fn transports_for_variants(
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_plan::plan::preset_sim_cluster;
+
+    use super::*;
 
     #[test]
     fn equal_variants_share_one_cluster() {

@@ -4,17 +4,17 @@
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 
-use super::created_items::Permission;
-use crate::request::exchange::Exchange;
 use fwit_plan::protocol::{KeySelection, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
+use super::created_items::Permission;
 use super::request_values::{RequestValues, SharedPoolItem};
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::load::request_generator::GeneratedRequest;
+use crate::request::exchange::Exchange;
 use crate::run_state::SharedRunState;
 
 /// How many of its newest items a client considers if it may not use the one that it has drawn.

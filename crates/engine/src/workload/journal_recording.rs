@@ -1,13 +1,14 @@
 //! Adds each write of a trial to its journal.
 
+use fwit_plan::protocol::OperationKind;
+use fwit_quantities::sample::RequestOutcome;
+
 use super::created_items::SharedPoolItem;
 use super::journal::WrittenRecord;
 use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
-use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::RequestOutcome;
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(super) fn record_in_journal(
         &self,

@@ -1,7 +1,8 @@
 //! What one pass through a flow owns.
 
-use super::created_items::SharedPoolItem;
 use std::cell::RefCell;
+
+use super::created_items::SharedPoolItem;
 
 #[derive(Default)]
 pub(crate) struct Pass {

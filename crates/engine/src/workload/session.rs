@@ -1,11 +1,6 @@
 //! The state that lasts from the first login to the cleanup: that of one run, or of all periods of
 //! an experiment on one cluster.
 
-use fwit_plan::plan::{KeyValueConfig, Plan};
-use fwit_plan::protocol::{LoginCredentials, Protocol, RequestHeaders};
-use fwit_plan::secret::SecretMask;
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
-use fwit_stats::random::RandomStream;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
 use std::fmt;
@@ -13,7 +8,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use fwit_plan::data::RunInputs;
+use fwit_plan::plan::{KeyValueConfig, Plan};
+use fwit_plan::protocol::{LoginCredentials, Protocol, RequestHeaders};
+use fwit_plan::secret::SecretMask;
+use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::workload::LoginResult;
+use fwit_stats::random::RandomStream;
 
 use super::created_items::CreatedItems;
 use super::created_keys::CreatedKeys;

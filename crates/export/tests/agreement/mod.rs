@@ -7,13 +7,13 @@ mod thin_data;
 
 use std::collections::BTreeMap;
 
+use entry_points::{Run, Statement};
 use fwit_analysis::run::summary::build_run_view;
+use scenario::Effect::{Errors, FastMix, Faster, NotFound, SlowMix, SlowOperation, Slower, Tail};
+use scenario::Scenario;
 
 use crate::recount::formats::record;
 use crate::recount::reference::Log;
-use entry_points::{Run, Statement};
-use scenario::Effect::{Errors, FastMix, Faster, NotFound, SlowMix, SlowOperation, Slower, Tail};
-use scenario::Scenario;
 
 const RUNS: usize = 8;
 const MAX_HEADLINE_WORDS: usize = 16;

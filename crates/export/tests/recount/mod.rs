@@ -11,7 +11,6 @@ use fwit_analysis::run::link::{LinkOptions, decode_run_link, encode_run_link};
 use fwit_analysis::run::select::RunSelection;
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::RunFile;
-
 use reference::{Filter, Log, NODES, OPERATIONS, Random};
 
 /// The width of a bucket, in the histograms of a whole run and of a second.

@@ -14,6 +14,8 @@
 use std::collections::HashMap;
 use std::io::{BufRead, ErrorKind, Read};
 
+use fwit_run_file::import_source::LatencyDetail;
+
 use super::gatling::{
     LoggedRequest, gatling_source_info, operation_name, plausible_epoch_ms_to_us,
 };
@@ -21,7 +23,6 @@ use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::{ImportInput, convert_io_error};
-use fwit_run_file::import_source::LatencyDetail;
 
 pub const BINARY_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
@@ -252,8 +253,9 @@ fn parse_binary_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     /// Writes a log like Gatling.
     #[derive(Default)]

@@ -1,8 +1,9 @@
 //! One sample of a JMeter result file (JTL), and the columns of its CSV format.
 
+use std::io::BufRead;
+
 use crate::csv_cells::is_same_column_name;
 use crate::csv_rows::{CsvRowReader, truncate_name};
-use std::io::BufRead;
 
 /// The default columns of JMeter up to 2.13, which writes no header.
 const LEGACY_COLUMNS: [&str; 12] = [

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_run_file::import_source::ReportedSummary;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -12,7 +13,6 @@ use crate::draft::{OpNodeIndex, RunDraft};
 use crate::error::ImportError;
 use crate::request_classification::url_path;
 use crate::units::MAX_LATENCY_US;
-use fwit_run_file::import_source::ReportedSummary;
 
 const MAX_COUNT: f64 = 1e12;
 /// Longest accepted run, s: a year.

@@ -6,7 +6,6 @@
 use fwit_plan::protocol::OperationKind;
 
 use super::locust::op_name;
-
 use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
 use crate::csv_cells::is_same_column_name;
 use crate::draft::{RunDraft, kind_from_method};

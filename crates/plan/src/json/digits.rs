@@ -91,8 +91,9 @@ pub fn text_of_value(value: &Value) -> (Cow<'_, str>, bool) {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn only_numbers_within_bodies_get_placeholders() {

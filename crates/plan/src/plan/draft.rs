@@ -1,16 +1,18 @@
 //! The unparsed contents of the plan form. All fields are validated together, so that every invalid
 //! one can be marked at once.
 
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
 use super::DataFileEntry;
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, find_plan_field, scalar_fields};
 use super::serialization::{self, ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
 use super::{Plan, SimCluster, ValidationProblem, sim_node_index, stages, validate_plan};
 use crate::protocol::file::ProtocolFile;
 use crate::protocol::{CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol};
-use serde::{Deserialize, Serialize};
-use serde_json::Value;
-use std::collections::BTreeMap;
-use std::sync::Arc;
 
 pub const KEY_PER_CLIENT_FIELD: &str = "key_per_client";
 const SEND_TO_LEADER_FIELD: &str = "send_to_leader";

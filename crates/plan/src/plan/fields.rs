@@ -3,10 +3,10 @@
 
 use std::borrow::Cow;
 
+use fwit_quantities::units::parse_decimal;
 use serde_json::{Value, json};
 
 use super::address_list::{AddressListEntry, parse_address_list};
-use fwit_quantities::units::parse_decimal;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanField {
@@ -45,8 +45,9 @@ pub enum PlanFieldKind {
     Choice(&'static [(&'static str, &'static str)]),
 }
 
-use super::duration;
 use PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
+
+use super::duration;
 
 /// The sections of the form.
 pub const SECTION_LOAD: &str = "Load";

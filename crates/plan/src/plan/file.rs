@@ -1,6 +1,5 @@
 //! The plan file format: JSON, with units in the names of durations.
 
-use crate::protocol::LEADERLESS_PROTOCOLS;
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -8,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::fields::{CLOSED_MODEL, OPEN_MODEL, numeric_field_default};
 use super::sim::SimCluster;
 use super::threshold;
+use crate::protocol::LEADERLESS_PROTOCOLS;
 use crate::protocol::file::{BASE_PROTOCOL_VERSION, ProtocolFile};
 
 /// The newest version of the plan file format.

@@ -1,5 +1,9 @@
 //! Plans to start from.
 
+use std::collections::BTreeMap;
+
+use fwit_quantities::units::Micros;
+
 use super::KeyDistribution;
 use super::sim::LOSES_VALUES_PRESET;
 use super::{
@@ -8,8 +12,6 @@ use super::{
 };
 use crate::protocol::{KeyPool, KeySelection, Operation, OperationKind, Protocol};
 use crate::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
-use fwit_quantities::units::Micros;
-use std::collections::BTreeMap;
 
 /// The nine operations of fwit-t, in its order.
 const FWIT_T_OPERATIONS: [&str; 9] =

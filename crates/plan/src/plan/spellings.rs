@@ -5,10 +5,9 @@
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value, json};
 
-use super::problem::ValidationProblem;
-
 use super::duration::{parse_duration_to_millis, parse_duration_to_seconds, parse_rate_per_second};
 use super::fields::{OPEN_MODEL, PlanFieldKind, field_range, scalar_fields};
+use super::problem::ValidationProblem;
 use crate::json::{self, JsonError};
 
 /// How a value is converted for the saved field.

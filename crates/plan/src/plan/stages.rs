@@ -7,10 +7,11 @@
 
 use std::fmt;
 
+use fwit_quantities::units::{Micros, parse_decimal};
+
 use super::duration::parse_duration_to_seconds;
 use super::file::LoadSection;
 use super::problem::ProblemCollector;
-use fwit_quantities::units::{Micros, parse_decimal};
 
 const MAX_STAGES: usize = 100;
 

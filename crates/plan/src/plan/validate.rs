@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use fwit_quantities::units::Micros;
+
 use super::fields::numeric_field_default;
 use super::file::{ClusterSection, LoadSection, PlanFile};
 use super::nodes::validate_nodes;
@@ -15,7 +17,6 @@ use crate::protocol::ExistingRecords;
 use crate::protocol::{
     self, BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol,
 };
-use fwit_quantities::units::Micros;
 
 /// Number of connections that a browser opens to an origin over HTTP/1.1.
 const CONNECTIONS_PER_ORIGIN: usize = 6;

@@ -1,12 +1,13 @@
 //! Tests of the built-in protocols: their requests, and how they classify responses of the real
 //! systems.
 
+use fwit_quantities::sample::RequestOutcome;
+
 use super::super::{
     EventStreamKind, KeyPool, KeySelection, NodeStatus, OperationArgs, OperationKind,
     ProtocolRequest, ProtocolResponse, PublishedEvent,
 };
 use super::*;
-use fwit_quantities::sample::RequestOutcome;
 
 fn protocol_named(name: &str) -> Arc<Protocol> {
     built_in_protocol(name).unwrap()

@@ -2,16 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::file::{FlowStepSpec, OperationSpec, ProtocolFile};
-use super::flow_records::FlowRecords;
-use super::operation::{CleanupRule, Operation};
-use super::placeholder::{PlaceholderScope, is_identifier};
-use super::template::TextTemplate;
-
-use super::placeholder::CLIENT_PLACEHOLDER;
-use super::response_rules::ResponseRule;
-use super::types::HttpMethod;
-
 use super::client_steps::ClientSteps;
 use super::features::{needs_version_2, needs_version_4};
 use super::file::{
@@ -19,10 +9,18 @@ use super::file::{
     PROTOCOL_FORMAT_VERSION, RequestSpec, ResponseRuleSpec, ValueExtractorSpec,
     protocol_format_name,
 };
+use super::file::{FlowStepSpec, OperationSpec, ProtocolFile};
+use super::flow_records::FlowRecords;
 use super::operation::CreateTraits;
+use super::operation::{CleanupRule, Operation};
+use super::placeholder::CLIENT_PLACEHOLDER;
 use super::placeholder::TemplateVariable;
+use super::placeholder::{PlaceholderScope, is_identifier};
 use super::record_ids::assign_create_traits;
+use super::response_rules::ResponseRule;
 use super::response_rules::{BodyCondition, ValueExtractor};
+use super::template::TextTemplate;
+use super::types::HttpMethod;
 use super::types::{HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders};
 use super::{CUSTOM_PROTOCOL, LeaderDiscovery, Protocol};
 
@@ -494,9 +492,10 @@ pub(super) fn pass_value_names(file: &ProtocolFile) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::Value;
     use serde_json::json;
+
+    use super::*;
 
     fn problems_after_change(change: impl FnOnce(&mut Value)) -> Vec<String> {
         let mut file = json!({

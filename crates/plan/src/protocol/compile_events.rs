@@ -108,8 +108,9 @@ impl ProtocolCompiler {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Protocol, StreamPosition, parse_protocol};
     use serde_json::{Value, json};
+
+    use super::super::{Protocol, StreamPosition, parse_protocol};
 
     fn protocol_with_events(events: &Value) -> Result<Protocol, Vec<String>> {
         let file = json!({

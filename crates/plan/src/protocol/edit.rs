@@ -1,13 +1,13 @@
 //! Edits that connect the requests of a protocol: an ID from a response, and a login. The importer
 //! and the form both use them.
 
-use super::file::{BLOBS_POOL, NO_POOL, VALUES_POOL};
 use std::collections::BTreeSet;
 
 use super::file::{
     AuthSpec, CaptureSpec, KeySelectionSpec, LoginSpec, OperationSpec, ProtocolFile, RequestSpec,
     TokenRejectionSpec,
 };
+use super::file::{BLOBS_POOL, NO_POOL, VALUES_POOL};
 use super::placeholder::is_identifier;
 use super::types::{HttpMethod, OperationKind};
 use crate::json::digits_of_placeholder;

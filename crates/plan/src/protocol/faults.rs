@@ -119,8 +119,9 @@ impl ProtocolCompiler {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{built_in_protocol, compile_protocol};
     use serde_json::json;
+
+    use super::super::{built_in_protocol, compile_protocol};
 
     #[test]
     fn validates_fault_definitions() {

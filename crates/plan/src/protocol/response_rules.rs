@@ -2,6 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use fwit_quantities::sample::RequestOutcome;
 use serde_json::Value;
 
 use super::file::{
@@ -9,7 +10,6 @@ use super::file::{
 };
 use super::json_lookup::{find_in_text, pointer_steps};
 use super::types::ProtocolResponse;
-use fwit_quantities::sample::RequestOutcome;
 
 /// A JSON pointer (RFC 6901), as `serde_json` follows it. A step `*` matches all items of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -434,8 +434,9 @@ impl ValueExtractor {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use serde_json::json;
+
+    use super::*;
 
     fn condition_matches(condition: Value, text: &str) -> bool {
         let file: BodyConditionSpec = serde_json::from_value(condition).unwrap();

@@ -157,8 +157,9 @@ impl StreamSplitter {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     fn messages_from_chunks(kind: EventStreamKind, chunks: &[&str]) -> Vec<String> {
         let mut splitter = StreamSplitter::new(kind);

@@ -1,8 +1,9 @@
 //! Tests with commands as users paste them, and the requests that curl would send.
 
-use super::super::{ImportedProtocol, import_protocol};
 use fwit_plan::protocol::OperationKind;
 use serde_json::{Value, json};
+
+use super::super::{ImportedProtocol, import_protocol};
 
 /// Method, path and body of each operation.
 fn request_summaries(imported: &ImportedProtocol) -> Vec<Value> {

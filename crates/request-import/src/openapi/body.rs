@@ -1,5 +1,6 @@
 //! Generates request bodies: JSON, URL-encoded forms and multipart forms.
 
+use fwit_plan::protocol::encode_form_value;
 use serde_json::{Map, Value};
 
 use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
@@ -9,7 +10,6 @@ use super::parameter::{has_location, is_required, json_to_text, parameter_name};
 use super::refs::resolve_ref;
 use super::schema::{self, is_file_schema};
 use crate::notes::Notes;
-use fwit_plan::protocol::encode_form_value;
 
 const JSON_TYPE: &str = "application/json";
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";

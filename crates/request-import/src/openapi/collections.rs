@@ -1,11 +1,11 @@
 //! Finds the collections whose items an operation creates, and the field with a new item's ID.
 
+use fwit_plan::protocol::HttpMethod;
 use serde_json::Value;
 
 use super::refs::resolve_ref;
 use super::selection::DocumentedOperation;
 use crate::urls::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
-use fwit_plan::protocol::HttpMethod;
 
 /// Members in which a response may wrap its item.
 const WRAPPERS: [&str; 3] = ["data", "result", "item"];

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_plan::protocol::encode_query_value;
 use serde_json::{Map, Value};
 
 use super::super::urls::is_key_container_name;
@@ -9,7 +10,6 @@ use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
 use super::refs::resolve_ref;
 use super::schema;
 use crate::response_variables::reference_marker;
-use fwit_plan::protocol::encode_query_value;
 
 pub(super) fn has_location(parameter: &Value, location: &str) -> bool {
     parameter.get("in").and_then(Value::as_str) == Some(location)

@@ -1,10 +1,10 @@
 //! Maps OpenAPI security schemes to the header that carries the API key.
 
+use fwit_plan::protocol::file::AuthSpec;
 use serde_json::Value;
 
 use super::refs::resolve_ref;
 use crate::notes::Notes;
-use fwit_plan::protocol::file::AuthSpec;
 
 /// How an operation's API key is sent. `None` if it needs none, or if fwit can't send it.
 pub(super) fn operation_auth(

@@ -1,6 +1,8 @@
 //! Lists the operations of an OpenAPI document, and selects those to import. Operations that could
 //! destroy data or disturb a system are only imported if the user names them.
 
+use fwit_plan::protocol::HttpMethod;
+use fwit_plan::protocol::MAX_OPERATIONS;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -8,8 +10,6 @@ use super::refs::resolve_ref;
 use crate::existing_records::find_account_risk;
 use crate::notes::Notes;
 use crate::urls::is_key_container_name;
-use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::MAX_OPERATIONS;
 
 /// Words in the path or the tags of a write that administers a system.
 const ADMINISTRATIVE_WORDS: [&str; 27] = [

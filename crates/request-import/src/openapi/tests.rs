@@ -1,9 +1,9 @@
 //! Tests with OpenAPI documents, and the requests that they describe.
 
+use fwit_plan::protocol::{OperationArgs, compile_protocol};
 use serde_json::{Map, Value, json};
 
 use super::super::{VALUE_PLACEHOLDER, import_protocol};
-use fwit_plan::protocol::{OperationArgs, compile_protocol};
 
 #[test]
 fn operations_of_a_document_become_requests() {

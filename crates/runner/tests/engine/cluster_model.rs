@@ -11,8 +11,9 @@
 //! of the station. With processor sharing, the delay of an operation is proportional to its own
 //! service time.
 
-use super::mva::{MvaClassSolution, solve_multi_class};
 use fwit_stats::error::StatsError;
+
+use super::mva::{MvaClassSolution, solve_multi_class};
 
 /// Parameters of the cluster and its load.
 #[derive(Debug, Clone, PartialEq)]

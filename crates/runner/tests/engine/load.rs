@@ -4,16 +4,16 @@ use std::cell::Cell;
 use std::future::Future;
 
 use fwit_analysis::run::view::HealthVerdict;
+use fwit_analysis::run::view::Percentile;
 use fwit_engine::environment::Clock;
 use fwit_engine::live_run::StopHandle;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_plan::plan::stages;
 use fwit_run_file::health::DisturbanceKind;
 use fwit_runner::report::RunMetadata;
+use fwit_test_support::test_run::TestRun;
 
 use super::*;
-use fwit_analysis::run::view::Percentile;
-use fwit_test_support::test_run::TestRun;
 
 /// A clock whose timers fire only at multiples of `step`, and not during `stall`.
 #[derive(Clone, Debug)]

@@ -29,8 +29,6 @@ mod trust;
 use std::cell::{Cell, RefCell};
 use std::pin::pin;
 
-use crate::cluster::{self, FakeCluster};
-use crate::fixed_run;
 use futures_util::future::{Either, select};
 use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{Measure, RunEndReason, RunView};
@@ -45,6 +43,9 @@ use fwit_run_file::format::RunFile;
 use fwit_runner::early_stop::ThresholdCheckHistory;
 use fwit_runner::report::RunMetadata;
 use fwit_test_support::test_run::TestRun;
+
+use crate::cluster::{self, FakeCluster};
+use crate::fixed_run;
 
 fn quick_plan() -> Plan {
     preset_plan("quick").unwrap()

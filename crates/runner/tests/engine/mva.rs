@@ -213,9 +213,10 @@ pub fn solve_machine_repairman(
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::vectors::{as_f64, as_f64_list, assert_close, load_reference_values};
-    use proptest::prelude::*;
 
     fn reference_case(source_substring: &str) -> serde_json::Value {
         let v = load_reference_values();

@@ -4,7 +4,6 @@
 //! and writes have different service times; with ten clients, an independent simulation differs by
 //! 6.7 % as well.
 
-use super::cluster_model::{ClusterQueueingModel, ModelPrediction, QueueDiscipline};
 use fwit_analysis::run::view::RunView;
 use fwit_plan::plan::{
     DistributionShape, FollowerReadMode, FollowerWriteMode, LoadModel, Plan, ServiceTime,
@@ -12,6 +11,7 @@ use fwit_plan::plan::{
 };
 use fwit_quantities::units::Micros;
 
+use super::cluster_model::{ClusterQueueingModel, ModelPrediction, QueueDiscipline};
 use super::sim::{run_simulation, simulated_plan};
 
 /// The simulated cluster that corresponds to a model, with times in milliseconds.

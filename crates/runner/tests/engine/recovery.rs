@@ -1,7 +1,8 @@
 //! An interrupted run is recovered from the data that was saved every five seconds.
 
-use super::*;
 use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint, recover_run};
+
+use super::*;
 
 /// The data that the page saves of a run, every five seconds until `cut_s`.
 fn run_saving_checkpoints_until(

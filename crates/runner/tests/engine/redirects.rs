@@ -1,7 +1,8 @@
 //! Redirects hop by hop: every hop uses its own connection, and is a part of the response time.
 
-use super::*;
 use fwit_run_file::format::{LatencyBreakdownRecord, LatencyRecord};
+
+use super::*;
 
 /// Without stickiness, every write of a client whose node is not the leader is redirected.
 fn non_sticky_plan() -> Plan {

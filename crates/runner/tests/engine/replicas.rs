@@ -4,7 +4,6 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use super::*;
 use fwit_engine::environment::{
     EventStream, EventStreamItem, Transport, TransportError, TransportRequest, TransportResponse,
 };
@@ -13,6 +12,8 @@ use fwit_plan::protocol::{self, HttpMethod};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_run_file::checks::{CheckKind, CheckStatus, overall_status};
 use fwit_run_file::verification::VerificationResult;
+
+use super::*;
 
 /// The versions of a key at one node: when each became visible there, when it was written, and the
 /// value.

@@ -5,8 +5,6 @@ use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::rc::Rc;
 
-use super::replicas::{EmptyEventStream, status_of};
-use super::*;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use fwit_engine::environment::{
@@ -19,6 +17,9 @@ use fwit_plan::protocol::{EventSubscription, HttpMethod};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_run_file::checks::{CheckKind, CheckStatus};
 use serde_json::{Value, json};
+
+use super::replicas::{EmptyEventStream, status_of};
+use super::*;
 
 const SERVICE_TIME: Micros = Micros(2_000);
 const STATUS_TIME: Micros = Micros(40_000);

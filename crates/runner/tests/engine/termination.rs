@@ -1,8 +1,9 @@
 //! How runs end, and how requests without a response are reported.
 
-use super::*;
 use fwit_analysis::run::view::HealthVerdict;
 use fwit_analysis::run::view::Percentile;
+
+use super::*;
 
 /// A plan in which `clients` clients only read, for 24 measured seconds.
 fn read_only_plan(clients: u32) -> Plan {

@@ -1,10 +1,11 @@
 //! The API key is sent only to origins that the plan names or trusts, whichever node leads.
 
-use super::*;
 use fwit_analysis::experiment::{self, Experiment, stickiness_experiment};
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_test_support::erased::{AnyClock, AnyTransport};
 use fwit_test_support::test_run::run_experiment;
+
+use super::*;
 
 const EXTERNAL_LEADER_URL: &str = "http://10.0.0.9:7101/insi";
 const EXTERNAL_ORIGIN: &str = "http://10.0.0.9:7101";

@@ -13,7 +13,6 @@ mod period_edges;
 
 use std::cell::{Cell, RefCell};
 
-use crate::cluster::FakeCluster;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::{ExperimentProgress, ReportedVerdict};
 use fwit_analysis::experiment::{
@@ -29,6 +28,8 @@ use fwit_quantities::units::Micros;
 use fwit_runner::experiment::ExperimentEnvironment;
 use fwit_test_support::erased::{AnyClock, AnyTransport};
 use fwit_test_support::test_run::run_experiment;
+
+use crate::cluster::FakeCluster;
 
 fn sample_experiment_file() -> ExperimentFile {
     let mut plan = preset_plan("quick").unwrap();

@@ -1,10 +1,11 @@
 //! Short periods on slow clusters: effects at a period's edges must not influence the comparison.
 
-use super::*;
 use fwit_analysis::experiment::format::VariantSpec;
 use fwit_plan::plan::{ArrivalDistribution, LoadModel};
 use fwit_test_support::erased::{AnyClock, AnyTransport};
 use fwit_test_support::test_run::run_experiment;
+
+use super::*;
 
 /// An experiment with two variants, on clusters with these latencies in milliseconds.
 fn run_variants_with_latencies(

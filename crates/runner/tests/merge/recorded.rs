@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use fwit_analysis::run::merge::RunMerger;
 use fwit_engine::live_run::{LiveRunPhase, StopHandle};
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_windows::RunWindows;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::plan::{Plan, preset_plan, split::split_plan};
@@ -18,10 +19,9 @@ use fwit_run_file::timeline::RunEndReason;
 use fwit_runner::report::RunMetadata;
 use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
 use fwit_stats::random::RandomStream;
+use fwit_test_support::test_run::TestRun;
 
 use super::browser_part;
-use fwit_engine::run_windows::RunWindows;
-use fwit_test_support::test_run::TestRun;
 
 const BROWSER_COUNT: u32 = 4;
 const SECOND_US: u64 = 1_000_000;

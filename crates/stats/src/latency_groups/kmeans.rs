@@ -170,9 +170,10 @@ impl WeightedPrefixSums {
 
 #[cfg(test)]
 mod tests {
+    use proptest::prelude::*;
+
     use super::*;
     use crate::reference_values::{as_f64_list, assert_close, load_reference_values};
-    use proptest::prelude::*;
 
     #[test]
     fn matches_reference_values() {

@@ -1,5 +1,7 @@
 //! Tests of latency groups: detectors, clusters and the whole pipeline.
 
+use proptest::prelude::*;
+
 use super::clients::{
     ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency, cluster_clients,
     heterogeneity_test,
@@ -12,7 +14,6 @@ use super::valley::find_clearest_valley;
 use crate::buckets::BucketedSample;
 use crate::random::RandomStream;
 use crate::reference_values::{as_f64, as_f64_list, load_reference_values};
-use proptest::prelude::*;
 
 #[test]
 fn dip_reference_values() {

@@ -1,9 +1,9 @@
 //! The line that says what was changed between two runs or groups: commits, tags and settings.
 
-use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::view::{RunView, UserLabels};
+use fwit_quantities::sides::Sides;
 
 use super::differences::listed_settings;
 

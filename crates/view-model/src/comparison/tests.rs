@@ -1,5 +1,9 @@
 //! Tests of the grouping, and of how often headlines are right.
 
+use fwit_analysis::grouping::{Grouping, GroupingChoice};
+use fwit_analysis::judgement::caveat::{Cause, Caveats};
+use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::sentence::Headline;
 use fwit_analysis::run::view::{LatencySummary, Measure, Percentile, RunFile, RunView};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
@@ -7,10 +11,6 @@ use fwit_stats::random::RandomStream;
 use super::caveats::list_caveats;
 use super::headline::comparison_answer;
 use super::input::HeadlineInput;
-use fwit_analysis::grouping::{Grouping, GroupingChoice};
-use fwit_analysis::judgement::caveat::{Cause, Caveats};
-use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::judgement::sentence::Headline;
 
 fn run(clients: u32, [p50_ms, p99_ms, rate]: [f64; 3]) -> RunView {
     let mut view = RunView::new(RunFile::new(Default::default()));

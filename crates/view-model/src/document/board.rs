@@ -1,10 +1,10 @@
 //! The board of a result: columns of tiles, each of which titles the chart below it.
 
-use fwit_quantities::sides::Sides;
 use std::sync::Arc;
 
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope};
 use fwit_analysis::run::view::OperationKind;
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::capitalize;
 
 use super::{ChartPanel, ChartSync, ChartWithNote};

@@ -1,6 +1,7 @@
 //! Document blocks about a run's requests: latencies, the slowest requests, bytes transferred and
 //! errors.
 
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
     ErrorGroup, ErrorSample, Measure, RunView, StatsRow, available_measures,
 };
@@ -19,7 +20,6 @@ use crate::run::selection::time_origin_s;
 use crate::run::table_cells::{StatColumn, latency_table_cell, used_nodes_and_unused_note};
 use crate::run::{request_errors, slowest_requests};
 use crate::tone::ColorTone;
-use fwit_analysis::run::view::Percentile;
 
 const MAX_SLOWEST_ROWS: usize = 20;
 

@@ -1,5 +1,6 @@
 //! Where the requests went: traffic diagrams, bars of the nodes' shares, and the clients' dots.
 
+use fwit_analysis::judgement::run_findings::is_unresponsive;
 use fwit_analysis::run::select::RunSelection;
 use fwit_analysis::run::view::{LiveSnapshot, NodeRecord, OperationKind, RunView, StatsRow};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
@@ -14,7 +15,6 @@ use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::format_percent;
 use crate::run::stickiness::nothing_redirects;
-use fwit_analysis::judgement::run_findings::is_unresponsive;
 
 const CLIENT_ROW_HEIGHT: f64 = 44.0;
 /// The room beside the main table, CSS pixels. The shares of more nodes are only in the diagram.

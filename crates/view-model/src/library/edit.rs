@@ -1,8 +1,9 @@
 //! Edits the name, tags and note of a saved run, in both its file and its card.
 
-use crate::library::LibraryCard;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::relabel::{replace_labels_in_json, replace_name_in_json};
+
+use crate::library::LibraryCard;
 
 /// Fields that are `None` stay unchanged. Editing a recovered run saves it permanently.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -61,8 +62,9 @@ impl LibraryEdit {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     #[test]
     fn edit_updates_file_and_card_consistently() {

@@ -1,10 +1,11 @@
 //! Labels and messages of the library list.
 
+use fwit_quantities::units::Micros;
+
 use crate::library::{LibraryCard, LibraryCardKind};
 use crate::number_format;
 use crate::run::messages;
 use crate::run::messages::format_planned_duration;
-use fwit_quantities::units::Micros;
 
 /// A summary of the plan: clients, nodes, duration; for an experiment, its variants.
 pub fn card_plan_summary(card: &LibraryCard) -> String {
@@ -115,8 +116,9 @@ pub fn recovered_run_message(card: &LibraryCard) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     fn sample_card() -> LibraryCard {
         LibraryCard { nodes: 3, ..LibraryCard::from_run(&sample_run_view("a", 1.0), 2_000_000) }

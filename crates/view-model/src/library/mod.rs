@@ -9,8 +9,6 @@ pub mod search;
 pub mod selection;
 pub mod trend;
 
-use serde::{Deserialize, Serialize};
-
 use fwit_analysis::checks::CheckStatus;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::judgement::series::RunFigures;
@@ -19,6 +17,7 @@ use fwit_analysis::run::view::{Measure, Percentile, RunEndReason, RunView};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::labels::UserLabels;
 use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
+use serde::{Deserialize, Serialize};
 
 /// Version of the card format. Cards of other versions are rebuilt from their runs.
 pub const CARD_VERSION: u32 = 11;
@@ -356,8 +355,9 @@ pub fn run_file_name(name: &str, id: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     #[test]
     fn file_names_fit_in_any_script() {

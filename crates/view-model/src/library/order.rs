@@ -111,8 +111,9 @@ impl Eq for TotalOrderF64 {}
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     fn sample_cards() -> Vec<LibraryCard> {
         let card = |id: &str, name: &str, p50_us, started_at: &str| LibraryCard {

@@ -195,8 +195,9 @@ fn describe_run(view: &RunView) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     fn sample_entry(file: &str, started_at: &str) -> PublishedRunEntry {
         let mut run = PublishedRunEntry::from_run(&sample_run_view("a", 1.0), file, 1_234);

@@ -1,9 +1,10 @@
 //! Searches the library. A query consists of terms, which must all match, and filters, as in
 //! `sticky tag:"base line" is:experiment`. Case and accents are ignored.
 
+use fwit_analysis::run::view::RunEndReason;
+
 use super::labels;
 use crate::library::{LibraryCard, LibraryCardKind};
-use fwit_analysis::run::view::RunEndReason;
 
 /// Values accepted by the `is:` filter.
 pub const IS_FILTER_VALUES: [&str; 7] =
@@ -163,9 +164,10 @@ pub fn fold_case_and_accents(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_run_file::labels::UserLabels;
+
+    use super::*;
 
     fn sample_card() -> LibraryCard {
         let labels =

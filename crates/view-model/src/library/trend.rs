@@ -17,6 +17,7 @@ use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
 use fwit_chart::line::{LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
+use fwit_plan::plan::field_labels::{field_label, format_field_value};
 
 use crate::charts::groups::capitalize_metric;
 use crate::charts::time_series::{extent_of, latency_axis};
@@ -24,7 +25,6 @@ use crate::charts::{OptionalChart, some_chart};
 use crate::comparison::changes::commit_of;
 use crate::library::{LibraryCard, LibraryCardKind};
 use crate::run::import_source::has_start_time;
-use fwit_plan::plan::field_labels::{field_label, format_field_value};
 
 /// A time in the user's time zone.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -364,10 +364,11 @@ fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<Strin
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::judgement::{Scope, Statistic};
     use fwit_analysis::run::intervals::{IntervalEstimate, RunIntervalEstimates};
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     /// A run on the n-th day with this number of clients.
     fn card_for_day(day: usize, clients: usize) -> LibraryCard {

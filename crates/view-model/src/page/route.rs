@@ -5,12 +5,12 @@
 
 use std::fmt;
 
+use fwit_analysis::grouping::GroupingChoice;
 use fwit_plan::plan::{BaseUrl, MAX_NODES};
 use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::percent_decode;
 
 use crate::comparison::compared_runs::ComparedRuns;
-use fwit_analysis::grouping::GroupingChoice;
 
 /// A view of the page.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -56,9 +56,10 @@ pub fn describe_link_length(characters: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::view::NodeRecord;
+
+    use super::*;
 
     #[test]
     fn lists_private_data_contained_in_link() {

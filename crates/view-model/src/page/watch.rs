@@ -91,8 +91,9 @@ pub fn progress_label(progress: &RemoteProgressSnapshot) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::remote_progress::PeriodProgress;
+
+    use super::*;
 
     #[test]
     fn formats_browser_rows_and_progress() {

@@ -112,10 +112,11 @@ pub fn check_calibration_allowed(host: &str) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::view::Percentile;
     use fwit_analysis::run::view::TimeSourceCounts;
+
+    use super::*;
 
     fn sample_calibration() -> BrowserCalibration {
         BrowserCalibration {

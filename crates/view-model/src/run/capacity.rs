@@ -239,8 +239,9 @@ fn points(label: &str, color: ColorName, values: impl Iterator<Item = Option<f64
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_quantities::sample::RequestOutcome;
+
+    use super::*;
 
     #[test]
     fn a_sustained_rate_never_reads_as_a_higher_one_that_failed() {

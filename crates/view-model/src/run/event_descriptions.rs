@@ -1,6 +1,7 @@
 //! Describes the events of a run: leaders, elections, write outages, and the metrics before, during
 //! and after each event.
 
+use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
 use fwit_analysis::run::view::{
     EventImpact, LeaderElection, LeadershipHistory, RunView, ThroughputRecovery, TimeRangeStats,
     TimelineEventKind,
@@ -8,8 +9,6 @@ use fwit_analysis::run::view::{
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use crate::number_format::{format_integer, format_percent, format_stopwatch_time};
-
-use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
 
 /// The faults in the measured window. If the run injected none, elections count as faults.
 fn list_faults(run: &RunView) -> Vec<&EventImpact> {
@@ -192,8 +191,9 @@ pub fn recovery_label(e: &EventImpact) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::view::{LeaderSpan, WriteGap};
+
+    use super::*;
 
     fn leader_span(from_s: f64, until_s: f64, node: Option<&str>, term: Option<u64>) -> LeaderSpan {
         LeaderSpan { from_s, until_s, node: node.map(Into::into), term }

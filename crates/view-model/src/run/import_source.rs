@@ -127,8 +127,9 @@ pub fn has_start_time(started_at: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     fn imported_run(detail: LatencyDetail) -> RunView {
         let source = ImportSource {

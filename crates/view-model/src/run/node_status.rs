@@ -1,6 +1,8 @@
 //! The status of a run's nodes, one row each: role, round-trip time, share of the requests and
 //! errors.
 
+use fwit_analysis::judgement::run_findings::is_unresponsive;
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{NodeRecord, RunView, StatsRow};
 use fwit_quantities::units::Micros;
 
@@ -8,8 +10,6 @@ use crate::number_format::{
     format_count_with_noun, format_integer, format_percent, join_some_with_and,
 };
 use crate::tone::ColorTone;
-use fwit_analysis::judgement::run_findings::is_unresponsive;
-use fwit_analysis::run::view::Percentile;
 
 const MAX_NODES_SHOWN: usize = 8;
 
@@ -152,8 +152,9 @@ pub fn node_status_rows(run: &RunView, is_starting: bool) -> (Vec<NodeStatusRow>
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     fn node_with_rtt(name: String, rtt_us: Option<u64>) -> NodeRecord {
         NodeRecord { name, rtt_us, status_requests: 1, ..NodeRecord::default() }

@@ -167,9 +167,10 @@ fn sum_errors(t_s: u32, of_operations: &[&PerSecondView]) -> PerSecondView {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::view::OpSeries;
+
+    use super::*;
 
     #[test]
     fn known_messages_come_with_advice() {

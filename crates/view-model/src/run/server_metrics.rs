@@ -94,8 +94,9 @@ pub fn describe_memory_growth(metrics: &ServerMetrics) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
+
+    use super::*;
 
     #[test]
     fn charts_only_reported_metrics() {

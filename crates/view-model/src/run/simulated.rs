@@ -3,10 +3,10 @@
 use fwit_analysis::experiment::Experiment;
 use fwit_analysis::run::view::RunView;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 
 use super::messages::format_planned_duration;
 use crate::number_format::format_percent;
-use fwit_run_file::health::{BROWSER_STALL_FACT, CALIBRATION_FACT, HEARTBEAT_LAG_FACT};
 
 /// Below this fraction, a simulation's progress says too little about its speed.
 const MIN_PROGRESS_FOR_ESTIMATE: f64 = 0.02;
@@ -85,9 +85,10 @@ pub fn describe_time_remaining(progress: SimulationProgress) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::experiment::stickiness_experiment;
     use fwit_plan::plan::preset_plan;
+
+    use super::*;
 
     fn experiment_for_preset(preset_name: &str) -> Experiment {
         Experiment::from_file(&stickiness_experiment(&preset_plan(preset_name).unwrap())).unwrap()

@@ -109,9 +109,10 @@ pub fn describe_slowest_in_second(run: &RunView, second: u32) -> Option<String> 
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::view::{PerSecondView, TimelineEvent, TimelineEventKind};
+
+    use super::*;
 
     fn sample_slow_request(op: &str, took_us: u64) -> SlowRequest {
         SlowRequest {

@@ -1,10 +1,10 @@
 //! Describes what subscribers received. Delivery is reported as complete only if that was verified.
 
+use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{OperationKind, RunView, SubscriberResults};
 
 use crate::number_format::{format_integer, percentile_cell};
 use crate::tone::ColorTone;
-use fwit_analysis::run::view::Percentile;
 
 /// The delivered and the lost events in one line. `None` without subscribers, or if the run
 /// publishes nothing.
@@ -93,8 +93,9 @@ pub fn describe_event_delivery(v: &SubscriberResults) -> Vec<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::view::SubscriberStats;
+
+    use super::*;
 
     fn sample_subscriber_results(list: Vec<SubscriberStats>, published: u64) -> SubscriberResults {
         SubscriberResults { list, published, ..SubscriberResults::default() }

@@ -231,11 +231,12 @@ fn describe_nearer_nodes(nodes: &[&NodeRecord]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::view::{LatencyBreakdown, StatsRow};
     use fwit_analysis::run::view::{LatencySummary, OperationKind};
     use fwit_quantities::sample::RequestOutcome;
+
+    use super::*;
 
     fn node_with_rtt(name: &str, rtt_us: Option<u64>, leads: bool) -> NodeRecord {
         NodeRecord {

@@ -234,8 +234,9 @@ pub fn violation_label(violation: ViolationKind) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::view::{CounterVerification, ReadVerification};
+
+    use super::*;
 
     fn verification_messages(v: &VerificationResult) -> Vec<String> {
         describe_verification(v).into_iter().map(|(_, message)| message).collect()

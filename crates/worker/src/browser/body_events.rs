@@ -8,13 +8,12 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 
-use wasm_bindgen::prelude::*;
-use web_sys::{Headers, Performance};
-
 use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
 use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_quantities::units::Micros;
+use wasm_bindgen::prelude::*;
+use web_sys::{Headers, Performance};
 
 // The kinds of events of fetch.js. Any other kind is a failure.
 const EVENT_OPENED: u8 = 0;

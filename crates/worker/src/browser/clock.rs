@@ -2,12 +2,12 @@
 
 use std::future::Future;
 
+use fwit_engine::environment::Clock;
+use fwit_quantities::units::Micros;
 use gloo_timers::future::TimeoutFuture;
 use web_sys::Performance;
 
 use super::shared_timer::SharedTimer;
-use fwit_engine::environment::Clock;
-use fwit_quantities::units::Micros;
 
 /// Waits of this length or longer share one timer. Each shorter wait has its own, to be on time.
 const SHARED_TIMER_THRESHOLD: Micros = Micros(500_000);

@@ -5,14 +5,14 @@ use std::pin::{Pin, pin};
 
 use futures_util::future::{Either, select};
 use futures_util::{Sink, SinkExt, StreamExt};
+use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
+use fwit_quantities::units::Micros;
 use gloo_net::websocket::futures::WebSocket;
 use gloo_net::websocket::{Message, State, WebSocketError};
 use gloo_timers::future::TimeoutFuture;
 use web_sys::Performance;
 
 use super::body_events::HttpBodyEventStream;
-use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
-use fwit_quantities::units::Micros;
 
 /// How long a node may take to confirm the first message, ms.
 const CONFIRMATION_TIMEOUT_MS: u32 = 2_000;

@@ -13,10 +13,9 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
+use fwit_plan::plan::ClusterConfig;
 use wasm_bindgen::prelude::*;
 use web_sys::Headers;
-
-use fwit_plan::plan::ClusterConfig;
 
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {

@@ -6,6 +6,8 @@ use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 
+use fwit_quantities::sample::{HttpVersion, NetworkTiming};
+use fwit_quantities::units::Micros;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{
@@ -14,8 +16,6 @@ use web_sys::{
 };
 
 use crate::entry_matching::{EntryMatch, TimingEntryMatcher};
-use fwit_quantities::sample::{HttpVersion, NetworkTiming};
-use fwit_quantities::units::Micros;
 
 /// Number of entries after which the browser's list is cleared. The browser keeps 250, then drops
 /// new ones.

@@ -8,10 +8,9 @@ use std::pin::Pin;
 use std::rc::Rc;
 use std::task::{Context, Poll, Waker};
 
+use fwit_quantities::units::Micros;
 use gloo_timers::callback::Timeout;
 use web_sys::Performance;
-
-use fwit_quantities::units::Micros;
 
 /// The pending waits. Clones share them.
 #[derive(Clone, Debug)]

@@ -4,17 +4,10 @@ use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use fwit_engine::environment::RedirectMode;
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{Headers, Performance};
-
-use super::body_events::HttpBodyEventStream;
-use super::event_stream::{BrowserEventStream, WebSocketEventStream};
-use super::fetch_bridge::{FetchBridge, FetchRequest};
-use super::resource_timing::ResourceTimingCollector;
 use fwit_engine::diagnostics::preflights::{
     DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits, is_webkit,
 };
+use fwit_engine::environment::RedirectMode;
 use fwit_engine::environment::{
     TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
@@ -22,6 +15,13 @@ use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, RequestHeaders};
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::{Micros, parse_decimal};
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{Headers, Performance};
+
+use super::body_events::HttpBodyEventStream;
+use super::event_stream::{BrowserEventStream, WebSocketEventStream};
+use super::fetch_bridge::{FetchBridge, FetchRequest};
+use super::resource_timing::ResourceTimingCollector;
 
 /// The browser's network. Clones share its requests and timings.
 #[derive(Clone, Debug)]

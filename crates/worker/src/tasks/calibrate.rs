@@ -6,15 +6,9 @@
 //! six connections, to measure the rate and the latency of six at a time. It runs only in a page
 //! from this machine, because other hosts did not agree to the load.
 
-use futures_util::future::join_all;
-use hdrhistogram::Histogram;
-
 use std::cell::RefCell;
 
-use super::PagePort;
-use crate::browser::clock::BrowserClock;
-use crate::browser::clock::now_rfc3339;
-use crate::browser::transport::FetchTransport;
+use futures_util::future::join_all;
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::environment::with_timeout;
 use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
@@ -24,6 +18,12 @@ use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_stats::histogram::new_latency_histogram;
 use fwit_view_model::run::browser_overhead;
+use hdrhistogram::Histogram;
+
+use super::PagePort;
+use crate::browser::clock::BrowserClock;
+use crate::browser::clock::now_rfc3339;
+use crate::browser::transport::FetchTransport;
 
 /// How long the first requests are sent, to open connections and wake the machine up.
 const WARM_UP_DURATION: Micros = Micros(300_000);

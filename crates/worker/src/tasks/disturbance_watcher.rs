@@ -3,11 +3,12 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use super::DisturbanceQueue;
-use crate::browser::pressure::CpuPressureObserver;
 use fwit_analysis::run::view::DisturbanceKind;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
+
+use super::DisturbanceQueue;
+use crate::browser::pressure::CpuPressureObserver;
 
 /// Watches until it is dropped. Disturbances that last longer than a run, such as a hidden tab, are
 /// reported to the next run too.

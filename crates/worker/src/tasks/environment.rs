@@ -6,11 +6,6 @@
 use std::cell::Cell;
 use std::future::Future;
 
-use gloo_timers::future::TimeoutFuture;
-
-use crate::browser::clock::BrowserClock;
-use crate::browser::event_stream::BrowserEventStream;
-use crate::browser::transport::FetchTransport;
 use fwit_engine::environment::{
     Clock, ConcurrencyLimits, EventStream, EventStreamItem, Transport, TransportError,
     TransportRequest, TransportResponse,
@@ -21,6 +16,11 @@ use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
+use gloo_timers::future::TimeoutFuture;
+
+use crate::browser::clock::BrowserClock;
+use crate::browser::event_stream::BrowserEventStream;
+use crate::browser::transport::FetchTransport;
 
 #[derive(Clone, Debug)]
 pub(super) enum WorkerClock {

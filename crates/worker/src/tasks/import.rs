@@ -2,13 +2,13 @@
 //! its content.
 
 use fwit_analysis::run::merge::PartJoiner;
+use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
+use fwit_run_file::read_run_file;
+use fwit_worker_protocol::{FromWorker, OpenedExperiment, OpenedItem, OpenedRun};
 use web_sys::Blob;
 
 use super::PagePort;
 use crate::browser::blob::BlobReader;
-use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
-use fwit_run_file::read_run_file;
-use fwit_worker_protocol::{FromWorker, OpenedExperiment, OpenedItem, OpenedRun};
 
 /// Sends the page each item of the file, and a last message at the end. A page that needs no more
 /// items ends the worker.

@@ -16,29 +16,28 @@ mod import;
 mod load;
 mod run_comparisons;
 
-use fwit_worker_protocol::{DescribeDataFile, ListOperations};
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use js_sys::{Array, Uint8Array};
-use wasm_bindgen::JsCast;
-use wasm_bindgen::prelude::*;
-use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent, Performance};
-
-use self::host::BrowserHost;
 use fwit_analysis::experiment::ExperimentReadError;
 use fwit_analysis::run::view::DisturbanceKind;
 use fwit_analysis::run::{self};
 use fwit_run_file::RunFileError;
 use fwit_tasks::{RunHandle, check, to_opened_run, trial};
 use fwit_worker_protocol::RunFailure;
-
 use fwit_worker_protocol::{
     ApplyText, CalibrateBrowser, CheckConnections, EncodeLink, ExportK6Script, ExportRun,
     ExtractComparedPart, FindAddresses, FromWorker, IdentifyNode, JoinParts, OpenFile,
     OpenedExperiment, OpenedItem, OpenedRun, PackForReport, QueryRequest, RecoverRun,
     SummarizeSelection, ToWorker, TryProtocol, WorkerQuery,
 };
+use fwit_worker_protocol::{DescribeDataFile, ListOperations};
+use js_sys::{Array, Uint8Array};
+use wasm_bindgen::JsCast;
+use wasm_bindgen::prelude::*;
+use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent, Performance};
+
+use self::host::BrowserHost;
 
 /// The worker's end of the connection to the page.
 #[derive(Clone, Debug)]

@@ -7,15 +7,15 @@ use std::cell::RefCell;
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use gloo_timers::future::TimeoutFuture;
-
-use super::PagePort;
 use fwit_analysis::run::intervals::{
     ComparisonIntervals, ComparisonIntervalsJob, PerSecondLatencies,
 };
 use fwit_analysis::run::view::Measure;
 use fwit_run_file::format::RunFile;
 use fwit_worker_protocol::{FromWorker, RunKey};
+use gloo_timers::future::TimeoutFuture;
+
+use super::PagePort;
 
 /// Length of a slice before other messages are read, ms.
 const SLICE_MS: f64 = 50.0;

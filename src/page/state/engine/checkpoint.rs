@@ -1,8 +1,9 @@
 //! Checkpoints of runs in progress, and the locks that make these runs visible to other tabs.
 
+use fwit_worker_protocol::SerializedRunCheckpoint;
+
 use crate::browser::locks::{WebLockGuard, acquire_in_background};
 use crate::page::state::LibraryItem;
-use fwit_worker_protocol::SerializedRunCheckpoint;
 
 /// A checkpoint of the run or experiment in progress.
 pub enum ProgressCheckpoint {

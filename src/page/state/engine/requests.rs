@@ -1,17 +1,18 @@
 //! Requests to the engine worker other than runs: the connection check, the trial (one request of
 //! each operation), the search for extra addresses, and calibration.
 
-use leptos::prelude::*;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use super::{AddressSearchCallback, CalibrationCallback, EngineClient, EngineClientInner};
-use crate::browser::document;
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::diagnostics::trial::TrialReport;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_view_model::run::browser_overhead;
 use fwit_worker_protocol::{CalibrateBrowser, FindAddresses, TryProtocol};
+use leptos::prelude::*;
+
+use super::{AddressSearchCallback, CalibrationCallback, EngineClient, EngineClientInner};
+use crate::browser::document;
 
 /// The state of the connection check.
 #[derive(Clone, Debug, PartialEq)]

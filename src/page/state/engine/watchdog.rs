@@ -3,13 +3,13 @@
 
 use std::time::Duration;
 
+use fwit_analysis::run::view::LiveRunPhase;
+use fwit_worker_protocol::ToWorker;
 use leptos::prelude::*;
 
 use super::{EngineClient, EngineStatus};
 use crate::browser::environment::monotonic_now_s;
 use crate::browser::worker_link::WorkerLinkError;
-use fwit_analysis::run::view::LiveRunPhase;
-use fwit_worker_protocol::ToWorker;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A gap between two polls longer than this means that the whole page was suspended (for example,

@@ -1,13 +1,13 @@
 //! Saves checkpoints of runs in progress, and recovers interrupted runs from them.
 
+use fwit_worker_protocol::SerializedRunCheckpoint;
+use leptos::prelude::*;
+
 use super::RunLibrary;
 use crate::browser::environment::{now_rfc3339, rfc3339_days_from_now, seconds_since};
 use crate::browser::locks;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredCheckpoint};
 use crate::page::state::{LibraryItem, run_id_from_lock, run_name_from_lock};
-use fwit_worker_protocol::SerializedRunCheckpoint;
-
-use leptos::prelude::*;
 
 /// Days until a recovered run is deleted, unless the user keeps it.
 const RECOVERED_RETENTION_DAYS: u32 = 30;

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use fwit_view_model::library::LibraryCard;
 use leptos::prelude::*;
 
 use super::RunLibrary;
 use crate::browser::run_store::RemovedRun;
 use crate::page::state::LibraryItem;
-use fwit_view_model::library::LibraryCard;
 
 /// How long deleted items can be restored. Longer than the Undo notice is shown.
 const UNDO_WINDOW: Duration = Duration::from_secs(60);

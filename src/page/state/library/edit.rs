@@ -5,15 +5,15 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
+use fwit_run_file::labels::UserLabels;
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::edit::LibraryEdit;
+use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use super::RunLibrary;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
 use crate::page::state::LibraryItem;
-use fwit_run_file::labels::UserLabels;
-use fwit_view_model::library::LibraryCard;
-use fwit_view_model::library::edit::LibraryEdit;
-use fwit_worker_protocol::OpenedRun;
 
 /// Why an item was not changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

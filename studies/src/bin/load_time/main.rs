@@ -12,9 +12,8 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use fwit_e2e::Browser;
 use fwit_e2e::bench::median;
-use serde_json::json;
-
 use pages::BenchmarkedPage;
+use serde_json::json;
 
 /// Maximum time for a page to load. A slower page is an error.
 const LOAD_TIMEOUT: Duration = Duration::from_secs(60);

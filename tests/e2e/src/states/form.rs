@@ -1,10 +1,10 @@
 //! The plan form, the connection check, and the frame around all views.
 
-use crate::TestCluster;
 use anyhow::Result;
 use serde_json::json;
 
 use super::StateWalker;
+use crate::TestCluster;
 
 const THREE_NODES_ROUTE: &str =
     "#/?nodes=n1=http://127.0.0.1:7101,n2=http://127.0.0.1:7102,n3=http://127.0.0.1:7103";

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use crate::server::{LatencyProfile, MockServer, MockServerOptions};
 use anyhow::Result;
 use serde_json::{Value, json};
 
 use super::StateWalker;
 use super::results::{STICKY_RUN_ID, non_sticky_run_json, sticky_run_json};
+use crate::server::{LatencyProfile, MockServer, MockServerOptions};
 
 /// The live view before, during and after a run.
 pub(super) fn visit_live_view_states(walker: &mut StateWalker<'_>) -> Result<()> {

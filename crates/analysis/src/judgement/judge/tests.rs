@@ -1,10 +1,11 @@
 //! The policy, case by case.
 
+use fwit_quantities::sides::Sides;
+
 use super::Certainty::{BeyondNoise, Unconfirmed, WithinNoise};
 use super::Outcome::{Better, Equivalent, NotComparable, Undecided, Worse};
 use super::*;
 use crate::judgement::work::{ResponseCounts, RunResponses};
-use fwit_quantities::sides::Sides;
 
 const MORE_ERRORS: Outcome = NotComparable(Reason::Responses(ResponseClass::Errors));
 

@@ -1,10 +1,10 @@
 //! Finds the differences between the plans of runs.
 
+use fwit_plan::plan::serialization::PlanFile;
 use serde::Serialize;
 use serde_json::Value;
 
 use crate::run::view::RunView;
-use fwit_plan::plan::serialization::PlanFile;
 
 /// One setting in which the plans differ.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -1,11 +1,12 @@
 //! Tests of the comparison.
 
+use fwit_plan::plan::{preset_plan, serialization};
+use fwit_quantities::sample::RequestOutcome;
+
 use super::*;
 use crate::run::sample::sample_run_view;
 use crate::run::view::Percentile;
 use crate::run::view::TimeSourceCounts;
-use fwit_plan::plan::{preset_plan, serialization};
-use fwit_quantities::sample::RequestOutcome;
 
 fn find_metric<'a>(c: &'a RunComparison, op: Option<&str>, name: &str) -> &'a MetricAcrossRuns {
     c.metrics.iter().find(|m| m.op.as_deref() == op && m.name == name).unwrap()

@@ -1,9 +1,8 @@
 //! Finds runs with the same settings: their plans are equal except for name and seed.
 
-use serde_json::Value;
-
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::import_source::IMPORTED_PROTOCOL;
+use serde_json::Value;
 
 /// The plan with its defaults filled in, and without its name, seed and format version. `None` for
 /// another tool's run, whose plan is not known.

@@ -1,5 +1,7 @@
 //! Adds confidence intervals to the changes in a comparison of separate runs.
 
+use fwit_quantities::ratio::format_ratio_short;
+
 use super::view::{
     ComparisonIntervals, IntervalEstimate, OperationIntervals, interval_quantile_index,
 };
@@ -9,7 +11,6 @@ use crate::run::compare::{
     ControlRun, MetricAcrossRuns, MetricChange, PercentileRatio, RunComparison, run_letter,
 };
 use crate::run::view::{PERCENTILES, Percentile};
-use fwit_quantities::ratio::format_ratio_short;
 
 /// The interval of a metric's ratio. For latencies, only if it was computed for the same measure.
 fn metric_ratio_interval(

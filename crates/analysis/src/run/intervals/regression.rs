@@ -11,6 +11,7 @@ use fwit_quantities::ratio::{format_ratio_range, format_ratio_short};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::parse_decimal;
+use fwit_run_file::format::RunFile;
 use fwit_stats::sections::{
     MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_percentiles_or_rates,
 };
@@ -24,7 +25,6 @@ use crate::judgement::{
 use crate::run::columns::StatColumn;
 use crate::run::view::Percentile;
 use crate::run::view::{RunView, StatsRow};
-use fwit_run_file::format::RunFile;
 
 /// The metric that a rule applies to.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -1,9 +1,10 @@
 //! Tests of the confidence intervals for separate runs, and of the findings about them.
 
+use fwit_stats::random::RandomStream;
+
 use super::*;
 use crate::run::compare::{ControlRun, build_run_comparison};
 use crate::run::sample::sample_run_view;
-use fwit_stats::random::RandomStream;
 
 /// A run of `n` seconds with `rate` requests per second, whose latencies are lognormal with this
 /// median.

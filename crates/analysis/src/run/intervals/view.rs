@@ -1,10 +1,10 @@
 //! Confidence intervals for separate runs and for their ratios, sent from worker to page. Latencies
 //! are in microseconds.
 
+use fwit_quantities::sample::Measure;
 use serde::{Deserialize, Serialize};
 
 use crate::judgement::Scope;
-use fwit_quantities::sample::Measure;
 
 /// The percentiles that have intervals.
 pub const INTERVAL_QUANTILES: [f64; 12] =

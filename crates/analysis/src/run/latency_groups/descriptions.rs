@@ -1,13 +1,14 @@
 //! Describes a run's latency groups and the evidence for them in text. It runs no statistical
 //! tests.
 
+use fwit_quantities::units::format_three_significant_digits;
+use fwit_run_file::count_format::{format_count_with_noun, join_with_and};
+use fwit_stats::latency_groups::clients::{ClientClustering, DataAccessKind};
+
 use super::view::{
     GroupingEvidence, LatencyByRequestLabel, LatencyGroup, LatencyGroupsView, OperationGrouping,
 };
 use super::{LatencyGroupInput, MIN_CLIENTS_FOR_GROUPS, MIN_SAMPLES_PER_CLIENT};
-use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::count_format::{format_count_with_noun, join_with_and};
-use fwit_stats::latency_groups::clients::{ClientClustering, DataAccessKind};
 
 /// Below this ratio, latencies are called neither faster nor slower.
 const MIN_NOTABLE_RATIO: f64 = 1.1;

@@ -1,7 +1,8 @@
 //! Tests of latency groups from data and from a run file, and of the sentences about them.
 
-use super::*;
 use fwit_stats::random::RandomStream;
+
+use super::*;
 
 fn operation_mean(name: &str, kind: DataAccessKind, mean_us: f64) -> OperationMeanLatency {
     OperationMeanLatency { op: name.into(), kind, count: 400, mean_us, sd_us: Some(0.3 * mean_us) }

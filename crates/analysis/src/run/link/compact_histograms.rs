@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use fwit_stats::histogram::{new_latency_histogram, recorded_buckets};
 use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
-
-use fwit_stats::histogram::{new_latency_histogram, recorded_buckets};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct CompactHistograms {

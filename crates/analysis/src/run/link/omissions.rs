@@ -1,13 +1,14 @@
 //! Data that a link omits if it would be too long. Large and less important data goes first.
 
-use super::super::select::RunSelection;
-use super::super::view::Measure;
-use super::coarse_seconds::coarsen_seconds;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
 use fwit_run_file::format::{LatencyBreakdownRecord, RunFile};
 use fwit_run_file::latencies::EncodedHistogram;
 use serde::{Deserialize, Serialize};
+
+use super::super::select::RunSelection;
+use super::super::view::Measure;
+use super::coarse_seconds::coarsen_seconds;
 
 /// What a link must be able to show.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -1,9 +1,10 @@
 //! The actual concurrency of merged runs.
 
-use super::fixed_point::{time_weighted_mean, to_thousandths};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::format::ConcurrencyStats;
 use fwit_run_file::histogram_codec::round_to_three_decimals;
+
+use super::fixed_point::{time_weighted_mean, to_thousandths};
 
 /// Sums over the measured windows.
 #[derive(Clone, Copy, Debug, Default)]

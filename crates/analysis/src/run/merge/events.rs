@@ -7,12 +7,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::fixed_point::seconds_since;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
 use fwit_run_file::leadership::{LeaderSpan, LeadershipHistory, WriteGap};
 use fwit_run_file::server_metrics::ServerMetrics;
 use fwit_run_file::timeline::TimelineEvent;
+
+use super::fixed_point::seconds_since;
 
 /// Shorter pauses in the writes of all browsers are ignored, as they are in a single browser, µs.
 const MIN_WRITE_GAP_US: i64 = 500_000;

@@ -5,8 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::fixed_point::{micros_since, to_thousandths};
-use crate::run::view::{ErrorGroup, ErrorSample};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::slowest::SlowRequest;
@@ -18,6 +16,9 @@ use fwit_run_file::verification::{
 use fwit_run_file::verification::{MAX_FINDINGS_PER_KIND, ViolationKind};
 use fwit_stats::error_groups::{MAX_ERROR_GROUPS, MAX_SAMPLES_PER_GROUP, OVERFLOW_GROUP_MESSAGE};
 use fwit_stats::slowest::SLOWEST_PER_OPERATION;
+
+use super::fixed_point::{micros_since, to_thousandths};
+use crate::run::view::{ErrorGroup, ErrorSample};
 
 /// Outcome, operation, node, text.
 type ErrorGroupKey = (RequestOutcome, String, (String, Option<String>), String);

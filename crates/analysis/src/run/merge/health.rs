@@ -3,9 +3,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::checks;
-use crate::run::view::RunEndReason;
-use crate::run::{summary, threshold, warmup_check};
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::PartKind;
 use fwit_plan::plan::threshold::ThresholdMetric;
@@ -14,6 +11,10 @@ use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::format::{NodeRecord, RunFile};
 use fwit_run_file::health::{GeneratorHealth, HealthVerdict};
 use fwit_run_file::warning::{WarningKind, WarningLevel};
+
+use crate::checks;
+use crate::run::view::RunEndReason;
+use crate::run::{summary, threshold, warmup_check};
 
 /// If the browsers with a warning sent at most this share of the requests, they do not affect
 /// percentiles up to the p99. The warning becomes a hint then.

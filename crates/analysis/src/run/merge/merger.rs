@@ -2,13 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use super::arrangement::Arrangement;
-use super::fixed_point::seconds_since;
-use super::part::{MergeError, RunPart};
-use super::sums::RunSums;
-use super::{events, health, seconds, validate};
-use crate::run::summary;
-use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::{
@@ -26,6 +19,14 @@ use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::parts::JoinedParts;
 use fwit_run_file::timestamp;
 use fwit_run_file::workload::CleanupSkipReason;
+
+use super::arrangement::Arrangement;
+use super::fixed_point::seconds_since;
+use super::part::{MergeError, RunPart};
+use super::sums::RunSums;
+use super::{events, health, seconds, validate};
+use crate::run::summary;
+use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};
 
 /// Prefix of a client's name, before its number.
 const CLIENT_NAME_PREFIX: &str = "entity-";

@@ -3,12 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use super::Arrangement;
-use super::fixed_point::{time_weighted_mean, to_thousandths};
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::sample::HttpVersion;
 use fwit_run_file::format::{NodeRecord, RunFile};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
+
+use super::Arrangement;
+use super::fixed_point::{time_weighted_mean, to_thousandths};
 
 /// Decides whose report on the leader is used: that of the browser that polled most often, with
 /// ties going to the first part.

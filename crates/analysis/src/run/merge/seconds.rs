@@ -5,7 +5,6 @@
 
 use std::collections::BTreeMap;
 
-use super::fixed_point::to_thousandths;
 use fwit_plan::plan::LoadConfig;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
@@ -13,6 +12,8 @@ use fwit_run_file::format::{
 };
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_run_file::slowest::SlowestRequestOfSecond;
+
+use super::fixed_point::to_thousandths;
 
 /// Parts that began within the same tenth of a second are aligned together, µs. The final position
 /// of a second is known only when all parts have been added.

@@ -1,12 +1,13 @@
 //! Checks that a part belongs to this run: it has the same plan, build and nodes, and its counts
 //! add up.
 
-use super::part::{MergeError, RunPart};
-use crate::run::compare::plans::first_plan_difference;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use fwit_run_file::validation;
+
+use super::part::{MergeError, RunPart};
+use crate::run::compare::plans::first_plan_difference;
 
 /// The label of fwit's version in a run's environment.
 const VERSION_ENVIRONMENT_KEY: &str = "fwit";

@@ -5,6 +5,12 @@ mod rolling;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use fwit_plan::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
+use fwit_plan::protocol::{ProtocolFault, ProtocolRequest};
+use fwit_quantities::units::Micros;
+use fwit_run_file::faults::FaultResult;
+use fwit_run_file::timeline::TimelineEventKind;
+use fwit_stats::random::RandomStream;
 
 use self::rolling::RollingFault;
 use super::fault_state::{ActiveFault, FaultState};
@@ -12,12 +18,6 @@ use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
 use crate::request::error_message::masked_excerpt;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
-use fwit_plan::plan::chaos::{self, ChaosAction, ChaosRule, ChaosSchedule, FaultId, FaultTarget};
-use fwit_plan::protocol::{ProtocolFault, ProtocolRequest};
-use fwit_quantities::units::Micros;
-use fwit_run_file::faults::FaultResult;
-use fwit_run_file::timeline::TimelineEventKind;
-use fwit_stats::random::RandomStream;
 
 /// Timeout of the request that injects or undoes a fault.
 const FAULT_REQUEST_TIMEOUT: Micros = Micros(10_000_000);

@@ -3,6 +3,7 @@
 use fwit_plan::plan::threshold::ThresholdMetric;
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
+use fwit_run_file::health::DisturbanceKind;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
 use super::bottleneck::{LatencyTotals, StepMeasurements};
@@ -11,7 +12,6 @@ use super::{
 };
 use crate::environment::{Clock, Transport};
 use crate::live_run::{LiveRun, TICK_INTERVAL};
-use fwit_run_file::health::DisturbanceKind;
 
 /// The start of a step, in which the cluster adapts to the rate, s. It is not measured.
 const SETTLE_TIME_S: u64 = 1;

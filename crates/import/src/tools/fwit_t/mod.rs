@@ -15,6 +15,8 @@
 mod lines;
 mod run;
 
+use fwit_run_file::import_source::file_stem;
+
 use self::lines::{
     OutputLine, TableColumn, classify_line, default_columns, parse_count_and_mean_us,
     parse_table_header, redact_urls, strip_ansi_codes,
@@ -24,7 +26,6 @@ use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use fwit_run_file::import_source::file_stem;
 
 pub const LOG_IMPORTER: Importer = Importer {
     tool: "fwit-t",

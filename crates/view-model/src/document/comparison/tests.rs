@@ -1,5 +1,6 @@
 //! Tests of what a comparison shows first.
 
+use fwit_analysis::grouping::run_names::distinguishing_names;
 use fwit_analysis::run::compare::build_run_comparison;
 use fwit_analysis::run::link::decode_run_link;
 use fwit_analysis::run::operation_aliases::OperationAliases;
@@ -10,13 +11,12 @@ use fwit_analysis::run::view::{
     LeaderSpan, LeadershipHistory, OperationKind, RunFile, TimelineEvent, TimelineEventKind,
     WriteGap,
 };
+use fwit_run_file::import_source::LATENCY_STEP_US;
 
 use super::*;
 use crate::comparison::differences::list_differences;
 use crate::document::{Block, DocumentTable, RowKind};
 use crate::page::view_state::ResultTab;
-use fwit_analysis::grouping::run_names::distinguishing_names;
-use fwit_run_file::import_source::LATENCY_STEP_US;
 
 /// A run with 20 + `more_per_s` requests per second, of which half are writes.
 fn run(is_sticky: bool, read_ms: u64, write_ms: u64, more_per_s: usize) -> RunFile {

@@ -1,9 +1,10 @@
 //! Tiles that several kinds of boards have.
 
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
+
 use crate::document::MetricTile;
 use crate::number_format::format_integer;
 use crate::page::view_state::OPERATION_KINDS;
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
 
 /// Files have the latencies of reads and writes only as cluster latencies.
 pub(in crate::document) fn has_reads_and_writes(run: &RunView, measure: Measure) -> bool {

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::view::Percentile;
 use fwit_e2e::server::{LatencyProfile, MockServerOptions, RequestRecord};
 use serde_json::json;
 
 use super::super::{RELATIVE_TOLERANCE, percentile, run_against_mock_server};
-use fwit_analysis::run::view::Percentile;
 
 /// Requests per second. This is low enough for a busy machine.
 const RATE_PER_S: f64 = 60.0;
