@@ -1,7 +1,5 @@
 //! Files in a folder or an archive that have no results.
 
-use std::io::Read as _;
-
 use fwit_import::ImportError;
 use fwit_import::error::{SkippedFile, describe_skipped_files};
 
