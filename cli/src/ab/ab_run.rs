@@ -13,6 +13,7 @@ use fwit_analysis::experiment::{Experiment, default_experiment_file};
 use fwit_engine::environment::FaultInjector as _;
 use fwit_plan::plan::preset_plan;
 use fwit_plan::plan::{ClusterConfig, Plan};
+use fwit_quantities::sides::Sides;
 use serde_json::json;
 
 use super::benchmark::{self, DecimalCommaResolver};
@@ -48,7 +49,7 @@ pub struct PeriodDesign {
 
 /// Two builds and the load that is applied to them.
 pub struct AbRun<'a> {
-    builds: RefCell<[VariantBuild; 2]>,
+    builds: RefCell<Sides<VariantBuild>>,
     /// The cluster of each build.
     clusters: Vec<ClusterConfig>,
     /// Whether the plan pauses or kills nodes.
@@ -94,7 +95,7 @@ pub fn has_process_faults(plan: &Plan) -> bool {
 /// experiment uses an external benchmark.
 pub fn create_ab_experiment(
     plan: Option<&Plan>,
-    builds: &[VariantBuild; 2],
+    builds: &Sides<VariantBuild>,
     design: PeriodDesign,
 ) -> Result<ExperimentFile> {
     let placeholder = Plan {
@@ -105,7 +106,7 @@ pub fn create_ab_experiment(
     let base = plan.unwrap_or(&placeholder);
     let mut file = default_experiment_file(
         base,
-        &format!("{}: {} or {}", base.name, builds[0].name, builds[1].name),
+        &format!("{}: {} or {}", base.name, builds.baseline.name, builds.candidate.name),
         Vec::new(),
     );
     file.benchmark = plan.is_none().then(Default::default);
@@ -131,7 +132,7 @@ pub fn create_ab_experiment(
 
 impl<'a> AbRun<'a> {
     pub fn new(
-        mut builds: [VariantBuild; 2],
+        mut builds: Sides<VariantBuild>,
         file: &ExperimentFile,
         one_at_a_time: bool,
         load: &'a BenchmarkFlags,
@@ -237,6 +238,13 @@ impl<'a> AbRun<'a> {
         Ok(())
     }
 
+    /// Variant 0 is the baseline.
+    fn env_vars_of_variant(&self, variant: usize) -> Vec<(&'static str, String)> {
+        let builds = self.builds.borrow();
+        let build = if variant == 0 { &builds.baseline } else { &builds.candidate };
+        build.env_vars_for_commands()
+    }
+
     fn command_timeout(&self) -> Duration {
         Duration::from_secs(self.load.timeout.into())
     }
@@ -261,7 +269,7 @@ impl<'a> AbRun<'a> {
         };
         let reader = BenchmarkOutputParser::new(&self.load.number, &self.load.better)?;
         let measure = |variant: usize| {
-            let mut variables = self.builds.borrow()[variant].env_vars_for_commands();
+            let mut variables = self.env_vars_of_variant(variant);
             variables.push(("FWIT_PERIOD", file.design.period_s.to_string()));
             variables
                 .extend(self.variables.iter().map(|(name, value)| (name.as_str(), value.clone())));
@@ -279,7 +287,7 @@ impl<'a> AbRun<'a> {
         )
     }
 
-    pub fn into_builds(self) -> [VariantBuild; 2] {
+    pub fn into_builds(self) -> Sides<VariantBuild> {
         self.builds.into_inner()
     }
 

@@ -38,6 +38,7 @@ use fwit_plan::json;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::apply_settings;
 use fwit_plan::protocol::LoginCredentials;
+use fwit_quantities::sides::Sides;
 use fwit_view_model::experiment::experiment_headline;
 use fwit_view_model::library::run_file_name;
 
@@ -61,7 +62,7 @@ pub use self::guard::run_guard;
 
 /// The two builds, with the Git worktrees that they run in.
 struct BuildPair {
-    builds: [VariantBuild; 2],
+    builds: Sides<VariantBuild>,
     /// Removed after the builds have stopped.
     _worktrees: Vec<Worktree>,
 }
@@ -79,7 +80,7 @@ impl<'a> AbContext<'a> {
     /// Runs one experiment, and leaves the builds running.
     fn compare(
         &self,
-        builds: [VariantBuild; 2],
+        builds: Sides<VariantBuild>,
         plan: Option<&Plan>,
         variables: Vec<(String, String)>,
     ) -> Result<(AbRun<'a>, ExperimentFile, ExperimentView)> {
@@ -239,39 +240,42 @@ fn result_json(view: &ExperimentView, file: Option<&Path>) -> serde_json::Value 
 /// The builds that the command line names, ready to start.
 fn prepare_builds(flags: &ComparedBuildsFlags, progress: &ProgressReporter) -> Result<BuildPair> {
     if !flags.a_nodes.is_empty() {
-        let builds = [
-            VariantBuild::from_running_cluster('a', &flags.a_nodes)?,
-            VariantBuild::from_running_cluster('b', &flags.b_nodes)?,
-        ];
+        let builds = Sides {
+            baseline: VariantBuild::from_running_cluster('a', &flags.a_nodes)?,
+            candidate: VariantBuild::from_running_cluster('b', &flags.b_nodes)?,
+        };
         return Ok(BuildPair { builds, _worktrees: Vec::new() });
     }
     if let (Some(a), Some(b)) = (&flags.a, &flags.b) {
         let current_dir = env::current_dir()?;
         let a = VariantBuild::new(('a', "A".into()), a.clone(), current_dir.clone(), None)?;
         let b = VariantBuild::new(('b', "B".into()), b.clone(), current_dir, Some(&a))?;
-        return Ok(BuildPair { builds: [a, b], _worktrees: Vec::new() });
+        return Ok(BuildPair { builds: Sides::new(a, b), _worktrees: Vec::new() });
     }
     let (Some(revisions), Some(run)) = (&flags.git, &flags.run) else {
         bail!("say which builds: --a and --b, or --git and --run");
     };
     worktree::remove_stale_worktrees();
     let trees = match revisions.split_once("..") {
-        Some((a, b)) => {
-            [Worktree::check_out_temporary(a, 'a')?, Worktree::check_out_temporary(b, 'b')?]
+        Some((a, b)) => Sides::new(
+            Worktree::check_out_temporary(a, 'a')?,
+            Worktree::check_out_temporary(b, 'b')?,
+        ),
+        None => {
+            Sides::new(Worktree::check_out_temporary(revisions, 'a')?, Worktree::working_copy()?)
         }
-        None => [Worktree::check_out_temporary(revisions, 'a')?, Worktree::working_copy()?],
     };
     let build_label = |letter: char, tree: &Worktree| {
         let commit = tree.commit.as_deref().unwrap_or("working tree");
         (letter, format!("{} ({commit})", letter.to_ascii_uppercase()))
     };
-    let [first, second] = &trees;
+    let Sides { baseline: first, candidate: second } = &trees;
     let a = VariantBuild::new(build_label('a', first), run.clone(), first.folder.clone(), None)?;
     let b =
         VariantBuild::new(build_label('b', second), run.clone(), second.folder.clone(), Some(&a))?;
-    let builds = [a, b];
+    let builds = Sides::new(a, b);
     if let Some(command) = &flags.build {
         builds.iter().try_for_each(|build| build.run_build_command(command, progress))?;
     }
-    Ok(BuildPair { builds, _worktrees: trees.into() })
+    Ok(BuildPair { builds, _worktrees: trees.into_iter().collect() })
 }

@@ -12,6 +12,7 @@ use fwit_analysis::sweep::combinations;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
 use fwit_quantities::ratio::format_ratio_range;
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
 use fwit_view_model::document::{
     Block, Document, DocumentTable, Headline, TableCell, number_column, text_block, text_column,
@@ -76,7 +77,7 @@ impl AbSweep {
     fn measure(
         &self,
         context: &AbContext,
-        mut builds: [VariantBuild; 2],
+        mut builds: Sides<VariantBuild>,
         checkpoint: &CheckpointFile,
         done: &mut Vec<(ExperimentFile, Option<PathBuf>)>,
     ) -> Result<()> {
@@ -114,7 +115,7 @@ impl AbSweep {
     pub fn run(
         self,
         context: &AbContext,
-        builds: [VariantBuild; 2],
+        builds: Sides<VariantBuild>,
         checkpoint: &CheckpointFile,
     ) -> Result<ExitOutcome> {
         let (flags, mut done) = (context.flags, Vec::new());

@@ -31,6 +31,11 @@ impl<T> Sides<T> {
         self.as_ref().into_iter()
     }
 
+    /// The baseline comes first.
+    pub fn iter_mut(&mut self) -> std::array::IntoIter<&mut T, 2> {
+        [&mut self.baseline, &mut self.candidate].into_iter()
+    }
+
     pub fn contains(&self, value: &T) -> bool
     where
         T: PartialEq,
@@ -61,6 +66,15 @@ impl<'a, T> IntoIterator for &'a Sides<T> {
 
     fn into_iter(self) -> Self::IntoIter {
         self.iter()
+    }
+}
+
+impl<'a, T> IntoIterator for &'a mut Sides<T> {
+    type Item = &'a mut T;
+    type IntoIter = std::array::IntoIter<&'a mut T, 2>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter_mut()
     }
 }
 

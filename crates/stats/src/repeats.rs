@@ -1,5 +1,7 @@
 //! Compares groups of repeated runs with a t-test on the logarithms of their values.
 
+use fwit_quantities::sides::Sides;
+
 use crate::distributions::{t_cdf, t_quantile};
 use crate::error::mean_and_variance;
 
@@ -86,7 +88,10 @@ impl PooledVariance {
         }
         let (error, df) = match baseline.len() == other.len() {
             true => self.pooled_error(baseline, other),
-            false => welch_error([baseline, other].map(variance_of), [baseline.len(), other.len()]),
+            false => {
+                let groups = Sides::new(baseline, other);
+                welch_error(groups.map(variance_of), groups.map(<[f64]>::len))
+            }
         };
         let (change, margin) = (
             libm::log(geometric_mean(other)? / geometric_mean(baseline)?),
@@ -107,11 +112,10 @@ impl PooledVariance {
 }
 
 /// The same by Welch's method. In a pooled variance, a large group would hide the noise of a small one.
-fn welch_error(variances: [f64; 2], counts: [usize; 2]) -> (f64, f64) {
-    let [(a, a_df), (b, b_df)] = [0, 1].map(|group| {
-        let count = counts[group] as f64;
-        (variances[group] / count, count - 1.0)
-    });
+fn welch_error(variances: Sides<f64>, counts: Sides<usize>) -> (f64, f64) {
+    let of_mean = variances.zip(counts).map(|(variance, count)| variance / count as f64);
+    let Sides { baseline: a, candidate: b } = of_mean;
+    let Sides { baseline: a_df, candidate: b_df } = counts.map(|count| count as f64 - 1.0);
     ((a + b).sqrt(), (a + b).powi(2) / (a * a / a_df + b * b / b_df))
 }
 
@@ -125,7 +129,8 @@ pub fn test_difference(baseline: &[f64], other: &[f64]) -> Option<f64> {
     if variance_a + variance_b == 0.0 {
         return Some(f64::from(mean_a == mean_b));
     }
-    let (error, welch_df) = welch_error([variance_a, variance_b], [baseline.len(), other.len()]);
+    let (error, welch_df) =
+        welch_error(Sides::new(variance_a, variance_b), Sides::new(baseline.len(), other.len()));
     let df = if baseline.len() == other.len() { 2.0 * (other.len() - 1) as f64 } else { welch_df };
     Some(2.0 * t_cdf(-(mean_b - mean_a).abs() / error, df))
 }

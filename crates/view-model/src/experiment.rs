@@ -363,7 +363,7 @@ mod tests {
                     ReportedVerdict::Inconclusive,
                 )],
                 orders: [1, 1],
-                excluded: [[0, 2], [0, 1]],
+                excluded: fwit_quantities::sides::Sides::new([0, 2].into(), [0, 1].into()),
                 shift: vec![(
                     "reads".into(),
                     vec![shift(0.1, 0.9), shift(0.5, 0.95), shift(0.99, 1.0)],

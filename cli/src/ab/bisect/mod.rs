@@ -16,6 +16,7 @@ use fwit_analysis::experiment::extend_experiment;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_plan::json;
 use fwit_plan::plan::{Plan, serialization};
+use fwit_quantities::sides::Sides;
 use fwit_stats::version_search::{
     LogRatioSummary, PAIRS_AT_ANALYSES, VersionBisection, VersionTestResult, classify_version,
     estimate_and_test_change,
@@ -296,7 +297,7 @@ impl Bisection<'_> {
             self.progress.line_printer()(&format!("{error:#}"));
             return Ok(None);
         }
-        let builds = [good, other];
+        let builds = Sides { baseline: good, candidate: other };
         let design = PeriodDesign {
             pairs: PAIRS_AT_ANALYSES[0],
             period_s: self.flags.period,
@@ -329,8 +330,11 @@ impl Bisection<'_> {
             let (measured, view) = ab_run.run_remaining_periods(&file)?;
             ensure!(!interrupt.is_interrupted(), "stopped");
             if let Some(failure) = &view.problem {
-                // The benchmark fails only with this commit.
-                if view.comparisons.iter().any(|c| matches!(c.excluded, [[0, _], [(1..), _]])) {
+                let fails_only_with_commit = view.comparisons.iter().any(|comparison| {
+                    let Sides { baseline, candidate } = comparison.excluded;
+                    baseline.excluded == 0 && candidate.excluded > 0
+                });
+                if fails_only_with_commit {
                     return Ok(None);
                 }
                 bail!("{failure}");

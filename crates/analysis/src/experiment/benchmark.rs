@@ -9,8 +9,8 @@ use fwit_stats::randomization::RandomizationTest;
 
 use super::compare::{describe_comparison, inference_design_for, stats_error_to_file_error};
 use super::evidence::{build_evidence, choose_all};
-use super::format::ExperimentFile;
 use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
+use super::format::{ExperimentFile, PeriodCounts};
 use super::metric_text::VariantNames;
 use super::outlier_detection::median_and_outliers;
 use super::paired::{PairTests, PairedValues};
@@ -53,8 +53,12 @@ pub(super) fn fill_benchmark_view(
         return Err(invalid("a value is negative or too large"));
     }
     let pairs = benchmark.complete_pairs(file.design.pairs);
-    let order = |[a, b]: &[&BenchmarkPeriod; 2]| {
-        if a.started_s < b.started_s { PairOrder::Ab } else { PairOrder::Ba }
+    let order = |pair: &Sides<&BenchmarkPeriod>| {
+        if pair.baseline.started_s < pair.candidate.started_s {
+            PairOrder::Ab
+        } else {
+            PairOrder::Ba
+        }
     };
     let tests = PairTests {
         permutations: RandomizationTest::new(&Vec::from_iter(pairs.iter().map(order)), file.seed),
@@ -67,7 +71,7 @@ pub(super) fn fill_benchmark_view(
     view.pairs_used = pairs.len() as u32;
     view.metrics = benchmark.metrics.iter().map(|n| (n.name.clone(), n.unit)).collect();
     let period = |p: &BenchmarkPeriod| {
-        let is_alone = pairs.iter().all(|[a, _]| a.pair != p.pair);
+        let is_alone = pairs.iter().all(|periods| periods.baseline.pair != p.pair);
         PeriodView {
             pair: p.pair,
             attempt: 1,
@@ -122,19 +126,35 @@ fn describe_outliers(paired: &PairedValues, names: Sides<&str>) -> Option<String
     })
 }
 
+/// Each side has one entry for each pair.
+fn values_of_metric(
+    pairs: &[Sides<&BenchmarkPeriod>],
+    index: usize,
+    metric: &BenchmarkMetric,
+) -> Sides<Vec<Option<f64>>> {
+    let value = |period: &BenchmarkPeriod| period.value_of_metric(index, metric);
+    Sides {
+        baseline: pairs.iter().map(|pair| value(pair.baseline)).collect(),
+        candidate: pairs.iter().map(|pair| value(pair.candidate)).collect(),
+    }
+}
+
 /// Whether most periods of A have this time or throughput, and it is absent or zero in all of B's.
-fn is_missing_only_in_b(metric: &BenchmarkMetric, [a, b]: &[Vec<Option<f64>>; 2]) -> bool {
+fn is_missing_only_in_b(metric: &BenchmarkMetric, values: &Sides<Vec<Option<f64>>>) -> bool {
     let is_present = |value: &&Option<f64>| match metric.kind {
         BenchmarkMetricKind::Standard if metric.unit != MetricUnit::Plain => {
             value.is_some_and(|v| v > 0.0)
         }
         _ => value.is_some(),
     };
-    2 * a.iter().filter(is_present).count() > a.len() && !b.iter().any(|value| is_present(&value))
+    let is_usual = 2 * values.baseline.iter().filter(is_present).count() > values.baseline.len();
+    is_usual && !values.candidate.iter().any(|value| is_present(&value))
 }
 
 /// The check that the command does not fail with B alone.
-fn only_b_fails_check(tests: &PairTests, [[a, _], [b, all]]: [[u32; 2]; 2]) -> Check {
+fn only_b_fails_check(tests: &PairTests, periods: Sides<PeriodCounts>) -> Check {
+    let (a, b, all) =
+        (periods.baseline.excluded, periods.candidate.excluded, periods.candidate.total);
     let VariantNames { a: a_name, b: b_name } = tests.variants;
     let detail = format!("{b} of {all} periods of {b_name} failed, and {a} of {a_name}");
     tests.new_check("failed periods").with_result(judge_failed_periods(a, b), detail)
@@ -184,14 +204,11 @@ fn compare_benchmark_variants(
 ) -> Result<Vec<Check>, StatsError> {
     let pairs = benchmark.complete_pairs(file.design.pairs);
     let names = Sides::new(tests.variants.a, tests.variants.b);
-    let excluded = [0, 1].map(|variant| {
-        let periods = || benchmark.periods.iter().filter(|p| p.variant == variant);
-        [periods().filter(|p| p.failure.is_some()).count() as u32, periods().count() as u32]
-    });
+    let excluded = Sides::new(0, 1).map(|variant| benchmark.count_periods(variant));
     let mut checks = vec![only_b_fails_check(tests, excluded)];
     let mut caveats = Caveats::default();
     caveats.add(Cause::AssumedDirection, describe_assumed_directions(&benchmark.metrics));
-    if excluded.iter().any(|[failed, _]| *failed > 0) {
+    if excluded.iter().any(|periods| periods.excluded > 0) {
         caveats.add(
             Cause::ExcludedPeriods,
             format!("{}. Their pairs are excluded.", checks[0].detail),
@@ -199,8 +216,7 @@ fn compare_benchmark_variants(
     }
     let (mut family, mut incomplete) = (Vec::new(), Vec::new());
     for (i, number) in benchmark.metrics.iter().enumerate().filter(|_| !pairs.is_empty()) {
-        let values =
-            [0, 1].map(|v| pairs.iter().map(|pair| pair[v].value_of_metric(i, number)).collect());
+        let values = values_of_metric(&pairs, i, number);
         let check = tests.new_check(&number.name);
         if is_missing_only_in_b(number, &values) {
             let detail = format!(
@@ -210,13 +226,13 @@ fn compare_benchmark_variants(
             checks.push(check.with_result(Failed, detail));
             continue;
         }
-        let is_usual = 2 * values[0].iter().flatten().count() > pairs.len();
-        let [Some(a), Some(b)] = values.map(|values| values.into_iter().collect()) else {
+        let is_usual = 2 * values.baseline.iter().flatten().count() > pairs.len();
+        let Some(values) = values.map(|values| values.into_iter().collect()).transpose() else {
             incomplete.push(format!("“{}”", number.name));
             checks.extend(is_usual.then(|| check.with_result(NotChecked, "some periods lack it")));
             continue;
         };
-        let paired = number.to_paired_values(Sides::new(a, b));
+        let paired = number.to_paired_values(values);
         caveats.add(Cause::Outliers, describe_outliers(&paired, names));
         family.push(paired);
     }

@@ -14,7 +14,7 @@ use fwit_stats::randomization::RandomizationTest;
 use fwit_stats::shift::log_ratios_by_percentile;
 
 use super::evidence::{PairEstimator, TestedEvidence, paired_values, report_without_gate};
-use super::format::ExperimentFile;
+use super::format::{ExperimentFile, PeriodCounts};
 use super::metric_text::VariantNames;
 use super::metrics::{
     OperationGroup, PeriodMetrics, exploratory_metrics, extract_period_metrics, primary_metrics,
@@ -174,7 +174,7 @@ impl VariantComparisons {
             headline: describe_comparison(file, self.pairs.len(), &judgement, names),
             warnings: warnings.lines(),
             orders: tests.permutations.order_counts(),
-            excluded: [0, variant].map(|variant| count_excluded_periods(file, variant)),
+            excluded: Sides::new(0, variant).map(|variant| count_periods(file, variant)),
             primaries: reported.into_iter().map(|(metric, _)| metric).collect(),
             exploratory: Vec::new(),
             control: Vec::new(),
@@ -255,10 +255,12 @@ pub(super) fn inference_design_for(file: &ExperimentFile) -> InferenceDesign {
     }
 }
 
-/// The number of a variant's excluded periods, and of all its periods.
-fn count_excluded_periods(file: &ExperimentFile, variant: usize) -> [u32; 2] {
+fn count_periods(file: &ExperimentFile, variant: usize) -> PeriodCounts {
     let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
-    [periods().filter(|p| p.invalid.is_some()).count() as u32, periods().count() as u32]
+    PeriodCounts {
+        excluded: periods().filter(|p| p.invalid.is_some()).count() as u32,
+        total: periods().count() as u32,
+    }
 }
 
 pub(super) fn stats_error_to_file_error(error: &StatsError) -> RunFileError {

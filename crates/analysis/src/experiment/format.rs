@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use fwit_plan::json;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_quantities::ratio::ChangeWording;
+use fwit_quantities::sides::Sides;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::format::BASE_RUN_VERSION;
 use fwit_run_file::format::RunFile;
@@ -453,9 +454,8 @@ pub struct VariantComparison {
     /// The number of included pairs in which A ran first, and in which B did.
     #[serde(default)]
     pub orders: [u32; 2],
-    /// For A and for B: the number of excluded periods, and of all periods.
     #[serde(default)]
-    pub excluded: [[u32; 2]; 2],
+    pub excluded: Sides<PeriodCounts>,
     /// The primary metrics, with p-values corrected for their number.
     pub primaries: Vec<MetricComparison>,
     /// Further, exploratory metrics. Their p-values are not corrected.
@@ -545,15 +545,45 @@ pub struct BenchmarkPeriod {
     pub failure: Option<String>,
 }
 
+/// How many of a variant's periods are excluded. In JSON, it is `[excluded, total]`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(from = "[u32; 2]", into = "[u32; 2]")]
+pub struct PeriodCounts {
+    pub excluded: u32,
+    pub total: u32,
+}
+
+impl From<[u32; 2]> for PeriodCounts {
+    fn from([excluded, total]: [u32; 2]) -> PeriodCounts {
+        PeriodCounts { excluded, total }
+    }
+}
+
+impl From<PeriodCounts> for [u32; 2] {
+    fn from(counts: PeriodCounts) -> [u32; 2] {
+        [counts.excluded, counts.total]
+    }
+}
+
 impl BenchmarkResults {
+    /// The periods of a variant. Those that failed are excluded.
+    pub(super) fn count_periods(&self, variant: u32) -> PeriodCounts {
+        let periods = || self.periods.iter().filter(|period| period.variant == variant);
+        PeriodCounts {
+            excluded: periods().filter(|period| period.failure.is_some()).count() as u32,
+            total: periods().count() as u32,
+        }
+    }
+
     /// The periods of A and B for each pair in which neither failed.
-    pub(super) fn complete_pairs(&self, planned_pairs: u32) -> Vec<[&BenchmarkPeriod; 2]> {
+    pub(super) fn complete_pairs(&self, planned_pairs: u32) -> Vec<Sides<&BenchmarkPeriod>> {
         let find = |pair_and_variant| {
             self.periods
                 .iter()
                 .find(|p| (p.pair, p.variant) == pair_and_variant && p.failure.is_none())
         };
-        (0..planned_pairs).filter_map(|pair| Some([find((pair, 0))?, find((pair, 1))?])).collect()
+        let periods_of = |pair| Sides::new(find((pair, 0)), find((pair, 1))).transpose();
+        (0..planned_pairs).filter_map(periods_of).collect()
     }
 }
 

@@ -55,13 +55,13 @@ pub fn commit_of(labels: &UserLabels) -> Option<String> {
 }
 
 /// The value that each side has in all its runs, if the two differ. `values` has one for each run.
-fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Option<[&'v str; 2]> {
+fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Option<Sides<&'v str>> {
     let (before, after) = values.split_at_checked(sides.baseline.runs.len())?;
     let common = |values: &'v [String]| {
         values.first().filter(|first| values.iter().all(|other| other == *first))
     };
     let (before, after) = (common(before)?, common(after)?);
-    (before != after).then_some([before, after])
+    (before != after).then_some(Sides::new(before, after))
 }
 
 fn lowercase_first(text: &str) -> String {
@@ -72,7 +72,7 @@ fn lowercase_first(text: &str) -> String {
 /// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out.
 pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
-    let is_in_names = |texts: [&str; 2]| {
+    let is_in_names = |texts: Sides<&str>| {
         sides.iter().zip(texts).all(|(side, text)| side.name.split(", ").any(|part| part == text))
     };
     let tags = Vec::from_iter(runs.iter().map(|run| tags_by_key(&run.file.labels)));
@@ -83,14 +83,18 @@ pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     for key in keys {
         let values =
             Vec::from_iter(tags.iter().map(|tags| tags.get(key).cloned().unwrap_or("none".into())));
-        if let Some([before, after]) =
+        if let Some(Sides { baseline: before, candidate: after }) =
             values_by_side(sides, &values).filter(|values| !is_in_names(*values))
         {
             changes.push(format!("{key} {before} → {after}"));
         }
     }
     for setting in listed_settings(&runs).filter(|setting| setting.label != "Seed") {
-        let Some([before, after]) = values_by_side(sides, &setting.values) else { continue };
+        let Some(Sides { baseline: before, candidate: after }) =
+            values_by_side(sides, &setting.values)
+        else {
+            continue;
+        };
         if values_by_side(sides, &setting.phrases).is_some_and(is_in_names) {
             continue;
         }

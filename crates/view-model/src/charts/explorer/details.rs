@@ -12,6 +12,7 @@ use fwit_chart::range_panel::{ChangeBar, Distribution, RangePanel};
 use fwit_chart::readout::LegendSymbol;
 use fwit_chart::scene::MarkerShape;
 use fwit_chart::tooltip::{Tooltip, TooltipRow};
+use fwit_quantities::sides::Sides;
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 
 use super::change_limits::{ChangeLimits, Limits};
@@ -47,17 +48,18 @@ impl Details {
 
     fn change_of(
         &self,
-        readings: [Option<Reading>; 2],
+        readings: Sides<Option<Reading>>,
         limits: Option<Limits>,
     ) -> Option<(f64, ColorName)> {
-        let [before, after] = [readings[0]?, readings[1]?];
-        let change = Some(after.value / before.value - 1.0).filter(|change| change.is_finite())?;
+        let Sides { baseline, candidate } = readings.transpose()?;
+        let change =
+            Some(candidate.value / baseline.value - 1.0).filter(|change| change.is_finite())?;
         Some((change, self.limits.color_of(change, limits)))
     }
 
     fn change_cell(
         &self,
-        readings: [Option<Reading>; 2],
+        readings: Sides<Option<Reading>>,
         limits: Option<Limits>,
     ) -> (String, ColorName) {
         match self.change_of(readings, limits) {
@@ -92,11 +94,6 @@ impl Details {
         Reading::exact(requests / duration_s)
     }
 
-    /// `None` unless all files have distributions.
-    fn histograms_of(&self, periods: &Range<usize>) -> Option<Vec<SparseHistogram>> {
-        self.samples.sides.iter().map(|side| side.histogram_of(periods.clone())).collect()
-    }
-
     fn distributions(&self, periods: &Range<usize>) -> Option<Vec<Distribution>> {
         let buckets_of = |side: &SideSamples| {
             if !self.is_latency() {
@@ -128,15 +125,16 @@ impl Details {
             Some(ChangeBar { label, change, color })
         };
         let band = Some(self.limits.to_band());
+        let [baseline, candidate] = &self.samples.sides[..] else { return None };
+        let sides = Sides { baseline, candidate };
         if !self.is_latency() {
-            let rates =
-                [0, 1].map(|side| self.mean_rate(&self.samples.sides[side], periods.clone()));
+            let rates = sides.map(|side| self.mean_rate(side, periods.clone()));
             let bars = Vec::from_iter(bar("mean".into(), rates, self.limits.typical));
             return Some(RangePanel::Changes { title: "Change", bars, band });
         }
-        let histograms = self.histograms_of(periods)?;
+        let histograms = sides.map(|side| side.histogram_of(periods.clone())).transpose()?;
         let bars = PANEL_QUANTILES.into_iter().filter_map(|quantile| {
-            let readings = [0, 1].map(|side| Reading::of_histogram(&histograms[side], quantile));
+            let readings = histograms.as_ref().map(|side| Reading::of_histogram(side, quantile));
             let limits = if quantile > 0.5 { self.limits.tail } else { self.limits.typical };
             bar(percentile_name(quantile), readings, limits)
         });
@@ -181,7 +179,9 @@ impl PeriodDetails for Details {
             let pairs =
                 Details::readings_at(baseline, period).zip(Details::readings_at(candidate, period));
             let cells = pairs.zip([self.limits.typical, self.limits.tail]);
-            let cells = cells.map(|(readings, limits)| self.change_cell(readings.into(), limits));
+            let cells = cells.map(|((baseline, candidate), limits)| {
+                self.change_cell(Sides { baseline, candidate }, limits)
+            });
             rows.push(TooltipRow { key: None, label: "change".into(), cells: cells.collect() });
         }
         let mut columns = self.column_names();
