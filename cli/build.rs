@@ -1,12 +1,15 @@
-//! Embeds the hosted page in the binary. Only release builds with the feature `page` build it, so
+//! Embeds the hosted page in the binary, compressed. Only release builds with the feature `page` build it, so
 //! that tests and editors don't wait for it. `FWIT_PAGE` names a page built by `cargo xtask dist`
 //! to embed instead.
 
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, ensure};
+use flate2::Compression;
+use flate2::write::DeflateEncoder;
 
 /// Inputs of the page's build.
 const PAGE_SOURCES: [&str; 13] = [
@@ -29,7 +32,6 @@ fn main() -> Result<()> {
     println!("cargo:rerun-if-env-changed=FWIT_PAGE");
     let variable = |name| env::var_os(name).map(PathBuf::from).context(name);
     let out = variable("OUT_DIR")?;
-    let mut list = String::from("[");
     let page = if let Some(page) = env::var_os("FWIT_PAGE").map(PathBuf::from) {
         let index = fs::read_to_string(page.join("index.html")).unwrap_or_default();
         let hosted = index.contains("name=\"fwit-runs\"") && page.join("sw.js").is_file();
@@ -44,13 +46,27 @@ fn main() -> Result<()> {
         println!("cargo:rerun-if-changed=build.rs");
         None
     };
+    let mut files = Vec::new();
     if let Some(page) = page {
-        append_embedded_file_entries(&page.canonicalize()?, "", &mut list)?;
+        read_page_files(&page, "", &mut files)?;
         // The page requests the list of the runs that were published with it.
-        list.push_str("\n    (\"runs/index.json\", br#\"{\"version\": 1, \"runs\": []}\"#),");
+        files.push(("runs/index.json".into(), br#"{"version": 1, "runs": []}"#.to_vec()));
+    }
+    write_compressed_files(&files, &out).context("cannot write the page's files")
+}
+
+/// Writes each file, and `page.rs` with the list of them.
+fn write_compressed_files(files: &[(String, Vec<u8>)], out: &Path) -> Result<()> {
+    let mut list = String::from("[");
+    for (index, (name, content)) in files.iter().enumerate() {
+        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::default());
+        encoder.write_all(content)?;
+        let path = out.join(format!("page-{index}.deflate"));
+        fs::write(&path, encoder.finish()?)?;
+        list.push_str(&format!("\n    ({name:?}, include_bytes!({path:?})),"));
     }
     list.push_str("\n]");
-    fs::write(out.join("page.rs"), list).context("cannot write the list of the page's files")
+    Ok(fs::write(out.join("page.rs"), list)?)
 }
 
 /// Builds the page in a separate target folder, because this build has locked its own.
@@ -75,8 +91,8 @@ fn build_page(root: &Path, out: &Path) -> Result<PathBuf> {
     Ok(hosted)
 }
 
-/// Lists the files below a folder, except the runs that were published with the page.
-fn append_embedded_file_entries(folder: &Path, prefix: &str, list: &mut String) -> Result<()> {
+/// Reads the files below a folder, except the runs that were published with the page.
+fn read_page_files(folder: &Path, prefix: &str, files: &mut Vec<(String, Vec<u8>)>) -> Result<()> {
     let mut entries = fs::read_dir(folder)?.collect::<std::io::Result<Vec<_>>>()?;
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
@@ -85,10 +101,9 @@ fn append_embedded_file_entries(folder: &Path, prefix: &str, list: &mut String) 
             continue;
         }
         if path.is_dir() {
-            append_embedded_file_entries(&path, &format!("{prefix}{name}/"), list)?;
+            read_page_files(&path, &format!("{prefix}{name}/"), files)?;
         } else {
-            let name = prefix.to_owned() + &name;
-            list.push_str(&format!("\n    ({name:?}, include_bytes!({path:?})),"));
+            files.push((prefix.to_owned() + &name, fs::read(&path)?));
         }
     }
     Ok(())
