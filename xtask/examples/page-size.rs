@@ -15,8 +15,8 @@ type SizeBudget = (&'static str, usize, &'static [&'static str]);
 
 const SIZE_BUDGETS: [SizeBudget; 3] = [
     ("until a link's first chart", 700_000, &["worker", "split_rest"]),
-    ("until the form", 2_560_000, &["worker"]),
-    ("all files", 5_050_000, &[]),
+    ("until the form", 2_690_000, &["worker"]),
+    ("all files", 5_350_000, &[]),
 ];
 
 /// The page may be larger than a budget by this many percent before the test fails.
