@@ -7,7 +7,6 @@ use fwit_analysis::run::summary::build_run_view;
 use fwit_view_model::comparison::compared_runs::RunSource;
 use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::OpenedRun;
-use leptos::prelude::*;
 
 use super::PageActions;
 use crate::page::intervals::OpenedComparisonRuns;
