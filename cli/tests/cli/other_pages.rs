@@ -97,6 +97,25 @@ fn a_login_that_expires_during_the_run_is_no_pass_and_no_accusation() {
 }
 
 #[test]
+fn a_login_that_expires_while_no_record_exists_is_noticed() {
+    let (mut opened, mut deleted) = (false, false);
+    let mut records = 0;
+    let (_, url) = start_application(move |request| {
+        let expires = opened && deleted && records == 0;
+        opened |= request.path.ends_with("/change");
+        deleted |= request.path.ends_with("/delete");
+        records += i32::from(request.path.ends_with("/add"));
+        records -= i32::from(request.path.ends_with("/delete"));
+        expires
+    });
+    let printed = run_application(&url, "--set clients=1 --set mix.delete=3 --strict");
+    assert!(
+        printed.code != 0 && printed.text.contains("were redirected to /login, reads included"),
+        "{printed:?}"
+    );
+}
+
+#[test]
 fn the_page_for_a_missing_record_is_not_that_record() {
     let (api, url) = start_application(|_| false);
     let printed = run_application(&url, "--verify --cleanup");

@@ -1,6 +1,7 @@
 //! The check that requests did not all end on one other page, as they do after a login has expired.
 
 use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::file::KeySelectionSpec;
 use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::other_pages::OtherPageCount;
@@ -56,12 +57,11 @@ fn summarize_page<'a>(
     if successes.len() > 1 && !has_read {
         return None;
     }
-    // After a login has expired, some operations stop, because they get no records.
-    let needed_operations =
-        if pages.has_credentials { successes.len() / 2 + 1 } else { successes.len() };
     let count = entries.iter().map(|entry| entry.count).fold(0, u64::saturating_add);
     let total = successes.iter().map(|(_, count)| *count).fold(0, u64::saturating_add);
-    if entries.len() < needed_operations || (count as f64) < MIN_SHARE * total as f64 {
+    if !affects_enough_operations(file, successes, &entries)
+        || (count as f64) < MIN_SHARE * total as f64
+    {
         return None;
     }
     let mostly_ends_here = |(op, total): &(&String, u64)| {
@@ -75,6 +75,33 @@ fn summarize_page<'a>(
         is_usual: successes.iter().all(mostly_ends_here),
         has_read,
         is_result: !has_read && candidate.is_see_other,
+    })
+}
+
+/// `entries` has one for each operation that ended on the page. Without credentials, all must have.
+fn affects_enough_operations(
+    file: &RunFile,
+    successes: &[(&String, u64)],
+    entries: &[&OtherPageCount],
+) -> bool {
+    if !file.traffic.other_pages.has_credentials {
+        return entries.len() >= successes.len();
+    }
+    if entries.len() > successes.len() / 2 {
+        return true;
+    }
+    // After a login has expired, the operations that need a record stop, because they get none.
+    let mut continuing = successes.iter().filter(|(op, _)| !needs_record(file, op)).peekable();
+    entries.len() > 1
+        && continuing.peek().is_some()
+        && continuing.all(|(op, _)| entries.iter().any(|entry| entry.op == **op))
+}
+
+fn needs_record(file: &RunFile, name: &str) -> bool {
+    let mut operations = file.plan.cluster.custom.iter().flat_map(|custom| &custom.operations);
+    operations.any(|operation| {
+        operation.name == name
+            && matches!(operation.key, KeySelectionSpec::Known | KeySelectionSpec::Forget)
     })
 }
 
