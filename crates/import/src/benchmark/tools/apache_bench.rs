@@ -35,9 +35,10 @@ fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
     let other_lengths = compared.number(r"\(Connect: .*Length:");
     let rejected = count("Non-2xx responses:").min(total);
     // Without the line of details, the failures may be these same responses.
-    let not_lost = other_lengths.unwrap_or(count("Failed requests:").min(rejected));
+    let unexplained =
+        if other_lengths.is_some() { 0.0 } else { count("Failed requests:").min(rejected) };
     let other_lengths = other_lengths.unwrap_or_default();
-    let lost = (count("Failed requests:") - not_lost + count("Write errors:"))
+    let lost = (count("Failed requests:") - other_lengths - unexplained + count("Write errors:"))
         .clamp(0.0, total - rejected);
     let rate = compared.number("Requests per second:");
     let mean = compared.except(".*across all concurrent").time_us("Time per request:");
@@ -46,6 +47,11 @@ fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
         new_draft("ApacheBench", "whole ms", latency, [total, rate.unwrap_or_default()]);
     if let Some(draft) = &mut draft {
         add_results(draft, lines, [total, rejected, lost].map(|count| count as u64), mean);
+        if unexplained > 0.0 {
+            draft.warn(format!(
+                "The output does not say why requests failed. {unexplained} of them are counted among the responses other than 2xx, but may be further failures."
+            ));
+        }
         if other_lengths > 0.0 {
             draft.add_uncounted_failures(
                 "responses of another length",
