@@ -680,8 +680,24 @@ function mayNameNextNode(node, request, answer) {
 
 /** The absolute address that a response to this URL redirects to. */
 function locationOf(answer, url) {
-  const location = answer.status >= 300 && answer.status < 400 && (header(answer, "Location") || "").split("#")[0];
-  if (!location || /^https?:\/\//i.test(location)) return location;
+  const location = [301, 302, 303, 307, 308].includes(answer.status) && (header(answer, "Location") || "").split("#")[0];
+  return location && withoutDotSegments(absoluteUrl(location, url));
+}
+
+function withoutDotSegments(url) {
+  const [origin, base] = [originOf(withoutQuery(url)), withoutQuery(url)];
+  const segments = base.slice(origin.length).split("/").slice(1);
+  const kept = [];
+  for (const segment of segments) {
+    if (segment === "..") kept.pop();
+    else if (segment !== ".") kept.push(segment);
+  }
+  if ([".", ".."].includes(segments[segments.length - 1])) kept.push("");
+  return `${origin}/${kept.join("/")}${url.slice(base.length)}`;
+}
+
+function absoluteUrl(location, url) {
+  if (/^https?:\/\//i.test(location)) return location;
   if (location.startsWith("//")) return url.split("//")[0] + location;
   if (location.startsWith("?")) return withoutQuery(url) + location;
   return (location.startsWith("/") ? originOf(url) : withoutQuery(url).replace(/[^/]*$/, "")) + location;
