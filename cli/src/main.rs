@@ -47,6 +47,7 @@ mod progress;
 mod protocol;
 mod report;
 mod request_log;
+mod result_folder;
 mod run;
 mod run_metadata;
 mod save;

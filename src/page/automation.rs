@@ -285,7 +285,12 @@ fn start_experiment(actions: PageActions, experiment: &JsValue, options: &JsValu
         Err(error) => return Promise::reject(&error),
     };
     promise_of_result_file(&move |on_end| {
-        actions.start_experiment(&experiment, api_key.clone(), Some(on_end), allow_concurrent)
+        let options = RunOptions {
+            on_end: Some(on_end),
+            allows_other_tabs: allow_concurrent,
+            ..RunOptions::with_key(api_key.clone())
+        };
+        actions.start_experiment(&experiment, options)
     })
 }
 
@@ -304,13 +309,16 @@ fn extend_experiment(actions: PageActions, id: &JsValue, options: &JsValue) -> P
         return Promise::reject(&js_error_from_problems(&[ValidationProblem::new("pairs", text)]));
     }
     Promise::new(&mut |resolve, reject| {
-        let (id, key, reject_start) = (id.clone(), key.clone(), reject.clone());
+        let id = id.clone();
+        let reject_start = reject.clone();
         let on_end: RunEndCallback = Rc::new(move |end| settle_promise(end, &resolve, &reject));
+        let options = RunOptions {
+            on_end: Some(on_end),
+            allows_other_tabs: allow_concurrent,
+            ..RunOptions::with_key(key.clone())
+        };
         leptos::task::spawn_local(async move {
-            if let Err(message) = actions
-                .extend_experiment(&id, pairs as u32, key, Some(on_end), allow_concurrent)
-                .await
-            {
+            if let Err(message) = actions.extend_experiment(&id, pairs as u32, options).await {
                 let _ = reject_start.call1(&JsValue::NULL, &js_error_from_messages(&[message]));
             }
         });

@@ -27,7 +27,8 @@ use super::{AbContext, print_summary_line, result_json};
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::flags::AbFlags;
-use crate::sweep::{FullStoreError, ResultFolder, incomplete_check};
+use crate::result_folder::ResultFolder;
+use crate::sweep::{FullStoreError, incomplete_check};
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{gate, save, show};
 

@@ -5,7 +5,7 @@ use std::cell::{Cell, RefCell};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
-use fwit_analysis::sweep::is_finished_sweep_run;
+use fwit_analysis::sweep_progress::SweepProgress;
 use fwit_tasks::experiment::ExperimentTask;
 use fwit_tasks::load::RunTask;
 use fwit_tasks::{RunHandle, to_opened_run};
@@ -148,52 +148,75 @@ impl PageLoad {
         }
     }
 
+    /// A single run or experiment is a sweep of one.
     pub async fn execute(
         self: Rc<Self>,
         mut start: StartRequest,
         credentials: Rc<EngineCredentials>,
         folder: PathBuf,
     ) {
-        (start.environment, start.calibration) = (credentials.describe_environment(), None);
+        start.environment = credentials.describe_environment();
+        start.calibration = None;
         start.inputs.secret_headers.0.extend(credentials.masked_headers());
-        for (index, QueuedRun { id, plan_json, .. }) in self.runs.iter().enumerate() {
-            let mut start = if index + 1 < self.runs.len() {
-                start.clone()
-            } else {
-                std::mem::take(&mut start)
+        let mut sweep = SweepProgress::new(self.runs.len());
+        while let Some(index) = sweep.next_run() {
+            // The data files in a request can be large, so the last run takes them without a copy.
+            let is_last = index + 1 == self.runs.len();
+            let mut request = if is_last { std::mem::take(&mut start) } else { start.clone() };
+            request.run_id.clone_from(&self.runs[index].id);
+            request.plan_json.clone_from(&self.runs[index].plan_json);
+
+            let ended = self.execute_and_save(request, &credentials, &folder).await;
+            let counts = match &ended.last_message {
+                FromWorker::Finished(run) => sweep.record_run(&run.view.file),
+                _ => false,
             };
-            (start.run_id, start.plan_json) = (id.clone(), plan_json.clone());
-            let checkpoint = CheckpointFile::new(&SaveFlags {
-                output: Some(folder.join("fwit.json")),
-                ..SaveFlags::default()
-            });
-            let (load, file) = (self.clone(), checkpoint.clone());
-            let host = host_for_page(credentials.clone(), checkpoint.clone(), move |message| {
-                load.report_progress(message, &file);
-            });
-            let work = execute_task(host, start, self.is_experiment, self.handle.borrow().clone());
-            let result = isolate(work).await.unwrap_or_else(FromWorker::Failed);
-            let saved =
-                save_result(&result, &folder, &checkpoint).map_err(|error| format!("{error:#}"));
-            let (Ok(line) | Err(line)) = &saved;
-            terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(line));
-            if let Err(error) = &saved {
-                self.send(&FromWorker::SaveFailed(error.clone()));
+            if !counts || self.is_stopped.get() {
+                sweep.stop();
             }
-            if self.send(&result) {
-                self.delivered.set(index + 1);
-            }
-            let continues = matches!(&result, FromWorker::Finished(run) if is_finished_sweep_run(&run.view.file));
-            self.results
-                .borrow_mut()
-                .push(EndedRun { last_message: result, save_error: saved.err() });
-            self.progress.take();
-            self.handle.take();
-            if !continues || self.is_stopped.get() {
-                break;
-            }
+            self.end_current_run(ended);
         }
         self.is_running.set(false);
+    }
+
+    async fn execute_and_save(
+        self: &Rc<Self>,
+        request: StartRequest,
+        credentials: &Rc<EngineCredentials>,
+        folder: &Path,
+    ) -> EndedRun {
+        let checkpoint = CheckpointFile::new(&SaveFlags {
+            output: Some(folder.join("fwit.json")),
+            ..SaveFlags::default()
+        });
+        let on_message = {
+            let load = self.clone();
+            let checkpoint = checkpoint.clone();
+            move |message| load.report_progress(message, &checkpoint)
+        };
+        let host = host_for_page(credentials.clone(), checkpoint.clone(), on_message);
+        let work = execute_task(host, request, self.is_experiment, self.handle.borrow().clone());
+        let last_message = isolate(work).await.unwrap_or_else(FromWorker::Failed);
+
+        let saved =
+            save_result(&last_message, folder, &checkpoint).map_err(|error| format!("{error:#}"));
+        let (Ok(line) | Err(line)) = &saved;
+        terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(line));
+        EndedRun { last_message, save_error: saved.err() }
+    }
+
+    /// Sends the result to the page, and keeps it for a page that asks later.
+    fn end_current_run(&self, ended: EndedRun) {
+        if let Some(error) = &ended.save_error {
+            self.send(&FromWorker::SaveFailed(error.clone()));
+        }
+        let was_delivered = self.send(&ended.last_message);
+        self.results.borrow_mut().push(ended);
+        if was_delivered {
+            self.delivered.set(self.results.borrow().len());
+        }
+        self.progress.take();
+        self.handle.take();
     }
 }
 

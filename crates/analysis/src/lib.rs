@@ -16,3 +16,4 @@ pub mod judgement;
 pub mod live_summary;
 pub mod run;
 pub mod sweep;
+pub mod sweep_progress;

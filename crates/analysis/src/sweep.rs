@@ -6,9 +6,6 @@ use fwit_plan::plan::spellings::saved_path;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
-use crate::full_store::describe_full_store;
-use crate::run::view::{RunEndReason, RunFile};
-
 pub const MAX_SWEEP_RUNS: usize = 2_000;
 /// A longer value is left out of a run's name.
 const MAX_NAMED_VALUE_BYTES: usize = 19;
@@ -54,12 +51,11 @@ pub struct SweepRun {
     pub combination: usize,
 }
 
-/// Whether a run counts for its sweep, which then continues: it ran to its end, or a threshold
-/// ended it, and the store is not full.
-pub fn is_finished_sweep_run(run: &RunFile) -> bool {
-    let was_ended_by_threshold = run.thresholds.iter().any(|threshold| threshold.stopped);
-    (run.ended == RunEndReason::Completed || was_ended_by_threshold)
-        && describe_full_store(run).is_none()
+/// Sorts the results of the first planned runs as their values were typed. Repeats keep their order.
+pub fn in_typed_order<T>(planned: &[SweepRun], results: impl IntoIterator<Item = T>) -> Vec<T> {
+    let mut runs = Vec::from_iter(planned.iter().zip(results));
+    runs.sort_by_key(|(run, _)| run.combination);
+    runs.into_iter().map(|(_, result)| result).collect()
 }
 
 /// The runs in order. Each round has all combinations in a new random order, so that a drifting

@@ -3,14 +3,13 @@
 use std::sync::Arc;
 
 use fwit_analysis::experiment::read_experiment;
-use fwit_analysis::sweep::{SweepRun, is_finished_sweep_run};
+use fwit_analysis::sweep::SweepRun;
 use fwit_plan::plan::serialization::parse_plan;
 use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::native::QueuedRun;
 
-use super::PageActions;
 use super::sweep::RunningSweep;
-use crate::page::state::{NativeStart, RunStartOptions};
+use super::{PageActions, RunOptions};
 
 const UNREADABLE_LOAD: &str = "The page can't read the last load of fwit on this machine.";
 
@@ -22,13 +21,7 @@ impl PageActions {
             [only] if load.is_experiment => {
                 let (_, experiment) =
                     read_experiment(only.plan_json.as_bytes()).map_err(|_| UNREADABLE_LOAD)?;
-                self.launch_experiment(
-                    experiment,
-                    Vec::new(),
-                    NativeStart::Follow(only.id.clone()),
-                    None,
-                    None,
-                )?;
+                self.launch_experiment(&experiment, Vec::new(), RunOptions::following(&only.id))?;
                 Route::Experiment(None)
             }
             runs => self.follow_runs(runs).await.map(|()| Route::Live)?,
@@ -39,42 +32,41 @@ impl PageActions {
         Ok(())
     }
 
+    /// Follows the first run whose result this page has not saved, or else the last one.
     async fn follow_runs(self, runs: &[QueuedRun]) -> Result<(), String> {
-        let read = |run: &QueuedRun| {
-            Some(SweepRun {
-                plan: parse_plan(&run.plan_json).ok()?,
-                settings: run.settings.clone(),
-                combination: run.combination,
-            })
-        };
         let planned: Vec<_> =
-            runs.iter().map(read).collect::<Option<_>>().ok_or(UNREADABLE_LOAD)?;
-        let mut finished = Vec::new();
-        for run in runs.split_last().ok_or(UNREADABLE_LOAD)?.1 {
-            match self.library.open_run(&run.id).await {
-                Ok(saved) if is_finished_sweep_run(&saved.view.file) => finished.push(saved),
-                _ => break,
+            runs.iter().map(read_queued_run).collect::<Option<_>>().ok_or(UNREADABLE_LOAD)?;
+        let (_, earlier_runs) = runs.split_last().ok_or(UNREADABLE_LOAD)?;
+        let ids = runs.iter().map(|run| run.id.clone()).collect();
+        let mut sweep = RunningSweep::followed(planned, ids);
+        for run in earlier_runs {
+            let Ok(saved) = self.library.open_run(&run.id).await else { break };
+            // A run that has ended the sweep is fetched again, so that the page says why.
+            let mut advanced = sweep.clone();
+            if !advanced.record_run(&saved) {
+                break;
             }
+            sweep = advanced;
         }
-        let id = &runs[finished.len()].id;
+
+        let id = &runs[sweep.finished_runs().len()].id;
         let checkpoint = self.library.load_checkpoint(id, 0).await.ok().flatten();
-        if let [only] = &planned[..] {
-            let options = RunStartOptions {
-                native: NativeStart::Follow(id.clone()),
-                ..RunStartOptions::default()
-            };
-            self.start_engine(options, only.plan.clone(), None, None, Arc::new(|_| ()))?;
+        if let [only] = &sweep.planned[..] {
+            let no_retry = Arc::new(|_: &[String]| ());
+            self.start_engine(only.plan.clone(), RunOptions::following(id), no_retry)?;
         } else {
-            let native_ids = runs.iter().map(|run| run.id.clone()).collect();
-            self.start_next_run(RunningSweep {
-                planned: planned.into(),
-                finished,
-                api_key: None,
-                native_ids,
-            })?;
+            self.start_next_run(sweep)?;
         }
-        self.library
-            .reset_checkpoint_counters(checkpoint.map_or(0, |saved| saved.parts.len() as u32));
+        let saved_parts = checkpoint.map_or(0, |saved| saved.parts.len() as u32);
+        self.library.reset_checkpoint_counters(saved_parts);
         Ok(())
     }
+}
+
+fn read_queued_run(run: &QueuedRun) -> Option<SweepRun> {
+    Some(SweepRun {
+        plan: parse_plan(&run.plan_json).ok()?,
+        settings: run.settings.clone(),
+        combination: run.combination,
+    })
 }

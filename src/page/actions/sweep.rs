@@ -1,9 +1,9 @@
-//! Runs the runs of a sweep one after the other, and then compares them.
+//! Executes the runs that a sweep's progress names, and then compares them.
 
 use std::sync::Arc;
 
-use fwit_analysis::full_store::describe_full_store;
-use fwit_analysis::sweep::{SweepRun, is_finished_sweep_run};
+use fwit_analysis::sweep::{SweepRun, in_typed_order};
+use fwit_analysis::sweep_progress::SweepProgress;
 use fwit_plan::plan::serialization::plan_to_json;
 use fwit_view_model::library::groups::{RunGroup, add_group};
 use fwit_view_model::page::route::Route;
@@ -12,25 +12,63 @@ use fwit_worker_protocol::OpenedRun;
 use fwit_worker_protocol::native::QueuedRun;
 use leptos::prelude::*;
 
-use super::{PageActions, validate_api_key};
+use super::confirm::StartGuard;
+use super::{PageActions, RunOptions, validate_api_key};
 use crate::browser::environment::new_run_id;
-use crate::page::state::{LibraryItem, NativeStart, RunOutcome, RunStartOptions, navigate_to};
+use crate::page::state::{LibraryItem, NativeStart, RunOutcome, navigate_to};
 
 #[derive(Clone)]
 pub struct RunningSweep {
     pub planned: Arc<[SweepRun]>,
-    pub(super) finished: Vec<Arc<OpenedRun>>,
-    pub(super) api_key: Option<String>,
+    progress: SweepProgress,
+    /// In the order of execution.
+    finished: Vec<Arc<OpenedRun>>,
+    api_key: Option<String>,
     /// The IDs of all runs, if the native engine executes the sweep and the page only follows it.
-    pub(super) native_ids: Vec<String>,
+    native_ids: Vec<String>,
 }
 
 impl RunningSweep {
+    fn new(planned: Vec<SweepRun>, api_key: Option<String>) -> RunningSweep {
+        RunningSweep {
+            progress: SweepProgress::new(planned.len()),
+            planned: planned.into(),
+            finished: Vec::new(),
+            api_key,
+            native_ids: Vec::new(),
+        }
+    }
+
+    /// A sweep that the native engine has begun.
+    pub(super) fn followed(planned: Vec<SweepRun>, native_ids: Vec<String>) -> RunningSweep {
+        RunningSweep { native_ids, ..RunningSweep::new(planned, None) }
+    }
+
     /// In the order in which the values were typed.
     pub fn finished_runs(&self) -> Vec<Arc<OpenedRun>> {
-        let mut order = Vec::from_iter(0..self.finished.len());
-        order.sort_by_key(|run| self.planned[*run].combination);
-        order.into_iter().map(|run| self.finished[run].clone()).collect()
+        in_typed_order(&self.planned, self.finished.iter().cloned())
+    }
+
+    /// Takes the result of the current run, and returns whether it counts.
+    pub(super) fn record_run(&mut self, run: &Arc<OpenedRun>) -> bool {
+        let counts = self.progress.record_run(&run.view.file);
+        if counts {
+            self.finished.push(run.clone());
+        }
+        counts
+    }
+
+    /// Gives each run an ID, by which the page follows it in the native engine.
+    fn queue_for_native_engine(&mut self) -> Vec<QueuedRun> {
+        let queue = |run: &SweepRun| QueuedRun {
+            id: new_run_id(),
+            plan_json: plan_to_json(&run.plan),
+            combination: run.combination,
+            settings: run.settings.clone(),
+        };
+        let runs = Vec::from_iter(self.planned.iter().map(queue));
+        self.native_ids = runs.iter().map(|run| run.id.clone()).collect();
+        runs
     }
 }
 
@@ -42,64 +80,46 @@ impl PageActions {
     ) -> Result<(), String> {
         self.engine.ensure_idle()?;
         validate_api_key(api_key.as_deref())?;
-        let (is_simulated, warning) = (
-            planned.iter().all(|run| run.plan.cluster.sim.is_some()),
-            planned.first().and_then(|run| existing_records_warning(&[&run.plan])),
-        );
-        let sweep = RunningSweep {
-            planned: planned.into(),
-            finished: Vec::new(),
-            api_key,
-            native_ids: Vec::new(),
+        let guard = StartGuard {
+            allows_other_tabs: planned.iter().all(|run| run.plan.cluster.sim.is_some()),
+            warning: planned.first().and_then(|run| existing_records_warning(&[&run.plan])),
+            on_end: None,
         };
+        let sweep = RunningSweep::new(planned, api_key);
         self.pending_baseline.set(None);
-        self.start_or_ask(is_simulated, warning, None, move |_| {
-            self.start_next_run(sweep.clone()).map(|()| navigate_to(&Route::Live))
+        self.start_or_ask(guard, move |_| {
+            self.start_next_run(sweep.clone())?;
+            navigate_to(&Route::Live);
+            Ok(())
         });
         Ok(())
     }
 
     pub(super) fn start_next_run(self, mut sweep: RunningSweep) -> Result<(), String> {
-        let (plan, retried) = (
-            sweep
-                .planned
-                .get(sweep.finished.len())
-                .ok_or("The sweep has no more runs.")?
-                .plan
-                .clone(),
-            sweep.clone(),
-        );
-        let retry_with_trust = move |origins: &[String]| {
-            let mut planned = retried.planned.to_vec();
-            if planned.iter_mut().all(|run| run.plan.cluster.add_trusted_origins(origins).is_ok()) {
-                self.plan_form.add_trusted_origins(origins);
-                self.notices.ok_or_show_error(self.start_sweep(planned, retried.api_key.clone()));
-            }
-        };
-        let native = match sweep.native_ids.get(sweep.finished.len()) {
+        let index = sweep.progress.next_run().ok_or("The sweep has no more runs.")?;
+        let plan = sweep.planned[index].plan.clone();
+        let mut options = RunOptions::with_key(sweep.api_key.clone());
+        options.engine.native = match sweep.native_ids.get(index) {
             Some(id) => NativeStart::Follow(id.clone()),
             None if self.engine.runs_natively(&plan) => {
-                let queue = |run: &SweepRun| QueuedRun {
-                    id: new_run_id(),
-                    plan_json: plan_to_json(&run.plan),
-                    combination: run.combination,
-                    settings: run.settings.clone(),
-                };
-                let runs = Vec::from_iter(sweep.planned.iter().map(queue));
-                sweep.native_ids = runs.iter().map(|run| run.id.clone()).collect();
-                NativeStart::Sweep(runs)
+                NativeStart::Sweep(sweep.queue_for_native_engine())
             }
             None => NativeStart::IfSelected,
         };
-        self.start_engine(
-            RunStartOptions { native, ..RunStartOptions::default() },
-            plan,
-            sweep.api_key.clone(),
-            None,
-            Arc::new(retry_with_trust),
-        )?;
+        let retried = sweep.clone();
+        let retry = Arc::new(move |origins: &[String]| self.restart_sweep(&retried, origins));
+        self.start_engine(plan, options, retry)?;
         self.sweep.set(Some(sweep));
         Ok(())
+    }
+
+    /// Starts again from the first run, with plans that trust these origins.
+    fn restart_sweep(self, sweep: &RunningSweep, origins: &[String]) {
+        let mut planned = sweep.planned.to_vec();
+        if planned.iter_mut().all(|run| run.plan.cluster.add_trusted_origins(origins).is_ok()) {
+            self.plan_form.add_trusted_origins(origins);
+            self.notices.ok_or_show_error(self.start_sweep(planned, sweep.api_key.clone()));
+        }
     }
 
     /// Starts the next run, or returns the view of the result.
@@ -109,45 +129,44 @@ impl PageActions {
         outcome: &RunOutcome,
         was_stopped: bool,
     ) -> Option<Route> {
-        let before = sweep.finished.len();
-        if let Ok(LibraryItem::Run(run)) = outcome
-            && is_finished_sweep_run(&run.view.file)
-        {
-            sweep.finished.push(run.clone());
-        }
-        let mut ids =
-            Vec::from_iter(sweep.finished_runs().iter().map(|run| run.view.file.id.clone()));
-        self.list.edit_groups(|groups| {
-            add_group(groups, RunGroup { ids: ids.clone(), ..RunGroup::default() });
-        });
-        let (done, planned) = (sweep.finished.len(), sweep.planned.len());
-        let full_store = match outcome {
-            Ok(LibraryItem::Run(run)) => describe_full_store(&run.view.file),
-            _ => None,
+        let counts = match outcome {
+            Ok(LibraryItem::Run(run)) => sweep.record_run(run),
+            _ => false,
         };
-        if done < planned {
-            if done > before
-                && !was_stopped
-                && self.notices.ok_or_show_error(self.start_next_run(sweep.clone())).is_some()
-            {
-                return None;
-            }
-            let message = format!("The sweep ended after {done} of {planned} runs.");
-            match outcome {
-                Ok(_) => match full_store {
-                    Some(reason) => self.notices.show_error(format!("{message} {reason}")),
-                    None => self.notices.show_success(message),
-                },
-                Err(failure) if done > 0 => {
-                    self.notices.show_error(format!("{message} {}", failure.messages.join(" ")));
-                }
-                Err(_) => {}
+        if !counts || was_stopped {
+            sweep.progress.stop();
+        }
+        let ids = Vec::from_iter(sweep.finished_runs().iter().map(|run| run.view.file.id.clone()));
+        let group = RunGroup { ids: ids.clone(), ..RunGroup::default() };
+        self.list.edit_groups(|groups| add_group(groups, group));
+
+        if sweep.progress.next_run().is_some() {
+            match self.start_next_run(sweep.clone()) {
+                Ok(()) => return None,
+                Err(message) => self.notices.show_error(message),
             }
         }
-        if done > 1 {
-            Some(Route::Compare(ids.into()))
-        } else {
-            ids.pop().map(Route::Result).or_else(|| outcome.as_ref().ok().map(LibraryItem::route))
+        if !sweep.progress.is_complete() {
+            self.announce_early_end(&sweep, outcome);
+        }
+        match &ids[..] {
+            [] => outcome.as_ref().ok().map(LibraryItem::route),
+            [only] => Some(Route::Result(only.clone())),
+            _ => Some(Route::Compare(ids.into())),
+        }
+    }
+
+    fn announce_early_end(self, sweep: &RunningSweep, last_outcome: &RunOutcome) {
+        let done = sweep.finished.len();
+        let message = format!("The sweep ended after {done} of {} runs.", sweep.planned.len());
+        match (last_outcome, sweep.progress.full_store_report()) {
+            (Ok(_), Some(report)) => self.notices.show_error(format!("{message} {report}")),
+            (Ok(_), None) => self.notices.show_success(message),
+            // The live view shows why the first run has failed.
+            (Err(_), _) if done == 0 => {}
+            (Err(failure), _) => {
+                self.notices.show_error(format!("{message} {}", failure.messages.join(" ")));
+            }
         }
     }
 }

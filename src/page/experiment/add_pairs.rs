@@ -10,6 +10,7 @@ use fwit_worker_protocol::OpenedExperiment;
 use leptos::prelude::*;
 
 use crate::page::actions::PageActions;
+use crate::page::actions::RunOptions;
 use crate::page::components::{Icon, Popover, StatisticalMethodLink};
 use crate::page::plan_form::ApiKeyField;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue};
@@ -46,7 +47,8 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
         let id = id.get_value();
         leptos::task::spawn_local(async move {
             let key = actions.api_key_for_experiment(&id).await;
-            let started = actions.extend_experiment(&id, extra_pairs, key, None, false).await;
+            let started =
+                actions.extend_experiment(&id, extra_pairs, RunOptions::with_key(key)).await;
             notices.ok_or_show_error(started);
         });
     };

@@ -16,6 +16,7 @@ use serde_json::Value;
 
 use crate::browser::{document, files};
 use crate::page::actions::PageActions;
+use crate::page::actions::RunOptions;
 use crate::page::components::render_error_list;
 use crate::page::plan_form::{ApiKeyField, EngineSwitch, HttpApiInputs, check_nodes_then};
 use crate::page::state::EngineStatus;
@@ -182,12 +183,8 @@ fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl IntoView {
         let key = form.credentials.read_untracked().key_for(&drafts);
         on_start.run(());
         leptos::task::spawn_local(check_nodes_then(actions, Some(drafts), move |_| {
-            notices.ok_or_show_error(actions.start_experiment(
-                &experiment,
-                key.clone(),
-                None,
-                false,
-            ));
+            let options = RunOptions::with_key(key.clone());
+            notices.ok_or_show_error(actions.start_experiment(&experiment, options));
         }));
     };
     let save = move |_| {
