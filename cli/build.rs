@@ -96,7 +96,8 @@ fn read_page_files(folder: &Path, prefix: &str, files: &mut Vec<(String, Vec<u8>
     let mut entries = fs::read_dir(folder)?.collect::<std::io::Result<Vec<_>>>()?;
     entries.sort_by_key(fs::DirEntry::file_name);
     for entry in entries {
-        let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+        let path = entry.path();
+        let name = entry.file_name().to_string_lossy().into_owned();
         if prefix.is_empty() && name == "runs" {
             continue;
         }

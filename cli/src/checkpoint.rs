@@ -99,7 +99,8 @@ impl RunCheckpointWriter {
         {
             return;
         }
-        let (file, mut seconds) = (self.file.clone(), std::mem::take(&mut self.seconds));
+        let file = self.file.clone();
+        let mut seconds = std::mem::take(&mut self.seconds);
         let mut run = snapshot(seconds.len().saturating_sub(CHECKPOINT_OVERLAP_S));
         let write = move || {
             append_seconds(&mut seconds, run.series.seconds);

@@ -37,8 +37,8 @@ pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
         let ClusterTask::Up(cluster) = task else { return Err(anyhow!("no cluster")) };
         terminal::print_stderr_line("Starting the cluster");
         let extra_ports = cluster.cluster.extra_port_list().unwrap_or_default();
-        let (signal, mut exit) =
-            (shutdown_signal(cluster.exit_on_stdin_eof)?, Ok(ExitOutcome::Success));
+        let signal = shutdown_signal(cluster.exit_on_stdin_eof)?;
+        let mut exit = Ok(ExitOutcome::Success);
         // A load needs the nodes until it has cleaned up.
         let stop = async {
             match engine {

@@ -43,7 +43,8 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     }
     if let Some(period_s) = flags.period.map(f64::from) {
         ensure!(PERIOD_RANGE_S.contains(&period_s), "--period: write a time from 2s to 1h");
-        (file.design.period_s, file.design.settle_s) = (period_s, period_s / 4.0);
+        file.design.period_s = period_s;
+        file.design.settle_s = period_s / 4.0;
     }
     check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
     let faults =
@@ -57,9 +58,10 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
         [&flags.verdict.junit, &flags.verdict.markdown],
     )?;
     let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
-    let (progress, stop) =
-        (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
-    let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
+    let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
+    let stop = BrowserStopHandle::default();
+    let stop_handle = stop.clone();
+    let pending_faults = faults.clone();
     let before_exit = move || pending_faults.undo_all_detached();
     let interrupt = InterruptFlag::install_handler(
         progress.line_printer(),
@@ -116,7 +118,8 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
 
 /// A plan becomes the “Sticky or not?” experiment.
 fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInputs)> {
-    let (args, sim) = (&flags.file, flags.sim_and_save.sim.as_deref());
+    let args = &flags.file;
+    let sim = flags.sim_and_save.sim.as_deref();
     ensure!(
         flags.target.duration.is_none() && flags.target.requests.is_none(),
         "an experiment alternates between its variants: set its length with --pairs and --period"

@@ -135,7 +135,8 @@ pub fn import_items(
     options: &ImportOverrides,
     parts: &mut PartJoiner,
 ) -> Result<Vec<OpenedItem>> {
-    let (mut opened, mut errors) = (Vec::new(), Vec::new());
+    let mut opened = Vec::new();
+    let mut errors = Vec::new();
     let _notices = spawn_still_reading_notices(name);
     fwit_import::import_file_with_overrides(options, name, file, &mut |_| true, &mut |found| {
         match found
@@ -164,7 +165,8 @@ pub fn import_items(
 /// A small archive can contain gigabytes.
 fn spawn_still_reading_notices(name: &str) -> mpsc::Sender<()> {
     let (done, until_done) = mpsc::channel();
-    let (name, start) = (crate::terminal::replace_control_chars_with_spaces(name), Instant::now());
+    let name = crate::terminal::replace_control_chars_with_spaces(name);
+    let start = Instant::now();
     thread::spawn(move || {
         while until_done.recv_timeout(NOTICE_INTERVAL) == Err(mpsc::RecvTimeoutError::Timeout) {
             let seconds = start.elapsed().as_secs();

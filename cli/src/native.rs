@@ -277,7 +277,8 @@ pub async fn fetch_node_status(
     node: &NodeConfig,
     clock: NativeClock,
 ) -> Option<Result<TransportResponse, TransportError>> {
-    let (base, request) = (node.url.to_string(), &cluster.protocol.status_request());
+    let base = node.url.to_string();
+    let request = &cluster.protocol.status_request();
     let call = TransportRequest::with_text(0, &base, request);
     with_timeout(&clock, STATUS_TIMEOUT, transport.send(&call)).await
 }

@@ -51,7 +51,8 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
 /// Without the unrelated files of folders, which would make the link too long.
 fn list_files(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
     const MAX_INSPECTED_BYTES: u64 = 1_000_000;
-    let (mut files, mut skipped) = (Vec::new(), Vec::new());
+    let mut files = Vec::new();
+    let mut skipped = Vec::new();
     for group in FileGroup::from_paths(paths)? {
         let path = group.first_path();
         let size = File::open(path).and_then(|file| file.metadata());

@@ -17,7 +17,9 @@ use crate::skipped_files::report_skipped_files;
 pub fn open_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>> {
     let groups = FileGroup::from_paths(paths)?;
     ensure!(!has_too_many_results(&groups), ImportError::too_many_results());
-    let (mut runs, mut skipped, mut result_files) = (Vec::new(), Vec::new(), 0);
+    let mut runs = Vec::new();
+    let mut skipped = Vec::new();
+    let mut result_files = 0;
     let mut parts = PartJoiner::default();
     // For each joined run: the number of whole runs before it, and the path of its first part.
     let mut first_parts = Vec::new();
@@ -47,7 +49,8 @@ pub fn open_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>
 
 pub fn open_single_run(paths: &[PathBuf]) -> Result<LoadedRun> {
     let mut runs = open_runs(paths, &ImportFlags::default())?;
-    let (count, name) = (runs.len(), describe_paths(paths));
+    let count = runs.len();
+    let name = describe_paths(paths);
     if count > 1 && runs.iter().any(|run| run.file.joined.is_some()) {
         bail!(
             "{name} has {count} runs, but only one is expected. Parts are joined only if they have the same --run-id and --start-at, and a joined run takes no further part"

@@ -34,9 +34,10 @@ impl<'a> PlanRunner<'a> {
             ShellFaultInjector::from_flags(&flags.native.sender.fault, &flags.native.sender.undo)?
                 .with_timeout(flags.native.sender.fault_timeout);
         faults.validate_for_plans(plans.iter().copied())?;
-        let (progress, stop) =
-            (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
-        let (stop_handle, pending_faults) = (stop.clone(), faults.clone());
+        let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
+        let stop = BrowserStopHandle::default();
+        let stop_handle = stop.clone();
+        let pending_faults = faults.clone();
         let interrupt = InterruptFlag::install_handler(
             progress.line_printer(),
             move || stop_handle.request_stop(),

@@ -87,8 +87,8 @@ pub fn run_plan(mut flags: RunFlags) -> Result<ExitOutcome> {
     }
     check_stdout_conflict(flags.gate.json, &flags.sim_and_save.save)?;
     check_outputs_writable(&flags.sim_and_save.save, [&flags.gate.junit, &flags.gate.markdown])?;
-    let (runner, checkpoint) =
-        (PlanRunner::new(flags, &[&plan])?, CheckpointFile::new(&flags.sim_and_save.save));
+    let runner = PlanRunner::new(flags, &[&plan])?;
+    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
     let PlanRunner { progress, interrupt, .. } = &runner;
     if let Some(warning) = baselines.short_run_warning(plan.load.duration) {
         progress.line_printer()(&warning);

@@ -51,7 +51,8 @@ mod tests {
 
     #[test]
     fn ids_and_timestamps_match_page_format() {
-        let (id, now) = (new_run_id().unwrap(), now_rfc3339());
+        let id = new_run_id().unwrap();
+        let now = now_rfc3339();
         assert_eq!((id.len(), now.len()), (21, 24), "{id} {now}");
         assert!(now.ends_with('Z') && id.chars().nth(8) == Some('-'));
         assert_ne!(id, new_run_id().unwrap());

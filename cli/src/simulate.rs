@@ -95,7 +95,8 @@ pub fn run_simulated_plan(
 ) -> Result<RunFile> {
     let start = run_metadata::new_start_request(run_metadata::environment_facts())?;
     let task = RunTask { plan, search: search.map(Rc::new), start, inputs: RunInputs::default() };
-    let (host, handle) = (BlockingHost { created: Instant::now() }, RunHandle::default());
+    let host = BlockingHost { created: Instant::now() };
+    let handle = RunHandle::default();
     let last_update = Cell::new(host.created);
     let on_second = |run: &SimulatedRun<BlockingHost>| {
         if interrupt.is_interrupted() {

@@ -151,7 +151,8 @@ impl ClusterNode {
         .await?;
         let metrics = NodeMetrics::default();
         let leader = {
-            let (peers, metrics) = (peers.clone(), metrics.clone());
+            let peers = peers.clone();
+            let metrics = metrics.clone();
             spawn_leadership_watcher(
                 &raft,
                 move |id| peers.peer_address(id),

@@ -180,7 +180,8 @@ mod tests {
     #[test]
     fn the_server_serves_one_at_a_time_in_order() {
         let server = SingleServerQueue::default();
-        let (now, service) = (Instant::now(), Duration::from_millis(5));
+        let now = Instant::now();
+        let service = Duration::from_millis(5);
         let departures: Vec<_> = (1..=3).map(|_| server.enqueue(now, service)).collect();
         assert_eq!(departures, (1..=3).map(|n| Some(now + service * n)).collect::<Vec<_>>());
         let later = now + Duration::from_secs(1);

@@ -58,7 +58,8 @@ pub async fn run_cluster(
         (None, Some(folder)) => folder.path(),
         (None, None) => anyhow::bail!("no data folder"),
     };
-    let (mut nodes, mut pipes) = (Vec::new(), Vec::new());
+    let mut nodes = Vec::new();
+    let mut pipes = Vec::new();
     for id in flags.cluster.node_ids() {
         let mut child = spawn_node_process(&flags.cluster, id, data)?;
         // Kept separately, because waiting for a child closes its standard input.

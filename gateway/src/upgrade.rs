@@ -42,7 +42,8 @@ pub fn spawn_tunnel(page: OnUpgrade, response: &mut Response<Incoming>) {
     let node = hyper::upgrade::on(response);
     tokio::spawn(async move {
         if let Ok((page, node)) = tokio::try_join!(page, node) {
-            let (mut page, mut node) = (TokioIo::new(page), TokioIo::new(node));
+            let mut page = TokioIo::new(page);
+            let mut node = TokioIo::new(node);
             // If one side fails, the other is closed too.
             let _ = tokio::io::copy_bidirectional(&mut page, &mut node).await;
         }

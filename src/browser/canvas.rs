@@ -377,7 +377,8 @@ impl DrawContext<'_> {
     }
 
     fn draw_raster(&self, rect: Rect, raster: &Raster) {
-        let (w, h) = (raster.width as u32, raster.height as u32);
+        let w = raster.width as u32;
+        let h = raster.height as u32;
         if w == 0 || h == 0 {
             return;
         }
@@ -393,7 +394,8 @@ impl DrawContext<'_> {
         }
         self.context.set_image_smoothing_enabled(false);
         self.context.set_global_alpha(1.0);
-        let (w, h) = (f64::from(w), f64::from(h));
+        let w = f64::from(w);
+        let h = f64::from(h);
         let _ = self
             .context
             .draw_image_with_html_canvas_element_and_sw_and_sh_and_dx_and_dy_and_dw_and_dh(

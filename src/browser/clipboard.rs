@@ -38,14 +38,10 @@ pub fn copy_canvas(
     canvas: Result<HtmlCanvasElement, JsValue>,
 ) -> impl Future<Output = Result<(), String>> {
     let written = canvas.and_then(|canvas| {
-        let (data, png) = (
-            Object::new(),
-            Promise::new(&mut |resolve, reject| {
-                drop(
-                    canvas.to_blob(&resolve).map_err(|error| reject.call1(&JsValue::NULL, &error)),
-                );
-            }),
-        );
+        let data = Object::new();
+        let png = Promise::new(&mut |resolve, reject| {
+            drop(canvas.to_blob(&resolve).map_err(|error| reject.call1(&JsValue::NULL, &error)));
+        });
         Reflect::set(&data, &"image/png".into(), &png)?;
         let items = Array::of1(&ClipboardItem::new(&data)?.into());
         Ok(web_sys::window().ok_or("no window")?.navigator().clipboard().write(&items))

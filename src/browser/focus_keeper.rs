@@ -31,7 +31,8 @@ impl FocusKeeper {
     /// cannot observe the page.
     pub fn install(main: &Element) -> Option<FocusKeeper> {
         let state = Rc::new(RefCell::new(FocusWithFallbacks::default()));
-        let (listener_state, root) = (state.clone(), main.clone());
+        let listener_state = state.clone();
+        let root = main.clone();
         let focused = EventListener::on_document("focusin", move |event| {
             let element = event.target().and_then(|target| target.dyn_into::<HtmlElement>().ok());
             let mut state = listener_state.borrow_mut();

@@ -24,7 +24,8 @@ impl PageLifecycleWatcher {
         if is_tab_hidden() {
             on_change(DisturbanceKind::Hidden, true);
         }
-        let (on_freeze, on_resume) = (on_change.clone(), on_change.clone());
+        let on_freeze = on_change.clone();
+        let on_resume = on_change.clone();
         let listeners = vec![
             EventListener::on_document("visibilitychange", move |_| {
                 on_change(DisturbanceKind::Hidden, is_tab_hidden());

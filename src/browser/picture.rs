@@ -151,7 +151,8 @@ pub fn draw_first_screen(
     let painter =
         CanvasPainter::new(&page.query_selector(".board, .stage")?.ok_or("there is no result")?)?;
     let new_surface = || CanvasSurface::new(&page.create_element("canvas")?.unchecked_into());
-    let (sheet, scratch) = (new_surface()?, new_surface()?);
+    let sheet = new_surface()?;
+    let scratch = new_surface()?;
     let pen = Pen { painter: &painter, context: sheet.context() };
 
     let paragraphs = [

@@ -164,11 +164,13 @@ impl RunStore {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
         let key = JsValue::from_str(id);
-        let (runs, cards) =
-            (transaction.object_store(RUNS_STORE)?, transaction.object_store(CARDS_STORE)?);
-        let (run, card) = (runs.get(key.clone())?, cards.get(key.clone())?);
+        let runs = transaction.object_store(RUNS_STORE)?;
+        let cards = transaction.object_store(CARDS_STORE)?;
+        let run = runs.get(key.clone())?;
+        let card = cards.get(key.clone())?;
         let text = |value: Option<JsValue>| value.and_then(|value| value.as_string());
-        let (run, card) = (text(run.await?), text(card.await?));
+        let run = text(run.await?);
+        let card = text(card.await?);
         let Some(run) = run else { return Ok(None) };
         let before = StoredRun { run, card: card.unwrap_or_default() };
         let Some(after) = change(&before) else { return Ok(None) };
@@ -188,13 +190,15 @@ impl RunStore {
     ) -> Result<Vec<RemovedRun>, RunStoreError> {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let (runs, cards) =
-            (transaction.object_store(RUNS_STORE)?, transaction.object_store(CARDS_STORE)?);
+        let runs = transaction.object_store(RUNS_STORE)?;
+        let cards = transaction.object_store(CARDS_STORE)?;
         let mut removed = Vec::new();
         for id in ids {
             let key = JsValue::from_str(id);
-            let (run, card) = (runs.get(key.clone())?, cards.get(key.clone())?);
-            let (run, card) = (run.await?, card.await?);
+            let run = runs.get(key.clone())?;
+            let card = cards.get(key.clone())?;
+            let run = run.await?;
+            let card = card.await?;
             runs.delete(key.clone())?.await?;
             cards.delete(key.clone())?.await?;
             if let (Some(run), Some(card)) = (run, card) {
@@ -209,8 +213,8 @@ impl RunStore {
     pub async fn restore_runs(&self, removed: &[RemovedRun]) -> Result<(), RunStoreError> {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let (runs, cards) =
-            (transaction.object_store(RUNS_STORE)?, transaction.object_store(CARDS_STORE)?);
+        let runs = transaction.object_store(RUNS_STORE)?;
+        let cards = transaction.object_store(CARDS_STORE)?;
         for RemovedRun { key, run, card } in removed {
             if runs.get(key.clone())?.await?.is_none() {
                 runs.put(run, Some(key))?.await?;
@@ -235,7 +239,8 @@ impl RunStore {
         let transaction =
             self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
         let key = JsValue::from_str(id);
-        let (runs, run) = (transaction.object_store(RUNS_STORE)?, JsValue::from_str(run));
+        let runs = transaction.object_store(RUNS_STORE)?;
+        let run = JsValue::from_str(run);
         if is_new {
             // Awaited at once, because the transaction ends if the id exists.
             runs.add(&run, Some(&key))?.await?;
@@ -260,8 +265,8 @@ impl RunStore {
             &[CHECKPOINT_HEADS_STORE, CHECKPOINT_PARTS_STORE],
             TransactionMode::ReadWrite,
         )?;
-        let (key, part_key) =
-            (JsValue::from_str(id), JsValue::from_str(&format!("{id}/{part_number:06}")));
+        let key = JsValue::from_str(id);
+        let part_key = JsValue::from_str(&format!("{id}/{part_number:06}"));
         let head = transaction
             .object_store(CHECKPOINT_HEADS_STORE)?
             .put(&JsValue::from_str(head), Some(&key))?;
@@ -297,7 +302,8 @@ impl RunStore {
         let parts = transaction
             .object_store(CHECKPOINT_PARTS_STORE)?
             .get_all(Some(checkpoint_parts_key_range(id, first_part)?.into()), None)?;
-        let (head, parts) = (head.await?, parts.await?);
+        let head = head.await?;
+        let parts = parts.await?;
         let parts = parts.iter().filter_map(JsValue::as_string).collect();
         let head = head.and_then(|head| head.as_string());
         Ok(head.map(|head| StoredCheckpoint { head, parts }))
@@ -329,8 +335,10 @@ impl RunStore {
     pub async fn load_cards(&self) -> Result<Vec<(String, String)>, RunStoreError> {
         let transaction = self.database.transaction(&[CARDS_STORE], TransactionMode::ReadOnly)?;
         let store = transaction.object_store(CARDS_STORE)?;
-        let (keys, values) = (store.get_all_keys(None, None)?, store.get_all(None, None)?);
-        let (keys, values) = (keys.await?, values.await?);
+        let keys = store.get_all_keys(None, None)?;
+        let values = store.get_all(None, None)?;
+        let keys = keys.await?;
+        let values = values.await?;
         let text =
             |v: &JsValue| v.dyn_ref::<js_sys::JsString>().map(String::from).unwrap_or_default();
         Ok(keys.iter().map(text).zip(values.iter().map(text)).collect())
@@ -351,7 +359,8 @@ impl RunStore {
 /// Returns the key range of a run's checkpoint parts, from number `first_part` on.
 fn checkpoint_parts_key_range(id: &str, first_part: u32) -> Result<KeyRange, RunStoreError> {
     // "0" is the character after "/".
-    let (from, to) = (format!("{id}/{first_part:06}"), format!("{id}0"));
+    let from = format!("{id}/{first_part:06}");
+    let to = format!("{id}0");
     Ok(KeyRange::bound(&from.into(), &to.into(), None, Some(true))?)
 }
 

@@ -120,8 +120,9 @@ impl WorkerLink {
         LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
         let shared = WorkerLinkInner::new(Channel::Worker(worker.clone()));
         let callback: MessageCallback = Rc::new(on_message);
-        let (on_failure, link, starting) =
-            (callback.clone(), Rc::downgrade(&shared), worker.clone());
+        let on_failure = callback.clone();
+        let link = Rc::downgrade(&shared);
+        let starting = worker.clone();
         wasm_bindgen_futures::spawn_local(async move {
             let start = worker_module::load_module_as_start_message().await;
             let Some(link) = link.upgrade() else { return };
@@ -129,13 +130,15 @@ impl WorkerLink {
                 link.terminate_with_error(spawn_error(error), &on_failure);
             }
         });
-        let (on_worker_message, inner) = (callback.clone(), shared.clone());
+        let on_worker_message = callback.clone();
+        let inner = shared.clone();
         let message = EventListener::new(&worker, "message", move |event| {
             if let Some(event) = event.dyn_ref::<MessageEvent>() {
                 inner.handle_message(&Uint8Array::new(&event.data()).to_vec(), &on_worker_message);
             }
         });
-        let (on_error, inner) = (callback.clone(), shared.clone());
+        let on_error = callback.clone();
+        let inner = shared.clone();
         let error = EventListener::new(&worker, "error", move |event| {
             // The worker has already reported the error to the console.
             event.prevent_default();

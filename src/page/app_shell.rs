@@ -44,7 +44,9 @@ fn App() -> impl IntoView {
     {
         document::replace_hash(&Route::Published.to_string());
     }
-    let (route, engine, library) = (CurrentRoute::new(), EngineClient::new(), RunLibrary::new());
+    let route = CurrentRoute::new();
+    let engine = EngineClient::new();
+    let library = RunLibrary::new();
     provide_context(route);
     provide_context(engine);
     provide_context(library);
@@ -173,7 +175,8 @@ fn prepare_workers_when_idle(route: CurrentRoute, engine: EngineClient) {
 
 /// The title of the current view.
 fn current_view_title() -> Memo<String> {
-    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
+    let route = expect_context::<CurrentRoute>();
+    let library = expect_context::<RunLibrary>();
     Memo::new(move |_| match route.get() {
         Route::Plan(_) => "New run".to_string(),
         Route::Live | Route::Watch => "Run in progress".to_string(),
@@ -194,7 +197,8 @@ fn current_view_title() -> Memo<String> {
 
 /// Updates the document's title, theme and `data-fwit` when the state changes.
 fn sync_title_theme_and_status(view_title: Memo<String>) {
-    let (engine, ThemeSetting(theme)) = (expect_context::<EngineClient>(), expect_context());
+    let engine = expect_context::<EngineClient>();
+    let ThemeSetting(theme) = expect_context();
     Effect::new(move |_| {
         document::set_root_data_attribute(
             "fwit",
@@ -228,8 +232,10 @@ fn is_library_route(route: &Route) -> bool {
 
 #[component]
 fn AppHeader() -> impl IntoView {
-    let (route, engine) = (expect_context::<CurrentRoute>(), expect_context::<EngineClient>());
-    let (library, ThemeSetting(theme)) = (expect_context::<RunLibrary>(), expect_context());
+    let route = expect_context::<CurrentRoute>();
+    let engine = expect_context::<EngineClient>();
+    let library = expect_context::<RunLibrary>();
+    let ThemeSetting(theme) = expect_context();
     let actions = expect_context::<PageActions>();
     let published = expect_context::<PublishedList>();
     let current = move |is: fn(&Route) -> bool| route.matches(is).then_some("page");

@@ -28,7 +28,9 @@ use crate::page::actions::RunOptions;
 /// Adds `fwit` to the window.
 pub fn install_window_api() {
     let actions: PageActions = expect_context();
-    let (engine, library, plan_form) = (expect_context(), expect_context(), expect_context());
+    let engine = expect_context();
+    let library = expect_context();
+    let plan_form = expect_context();
     let api = Object::new();
     let set = |name: &str, value: &JsValue| {
         // Setting a field of a fresh object can't fail.
@@ -184,7 +186,8 @@ fn with_data_files(
     future_to_promise(async move {
         let mut files = Vec::new();
         for entry in entries.iter().map(|entry| Array::from(&entry)) {
-            let (name, value) = (entry.get(0).as_string().unwrap_or_default(), entry.get(1));
+            let name = entry.get(0).as_string().unwrap_or_default();
+            let value = entry.get(1);
             let file = match value.as_string() {
                 Some(text) => InputFile::from_text(&name, &text),
                 None if value.is_instance_of::<web_sys::File>() => {

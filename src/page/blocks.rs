@@ -187,8 +187,8 @@ fn render_table(table: Memo<DocumentTable>) -> AnyView {
     let order = RwSignal::new(None::<(usize, bool)>);
     let heads = Memo::new(move |_| table.read().headers.clone());
     let heading = move |(column, head): (usize, ColumnHeader)| {
-        let (class, text) =
-            (html::column_css_class(&head), html::render_column_header(&head).into_string());
+        let class = html::column_css_class(&head);
+        let text = html::render_column_header(&head).into_string();
         if !head.is_sortable {
             return view! { <th scope="col" class=class inner_html=text></th> }.into_any();
         }

@@ -29,7 +29,8 @@ pub fn ImportProgressBar() -> impl IntoView {
     let value_of = move |get: fn(&FileImportProgress) -> u64| {
         move || imports.progress.with(|p| p.as_ref().map_or(0, get)).to_string()
     };
-    let (read, size) = (value_of(|p| p.bytes_read), value_of(|p| p.size));
+    let read = value_of(|p| p.bytes_read);
+    let size = value_of(|p| p.size);
     view! {
         <Show when=is_importing>
             <div class="importing" role="group" aria-label="Opening files">

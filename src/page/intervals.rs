@@ -71,7 +71,8 @@ impl ConfidenceIntervalComputation {
         let pending = StoredValue::new_local(None::<ComparisonHandle>);
         let selected_measure = Memo::new(move |_| time_series_measure(measure.get()));
         Effect::new(move |before: Option<OpenedComparisonRuns>| {
-            let (measure, runs) = (selected_measure.get(), runs.get());
+            let measure = selected_measure.get();
+            let runs = runs.get();
             if !is_needed.get() {
                 pending.set_value(None);
                 computation.latest.set(None);

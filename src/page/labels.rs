@@ -81,8 +81,10 @@ pub fn TagsAndNoteLine(id: String) -> impl IntoView {
 pub fn TagsAndNoteDialog(editing: RwSignal<Option<String>>) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
     let dialog = NodeRef::<leptos::html::Dialog>::new();
-    let (name, original) = (RwSignal::new(String::new()), RwSignal::new(UserLabels::default()));
-    let (tags, note) = (RwSignal::new(String::new()), RwSignal::new(String::new()));
+    let name = RwSignal::new(String::new());
+    let original = RwSignal::new(UserLabels::default());
+    let tags = RwSignal::new(String::new());
+    let note = RwSignal::new(String::new());
     let problem = RwSignal::new(None::<String>);
     Effect::new(move |_| {
         let (Some(id), Some(dialog)) = (editing.get(), dialog.get()) else { return };

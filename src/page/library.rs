@@ -29,7 +29,8 @@ use fwit_view_model::library::search::LibraryQuery;
 
 #[component]
 pub fn LibraryView() -> impl IntoView {
-    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let library = expect_context::<RunLibrary>();
+    let list = expect_context::<LibraryListState>();
     let route = expect_context::<CurrentRoute>();
     list.load_groups();
     let search = Memo::new(move |_| route.library_search_text());
@@ -57,7 +58,8 @@ pub fn LibraryView() -> impl IntoView {
     // Actions apply to the selection, so it has only rows that are shown. A closed group's row
     // stands for all its runs, or for none.
     Effect::new(move |_| {
-        let (entries, open_groups) = (entries.read(), list.open_groups.read());
+        let entries = entries.read();
+        let open_groups = list.open_groups.read();
         list.selection.update(|selection| {
             let is_shown = |entry: &&ListEntry| {
                 let ids = entry.ids();

@@ -98,7 +98,8 @@ fn RunFinishedMessage(id: String, kind_label: &'static str) -> impl IntoView {
 
 #[component]
 fn RunFailedMessage(messages: Vec<String>) -> impl IntoView {
-    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let engine = expect_context::<EngineClient>();
+    let form = expect_context::<PlanFormState>();
     // The link leads to the form, which shows the report.
     let check = move |_| {
         if let Ok(plan) = form.draft.with_untracked(PlanDraft::to_plan) {
@@ -217,8 +218,8 @@ fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
     let Some(sweep) = actions.sweep.get().filter(|sweep| sweep.finished_runs().len() > 1) else {
         return Vec::new();
     };
-    let (runs, varied) =
-        (sweep.finished_runs(), sweep.planned.first().map_or(&[][..], |run| &run.settings));
+    let runs = sweep.finished_runs();
+    let varied = sweep.planned.first().map_or(&[][..], |run| &run.settings);
     let across = varied
         .iter()
         .find(|setting| setting.name != "sticky")
@@ -229,10 +230,8 @@ fn sweep_progress_blocks(actions: PageActions) -> Vec<Block> {
         .rfind(|setting| setting.name != across)
         .map(|setting| setting.name.clone())
         .unwrap_or_default();
-    let (grouping, views) = (
-        group_runs(&runs, &GroupingChoice { by, across, ..GroupingChoice::default() }),
-        Vec::from_iter(runs.iter().map(|run| &run.view)),
-    );
+    let grouping = group_runs(&runs, &GroupingChoice { by, across, ..GroupingChoice::default() });
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
     vec![sweep_charts_block(&GroupTable::new(
         &grouping,
         &views,

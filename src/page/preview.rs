@@ -75,7 +75,8 @@ fn run_preview(link: &str, state: &ResultViewState) -> Option<Document> {
     if is_filtered && view.seconds.is_empty() {
         return None;
     }
-    let (measure, percentile) = (Some(state.measure), Some(state.percentile));
+    let measure = Some(state.measure);
+    let percentile = Some(state.percentile);
     let part = is_filtered
         .then(|| SelectionView { selection: state.selection.clone(), run: view.clone() });
     let mut document = first_screen_document(

@@ -35,7 +35,8 @@ where
     T: Clone + PartialEq + Send + Sync + 'static,
     F: Future<Output = ()>,
 {
-    let (computed, is_busy) = (RwSignal::new(None::<T>), StoredValue::new(false));
+    let computed = RwSignal::new(None::<T>);
+    let is_busy = StoredValue::new(false);
     Effect::new(move |_| {
         requested.track();
         if is_busy.try_update_value(|is_busy| std::mem::replace(is_busy, true)) != Some(false) {

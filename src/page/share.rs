@@ -64,7 +64,8 @@ pub fn SaveDocumentItems(
     name: &'static str,
     files: Callback<(), Vec<String>>,
 ) -> impl IntoView {
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let actions = expect_context::<PageActions>();
+    let notices = expect_context::<NoticeQueue>();
     let save_report =
         move |_| actions.save_html_report(name, &whole_document(source), files.run(()));
     let save_markdown = move |_| {
@@ -95,8 +96,10 @@ pub fn ShareButton(
     files: Option<Callback<(), Vec<String>>>,
     is_primary: bool,
 ) -> impl IntoView {
-    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
-    let (route, actions) = (expect_context::<CurrentRoute>(), expect_context::<PageActions>());
+    let library = expect_context::<RunLibrary>();
+    let notices = expect_context::<NoticeQueue>();
+    let route = expect_context::<CurrentRoute>();
+    let actions = expect_context::<PageActions>();
     let contents = link
         .as_ref()
         .map(|link| describe_link_contents(&Vec::from_iter(link.runs.iter().map(|run| &run.view))));
@@ -125,8 +128,8 @@ pub fn ShareButton(
             comparison.is_some_and(|(_, grouping)| grouping.read_untracked().rows.len() > 1);
         let compared = comparison.map(|(styles, grouping)| {
             untrack(|| {
-                let (mut compared, Grouping { by, across, list, apart, .. }) =
-                    (route.compared_runs(), grouping.get());
+                let mut compared = route.compared_runs();
+                let Grouping { by, across, list, apart, .. } = grouping.get();
                 // A chosen dimension would include all runs in groups.
                 if list.is_some() || !apart.is_empty() {
                     return compared;

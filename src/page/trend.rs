@@ -21,7 +21,8 @@ use crate::browser::environment::{format_local_date_time, local_epoch_seconds};
 /// The trend of the runs that the URL lists, or that its search query finds.
 #[component]
 pub fn TrendView() -> impl IntoView {
-    let (route, library) = (expect_context::<CurrentRoute>(), expect_context::<RunLibrary>());
+    let route = expect_context::<CurrentRoute>();
+    let library = expect_context::<RunLibrary>();
     let query = Memo::new(move |_| route.trend_query());
     let trend = Memo::new(move |_| {
         let query = query.get();

@@ -21,8 +21,8 @@ const MAX_RESPONSE_BYTES: usize = 10_000_000;
 /// Polls and shows the run's state until the CLI exits.
 #[component]
 pub fn WatchView() -> impl IntoView {
-    let (state, fetch_error) =
-        (RwSignal::new(None::<RemoteProgressWithHistory>), RwSignal::new(None::<String>));
+    let state = RwSignal::new(None::<RemoteProgressWithHistory>);
+    let fetch_error = RwSignal::new(None::<String>);
     leptos::task::spawn_local(async move {
         let mut failed_polls = 0;
         loop {

@@ -45,7 +45,9 @@ impl BackgroundProcess {
         )
         .with_context(|| format!("cannot start {}", command.get_program().to_string_lossy()))?;
         let (sender, lines) = mpsc::channel();
-        let (stdin, out, err) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
+        let stdin = child.stdin.take();
+        let out = child.stdout.take();
+        let err = child.stderr.take();
         if let Some(out) = out {
             process::forward_lines(out, sender.clone());
         }
@@ -67,7 +69,8 @@ impl BackgroundProcess {
                 Err(RecvTimeoutError::Timeout) if process::is_stop_requested() => bail!("stopped"),
                 Err(RecvTimeoutError::Timeout) if !remaining.is_zero() => {}
                 Err(RecvTimeoutError::Timeout) => {
-                    let (seconds, log) = (timeout.as_secs(), service.log_tail());
+                    let seconds = timeout.as_secs();
+                    let log = service.log_tail();
                     bail!("`{name}` was not ready after {seconds} s; it said:\n{log}");
                 }
                 Err(RecvTimeoutError::Disconnected) => {
@@ -108,7 +111,8 @@ impl BackgroundProcess {
         if self.close_stdin_and_wait() {
             return Ok(());
         }
-        let (label, seconds) = (self.label, process::STOP_GRACE_PERIOD.as_secs());
+        let label = self.label;
+        let seconds = process::STOP_GRACE_PERIOD.as_secs();
         bail!("{label} did not stop within {seconds} s and was killed:\n{}", self.log_tail())
     }
 

@@ -31,12 +31,15 @@ const ETC_FILES: [(&str, &str); 3] = [
 /// Writes an image containing `program` into `folder`. Returns the archive's path.
 pub fn write_oci_image(program: &Path, folder: &Path) -> Result<PathBuf> {
     let work = folder.join("image");
-    let (root, layout, file) = (work.join("root"), work.join("layout"), work.join("blob"));
+    let root = work.join("root");
+    let layout = work.join("layout");
+    let file = work.join("blob");
     populate_rootfs(&root, program)?;
     fs::create_dir_all(layout.join("blobs/sha256"))?;
     // Moves a file into the layout, and returns the fields that refer to it, and its path.
     let blob = |file: &Path, kind: &str| {
-        let (digest, size) = (file_sha256(file)?, fs::metadata(file)?.len());
+        let digest = file_sha256(file)?;
+        let size = fs::metadata(file)?.len();
         fs::rename(file, layout.join("blobs/sha256").join(&digest))?;
         let fields = format!(
             r#""mediaType":"application/vnd.oci.image.{kind}","digest":"sha256:{digest}","size":{size}"#

@@ -80,7 +80,8 @@ pub fn tools_cache_dir() -> Result<PathBuf> {
 pub fn find_geckodriver(install_if_missing: bool) -> Result<Option<PathBuf>> {
     let cache = tools_cache_dir()?;
     let program = format!("bin/geckodriver{}", env::consts::EXE_SUFFIX);
-    let (built, packaged) = (cache.join(&program), cache.join("conda").join(&program));
+    let built = cache.join(&program);
+    let packaged = cache.join("conda").join(&program);
     let minor = GECKODRIVER_VERSION.trim_end_matches(char::is_numeric);
     let has_right_version = |path: &PathBuf| {
         let version = process::capture_stdout(Command::new(path).arg("--version"));

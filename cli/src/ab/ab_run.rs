@@ -206,8 +206,9 @@ impl<'a> AbRun<'a> {
         build: &mut VariantBuild,
         cluster: &ClusterConfig,
     ) -> Result<()> {
-        let (variables, host, port) =
-            (build.env_vars_for_commands(), build.host.clone(), build.port);
+        let variables = build.env_vars_for_commands();
+        let host = build.host.clone();
+        let port = build.port;
         let is_ready = || match (&self.load.ready, &self.load.load) {
             (Some(ready), _) => command::run_shell_command(
                 ready,

@@ -60,9 +60,10 @@ pub fn run_benchmark_periods(
         .map_err(|problems| files::validation_error("the experiment", &problems))?;
     let names: Vec<String> = file.variants.iter().map(|variant| variant.name.clone()).collect();
     let mut benchmark = file.benchmark.take().unwrap_or_default();
-    let (started, before_s) =
-        (Instant::now(), benchmark.periods.last().map_or(0.0, |last| last.started_s));
-    (file.id, file.started_at) = (run_metadata::new_run_id()?, run_metadata::now_rfc3339());
+    let started = Instant::now();
+    let before_s = benchmark.periods.last().map_or(0.0, |last| last.started_s);
+    file.id = run_metadata::new_run_id()?;
+    file.started_at = run_metadata::now_rfc3339();
     let pairs = file.design.pairs;
     let order = (0..pairs).flat_map(|pair| {
         experiment.variant_order(pair as usize, 1).into_iter().map(move |variant| (pair, variant))
@@ -112,7 +113,8 @@ pub fn run_benchmark_periods(
     benchmark.periods.iter_mut().for_each(|period| period.values.resize(count, None));
     let is_complete = benchmark.periods.len() == 2 * pairs as usize;
     file.ended = Some(if is_complete { RunEndReason::Completed } else { RunEndReason::Stopped });
-    (file.benchmark, file.finished_at) = (Some(benchmark), run_metadata::now_rfc3339());
+    file.benchmark = Some(benchmark);
+    file.finished_at = run_metadata::now_rfc3339();
     file.environment = run_metadata::environment_facts().into_iter().collect();
     file.set_required_version();
     let view = analyze_experiment(&file)?;

@@ -94,7 +94,8 @@ impl CommandOutputFolder {
 
 /// The end of a file, for an error message. `None` if it is empty.
 pub fn read_file_tail(path: &Path) -> Option<String> {
-    let (mut file, mut bytes) = (File::open(path).ok()?, Vec::new());
+    let mut file = File::open(path).ok()?;
+    let mut bytes = Vec::new();
     file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(MAX_TAIL_BYTES))).ok()?;
     file.take(MAX_TAIL_BYTES).read_to_end(&mut bytes).ok()?;
     let lines: Vec<String> = String::from_utf8_lossy(&bytes)

@@ -160,8 +160,8 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
     if sweep.is_none() {
         save::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
     }
-    let (progress, stop) =
-        (ProgressReporter::with_metrics_server(&flags.metrics)?, BrowserStopHandle::default());
+    let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
+    let stop = BrowserStopHandle::default();
     let stop_handle = stop.clone();
     let interrupt = InterruptFlag::install_handler(
         progress.line_printer(),

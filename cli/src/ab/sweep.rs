@@ -119,7 +119,8 @@ impl AbSweep {
         builds: Sides<VariantBuild>,
         checkpoint: &CheckpointFile,
     ) -> Result<ExitOutcome> {
-        let (flags, mut done) = (context.flags, Vec::new());
+        let flags = context.flags;
+        let mut done = Vec::new();
         let duration =
             Micros::from_secs(f64::from(2 * flags.pairs * flags.period) * self.rows.len() as f64);
         context.progress.line_printer()(&format!(
@@ -142,11 +143,9 @@ impl AbSweep {
             .policy
             .exit_outcome(&checks)
             .override_if_interrupted(context.interrupt.is_interrupted());
-        let (mut rows, mut notes) = (
-            Vec::new(),
-            Vec::from_iter(
-                checks.iter().map(|check| Block::Check(check.status, describe_check(check))),
-            ),
+        let mut rows = Vec::new();
+        let mut notes = Vec::from_iter(
+            checks.iter().map(|check| Block::Check(check.status, describe_check(check))),
         );
         for ((view, file), label) in views.iter_mut().zip(&files).zip(&labels) {
             exit = exit.max(flags.verdict.apply_gate_to_experiment(view));

@@ -50,9 +50,11 @@ impl VariantBuild {
         // The folder stays after a failure, because messages refer to the log.
         let temp_folder = tempfile::TempDir::with_prefix(format!("fwit-ab-{letter}-"));
         let temp_folder = temp_folder.context("cannot make a temporary folder")?.keep();
-        let (log, data) = (temp_folder.join("output.log"), temp_folder.join("data"));
+        let log = temp_folder.join("output.log");
+        let data = temp_folder.join("data");
         File::create(&log).with_context(|| format!("cannot write {}", log.display()))?;
-        let (host, addresses) = ("127.0.0.1".into(), vec![format!("http://127.0.0.1:{port}")]);
+        let host = "127.0.0.1".into();
+        let addresses = vec![format!("http://127.0.0.1:{port}")];
         Ok(VariantBuild {
             letter,
             name,

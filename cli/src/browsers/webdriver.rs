@@ -51,7 +51,8 @@ pub fn run_plan_in_browsers(
     progress: &ProgressReporter,
 ) -> Result<(RunFile, BrowserOutcomes)> {
     serve::block_on_multi_thread(async {
-        let (mut plan, supplied) = (plan.clone(), inputs::read_supplied_inputs(flags)?);
+        let mut plan = plan.clone();
+        let supplied = inputs::read_supplied_inputs(flags)?;
         check_browsers_can_send(&[&plan], &supplied)?;
         inputs::load_plan_inputs(&mut plan, supplied.clone())?;
         inputs::announce_plans(&[&plan], &flags.data.from_target, progress);

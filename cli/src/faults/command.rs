@@ -151,7 +151,8 @@ mod tests {
     #[test]
     fn kills_unfinished_command_but_keeps_background_processes() {
         let folder = tempfile::TempDir::new().unwrap();
-        let (begun, ended) = (folder.path().join("begun"), folder.path().join("ended"));
+        let begun = folder.path().join("begun");
+        let ended = folder.path().join("ended");
         let wait_until = |condition: &dyn Fn() -> bool| {
             let deadline = Instant::now() + Duration::from_secs(30);
             while !condition() {

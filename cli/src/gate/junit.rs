@@ -37,7 +37,8 @@ pub fn render_junit_xml(
         .with_result(CheckStatus::NotChecked, "there was nothing to check");
     let checks = if checks.is_empty() { std::slice::from_ref(&nothing) } else { checks };
     let count = |result| checks.iter().filter(|c| junit_status(c, policy) == result).count();
-    let (failures, errors) = (count(JunitStatus::Failure), count(JunitStatus::Error));
+    let failures = count(JunitStatus::Failure);
+    let errors = count(JunitStatus::Error);
     let skipped = count(JunitStatus::Skipped);
     // The schema of Jenkins's xUnit plugin allows `skipped` only on a suite.
     let totals = format!(
@@ -60,8 +61,10 @@ pub fn render_junit_xml(
 /// keep only the first of several cases with the same name and class, so the class is the run's
 /// name.
 fn render_test_case(run_name: &str, check: &Check, result: JunitStatus) -> String {
-    let (name, detail) = (escape_xml(&check.name_with_variant()), escape_xml(&check.detail));
-    let (status, message) = (check.status.label(), escape_xml(&describe_check(check)));
+    let name = escape_xml(&check.name_with_variant());
+    let detail = escape_xml(&check.detail);
+    let status = check.status.label();
+    let message = escape_xml(&describe_check(check));
     let body = match result {
         JunitStatus::Passed => format!("<system-out>{detail}</system-out>"),
         JunitStatus::Skipped => format!("<skipped message=\"{status}: {message}\"/>"),

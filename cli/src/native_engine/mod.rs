@@ -45,9 +45,10 @@ impl NativeEngine {
         files::check_writable(&folder.join("run.fwit.json"))
             .context("results cannot be saved: name another folder with --output")?;
         let token = format!("{:016x}{:016x}", getrandom::u64()?, getrandom::u64()?);
-        let ((events, received), (exited, exit)) =
-            (mpsc::channel(MAX_QUEUED_EVENTS), oneshot::channel());
-        let (stop, faults) = (events.clone(), credentials.faults.clone());
+        let (events, received) = mpsc::channel(MAX_QUEUED_EVENTS);
+        let (exited, exit) = oneshot::channel();
+        let stop = events.clone();
+        let faults = credentials.faults.clone();
         let request_stop = move || {
             let stop = stop.clone();
             tokio::spawn(async move { stop.send(SessionEvent::Shutdown).await });

@@ -101,8 +101,9 @@ async fn relay_messages(mut socket: WebSocket, events: Sender<SessionEvent>) -> 
     let (sender, mut outgoing) = unbounded_channel();
     let page = PageConnection(sender);
     events.send(SessionEvent::Connected(page.clone())).await.ok()?;
-    let (mut uploads, mut pings, mut last_heard) =
-        (Uploads::default(), interval(PING_INTERVAL), Instant::now());
+    let mut uploads = Uploads::default();
+    let mut pings = interval(PING_INTERVAL);
+    let mut last_heard = Instant::now();
     loop {
         tokio::select! {
             biased;

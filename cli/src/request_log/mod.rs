@@ -62,7 +62,8 @@ impl RequestLogFile {
     pub fn finish(&self) -> Result<Option<String>> {
         let Some(writer) = lock(&self.writer).take() else { return Ok(None) };
         let (missing, error) = writer.finish();
-        let (name, rows) = (self.path.display(), format_count_with_noun(missing, "row"));
+        let name = self.path.display();
+        let rows = format_count_with_noun(missing, "row");
         match error {
             Some(error) => Err(anyhow!("--log: {name} lacks up to {rows}, because it can't be written: {error}")),
             None => Ok((missing > 0).then(|| {
@@ -143,7 +144,8 @@ fn write_until_stopped(
     buffer: &Mutex<RowBuffer>,
     stop: &Receiver<()>,
 ) -> Option<io::Error> {
-    let (mut bytes, mut error) = (Vec::new(), None);
+    let mut bytes = Vec::new();
+    let mut error = None;
     loop {
         let is_last = stop.recv_timeout(WRITE_INTERVAL) != Err(RecvTimeoutError::Timeout);
         let rows = {

@@ -33,7 +33,8 @@ pub fn run_show(flags: &ShowFlags) -> Result<()> {
     let mut print = |item: &OpenedItem, path: &Path| {
         print_item(item, path, flags, !std::mem::replace(&mut has_items, true))
     };
-    let (mut parts, mut first_parts) = (PartJoiner::default(), Vec::new());
+    let mut parts = PartJoiner::default();
+    let mut first_parts = Vec::new();
     for group in FileGroup::from_paths(&flags.files)? {
         let items = match group.open(&flags.read, &mut parts) {
             Ok(items) => items,

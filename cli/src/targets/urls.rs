@@ -166,7 +166,8 @@ fn body_template(
         return Ok((escape_unknown_placeholders(body), json_type(body.as_bytes())));
     };
     let file = inputs::read_data_file("body", path).map_err(|error| anyhow!("{error:#}"))?;
-    let (content_type, text) = (json_type(&file.bytes), std::str::from_utf8(&file.bytes).ok());
+    let content_type = json_type(&file.bytes);
+    let text = std::str::from_utf8(&file.bytes).ok();
     if text.is_some_and(has_request_placeholder) {
         terminal::print_stderr_line(&format!(
             "{path} is sent unchanged, with its placeholders. To fill them, write --body \"$(cat {path})\"."

@@ -169,7 +169,8 @@ fn final_scrape_matches_saved_run() {
     let mut lines = BufReader::new(run.stderr.take().unwrap()).lines().map(Result::unwrap);
     let address = lines.next().unwrap().split('/').nth(2).unwrap().to_owned();
     lines.find(|line| line.starts_with("Waiting")).unwrap();
-    let (mut stream, mut scraped) = (TcpStream::connect(address).unwrap(), String::new());
+    let mut stream = TcpStream::connect(address).unwrap();
+    let mut scraped = String::new();
     stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n").unwrap();
     stream.read_to_string(&mut scraped).unwrap();
     assert!(run.wait().unwrap().success());
@@ -226,7 +227,7 @@ fn a_comparison_gives_each_output_its_own_caveats() {
     let aborted = fixture("pgbench-ok")
         + "pgbench: error: Run was aborted; the above results are incomplete.\n";
     let text = caveats(&k6, &aborted);
-    let (of_k6, of_pgbench) =
-        ("iterations are not counted as errors in “a”", "clients are not counted as errors in “b”");
+    let of_k6 = "iterations are not counted as errors in “a”";
+    let of_pgbench = "clients are not counted as errors in “b”";
     assert!(text.contains(of_k6) && text.contains(of_pgbench), "{text}");
 }

@@ -106,7 +106,8 @@ impl BrokenServer {
         state.in_progress -= 1;
         let (path, _) = path.split_once('?').unwrap_or((path, ""));
         let (route, key) = path[1..].split_once('/').unwrap_or((&path[1..], ""));
-        let (error, second) = ((500, "broken".to_owned()), now.0 / 1_000_000);
+        let error = (500, "broken".to_owned());
+        let second = now.0 / 1_000_000;
         let body = match (route, state.defect) {
             (_, ServerDefect::LowCapacity) if state.in_progress >= 4 => {
                 return (503, "busy".into());
@@ -166,7 +167,8 @@ impl BrokenServer {
     /// Listens on a free port until the test program ends. Returns the URL.
     pub fn listen(self) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-        let (url, start) = (format!("http://{}", listener.local_addr().unwrap()), Instant::now());
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        let start = Instant::now();
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let server = self.clone();
@@ -244,7 +246,8 @@ impl Transport for VirtualTimeServer {
     async fn send(&self, call: &TransportRequest<'_>) -> Result<TransportResponse, TransportError> {
         let VirtualTimeServer(server, clock) = self;
         clock.sleep_until(clock.now() + server.begin_request_and_get_latency()).await;
-        let (node, request) = (usize::from(call.base.ends_with('1')), call.request);
+        let node = usize::from(call.base.ends_with('1'));
+        let request = call.request;
         let (status, text) = server.respond(node, clock.now(), &request.path, &request.body);
         Ok(TransportResponse {
             status,

@@ -152,8 +152,8 @@ fn checks_of_capacity_search(plan: &Value, defect: ServerDefect) -> Vec<Check> {
     let capacity_request =
         CapacityOptions { limit: "cluster.p99 < 1s".into(), at_most: Some(100.0), length };
     let file = run_plan(parse_plan(plan), defect, Some(capacity_request));
-    let (checks, skipped) =
-        (summary::build_run_view(&file).file.checks, file.capacity.unwrap().skipped_checks);
+    let checks = summary::build_run_view(&file).file.checks;
+    let skipped = file.capacity.unwrap().skipped_checks;
     let planned = fwit_analysis::checks::planned_checks(&parse_plan(plan)).into_iter();
     let missing = planned.filter(|check| checks.iter().all(|known| known.name != check.name));
     let missing: Vec<Check> = missing.collect();
@@ -180,7 +180,8 @@ fn experiment_json(plan: &Value, second_url: &str) -> Value {
 fn checks_of_experiment(plan: &Value, defects: [ServerDefect; 2]) -> Vec<Check> {
     let text = experiment_json(plan, "http://b.test:80").to_string();
     let (mut file, _) = experiment::read_experiment(text.as_bytes()).unwrap();
-    let (clock, servers) = (VirtualClock::default(), defects.map(BrokenServer::new));
+    let clock = VirtualClock::default();
+    let servers = defects.map(BrokenServer::new);
     let environment = ExperimentEnvironment {
         inputs: Default::default(),
         transport: &|variant| {
@@ -198,7 +199,9 @@ fn checks_of_experiment(plan: &Value, defects: [ServerDefect; 2]) -> Vec<Check> 
     let experiment = Experiment::from_file(&file).unwrap();
     let result =
         clock.block_on(run_experiment(&experiment, environment, &|_| ())).unwrap().unwrap();
-    (file.periods, file.ended, file.problem) = (result.periods, Some(result.ended), result.error);
+    file.periods = result.periods;
+    file.ended = Some(result.ended);
+    file.problem = result.error;
     without_comparison_checks(
         experiment::read_and_analyze_experiment(&serde_json::to_vec(&file).unwrap())
             .unwrap()

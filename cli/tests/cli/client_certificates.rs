@@ -45,8 +45,8 @@ pub fn start_server() -> (String, TempDir) {
     let issuer = Issuer::new(params, key);
     let (params, key) = parameters("client", false);
     let client = pem("CERTIFICATE", params.signed_by(&key, &issuer).unwrap().der());
-    let (chain, pkcs8) =
-        (client.clone() + &pem("CERTIFICATE", intermediate.der()), key.serialize_der());
+    let chain = client.clone() + &pem("CERTIFICATE", intermediate.der());
+    let pkcs8 = key.serialize_der();
     write("ca.pem", pem("CERTIFICATE", root.der()));
     write("both.pem", pem("PRIVATE KEY", &pkcs8) + &chain);
     write("chain.pem", chain);
@@ -145,7 +145,8 @@ fn the_gateway_presents_the_certificate_or_names_the_flags() {
             })
             .unwrap();
         let (host, token) = address.split_once('/').unwrap();
-        let (mut socket, mut response) = (TcpStream::connect(host).unwrap(), String::new());
+        let mut socket = TcpStream::connect(host).unwrap();
+        let mut response = String::new();
         write!(socket, "GET /{token}/ HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n")
             .unwrap();
         socket.read_to_string(&mut response).unwrap();

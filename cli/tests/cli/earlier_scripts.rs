@@ -39,7 +39,8 @@ fn a_generated_name_follows_the_edits_of_its_plan() {
 
 #[test]
 fn a_404_for_a_key_in_a_header_is_no_error() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     api.respond_instead(|_, _| Some((404, Value::Null)));
     let mut plan = read_plan(&api.serve(), "/missing", 1);
     plan["cluster"]["custom"]["operations"][0]["request"]["headers"] = json!({ "X-Id": "${key}" });

@@ -12,7 +12,8 @@ const RUN: &str = "run shop.yaml --native -c 4 --set think=0";
 
 /// Every `failing`th payment fails.
 fn start_shop(folder: &TempDir, failing: u32) -> RestApi {
-    let (api, mut payments) = (RestApi::default(), 0);
+    let api = RestApi::default();
+    let mut payments = 0;
     api.respond_instead(move |request, _| match request.path.as_str() {
         "/products" => Some((200, json!({ "items": [{ "id": "lamp" }] }))),
         "/orders" => Some((201, json!({ "id": "o-77" }))),
@@ -61,7 +62,8 @@ fn every_output_has_the_passes_that_the_server_saw() {
             .filter(|request| request.status == status)
             .count()
     };
-    let (completed, failed) = (count(200), count(402));
+    let completed = count(200);
+    let failed = count(402);
     assert!(run.text.contains(&format!("buy (3 steps) {completed} {failed} ")), "{run:?}");
 
     let shown: Value =

@@ -112,7 +112,8 @@ fn every_command_reports_an_unreadable_value() {
 
 #[test]
 fn runs_are_named_by_their_files_and_repeats_of_two_sweeps_say_so() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let load = format!("run {}/items -c 1", api.serve());
     run(&folder, &format!("{load} -n 5 -o before.json"));
     run(&folder, &format!("{load} -n 50 -o after.json"));

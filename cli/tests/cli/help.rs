@@ -92,7 +92,8 @@ fn run_until_it_works(mut command: Command) -> (Option<i32>, String) {
 
 #[test]
 fn every_example_runs() {
-    let (folder, apis) = (TempDir::new().unwrap(), [(); 2].map(|()| RestApi::default()));
+    let folder = TempDir::new().unwrap();
+    let apis = [(); 2].map(|()| RestApi::default());
     let [api, other] = apis.each_ref().map(RestApi::serve);
     let server = format!("exec $FWIT serve --page {} --port $1", folder.path().display());
     for (name, script) in [

@@ -43,7 +43,8 @@ pub fn wait_until(mut condition: impl FnMut() -> bool) {
 
 #[test]
 fn repeated_signals_are_one_request_to_stop() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let mut child = start_run(&folder, &api, 60, &["-o", "run.json"]);
     wait_until(|| !result_files(&folder).is_empty());
     wait_until(|| {
@@ -59,7 +60,8 @@ fn repeated_signals_are_one_request_to_stop() {
 
 #[test]
 fn a_killed_run_leaves_a_checkpoint_unless_it_saves_nothing() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let unsaved_folder = TempDir::new().unwrap();
     let children = [
         start_run(&unsaved_folder, &RestApi::default(), 60, &["--no-save"]),

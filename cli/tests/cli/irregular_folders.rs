@@ -16,7 +16,8 @@ fn write(folder: &TempDir, path: &str, text: &str) {
 
 /// Ten seconds of k6. The median is 1000 ms divided by the rate.
 fn k6_summary(clients: u32, rate: u32, has_failed: bool) -> String {
-    let (count, median) = (10 * rate, 1000.0 / f64::from(rate));
+    let count = 10 * rate;
+    let median = 1000.0 / f64::from(rate);
     let failed = if has_failed { count } else { 0 };
     let metrics = json!({
         "http_reqs": { "count": count, "rate": rate },

@@ -24,7 +24,8 @@ fn plan(url: &str, thresholds: &[&str]) -> Value {
 
 /// `respond` gets each request's number, from 1.
 fn serve(respond: fn(usize, &ApiRequest) -> (u16, Value)) -> String {
-    let (api, mut count) = (RestApi::default(), 0);
+    let api = RestApi::default();
+    let mut count = 0;
     api.respond_instead(move |request, _| {
         count += 1;
         Some(respond(count, request))

@@ -104,7 +104,8 @@ fn run_examples(slot: u16, pages: &[&str]) {
             eprintln!("SKIPPED: the examples of {page}, because etcd is not installed");
             continue;
         }
-        let (folder, port) = (TempDir::new().unwrap(), free_ports(slot));
+        let folder = TempDir::new().unwrap();
+        let port = free_ports(slot);
         let _server = match (mentions(ETCD_PORT), mentions(&LOCAL_CLUSTER_PORT.to_string())) {
             (true, _) => Some(start_etcd(folder.path(), port)),
             (_, true) => Some(start_local_cluster(folder.path(), port)),

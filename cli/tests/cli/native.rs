@@ -259,15 +259,17 @@ fn concurrent_processes_can_write_the_same_file() {
 
 #[test]
 fn started_at_follows_the_search_for_the_leader() {
-    let (before, delay) = (jiff::Timestamp::now(), Duration::from_millis(900));
-    let (api, mut first_delay) = (fwit_test_support::rest_api::RestApi::default(), delay);
+    let before = jiff::Timestamp::now();
+    let delay = Duration::from_millis(900);
+    let api = fwit_test_support::rest_api::RestApi::default();
+    let mut first_delay = delay;
     api.respond_instead(move |_, _| {
         std::thread::sleep(std::mem::take(&mut first_delay));
         Some((200, json!({ "status": "ok", "node": "n1", "role": "leader", "data": "" })))
     });
     let node = api.serve();
-    let (folder, plan) =
-        (TempDir::new().unwrap(), plan_with_load(&node, &json!({ "duration_s": 1 })));
+    let folder = TempDir::new().unwrap();
+    let plan = plan_with_load(&node, &json!({ "duration_s": 1 }));
     let (_, text) = wait_for_exit(spawn_native_run(folder.path(), "true", &plan));
     let saved: Value =
         serde_json::from_slice(&fs::read(folder.path().join("run.fwit.json")).expect(&text))

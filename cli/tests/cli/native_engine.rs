@@ -90,9 +90,11 @@ impl Page {
 #[test]
 fn only_its_own_page_with_the_token_may_connect() {
     let folder = TempDir::new().unwrap();
-    let (server, other) = (serve(&folder, &[]), serve(&folder, &[]));
-    let (host, origin, token) =
-        (&*server.host, &*format!("http://{}", server.host), &*server.token);
+    let server = serve(&folder, &[]);
+    let other = serve(&folder, &[]);
+    let host = &*server.host;
+    let origin = &*format!("http://{}", server.host);
+    let token = &*server.token;
     for headers in [
         [host, origin, ""],
         [host, origin, &other.token],
@@ -141,13 +143,16 @@ fn unsafe_command_lines_are_refused() {
 
 #[test]
 fn key_and_commands_are_only_for_the_named_origins() {
-    let (folder, named, other) = (TempDir::new().unwrap(), RestApi::default(), RestApi::default());
-    let (named_url, other_url) = (named.serve(), other.serve());
+    let folder = TempDir::new().unwrap();
+    let named = RestApi::default();
+    let other = RestApi::default();
+    let named_url = named.serve();
+    let other_url = other.serve();
     let server =
         serve(&folder, &["--key-env=KEY", "--trust", &named_url, "--fault=mark=touch ${node}"]);
     let (mut page, _) = Page::connect(&server);
-    let (mut plan, mut foreign) =
-        (read_plan(&named_url, "/read", 2), read_plan(&other_url, "/read", 2));
+    let mut plan = read_plan(&named_url, "/read", 2);
+    let mut foreign = read_plan(&other_url, "/read", 2);
     for plan in [&mut plan, &mut foreign] {
         plan["cluster"]["custom"]["auth"] = json!({ "header": "X-Key" });
     }
@@ -182,8 +187,10 @@ fn the_client_certificate_is_only_for_the_named_origins() {
 
 #[test]
 fn a_load_survives_other_pages_and_bad_messages_until_ctrl_c() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
-    let (mut server, plan) = (serve(&folder, &[]), read_plan(&api.serve(), "/read", 600));
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
+    let mut server = serve(&folder, &[]);
+    let plan = read_plan(&api.serve(), "/read", 600);
     let (mut page, _) = Page::connect(&server);
     page.send(&ToWorker::Start(start_request(&plan, "../elsewhere").into()));
     assert!(page.result().unwrap_err().contains("An ID must"));
@@ -216,8 +223,10 @@ fn a_load_survives_other_pages_and_bad_messages_until_ctrl_c() {
 
 #[test]
 fn a_sweep_ends_without_its_page_and_the_next_page_gets_the_results() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
-    let (server, plan) = (serve(&folder, &[]), read_plan(&api.serve(), "/read", 1));
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
+    let server = serve(&folder, &[]);
+    let plan = read_plan(&api.serve(), "/read", 1);
     let sweep = ["a", "b"].map(|id| QueuedRun {
         id: id.into(),
         plan_json: plan.to_string(),
@@ -241,7 +250,8 @@ fn a_sweep_ends_without_its_page_and_the_next_page_gets_the_results() {
 
 #[test]
 fn a_failed_save_is_reported_to_the_current_page_and_to_a_later_one() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let output = TempDir::new().unwrap();
     let server = serve(&folder, &["--output", output.path().to_str().unwrap()]);
     output.close().unwrap();

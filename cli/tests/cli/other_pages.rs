@@ -14,7 +14,8 @@ fn start_application(
     mut expires: impl FnMut(&ApiRequest) -> bool + Send + 'static,
 ) -> (RestApi, String) {
     let api = RestApi::default();
-    let (mut last_id, mut is_expired) = (0, false);
+    let mut last_id = 0;
+    let mut is_expired = false;
     api.respond_instead(move |request, items| {
         let redirect = |to: String| Some((302, json!({ "location": to })));
         is_expired |= expires(request);
@@ -98,7 +99,8 @@ fn a_login_that_expires_during_the_run_is_no_pass_and_no_accusation() {
 
 #[test]
 fn a_login_that_expires_while_no_record_exists_is_noticed() {
-    let (mut opened, mut deleted) = (false, false);
+    let mut opened = false;
+    let mut deleted = false;
     let mut records = 0;
     let (_, url) = start_application(move |request| {
         let expires = opened && deleted && records == 0;
@@ -156,7 +158,8 @@ fn a_single_url_names_the_page_that_it_has_measured() {
         "/form" => Some((303, json!({ "location": "/thanks" }))),
         _ => Some((200, json!("A page"))),
     });
-    let (url, folder) = (api.serve(), TempDir::new().unwrap());
+    let url = api.serve();
+    let folder = TempDir::new().unwrap();
     for (path, flags, code, page) in [
         ("/private", "", 0, Some("/login")),
         ("/private", "-H 'Cookie: a=b1234'", 4, Some("/login")),
@@ -187,11 +190,12 @@ fn a_list_of_urls_that_all_end_on_one_page_fails() {
 
 #[test]
 fn a_node_that_always_fails_is_named_by_the_run_and_the_trial() {
-    let (healthy, broken) = (RestApi::default(), RestApi::default());
+    let healthy = RestApi::default();
+    let broken = RestApi::default();
     healthy.respond_instead(|_, _| Some((200, json!("ok"))));
     broken.respond_instead(|_, _| Some((500, json!("no such bucket"))));
-    let (urls, folder) =
-        (format!("{}/a {}/a", healthy.serve(), broken.serve()), TempDir::new().unwrap());
+    let urls = format!("{}/a {}/a", healthy.serve(), broken.serve());
+    let folder = TempDir::new().unwrap();
     let run = |flags: &str| run_line(folder.path(), &format!("run {urls} {flags}"));
     let load = "-c 10 -n 100 --no-save --threshold 'errors < 99%'";
     let printed = run(load);

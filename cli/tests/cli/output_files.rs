@@ -21,8 +21,10 @@ fn folder_with_run() -> TempDir {
 
 #[test]
 fn outputs_that_replace_each_other_or_an_input_are_refused_before_any_load() {
-    let (folder, api) = (folder_with_run(), RestApi::default());
-    let (url, path) = (api.serve(), |name: &str| folder.path().join(name));
+    let folder = folder_with_run();
+    let api = RestApi::default();
+    let url = api.serve();
+    let path = |name: &str| folder.path().join(name);
     fs::write(path("plan.json"), read_plan(&url, "/items", 1).to_string()).unwrap();
     fs::write(path("text"), format!("curl {url}/items")).unwrap();
     symlink(".", path("here")).unwrap();

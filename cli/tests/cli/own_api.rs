@@ -40,7 +40,8 @@ fn import_items_example(folder: &TempDir, api: &RestApi) -> Value {
 
 #[test]
 fn curl_commands_log_in_use_returned_ids_and_leave_nothing() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let plan = import_items_example(&folder, &api);
     let output = run(&folder, plan, CREDENTIALS, &["--key-env", "LOGIN"]);
     assert!(output.status.success(), "{output:?}");
@@ -54,7 +55,8 @@ fn curl_commands_log_in_use_returned_ids_and_leave_nothing() {
 
 #[test]
 fn rejected_credentials_prevent_the_load() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let plan = import_items_example(&folder, &api);
     let output = run(&folder, plan, "alice:wrong-horse", &["--key-env", "LOGIN"]);
     let message = String::from_utf8_lossy(&output.stderr);
@@ -66,7 +68,8 @@ fn rejected_credentials_prevent_the_load() {
 #[cfg(unix)]
 #[test]
 fn ab_asks_for_credentials_before_it_starts_a_build() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     fs::write(folder.path().join("plan.json"), import_items_example(&folder, &api).to_string())
         .unwrap();
     let args = ["ab", "plan.json", "--a", "touch started", "--b", "touch started"];
@@ -77,7 +80,8 @@ fn ab_asks_for_credentials_before_it_starts_a_build() {
 
 #[test]
 fn vectors_are_sent_between_setup_and_teardown() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let plan = serde_json::from_str(&example("vectors", &api.serve())).unwrap();
     let output = run(&folder, plan, "", &[]);
     assert!(output.status.success(), "{output:?}");
@@ -94,7 +98,8 @@ fn vectors_are_sent_between_setup_and_teardown() {
 
 #[test]
 fn rows_and_files_fill_queries_headers_and_uploads() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let scan: Vec<u8> = (0..=255).collect();
     fs::write(folder.path().join("scan.pdf"), &scan).unwrap();
     fs::write(
@@ -128,16 +133,19 @@ fn rows_and_files_fill_queries_headers_and_uploads() {
 
 #[test]
 fn an_api_key_that_occurs_in_responses_does_not_change_them() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let mut plan = import_items_example(&folder, &api);
-    (plan["cluster"]["custom"]["login"], api.state().token_lifetime) = (Value::Null, None);
+    plan["cluster"]["custom"]["login"] = Value::Null;
+    api.state().token_lifetime = None;
     let output = run(&folder, plan, "id", &["--key-env", "LOGIN"]);
     assert!(output.status.success() && api.state().items.is_empty(), "{output:?}");
 }
 
 #[test]
 fn risks_are_named_before_the_load_and_a_literal_secret_stays_out_of_reports() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let request = json!({ "method": "PUT", "path": "/items/${key|number}?api_key=DUMMY123456" });
     let operations = json!([{ "name": "put", "kind": "write", "key": "any", "request": request }]);
     let protocol = json!({ "title": "API", "operations": operations });
@@ -174,7 +182,8 @@ fn risks_are_named_before_the_load_and_a_literal_secret_stays_out_of_reports() {
 
 #[test]
 fn redirects_and_404s_are_counted_as_the_server_logs_them() {
-    let (folder, (api, plan)) = (TempDir::new().unwrap(), redirecting_api::start());
+    let folder = TempDir::new().unwrap();
+    let (api, plan) = redirecting_api::start();
     run(&folder, plan, "", &[]);
     redirecting_api::assert_matches_log(
         &fwit_run_file::read_run_file(&fs::read(folder.path().join("run.json")).unwrap()).unwrap(),
@@ -185,7 +194,8 @@ fn redirects_and_404s_are_counted_as_the_server_logs_them() {
 
 #[test]
 fn a_build_that_finds_nothing_is_worse_and_periods_share_no_uuid() {
-    let (folder, apis) = (TempDir::new().unwrap(), [RestApi::default(), RestApi::default()]);
+    let folder = TempDir::new().unwrap();
+    let apis = [RestApi::default(), RestApi::default()];
     apis[0].respond_instead(|_, _| {
         std::thread::sleep(std::time::Duration::from_millis(5));
         Some((200, json!({})))

@@ -97,9 +97,10 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
     assert!(checked.code == 0 && checked.text.contains("errors = 0"), "{checked:?}");
     assert!(checked.text.contains("part 3 "), "{checked:?}");
 
-    let (run, server) = (joined_run(&folder), api.state());
-    let (looks, creates) =
-        (server.requests_to("GET", "/look/"), server.requests_to("POST", "/items"));
+    let run = joined_run(&folder);
+    let server = api.state();
+    let looks = server.requests_to("GET", "/look/");
+    let creates = server.requests_to("POST", "/items");
     // In each part, the check for upserts repeats a create with its row. Other rows are used once.
     let word = |create: &&ApiRequest| create.json()["text"].as_str().unwrap()[37..].to_owned();
     let words = BTreeSet::from_iter(creates.iter().map(word));
@@ -127,7 +128,8 @@ fn parts_have_their_own_clients_rows_and_records_and_add_up_to_the_servers_log()
 
 #[test]
 fn each_part_loads_all_urls_of_a_list() {
-    let (api, folder) = (RestApi::default(), TempDir::new().unwrap());
+    let api = RestApi::default();
+    let folder = TempDir::new().unwrap();
     let url = api.serve();
     fs::write(folder.path().join("urls.txt"), format!("{url}/a\n{url}/b\n")).unwrap();
     let now = Timestamp::now().as_second();

@@ -60,7 +60,8 @@ enum Kind {
 
 /// Every third response is an error that quotes one of its request's secrets, without its context.
 fn start_server() -> RestApi {
-    let (api, mut count) = (RestApi::default(), 0);
+    let api = RestApi::default();
+    let mut count = 0;
     api.respond_instead(move |request, _| {
         count += 1;
         let secrets = secrets_in(&format!("{request:?}{}", String::from_utf8_lossy(&request.body)));
@@ -190,7 +191,8 @@ fn unpack(packed: &str) -> String {
 
 /// Everything that can be made of a saved file and shared, with its name.
 fn outputs_of(folder: &Path, path: &Path) -> Vec<(String, String)> {
-    let (text, path) = (fs::read_to_string(path).unwrap(), path.to_str().unwrap());
+    let text = fs::read_to_string(path).unwrap();
+    let path = path.to_str().unwrap();
     let print = |args: &[&str]| {
         let output = fwit_command(folder, args).output().unwrap();
         assert!(output.status.code() != Some(2), "{output:?}");
@@ -222,8 +224,10 @@ fn outputs_of(folder: &Path, path: &Path) -> Vec<(String, String)> {
 }
 
 fn assert_no_secret_escapes(source: Source, kind: Kind) {
-    let (folder, api) = (TempDir::new().unwrap(), start_server());
-    let (folder, case) = (folder.path(), format!("{source:?}, {kind:?}"));
+    let folder = TempDir::new().unwrap();
+    let api = start_server();
+    let folder = folder.path();
+    let case = format!("{source:?}, {kind:?}");
     fs::create_dir(folder.join("out")).unwrap();
     let (args, secret_count) = prepare(folder, source, kind, &api.serve());
     let mut command = fwit_command(folder, &Vec::from_iter(args.iter().map(String::as_str)));
@@ -240,7 +244,8 @@ fn assert_no_secret_escapes(source: Source, kind: Kind) {
     let [stdout, stderr] =
         [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap());
     assert!(!matches!(output.status.code(), Some(1 | 2)), "{case}: {stderr}");
-    let (mut saved, mut outputs) = (Vec::new(), vec![("stderr".to_string(), stderr.clone())]);
+    let mut saved = Vec::new();
+    let mut outputs = vec![("stderr".to_string(), stderr.clone())];
     if kind == Kind::PrintedPlan {
         saved.push(stdout);
     } else {

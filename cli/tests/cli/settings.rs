@@ -72,7 +72,8 @@ fn files_flags_set_and_vary_agree_for_each_pair_of_settings() {
 
 #[test]
 fn a_url_gets_the_same_load_from_vary_as_from_rate() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let load = format!("{}/items -n 3", api.serve());
     assert_eq!(
         varied_load(&folder, &format!("{load} --vary rate=50")),

@@ -52,7 +52,9 @@ fn results_fit_their_budgets_and_reports_take_all_of_them() {
 
 #[test]
 fn the_json_summary_has_what_the_server_counted() {
-    let (folder, api, mut count) = (TempDir::new().unwrap(), RestApi::default(), 0);
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
+    let mut count = 0;
     api.respond_instead(move |_, _| {
         count += 1;
         (count % 10 == 0).then(|| (500, json!({})))

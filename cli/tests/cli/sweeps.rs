@@ -98,8 +98,8 @@ fn stop_keeps_the_finished_runs() {
 
 #[test]
 fn ab_fails_if_b_is_worse_at_one_value() {
-    let (folder, ports) =
-        (TempDir::new().unwrap(), [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap()));
+    let folder = TempDir::new().unwrap();
+    let ports = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
     let [a, b] = ports.each_ref().map(|port| format!("redis://{}", port.local_addr().unwrap()));
     let load = "echo >> calls; [ $FWIT_SIDE$FWIT_SIZE = b8 ] && r=5000 || r=9000; echo put: $((r + $(wc -l < calls))) ops/s";
     let (code, out, log) = run_fwit(
@@ -153,7 +153,8 @@ fn a_comparison_names_why_some_clients_are_slow() {
 
 #[test]
 fn a_sweep_that_is_stopped_in_its_first_run_reports_that() {
-    let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+    let folder = TempDir::new().unwrap();
+    let api = RestApi::default();
     let line = format!(
         "run {}/items --rate 20 --repeat 2 -z 60s -o out --json --junit j.xml",
         api.serve()
@@ -181,7 +182,9 @@ fn a_sweep_stops_at_a_full_store_but_not_at_a_rate_limit() {
         (429, "etcdserver: mvcc: database space exceeded", true),
         (429, "etcdserver: too many requests", false),
     ] {
-        let (folder, api, mut count) = (TempDir::new().unwrap(), RestApi::default(), 0);
+        let folder = TempDir::new().unwrap();
+        let api = RestApi::default();
+        let mut count = 0;
         api.respond_instead(move |_, _| {
             count += 1;
             (count == REQUESTS + 5).then(|| (status, json!({ "message": message })))

@@ -294,7 +294,8 @@ fn several_urls_say_how_to_compare_them() {
 
 #[test]
 fn a_slow_server_is_not_called_distant() {
-    let (fixture, slow) = (Fixture::new(), RestApi::default());
+    let fixture = Fixture::new();
+    let slow = RestApi::default();
     delay_responses(&slow, 100);
     let text =
         fixture.succeed(&format!("run URL/items {}/items -c 2 -z 3s --details", slow.serve()));

@@ -70,7 +70,8 @@ pub async fn handle_set(
 async fn read_key_and_blob_fields(
     mut form: Multipart,
 ) -> Result<(Option<String>, Option<Bytes>), MultipartError> {
-    let (mut key, mut blob) = (None, None);
+    let mut key = None;
+    let mut blob = None;
     while let Some(field) = form.next_field().await? {
         match field.name() {
             Some("key") => key = Some(field.text().await?),

@@ -219,7 +219,8 @@ pub async fn handle_cas(
 ) -> Response {
     match parse_write_body("cas", bytes) {
         Ok(WriteRequestBody { key, old_value, new_value, .. }) => {
-            let (old, new) = (old_value.into(), new_value.into());
+            let old = old_value.into();
+            let new = new_value.into();
             submit_write(
                 node,
                 &key,

@@ -219,7 +219,8 @@ pub async fn forward_to_leader(node: &ClusterNode, leader: NodeId, request: Requ
     let exchange = async {
         node.timer.sleep(node.peers.hop_delay).await;
         let leader_response = call.send().await?;
-        let (status, headers) = (leader_response.status(), leader_response.headers().clone());
+        let status = leader_response.status();
+        let headers = leader_response.headers().clone();
         let body = leader_response.bytes().await?;
         node.timer.sleep(node.peers.hop_delay).await;
         Ok::<_, reqwest::Error>((status, headers, body))

@@ -86,7 +86,8 @@ async fn run_batching_loop(raft: Raft, mut inbox: mpsc::Receiver<(WriteCommand, 
         // Commands that arrive during this wait join the batch.
         let Ok(permit) = permits.clone().acquire_owned().await else { return };
         let mut bytes = first.0.approximate_bytes();
-        let (mut commands, mut replies) = (vec![first.0], vec![first.1]);
+        let mut commands = vec![first.0];
+        let mut replies = vec![first.1];
         while commands.len() < MAX_BATCH_COMMANDS {
             let Ok((command, reply)) = inbox.try_recv() else { break };
             bytes += command.approximate_bytes();

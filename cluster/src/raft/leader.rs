@@ -217,7 +217,9 @@ mod tests {
     /// Metrics of node 1 in term 3, which has voted for `leader`.
     fn raft_metrics_of_node_1(state: ServerState, leader: Option<NodeId>) -> RaftMetrics {
         let mut metrics = RaftMetrics::new_initial(1);
-        (metrics.state, metrics.current_leader, metrics.current_term) = (state, leader, 3);
+        metrics.state = state;
+        metrics.current_leader = leader;
+        metrics.current_term = 3;
         metrics
     }
 
@@ -255,7 +257,8 @@ mod tests {
     #[test]
     fn leader_loses_quorum_after_the_timeout() {
         let mut leading = raft_metrics_of_node_1(ServerState::Leader, Some(1));
-        let (mut tenure, start) = (LeadershipTenure::default(), Instant::now());
+        let mut tenure = LeadershipTenure::default();
+        let start = Instant::now();
         let mut has_quorum = |metrics: &RaftMetrics, after: Duration| {
             let since_quorum_ack = tenure.time_since_quorum_ack(metrics, start + after);
             LeadershipView::from_metrics(metrics, true, since_quorum_ack, QUORUM_TIMEOUT).has_quorum
@@ -269,7 +272,8 @@ mod tests {
         leading.millis_since_quorum_ack = Some(1001);
         assert!(!has_quorum(&leading, QUORUM_TIMEOUT * 3));
         // After another election, the time starts again.
-        (leading.millis_since_quorum_ack, leading.current_term) = (None, 4);
+        leading.millis_since_quorum_ack = None;
+        leading.current_term = 4;
         assert!(has_quorum(&leading, QUORUM_TIMEOUT * 4));
         assert!(!has_quorum(
             &raft_metrics_of_node_1(ServerState::Follower, Some(2)),

@@ -111,7 +111,8 @@ impl LogStore {
         end: u64,
     ) -> Result<Vec<Entry<TypeConfig>>, LogError> {
         let table = self.database.begin_read()?.open_table(ENTRIES_TABLE)?;
-        let (mut entries, mut bytes_read) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut bytes_read = 0;
         for item in table.range(start..end)? {
             let (_, bytes) = item?;
             bytes_read += bytes.value().len();

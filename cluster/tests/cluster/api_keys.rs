@@ -8,7 +8,8 @@ use crate::harness::{TestCluster, poll_until};
 #[tokio::test]
 async fn each_key_has_its_own_values_and_limits_until_it_is_deleted() {
     let cluster = TestCluster::start(&[]);
-    let (leader, follower) = (cluster.wait_for_leader().await, cluster.find_follower().await);
+    let leader = cluster.wait_for_leader().await;
+    let follower = cluster.find_follower().await;
     let admin = async |route: &str, body: Value| {
         cluster.post_api(leader, &format!("admin/{route}"), &body).await
     };

@@ -46,7 +46,8 @@ async fn full_disk_is_reported_and_no_acknowledged_write_is_lost() {
         for index in 0..3 {
             sockets.push(subscribe(&c, index, "topic=t").await.unwrap());
         }
-        let (mut number, mut stopped) = (0, Vec::new());
+        let mut number = 0;
+        let mut stopped = Vec::new();
         while stopped.is_empty() {
             assert!(number < 2000, "the disk never gets full");
             let before = ping_all_nodes(&c).await;

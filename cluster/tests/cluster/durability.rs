@@ -13,7 +13,8 @@ async fn everything_acknowledged_survives_a_kill_of_all_nodes() {
         let mut c = TestCluster::start_with_port_and_data(port, folder.path(), &[]);
         let leader = c.wait_for_leader().await;
         let writes = (0..count).map(|n| {
-            let (c, body) = (&c, json!({"key":format!("k{n}"),"value":format!("v{n}")}));
+            let c = &c;
+            let body = json!({"key":format!("k{n}"),"value":format!("v{n}")});
             async move { c.post_api(leader, "set", &body).await.status() }
         });
         for status in futures_util::future::join_all(writes).await {

@@ -59,7 +59,8 @@ async fn events_reach_every_subscriber_once_and_in_order() {
 
     let mut orders = Vec::new();
     for socket in &mut sockets {
-        let (mut counts, mut order) = (vec![0; publishers], Vec::new());
+        let mut counts = vec![0; publishers];
+        let mut order = Vec::new();
         loop {
             let event = next_event(socket).await;
             assert_eq!(event["topic"], "fwit:t");
@@ -120,7 +121,8 @@ async fn restarted_node_sends_no_old_events() {
     let leader = c.wait_for_leader().await;
     let restarted = c.find_follower().await;
     let requests = (0..100).map(|n| {
-        let (c, body) = (&c, json!({"topic":"t","data":n}));
+        let c = &c;
+        let body = json!({"topic":"t","data":n});
         async move { c.post_api(leader, "events", &body).await.status() }
     });
     for status in futures_util::future::join_all(requests).await {

@@ -102,8 +102,9 @@ impl TestCluster {
                 ["pid:", name, pid] => pids.push(((*name).to_owned(), pid.parse().unwrap())),
                 ["node:", name, url, role] => {
                     let pid = pids.iter().find(|(n, _)| n == name).expect("pid lines come first").1;
-                    let (name, url, role) =
-                        ((*name).to_owned(), (*url).to_owned(), (*role).to_owned());
+                    let name = (*name).to_owned();
+                    let url = (*url).to_owned();
+                    let role = (*role).to_owned();
                     nodes.push(TestNode { name, url, role, pid });
                 }
                 ["ready"] => {

@@ -59,10 +59,12 @@ async fn killed_leader_loses_no_acknowledged_write_and_rejoins() {
     let stop = Arc::new(AtomicBool::new(false));
     let mut writers = Vec::new();
     for writer in 0..8 {
-        let (client, url, stop) =
-            (c.client.clone(), c.api_url(alive[writer % 2], "set"), stop.clone());
+        let client = c.client.clone();
+        let url = c.api_url(alive[writer % 2], "set");
+        let stop = stop.clone();
         writers.push(tokio::spawn(async move {
-            let (mut acknowledged, mut codes) = (Vec::new(), Vec::new());
+            let mut acknowledged = Vec::new();
+            let mut codes = Vec::new();
             for number in 0.. {
                 if stop.load(Ordering::Relaxed) {
                     break;
@@ -91,7 +93,8 @@ async fn killed_leader_loses_no_acknowledged_write_and_rejoins() {
     .await;
     stop.store(true, Ordering::Relaxed);
 
-    let (mut acknowledged, mut codes) = (Vec::new(), Vec::new());
+    let mut acknowledged = Vec::new();
+    let mut codes = Vec::new();
     for writer in writers {
         let (keys, seen) = writer.await.unwrap();
         acknowledged.extend(keys);
@@ -131,8 +134,8 @@ async fn followers_redirect_no_request_to_a_dead_leader() {
     let body = json!({"key":"k","value":"v"});
     assert_eq!(c.post_api(follower, "set", &body).await.status(), 307);
     c.kill_node(leader);
-    let (mut codes, old) =
-        (Vec::new(), format!(":{}/", c.nodes[leader].url.rsplit(':').next().unwrap()));
+    let mut codes = Vec::new();
+    let old = format!(":{}/", c.nodes[leader].url.rsplit(':').next().unwrap());
     poll_until("another node leads", async || {
         let response = c.post_api(follower, "set", &body).await;
         let code = response.status().as_u16();

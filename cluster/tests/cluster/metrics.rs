@@ -16,7 +16,8 @@ async fn counts_are_exact_and_forwarded_requests_count_at_both_nodes() {
         c.fetch_metric_value(node_index, &line).await
     };
     let requests = (0..40).map(|n| {
-        let (c, body) = (&c, json!({"key":format!("k{n}"),"value":"v"}));
+        let c = &c;
+        let body = json!({"key":format!("k{n}"),"value":"v"});
         async move {
             let node_index = if n % 4 == 0 { leader } else { follower };
             assert_eq!(c.post_api(node_index, "set", &body).await.status(), 200);

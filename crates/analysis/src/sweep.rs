@@ -68,7 +68,8 @@ pub fn plan_sweep(
     repeats: u32,
     order_seed: u64,
 ) -> Result<Vec<SweepRun>, String> {
-    let (mut round, mut runs) = (Vec::new(), Vec::new());
+    let mut round = Vec::new();
+    let mut runs = Vec::new();
     for (combination, settings) in combinations(varied)?.into_iter().enumerate() {
         let mut changed =
             apply_settings(plan, &Vec::from_iter(duration.into_iter().chain(&settings).cloned()))?;

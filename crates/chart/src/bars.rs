@@ -91,7 +91,8 @@ impl Chart for BarChart {
 
         let mut scene = Scene::new(size);
         let text_at = |x, y, text, size, color| {
-            let (anchor, baseline) = (TextAnchor::Start, TextBaseline::Middle);
+            let anchor = TextAnchor::Start;
+            let baseline = TextBaseline::Middle;
             SceneItem::Text(TextLabel {
                 position: PixelPoint::new(x, y),
                 text,
@@ -150,7 +151,8 @@ mod tests {
     #[test]
     fn bars_start_at_zero_and_their_labels_fit() {
         let row = |(name, value): (&str, f64)| {
-            let (text, style) = (value.to_string(), BarStyle::Solid);
+            let text = value.to_string();
+            let style = BarStyle::Solid;
             let bar = Bar { series: String::new(), value, text, color: ColorName::Text, style };
             BarRow { name: name.into(), bars: vec![bar] }
         };

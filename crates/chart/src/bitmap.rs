@@ -6,7 +6,8 @@ use super::scene::Raster;
 /// The raster as a bitmap file (BITMAPV4HEADER, 32 bits with alpha). `None` if it is empty, or if
 /// its levels do not match its size.
 pub(crate) fn encode_bmp(raster: &Raster, palette: &ColorPalette) -> Option<Vec<u8>> {
-    let (w, h) = (u32::try_from(raster.width).ok()?, u32::try_from(raster.height).ok()?);
+    let w = u32::try_from(raster.width).ok()?;
+    let h = u32::try_from(raster.height).ok()?;
     if w == 0 || h == 0 || raster.levels.len() != raster.width * raster.height {
         return None;
     }

@@ -16,7 +16,8 @@ pub fn append_legend(scene: &mut Scene, entries: Vec<LegendEntry>, measure: Meas
     for LegendEntry { label, color, symbol, .. } in entries {
         let width = SYMBOL_WIDTH_PX + measure(&label, TextSize::Normal) + 20.0;
         if x + width > scene.width {
-            (x, scene.height) = (0.0, scene.height + LINE_HEIGHT_PX);
+            x = 0.0;
+            scene.height = scene.height + LINE_HEIGHT_PX;
         }
         let y = scene.height - LINE_HEIGHT_PX / 2.0;
         let at = move |offset| PixelPoint::new(x + offset, y);

@@ -262,7 +262,8 @@ mod tests {
     #[test]
     fn css_tokens_match_built_in_palettes() {
         let css = include_str!("../../../style/tokens.css");
-        let (light, dark) = (ColorPalette::light(), ColorPalette::dark());
+        let light = ColorPalette::light();
+        let dark = ColorPalette::dark();
         for color in ColorName::ALL {
             let [light, dark] = [&light, &dark].map(|palette| palette.color(color).to_css_hex());
             let line = format!("  {}: light-dark({light}, {dark});\n", color.css_property());

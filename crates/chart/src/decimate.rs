@@ -19,7 +19,8 @@ pub fn decimate_line(
     out: &mut Vec<PixelPoint>,
 ) {
     let n = x.len().min(y.len());
-    let (x, y) = (&x[..n], &y[..n]);
+    let x = &x[..n];
+    let y = &y[..n];
     let [lo, hi] = sx.domain();
     let from = x.partition_point(|v| *v < lo).saturating_sub(1);
     let to = (x.partition_point(|v| *v <= hi) + 1).min(n);
@@ -93,7 +94,9 @@ impl PixelColumn {
 
     fn add_point(&mut self, p: PixelPoint) {
         if self.count == 0 {
-            (self.first, self.min, self.max) = (p, (0, p), (0, p));
+            self.first = p;
+            self.min = (0, p);
+            self.max = (0, p);
         } else {
             if p.y < self.min.1.y {
                 self.min = (self.count, p);

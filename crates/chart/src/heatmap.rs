@@ -104,7 +104,8 @@ impl Heatmap {
         let max_count = counts.iter().copied().max().unwrap_or(0);
         let occupied_bins = occupied_bin_range(&counts, grid.bins);
         let y_axis = ChartAxis { kind: ScaleKind::Log, ..y };
-        let (title, annotations) = (title.to_owned(), TimeAnnotations::default());
+        let title = title.to_owned();
+        let annotations = TimeAnnotations::default();
         let lines = Vec::new();
         Ok(Self {
             title,
@@ -182,7 +183,8 @@ impl Heatmap {
     /// shows the largest count.
     fn rasterize_columns(&self, from: usize, to: usize, width: usize) -> Raster {
         let [low, high] = self.occupied_bins.unwrap_or([0, 0]);
-        let (columns, bins) = (to - from, high + 1 - low);
+        let columns = to - from;
+        let bins = high + 1 - low;
         let width = columns.min(width.max(1));
         let mut levels = vec![0u8; width * bins];
         let level = self.count_to_color_level_fn();
@@ -275,7 +277,8 @@ impl CursorNavigation for Heatmap {
         frame: &PlotFrame,
         step: CursorStep,
     ) -> Option<ChartCursor> {
-        let (g, [low, high]) = (&self.grid, self.occupied_bins?);
+        let g = &self.grid;
+        let [low, high] = self.occupied_bins?;
         let [from, to] = frame.x.domain();
         let first = self.cell_at_cursor(ChartCursor { x: from, y: None })?.0;
         let last = self.cell_at_cursor(ChartCursor { x: to - g.step * 1e-6, y: None })?.0;
@@ -491,10 +494,8 @@ mod tests {
             .flat_map(|c| (0..bins).map(move |b| (c, b)))
             .map(|(c, b)| f(c, b))
             .collect();
-        let (x, y) = (
-            ChartAxis::linear("time", AxisQuantity::Elapsed),
-            ChartAxis::log("latency", AxisQuantity::Micros),
-        );
+        let x = ChartAxis::linear("time", AxisQuantity::Elapsed);
+        let y = ChartAxis::log("latency", AxisQuantity::Micros);
         Heatmap::new("Latency", x, y, grid, counts).unwrap()
     }
 
@@ -542,10 +543,8 @@ mod tests {
 
     #[test]
     fn rejects_invalid_grid_and_draws_empty_grid() {
-        let (x, y) = (
-            ChartAxis::linear("", AxisQuantity::Elapsed),
-            ChartAxis::log("", AxisQuantity::Micros),
-        );
+        let x = ChartAxis::linear("", AxisQuantity::Elapsed);
+        let y = ChartAxis::log("", AxisQuantity::Micros);
         let grid =
             HeatmapGrid { start: 0.0, step: 1.0, columns: 2, lowest: 0.0, ratio: 1.2, bins: 2 };
         assert!(Heatmap::new("", x.clone(), y.clone(), grid, vec![0; 4]).is_err());

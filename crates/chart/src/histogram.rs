@@ -93,7 +93,8 @@ impl HistogramChart {
                 ChartAxis::linear("share of requests", AxisQuantity::Fraction)
             }
         };
-        let (title, marks) = (title.to_owned(), Vec::new());
+        let title = title.to_owned();
+        let marks = Vec::new();
         Ok(Self { title, x_axis: axis, y_axis, edges, bin_centers, series, marks, height })
     }
 
@@ -175,7 +176,8 @@ impl CursorNavigation for HistogramChart {
         // Empty bins at both ends are not shown.
         let any = |i: &usize| self.series.iter().any(|s| s.counts[*i] > 0);
         let n = self.bin_centers.len();
-        let (first, last) = ((0..n).find(any), (0..n).rfind(any));
+        let first = (0..n).find(any);
+        let last = (0..n).rfind(any);
         let d = match (first, last) {
             (Some(a), Some(b)) => [self.edges[a], self.edges[b + 1]],
             _ => [1.0, 10.0],
@@ -264,7 +266,8 @@ impl Chart for HistogramChart {
             ));
             let mut bars = Vec::with_capacity(bins.len());
             for b in bins.clone() {
-                let (x0, x1) = (frame.x.to_px(self.edges[b]), frame.x.to_px(self.edges[b + 1]));
+                let x0 = frame.x.to_px(self.edges[b]);
+                let x1 = frame.x.to_px(self.edges[b + 1]);
                 let y = frame.y.to_px(values[b]);
                 outline.extend([PixelPoint::new(x0, y), PixelPoint::new(x1, y)]);
                 let gap = if x1 - x0 > 5.0 { 1.0 } else { 0.0 };

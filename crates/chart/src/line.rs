@@ -164,10 +164,11 @@ impl LineChart {
             .with_error_bars();
         chart.x_labels = vec![String::new(); x.len()];
         for Curve { label, color, is_dashed, points } in curves {
-            let (mut columns, mut path) = ([(); 3].map(|()| vec![f64::NAN; x.len()]), Vec::new());
+            let mut columns = [(); 3].map(|()| vec![f64::NAN; x.len()]);
+            let mut path = Vec::new();
             for point in points {
-                let (index, [low, high]) =
-                    (x.partition_point(|x| *x < point.x), point.range.unwrap_or([f64::NAN; 2]));
+                let index = x.partition_point(|x| *x < point.x);
+                let [low, high] = point.range.unwrap_or([f64::NAN; 2]);
                 columns
                     .iter_mut()
                     .zip([point.y, low, high])
@@ -372,7 +373,8 @@ impl LineChart {
         let ends = self.breaks.iter().copied().chain([self.x.len()]);
         let mut from = 0;
         for to in ends {
-            let (x, y) = (self.x.get(from..to), s.y.get(from..to));
+            let x = self.x.get(from..to);
+            let y = s.y.get(from..to);
             if let (Some(x), Some(y)) = (x, y) {
                 if !points.is_empty() {
                     points.push(PixelPoint::BREAK);
@@ -531,7 +533,8 @@ impl Chart for LineChart {
             for (n, s) in self.visible_series(view) {
                 let p = frame.to_pixel_point(self.x[i], s.y[i]);
                 if p.is_drawable() && frame.plot.contains(p) {
-                    let (points, fill) = (vec![p], Fill::solid(s.color));
+                    let points = vec![p];
+                    let fill = Fill::solid(s.color);
                     scene.items.push(SceneItem::Markers {
                         points,
                         shape: self.marker_shape(n),

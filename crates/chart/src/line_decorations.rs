@@ -34,7 +34,9 @@ pub(super) fn band_outline(
     [low, high]: &[Arc<[f64]>; 2],
     frame: &PlotFrame,
 ) -> Vec<PixelPoint> {
-    let (mut top, mut bottom, mut out) = (Vec::new(), Vec::new(), Vec::new());
+    let mut top = Vec::new();
+    let mut bottom = Vec::new();
+    let mut out = Vec::new();
     decimate::decimate_line(x, high, &frame.x, &frame.y, &mut top);
     decimate::decimate_line(x, low, &frame.x, &frame.y, &mut bottom);
     let tops = top.split(|p| !p.is_drawable()).filter(|s| !s.is_empty());

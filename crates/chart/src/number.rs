@@ -94,9 +94,12 @@ fn si_divisor_and_prefix(v: f64) -> (f64, &'static str) {
 fn format_minutes_and_seconds(seconds: f64, decimals: usize, show_hours: bool) -> String {
     let unit = 10f64.powi(decimals as i32);
     let total = (seconds.abs() * unit).round();
-    let (secs, part) = ((total / unit).floor(), remainder(total, unit));
+    let secs = (total / unit).floor();
+    let part = remainder(total, unit);
     let sign = if seconds < 0.0 && total > 0.0 { "\u{2212}" } else { "" };
-    let (h, m, s) = ((secs / 3600.0).floor(), (secs / 60.0).floor(), remainder(secs, 60.0));
+    let h = (secs / 3600.0).floor();
+    let m = (secs / 60.0).floor();
+    let s = remainder(secs, 60.0);
     let mut out = if show_hours {
         format!("{sign}{h}:{:02}:{s:02}", remainder(m, 60.0))
     } else {

@@ -75,7 +75,8 @@ impl PercentileChart {
             }
             for end in c.ranks.first().iter().chain(c.ranks.last().iter()) {
                 if !(0.0..1.0).contains(*end) {
-                    let (subject, needed) = (format!("{} (rank)", c.label), "from 0 to below 1");
+                    let subject = format!("{} (rank)", c.label);
+                    let needed = "from 0 to below 1";
                     return Err(ChartError::InvalidValue { subject, needed, value: **end });
                 }
             }
@@ -137,7 +138,8 @@ impl PercentileChart {
     /// The line of a curve, split at the last reliable rank into a normal and a grey part.
     fn split_at_reliable_rank(c: &PercentileCurve, frame: &PlotFrame) -> [Vec<PixelPoint>; 2] {
         let split = c.ranks.partition_point(|p| *p <= c.max_reliable_rank + 1e-12);
-        let (mut solid, mut grey) = (Vec::new(), Vec::new());
+        let mut solid = Vec::new();
+        let mut grey = Vec::new();
         decimate::decimate_line(
             &c.ranks[..split],
             &c.values[..split],
@@ -252,7 +254,8 @@ impl Chart for PercentileChart {
         let mut data = Vec::new();
         for (_, c) in self.visible_curves(view) {
             if let Some([low, high]) = &c.band {
-                let (mut points, mut under) = (Vec::new(), Vec::new());
+                let mut points = Vec::new();
+                let mut under = Vec::new();
                 decimate::decimate_line(&c.ranks, high, &frame.x, &frame.y, &mut points);
                 decimate::decimate_line(&c.ranks, low, &frame.x, &frame.y, &mut under);
                 points.extend(under.iter().rev());
@@ -267,8 +270,8 @@ impl Chart for PercentileChart {
             data.push(SceneItem::Path { points: uncertain, stroke });
             if self.style_indices.get(i).is_some() {
                 let points = spaced_marker_positions(&solid, &frame, i);
-                let (shape, fill) =
-                    (MarkerShape::for_series(self.style_index(i)), Fill::solid(c.color));
+                let shape = MarkerShape::for_series(self.style_index(i));
+                let fill = Fill::solid(c.color);
                 data.push(SceneItem::Markers { points, shape, radius: 3.5, fill, hollow: false });
             }
             data.push(SceneItem::Path {
@@ -301,7 +304,8 @@ impl Chart for PercentileChart {
             if p.is_drawable() && frame.plot.contains(p) {
                 let color =
                     if c.ranks[i] > c.max_reliable_rank { ColorName::Muted } else { c.color };
-                let (points, fill) = (vec![p], Fill::solid(color));
+                let points = vec![p];
+                let fill = Fill::solid(color);
                 let shape = MarkerShape::for_series(self.style_index(n));
                 scene.items.push(SceneItem::Markers {
                     points,

@@ -69,14 +69,16 @@ impl RgbColor {
             let [r, g, b] = c.to_linear_rgb();
             0.2126 * r + 0.7152 * g + 0.0722 * b + 0.05
         };
-        let (a, b) = (lum(self), lum(other));
+        let a = lum(self);
+        let b = lum(other);
         a.max(b) / a.min(b)
     }
 
     /// Distance of the two colours in OKLab; about 0.02 is just visible.
     #[cfg(test)]
     pub(crate) fn perceptual_distance(self, other: Self) -> f64 {
-        let (a, b) = (self.to_oklab(), other.to_oklab());
+        let a = self.to_oklab();
+        let b = other.to_oklab();
         a.iter().zip(b).map(|(x, y)| (x - y).powi(2)).sum::<f64>().sqrt()
     }
 }
@@ -89,7 +91,9 @@ impl ColorRamp {
     /// The ramp through three colours. Lightness changes linearly from the first to the last. `mid`
     /// determines only the hue, so that lightness is monotonic for every theme.
     pub fn new(low: RgbColor, mid: RgbColor, high: RgbColor) -> Self {
-        let (a, m, z) = (low.to_oklab(), mid.to_oklab(), high.to_oklab());
+        let a = low.to_oklab();
+        let m = mid.to_oklab();
+        let z = high.to_oklab();
         let mix = |p: f64, q: f64, t: f64| p + (q - p) * t;
         let mut colors = Box::new([low; 256]);
         for (i, c) in colors.iter_mut().enumerate().skip(1) {
@@ -138,7 +142,8 @@ mod tests {
 
     #[test]
     fn contrast_ratio_matches_wcag() {
-        let (white, black) = (RgbColor::from_hex(0xff_ff_ff), RgbColor::from_hex(0));
+        let white = RgbColor::from_hex(0xff_ff_ff);
+        let black = RgbColor::from_hex(0);
         assert!((white.contrast_ratio(black) - 21.0).abs() < 1e-9);
         assert!((RgbColor::from_hex(0x76_76_76).contrast_ratio(white) - 4.54).abs() < 0.01);
     }

@@ -53,7 +53,8 @@ pub(crate) struct PanelLayout<'a> {
 
 fn text(x: f64, y: f64, text: String, size: TextSize, color: ColorName) -> SceneItem {
     let position = PixelPoint::new(x, y);
-    let (anchor, baseline) = (TextAnchor::Start, TextBaseline::Top);
+    let anchor = TextAnchor::Start;
+    let baseline = TextBaseline::Top;
     SceneItem::Text(TextLabel { position, text, anchor, baseline, size, color })
 }
 

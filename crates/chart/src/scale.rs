@@ -49,17 +49,20 @@ fn inverse_transform(kind: ScaleKind, t: f64) -> f64 {
 fn sanitize_domain(kind: ScaleKind, [a, b]: [f64; 2]) -> [f64; 2] {
     let (mut lo, mut hi) = if a <= b { (a, b) } else { (b, a) };
     if !lo.is_finite() || !hi.is_finite() {
-        (lo, hi) = (0.0, 1.0);
+        lo = 0.0;
+        hi = 1.0;
     }
     match kind {
         ScaleKind::Log => {
             if hi <= 0.0 {
-                (lo, hi) = (1.0, 10.0);
+                lo = 1.0;
+                hi = 10.0;
             } else if lo <= 0.0 {
                 lo = hi / 1000.0;
             }
             if hi / lo < 1.0 + 1e-9 {
-                (lo, hi) = (lo / 2.0, hi * 2.0);
+                lo = lo / 2.0;
+                hi = hi * 2.0;
             }
         }
         ScaleKind::Percentile => {
@@ -73,7 +76,8 @@ fn sanitize_domain(kind: ScaleKind, [a, b]: [f64; 2]) -> [f64; 2] {
             if hi - lo <= f64::EPSILON * 64.0 * lo.abs().max(hi.abs()) {
                 let pad = if lo == 0.0 { 1.0 } else { lo.abs() * 0.5 };
                 // If all values are zero, the domain is 0 to 1, not -1 to 1.
-                (lo, hi) = (if lo == 0.0 { 0.0 } else { lo - pad }, hi + pad);
+                lo = if lo == 0.0 { 0.0 } else { lo - pad };
+                hi = hi + pad;
             }
         }
     }

@@ -72,7 +72,8 @@ impl TimelineChart {
                 });
             }
         }
-        let (title, summary) = (title.to_owned(), summary.to_owned());
+        let title = title.to_owned();
+        let summary = summary.to_owned();
         Ok(Self { title, summary, axis, rows, spans, legend })
     }
 
@@ -157,7 +158,8 @@ impl Chart for TimelineChart {
         let rows = axis::layout_rows(size, &self.axis, domain, &names, 0.0, beside, measure);
         let (frame, plot) = (rows.frame, rows.frame.plot);
         let span_height = SPAN_HEIGHT_PX.min(rows.data_height * 0.8);
-        let (mut data, mut texts) = (Vec::new(), Vec::new());
+        let mut data = Vec::new();
+        let mut texts = Vec::new();
         for span in &self.spans {
             let y = frame.y.to_px(span.row as f64 + rows.middle);
             let from = frame.x.to_px(span.from);
@@ -271,7 +273,8 @@ mod tests {
 
     #[test]
     fn arrow_keys_move_between_spans() {
-        let (chart, mut view) = (sample_chart(), Viewport::default());
+        let chart = sample_chart();
+        let mut view = Viewport::default();
         let frame = chart.draw(&view, ChartSize::new(900.0, 180.0), &estimate_text_width).frame;
         view.cursor = chart.step_cursor(&view, &frame, CursorStep::Down);
         assert!(chart.readout(&view, &frame).screen_reader_text().contains("no response"));

@@ -212,8 +212,9 @@ impl Chart for StripChart {
             let v = self.clients_sorted_by_value(row, &Viewport::default());
             let (Some(first), Some(last)) = (v.first(), v.last()) else { continue };
             let middle = v[v.len() / 2].1;
-            let (lo, mid, hi) =
-                (q.format_value(first.1), q.format_value(middle), q.format_value(last.1));
+            let lo = q.format_value(first.1);
+            let mid = q.format_value(middle);
+            let hi = q.format_value(last.1);
             out += &format!(" {}: {lo} to {hi}, middle {mid}.", s.label);
         }
         out
@@ -299,7 +300,8 @@ impl Chart for StripChart {
             };
             let group = self.clients[hit.client].group;
             let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
-            let (points, shape) = (vec![*p], MarkerShape::for_series(group));
+            let points = vec![*p];
+            let shape = MarkerShape::for_series(group);
             scene.items.push(SceneItem::Markers {
                 points,
                 shape,

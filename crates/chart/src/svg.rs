@@ -26,7 +26,8 @@ pub fn render_document(
         clip_count: 0,
         id: format!("{:x}", document_hash(title, description, scene)),
     };
-    let (width, height) = (format_coord(scene.width), format_coord(scene.height));
+    let width = format_coord(scene.width);
+    let height = format_coord(scene.height);
     w.push_str(&format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" \
          viewBox=\"0 0 {width} {height}\" role=\"img\" font-family=\"system-ui, sans-serif\">\n"
@@ -56,7 +57,8 @@ pub fn render_inline(scene: &Scene, id: &str, label: &str) -> String {
         clip_count: 0,
         id: escape_xml(id),
     };
-    let (width, height) = (format_coord(scene.width), format_coord(scene.height));
+    let width = format_coord(scene.width);
+    let height = format_coord(scene.height);
     w.push_str(&format!(
         "<svg viewBox=\"0 0 {width} {height}\" role=\"img\" aria-label=\"{}\">\n",
         escape_xml(label)
@@ -177,12 +179,10 @@ impl SvgWriter<'_> {
             }
             SceneItem::Clip { rect, items } => {
                 self.clip_count += 1;
-                let (x, y, w, h) = (
-                    format_coord(rect.x),
-                    format_coord(rect.y),
-                    format_coord(rect.w),
-                    format_coord(rect.h),
-                );
+                let x = format_coord(rect.x);
+                let y = format_coord(rect.y);
+                let w = format_coord(rect.w);
+                let h = format_coord(rect.h);
                 let id = format!("clip-{}-{}", self.id, self.clip_count);
                 self.push_str(&format!(
                     "<clipPath id=\"{id}\"><rect x=\"{x}\" y=\"{y}\" width=\"{w}\" \
@@ -240,13 +240,11 @@ impl SvgWriter<'_> {
     }
 
     fn write_rect(&mut self, r: Rect, fill: &str, alpha: f64) {
-        let (x, y, w, h, o) = (
-            format_coord(r.x),
-            format_coord(r.y),
-            format_coord(r.w),
-            format_coord(r.h),
-            opacity_attribute(alpha),
-        );
+        let x = format_coord(r.x);
+        let y = format_coord(r.y);
+        let w = format_coord(r.w);
+        let h = format_coord(r.h);
+        let o = opacity_attribute(alpha);
         self.push_str(&format!(
             "<rect x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\" fill=\"{fill}\"{o}/>\n"
         ));
@@ -263,13 +261,12 @@ impl SvgWriter<'_> {
             TextBaseline::Top => l.size.font_size_px() * 0.86,
             TextBaseline::Middle => l.size.font_size_px() * 0.36,
         };
-        let (x, y, size) = (
-            format_coord(l.position.x),
-            format_coord(l.position.y + baseline_offset),
-            format_coord(TextSize::font_size_px(l.size)),
-        );
+        let x = format_coord(l.position.x);
+        let y = format_coord(l.position.y + baseline_offset);
+        let size = format_coord(TextSize::font_size_px(l.size));
         let weight = if l.size.font_weight() > 400 { " font-weight=\"600\"" } else { "" };
-        let (color, text) = (self.css_color(l.color), escape_xml(&l.text));
+        let color = self.css_color(l.color);
+        let text = escape_xml(&l.text);
         self.push_str(&format!(
             "<text x=\"{x}\" y=\"{y}\" font-size=\"{size}\"{weight} text-anchor=\"{anchor}\" \
              fill=\"{color}\">{text}</text>\n"
@@ -326,12 +323,10 @@ impl SvgWriter<'_> {
     ) {
         let Some(bytes) = encode_bmp(raster, palette) else { return };
         let data = base64::engine::general_purpose::STANDARD.encode(bytes);
-        let (x, y, w, h) = (
-            format_coord(rect.x),
-            format_coord(rect.y),
-            format_coord(rect.w),
-            format_coord(rect.h),
-        );
+        let x = format_coord(rect.x);
+        let y = format_coord(rect.y);
+        let w = format_coord(rect.w);
+        let h = format_coord(rect.h);
         self.push_str(&format!(
             "<image{class} x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\" \
              preserveAspectRatio=\"none\" style=\"image-rendering:pixelated\" \
@@ -348,7 +343,8 @@ impl SvgWriter<'_> {
             })
         }
         if let Some(color) = find_hatch_color(items) {
-            let (color, id) = (self.css_color(color), self.id.clone());
+            let color = self.css_color(color);
+            let id = self.id.clone();
             self.push_str(&format!(
                 "<defs><pattern id=\"hatch-{id}\" width=\"8\" height=\"8\" \
                  patternUnits=\"userSpaceOnUse\">\
@@ -389,8 +385,10 @@ fn path_data(points: &[PixelPoint], close: bool) -> String {
 fn append_marker_path(d: &mut String, p: PixelPoint, shape: MarkerShape, r: f64) {
     let (corners, n) = shape.outline_vertices(r);
     if shape == MarkerShape::Circle {
-        let (x, y, r2, r) =
-            (format_coord(p.x - r), format_coord(p.y), format_coord(2.0 * r), format_coord(r));
+        let x = format_coord(p.x - r);
+        let y = format_coord(p.y);
+        let r2 = format_coord(2.0 * r);
+        let r = format_coord(r);
         let _ = write!(d, "M{x} {y}a{r} {r} 0 1 0 {r2} 0a{r} {r} 0 1 0 -{r2} 0Z");
         return;
     }
@@ -434,7 +432,8 @@ mod tests {
     /// Checks that every element in the document is closed, and every attribute quoted. Returns the
     /// names of its elements.
     fn assert_well_formed(doc: &str) -> Vec<String> {
-        let (mut names, mut open) = (Vec::new(), Vec::new());
+        let mut names = Vec::new();
+        let mut open = Vec::new();
         let mut rest = doc;
         while let Some(i) = rest.find('<') {
             let text = &rest[..i];
@@ -499,7 +498,8 @@ mod tests {
             MarkerShape::Cross,
         ] {
             for hollow in [false, true] {
-                let (points, fill) = (points.clone(), Fill::solid(ColorName::for_series(3)));
+                let points = points.clone();
+                let fill = Fill::solid(ColorName::for_series(3));
                 items.push(SceneItem::Markers { points, shape, radius: 3.0, fill, hollow });
             }
         }

@@ -114,7 +114,8 @@ pub fn nice_log_domain([lo, hi]: [f64; 2]) -> [f64; 2] {
 /// Powers of ten times the factors, within the domain. Only every `decade_stride`-th decade is
 /// used.
 fn log_tick_values([lo, hi]: [f64; 2], factors: &[f64], decade_stride: i32) -> Vec<f64> {
-    let (a, b) = (lo.log10().floor() as i32, hi.log10().ceil() as i32);
+    let a = lo.log10().floor() as i32;
+    let b = hi.log10().ceil() as i32;
     (a..=b)
         .filter(|k| k.rem_euclid(decade_stride) == 0)
         .flat_map(|k| factors.iter().map(move |f| f * 10f64.powi(k)))
@@ -193,13 +194,15 @@ fn layout_ticks(
     let mut end: Option<f64> = None;
     let mut ticks = Vec::with_capacity(values.len());
     for &value in values {
-        let (px, label) = (scale.to_px(value), notation.format_tick(value));
+        let px = scale.to_px(value);
+        let label = notation.format_tick(value);
         let width = measure(&label, TextSize::Small);
         let (extent, gap, bounds) = match orientation {
             AxisOrientation::Horizontal(b) => (width, HORIZONTAL_LABEL_GAP_PX, b),
             AxisOrientation::Vertical(b) => (TEXT_HEIGHT_PX, VERTICAL_LABEL_GAP_PX, b),
         };
-        let (lo, hi) = (bounds[0] + extent / 2.0, bounds[1] - extent / 2.0);
+        let lo = bounds[0] + extent / 2.0;
+        let hi = bounds[1] - extent / 2.0;
         let label_px =
             if lo <= hi { px.clamp(lo, hi) } else { f64::midpoint(bounds[0], bounds[1]) };
         fits &= lo <= hi;

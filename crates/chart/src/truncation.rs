@@ -38,7 +38,8 @@ pub fn truncate_middle(
     // No character of a name is narrower than three pixels.
     let longest = chars.len().min((max_width / 3.0) as usize);
     let shortened = |kept: usize| {
-        let (start, end) = (&chars[..kept / 2], &chars[chars.len() - kept.div_ceil(2)..]);
+        let start = &chars[..kept / 2];
+        let end = &chars[chars.len() - kept.div_ceil(2)..];
         format!("{}…{}", String::from_iter(start), String::from_iter(end))
     };
     let mut candidates = (1..longest).rev().map(shortened);

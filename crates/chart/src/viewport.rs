@@ -370,7 +370,9 @@ fn pan_to_cursor<C: CursorNavigation + ?Sized>(
     chart: &C,
 ) {
     let Some([lo, hi]) = view.x_range else { return };
-    let (a, b, p) = (frame.x.to_px(lo), frame.x.to_px(hi), frame.x.to_px(x));
+    let a = frame.x.to_px(lo);
+    let b = frame.x.to_px(hi);
+    let p = frame.x.to_px(x);
     let shift = if p < a {
         p - a
     } else if p > b {
@@ -404,9 +406,11 @@ fn clamp_zoom_range<C: CursorNavigation + ?Sized>(
     [lo, hi]: [f64; 2],
 ) -> Option<[f64; 2]> {
     let full = chart.x_domain();
-    let (lo, hi) = (lo.max(full[0]), hi.min(full[1]));
+    let lo = lo.max(full[0]);
+    let hi = hi.min(full[1]);
     let px = |v: f64| frame.x.to_px(v);
-    let (whole, part) = ((px(full[1]) - px(full[0])).abs(), (px(hi) - px(lo)).abs());
+    let whole = (px(full[1]) - px(full[0])).abs();
+    let part = (px(hi) - px(lo)).abs();
     if !part.is_finite() || hi <= lo || part < whole * MIN_ZOOM_FRACTION {
         return (frame.x.domain() != full).then_some(frame.x.domain());
     }

@@ -521,7 +521,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         let RunWindows { start, measured_from, measured_to } = shared.recording.windows.get();
         let mut in_flight: FuturesUnordered<BoxedTask> = FuturesUnordered::new();
         let Plan { seed, load, .. } = &shared.plan;
-        let (mut schedule, mut base, mut level) = (schedule, start, None);
+        let mut schedule = schedule;
+        let mut base = start;
+        let mut level = None;
         let mut clients = self.clients.iter().cycle();
         let mut next = schedule.next();
         loop {

@@ -10,8 +10,8 @@ use fwit_stats::random::RandomStream;
 
 #[test]
 fn memory_does_not_grow_with_the_number_of_samples() {
-    let (mut recorder, mut rng) =
-        (samples::ten_minute_recorder(), RandomStream::new(1, "samples", 0));
+    let mut recorder = samples::ten_minute_recorder();
+    let mut rng = RandomStream::new(1, "samples", 0);
     let mut grown = Vec::new();
     for _ in 0..4 {
         let before = samples::resident_memory_bytes();

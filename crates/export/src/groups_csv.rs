@@ -35,10 +35,8 @@ pub fn render_groups_csv(table: &GroupTable) -> Result<String, ExportError> {
         for ((runs, cell), name) in row.runs.iter().zip(cells).zip(&table.grouping.names) {
             let Some(run) = runs.first() else { continue };
             for (metric, value) in table.metrics.iter().zip(&cell.metrics) {
-                let ((unit, scale), change) = (
-                    if metric.is_latency() { ("ms", 1e-3) } else { ("1/s", 1.0) },
-                    value.change.as_ref().filter(|change| change.comparable),
-                );
+                let (unit, scale) = if metric.is_latency() { ("ms", 1e-3) } else { ("1/s", 1.0) };
+                let change = value.change.as_ref().filter(|change| change.comparable);
                 let mut line = Vec::from_iter(
                     dimensions.iter().map(|dimension| escape_formula(&dimension.values[*run])),
                 );

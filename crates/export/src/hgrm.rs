@@ -39,8 +39,8 @@ fn format_percentile_distribution(h: &Histogram<u64>) -> String {
         "Value", "Percentile", "TotalCount", "1/(1-Percentile)"
     );
     for step in h.iter_quantiles(TICKS_PER_HALF_DISTANCE) {
-        let (value, p) =
-            (step.value_iterated_to() as f64 / US_PER_MS, step.quantile_iterated_to().min(1.0));
+        let value = step.value_iterated_to() as f64 / US_PER_MS;
+        let p = step.quantile_iterated_to().min(1.0);
         let counted = h.count_between(0, step.value_iterated_to());
         // `write!` to a String never fails.
         let _ = if p < 1.0 {

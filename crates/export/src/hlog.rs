@@ -67,7 +67,8 @@ pub(crate) fn export_hlog(file: &RunFile, measure: Measure) -> Result<String, Ex
 /// contain.
 fn unique_tags<'a>(ops: impl Iterator<Item = &'a str>) -> BTreeMap<&'a str, String> {
     let names: BTreeSet<&str> = ops.collect();
-    let (mut used, mut out) = (BTreeSet::new(), BTreeMap::new());
+    let mut used = BTreeSet::new();
+    let mut out = BTreeMap::new();
     for name in names {
         let fit = |c: char| {
             if c == ',' || c.is_whitespace() || c.is_control() { '_' } else { c }

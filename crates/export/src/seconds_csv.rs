@@ -54,7 +54,8 @@ impl RunPhase {
 
 /// The phase in which a second begins.
 pub(crate) fn phase_of_second(file: &RunFile, t_s: u32) -> RunPhase {
-    let (at, window) = (f64::from(t_s), file.window);
+    let at = f64::from(t_s);
+    let window = file.window;
     if at < window.warmup_s {
         RunPhase::WarmUp
     } else if at < window.warmup_s + window.measured_s {

@@ -148,10 +148,9 @@ fn hostile_names_are_escaped_in_every_format() {
         }
     }
     let c = build_run_comparison(&[&view, &view], &[HOSTILE_NAME.into()], Measure::Cluster);
-    let (runs, styles) = (
-        [&view, &view],
-        [0, 1].map(|i| RunStyle { name: HOSTILE_NAME.into(), ..RunStyle::default_for_index(i) }),
-    );
+    let runs = [&view, &view];
+    let styles =
+        [0, 1].map(|i| RunStyle { name: HOSTILE_NAME.into(), ..RunStyle::default_for_index(i) });
     let document = comparison_document(ComparisonInput {
         tabs: fwit_view_model::document::BuiltTabs::All,
         grouping: None,

@@ -128,7 +128,8 @@ fn script_builds_and_classifies_like_engine_in_every_protocol() {
         let protocol = &plan.cluster.protocol;
         for (op, operation) in protocol.operations().iter().enumerate() {
             let context = format!("{name}, {}", operation.name);
-            let (expected, actual) = (protocol.build_request(op, &choice), &found["made"][op]);
+            let expected = protocol.build_request(op, &choice);
+            let actual = &found["made"][op];
             let body = actual["body"].as_str().unwrap_or_default();
             assert_eq!(
                 (actual["method"].as_str(), body),
@@ -180,8 +181,8 @@ fn a_sticky_user_is_redirected_once_and_finds_the_next_leader() {
         &three_node_plan(|file| file["mix"] = json!({ "set": 1 })),
         LEADER_FAILURE_SCENARIO,
     );
-    let (hops, requests) =
-        (found["hops"].as_array().unwrap(), found["requests"].as_array().unwrap());
+    let hops = found["hops"].as_array().unwrap();
+    let requests = found["requests"].as_array().unwrap();
     assert_eq!(requests.len(), 80);
     let before = found["before"].as_u64().unwrap() as usize;
     // At most one redirect, if the user's home node is not the leader.

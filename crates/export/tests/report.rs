@@ -180,7 +180,8 @@ fn report_is_self_contained() {
 /// All elements must be closed in the right order, and all attributes quoted.
 fn assert_well_formed_html(html: &str) {
     const VOID_ELEMENTS: [&str; 2] = ["meta", "!doctype"];
-    let (mut open, mut rest) = (Vec::<&str>::new(), html);
+    let mut open = Vec::<&str>::new();
+    let mut rest = html;
     while let Some(from) = rest.find('<') {
         assert!(!rest[..from].contains('>') || open.last() == Some(&"style"), "{}", &rest[..from]);
         let end = from + rest[from..].find('>').unwrap();

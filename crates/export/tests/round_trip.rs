@@ -51,7 +51,8 @@ fn hgrm_export_round_trips() {
             let text =
                 export_run(ExportFormat::HdrPercentiles, &file, &view, &selection).unwrap().text;
             let (_, back) = import_text(&text);
-            let (expected, actual) = (original.latency(measure), &back.total.cluster);
+            let expected = original.latency(measure);
+            let actual = &back.total.cluster;
             assert_eq!(actual.count, expected.count, "{op:?} {measure:?}");
             assert_near(actual.mean_us, expected.mean_us, 0.000_1);
             assert_near(actual.max_us as f64, expected.max_us as f64, 0.001);
@@ -115,7 +116,8 @@ fn measure_without_series_exports_one_interval_per_operation() {
     for row in &view.by_op {
         assert_eq!(back.totals[row.op.as_deref().unwrap()].ok, row.service.count);
     }
-    let (expected, actual) = (view.total.service, back_view.total.cluster);
+    let expected = view.total.service;
+    let actual = back_view.total.cluster;
     assert_eq!((actual.count, actual.at_us), (expected.count, expected.at_us));
 }
 

@@ -211,9 +211,11 @@ mod tests {
     async fn closes_slow_and_idle_clients_but_not_slow_responses_or_websockets() {
         let listener = bind_address(SocketAddr::from((Ipv4Addr::LOCALHOST, 0))).await.unwrap();
         let address = listener.local_addr().unwrap();
-        let (request_received, release) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
+        let request_received = Arc::new(Notify::new());
+        let release = Arc::new(Notify::new());
         let slow = {
-            let (request_received, release) = (request_received.clone(), release.clone());
+            let request_received = request_received.clone();
+            let release = release.clone();
             async move || {
                 request_received.notify_one();
                 release.notified().await;

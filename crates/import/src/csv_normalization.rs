@@ -217,8 +217,10 @@ impl NumberFormat {
         let mut row = csv::StringRecord::new();
         let mut names = None::<[Vec<bool>; 2]>;
         let mut whole = Vec::<IntegerColumnEvidence>::new();
-        let (mut points, mut commas, mut ambiguous, mut is_nonstandard) =
-            (0_u32, 0_u32, None, false);
+        let mut points = 0_u32;
+        let mut commas = 0_u32;
+        let mut ambiguous = None;
+        let mut is_nonstandard = false;
         for _ in 0..DETECTION_ROWS {
             if !rows.read_record(&mut row).unwrap_or(false) {
                 break;

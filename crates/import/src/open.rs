@@ -200,7 +200,8 @@ fn parse_file_content(
         };
         return Ok(ParsedFileContent::Items(files.into_iter().map(parse).collect()));
     }
-    let (mut importer, mut warnings) = (detect_importer(input.head()), Vec::new());
+    let mut importer = detect_importer(input.head());
+    let mut warnings = Vec::new();
     let mut ambiguous_separator = None;
     if importer.is_none_or(Importer::is_table)
         && let Some(table) = CsvStyle::detect(input.head(), importer.is_some(), overrides)
@@ -208,7 +209,8 @@ fn parse_file_content(
         for _ in 0..table.lines_before_header {
             input.next_line()?;
         }
-        (warnings, ambiguous_separator) = (table.warnings(), table.assumed_decimal_separator());
+        warnings = table.warnings();
+        ambiguous_separator = table.assumed_decimal_separator();
         input = ImportInput::new(name, table.normalizing_reader(input.into_reader()))?
             .with_overrides(overrides);
         importer = detect_importer(input.head());
@@ -326,7 +328,8 @@ fn parse_embedded_json_results(
         name,
         ChunkReader::new(JsonLinesExtractingReader::new(input.into_reader())),
     )?;
-    let (mut all, mut first_error) = (Vec::new(), None);
+    let mut all = Vec::new();
+    let mut first_error = None;
     let mut others = 0;
     while let Some(line) = input.next_line()? {
         let Some(importer) = detect_importer(line.as_bytes()) else {
@@ -375,7 +378,8 @@ fn is_fwit_html_report(head: &[u8]) -> bool {
 /// Extracts the run and experiment files that are embedded in an HTML report.
 fn extract_files_from_report(report: &[u8]) -> Result<Vec<Vec<u8>>, ImportError> {
     let text = String::from_utf8_lossy(report);
-    let (mut files, mut bytes_left) = (Vec::new(), MAX_TEXT_BYTES as usize);
+    let mut files = Vec::new();
+    let mut bytes_left = MAX_TEXT_BYTES as usize;
     for template in text.split("<template id=\"fwit-run").skip(1).take(MAX_RUNS_PER_FILE + 1) {
         let location = format!("its run {}", files.len() + 1);
         let broken = |reason: String| ImportError::malformed("fwit report", &location, reason);

@@ -60,7 +60,8 @@ impl RunDraft {
         let mut errors = Vec::with_capacity(self.errors.len());
         for (mut group, span) in std::mem::take(&mut self.errors) {
             let since = |us: i64| us.saturating_sub(start_us).max(0).unsigned_abs();
-            (group.first_us, group.last_us) = (since(span[0]), since(span[1]).max(since(span[0])));
+            group.first_us = since(span[0]);
+            group.last_us = since(span[1]).max(since(span[0]));
             for sample in &mut group.samples {
                 let at = i64::try_from(sample.at_us).unwrap_or(i64::MAX);
                 sample.at_us = since(at);
@@ -121,7 +122,8 @@ impl RunDraft {
     /// pause, the number of pauses and their total length.
     fn summarize_long_pauses(&self) -> Option<(Micros, usize, Micros)> {
         const MIN_PAUSE_S: i64 = 30;
-        let (first, last) = (self.seconds.first_key_value()?.0, self.seconds.last_key_value()?.0);
+        let first = self.seconds.first_key_value()?.0;
+        let last = self.seconds.last_key_value()?.0;
         let pairs = self.seconds.keys().zip(self.seconds.keys().skip(1));
         let gaps: Vec<(i64, i64)> = pairs.map(|(a, b)| (*a, b - a)).collect();
         let mut sorted: Vec<i64> = gaps.iter().map(|(_, length)| *length).collect();

@@ -98,7 +98,8 @@ fn restore_node_names(run: &mut RunFile, plan: &Plan) {
     };
     for node in &mut run.nodes {
         if let Some((name, url)) = names.get(&node.name) {
-            (node.name, node.url) = (name.clone(), url.clone());
+            node.name = name.clone();
+            node.url = url.clone();
         }
     }
     run.counts.iter_mut().for_each(|c| name(&mut c.node));

@@ -11,7 +11,8 @@ impl RunDraft {
     pub fn extend_time_range(&mut self, from_us: i64, to_us: i64) {
         if self.base_us.is_none() {
             self.base_us = Some(from_us);
-            (self.first_us, self.last_us) = (from_us, to_us);
+            self.first_us = from_us;
+            self.last_us = to_us;
         }
         self.first_us = self.first_us.min(from_us);
         self.last_us = self.last_us.max(to_us);

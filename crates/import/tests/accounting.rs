@@ -110,10 +110,12 @@ fn a_changed_figure_changes_the_result_or_is_listed_as_unused() {
     };
     let mut ignored = Vec::new();
     for Format { files, unused, .. } in FORMATS {
-        let (text, unused) = (read(files[0]), Regex::new(unused).unwrap());
+        let text = read(files[0]);
+        let unused = Regex::new(unused).unwrap();
         let original = result(&text);
         for figure in number.find_iter(&text) {
-            let (before, after) = (&text[..figure.start()], &text[figure.end()..]);
+            let before = &text[..figure.start()];
+            let after = &text[figure.end()..];
             let line = format!(
                 "{}#{}",
                 before.rsplit('\n').next().unwrap(),

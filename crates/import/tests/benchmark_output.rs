@@ -77,8 +77,8 @@ fn runs_have_the_printed_figures_also_after_copying() {
         ("redis-csv", json!({ "rate_per_s": 39682.5, "p95_ms": 0.047, "max_ms": 2.039 })),
         ("redis-quiet", json!({ "rate_per_s": 41322.3, "p50_ms": 0.039 })),
     ] {
-        let (text, figures) =
-            (read_fixture(name), serde_json::from_value::<ExpectedFigures>(figures).unwrap());
+        let text = read_fixture(name);
+        let figures = serde_json::from_value::<ExpectedFigures>(figures).unwrap();
         let copied = format!("$ run it\n{}$ ", text.replace('\t', "    ").replace('\n', " \r\n"));
         for text in [text, copied] {
             let runs = import(&text);

@@ -111,7 +111,8 @@ impl EventStreamReader {
         let mut channel = HttpConnection::open(&origin.address).await?;
         channel.set_request_target(&mut request, &origin.address, &path)?;
         let response = channel.send(request).await.map_err(|failure| failure.error)?;
-        let (status, poll) = (response.status(), stream.kind == EventStreamKind::Poll);
+        let status = response.status();
+        let poll = stream.kind == EventStreamKind::Poll;
         // 304: there are no new events.
         let is_accepted = status.is_success() || poll && status == StatusCode::NOT_MODIFIED;
         if !is_accepted {
@@ -120,7 +121,8 @@ impl EventStreamReader {
         self.forward_item(EventStreamItem::Open).await?;
         let position = headers::header_as_string(response.headers(), &stream.position_header);
         let mut text = BodyTextReader::new(response.headers(), &inner.settings.memory);
-        let (mut body, mut splitter) = (response.into_body(), StreamSplitter::new(stream.kind));
+        let mut body = response.into_body();
+        let mut splitter = StreamSplitter::new(stream.kind);
         let mut rest = Vec::new();
         while let Some(data) = body.next_chunk().await {
             let data = data.map_err(|error| {

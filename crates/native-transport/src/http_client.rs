@@ -97,7 +97,8 @@ impl CompletedResponse {
             Some(ExceededBodyLimit::Memory) => self.is_out_of_memory = true,
             None => {
                 let (bytes, memory_guard) = reader.take_decoded();
-                (self.reply.bytes, self.reply.is_compressed) = (bytes.len() as u64, false);
+                self.reply.bytes = bytes.len() as u64;
+                self.reply.is_compressed = false;
                 let text = String::from_utf8(bytes)
                     .unwrap_or_else(|invalid| String::from_utf8_lossy(invalid.as_bytes()).into());
                 self.reply.text = Some(text);
@@ -394,7 +395,9 @@ impl ThreadHttpClient {
         let found = ResponseHeaders::read(headers, &self.settings.request_id_header);
         let mut completed = Box::<CompletedResponse>::default();
         let reply = &mut completed.reply;
-        (reply.status, reply.bytes, reply.transferred_bytes) = (status, bytes, Some(bytes));
+        reply.status = status;
+        reply.bytes = bytes;
+        reply.transferred_bytes = Some(bytes);
         reply.is_compressed = found.is_compressed && bytes > 0;
         reply.too_long = text.is_some() && bytes > MAX_BODY_BYTES;
         reply.network_timing = TimingAvailability::Known(NetworkTiming {

@@ -159,7 +159,8 @@ impl SenderThreadPool {
         self.threads[thread].jobs.send(job).map_err(|_| ended())?;
         let mut response = response.await.map_err(|_| ended())??;
         if !(call.wants_text)(response.reply.status) {
-            (response.reply.text, response.reply.too_long) = (None, false);
+            response.reply.text = None;
+            response.reply.too_long = false;
         }
         Ok(response)
     }

@@ -157,8 +157,8 @@ async fn truncated_responses_are_failures() {
 async fn unusual_responses_are_returned_unchanged() {
     run_with_and_without_threads(ServerFault::Bodiless, async |transport, node, _| {
         for _ in 0..5 {
-            let (read, written) =
-                (get_test_item(transport, node).await, put_test_item(transport, node, "a").await);
+            let read = get_test_item(transport, node).await;
+            let written = put_test_item(transport, node, "a").await;
             assert_eq!((read.unwrap().status, written.unwrap().status), (304, 204));
         }
     })

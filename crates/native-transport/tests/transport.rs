@@ -157,8 +157,11 @@ async fn reads_responses_and_describes_failures() {
 #[tokio::test]
 async fn reuses_connections_and_closes_cancelled_requests() {
     let seen = Arc::new(Mutex::new(BTreeSet::new()));
-    let (request_received, ended) = (Arc::new(Notify::new()), Arc::new(Notify::new()));
-    let (peers, begun, given_up) = (seen.clone(), request_received.clone(), ended.clone());
+    let request_received = Arc::new(Notify::new());
+    let ended = Arc::new(Notify::new());
+    let peers = seen.clone();
+    let begun = request_received.clone();
+    let given_up = ended.clone();
     let count = get(move |ConnectInfo(peer): ConnectInfo<SocketAddr>| async move {
         peers.lock().unwrap().insert(peer.port());
     });

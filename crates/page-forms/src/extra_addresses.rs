@@ -253,7 +253,8 @@ mod tests {
 
     #[test]
     fn found_addresses_fill_the_form_and_track_client_count() {
-        let (mut draft, mut states) = (quick_preset_draft(), AddressSearchOutcomes::new());
+        let mut draft = quick_preset_draft();
+        let mut states = AddressSearchOutcomes::new();
         draft.nodes[1].extra_addresses = "http://127.0.0.1:7102\nhttp://a.localhost:7102".into();
         assert!(run_mock_search(
             &mut draft,
@@ -293,7 +294,8 @@ mod tests {
 
     #[test]
     fn user_choice_prevents_automatic_search() {
-        let (mut draft, mut states) = (quick_preset_draft(), AddressSearchOutcomes::new());
+        let mut draft = quick_preset_draft();
+        let mut states = AddressSearchOutcomes::new();
         run_mock_search(&mut draft, &mut states, AddressSearchTrigger::AddressEntered, true);
         draft.nodes[2].url = "http://10.0.0.1:1".into();
         remove_extra_addresses(&mut draft, &mut states);
@@ -319,7 +321,8 @@ mod tests {
 
     #[test]
     fn failed_search_is_retried_before_a_run() {
-        let (mut draft, mut states) = (quick_preset_draft(), AddressSearchOutcomes::new());
+        let mut draft = quick_preset_draft();
+        let mut states = AddressSearchOutcomes::new();
         assert!(run_mock_search(
             &mut draft,
             &mut states,

@@ -209,7 +209,8 @@ mod tests {
             ("open", "2,5", "2,5", LoadKind::Steady),
             ("open", "0.5, 2", "2", LoadKind::Sweep),
         ] {
-            let (mut load, mut draft) = (LoadDraft::default(), target_with("a:1").draft);
+            let mut load = LoadDraft::default();
+            let mut draft = target_with("a:1").draft;
             draft.set_field_text("load.model", model);
             load.enter_level(&mut draft, text);
             assert_eq!(draft.field_text(level_field(&draft)).unwrap(), highest);

@@ -130,7 +130,8 @@ impl NodeProbeResults {
     ) {
         let probe = self.0.get_mut(&(protocol.into(), url.clone()));
         if let Some(probe) = probe.filter(|probe| probe.sequence == sequence) {
-            (probe.with_key, probe.facts) = (with_key, Some(facts));
+            probe.with_key = with_key;
+            probe.facts = Some(facts);
         }
     }
 
@@ -260,7 +261,8 @@ mod tests {
 
     #[test]
     fn an_error_at_the_root_matters_only_if_the_load_goes_there() {
-        let (url, mut probes) = (BaseUrl::parse("a:1").unwrap(), NodeProbeResults::default());
+        let url = BaseUrl::parse("a:1").unwrap();
+        let mut probes = NodeProbeResults::default();
         let facts = AddressProbeResult {
             readable: true,
             path: "/".into(),

@@ -150,7 +150,8 @@ pub fn predict_browser_reachability(
             .filter(|a| IpAddressSpace::from_url(a) == space && space < page_space)
             .collect();
         let Some(first) = nearer.first() else { continue };
-        let (label, all) = (space.label(), list(&nearer));
+        let label = space.label();
+        let all = list(&nearer);
         match permission(space) {
             _ if !is_secure_context && page_space == IpAddressSpace::Local => {}
             _ if !is_secure_context => report.notes.push(format!(

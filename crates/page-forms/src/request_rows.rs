@@ -376,7 +376,8 @@ fn set_capture(file: &mut ProtocolFile, (role, index): RowId, text: &str) {
         (RequestRole::Login, Some(login), _) => login.token = Some(place),
         (RequestRole::Operation, _, Some(spec)) if text.is_empty() => {
             let Some(_) = spec.key_from.take() else { return };
-            (spec.key, spec.capture) = (KeySelectionSpec::Any, Default::default());
+            spec.key = KeySelectionSpec::Any;
+            spec.capture = Default::default();
             let pool = spec.pool.clone();
             release_unfilled_pool(file, &pool);
         }

@@ -74,7 +74,8 @@ pub fn format_ratio_range(low: f64, high: f64) -> String {
 /// Formats the difference of two fractions (0 to 1) in percentage points: `+2.10 points`, `the
 /// same`.
 pub fn format_percentage_points(difference: f64) -> String {
-    let (points, sign) = (difference.abs() * 100.0, if difference < 0.0 { "−" } else { "+" });
+    let points = difference.abs() * 100.0;
+    let sign = if difference < 0.0 { "−" } else { "+" };
     if points == 0.0 {
         "the same".into()
     } else if points < 0.01 {

@@ -262,7 +262,8 @@ impl RequestSample {
     /// Splits the response time into its parts. Each part begins where the previous one ends, so
     /// their sum is the response time, to the clock's resolution.
     pub fn latency_breakdown(&self, timing: Option<&NetworkTiming>) -> LatencyBreakdown {
-        let (sent, done) = (self.sent, self.done.max(self.sent));
+        let sent = self.sent;
+        let done = self.done.max(self.sent);
         let (start, first, end) = match timing {
             // The times of the Resource Timing entry are rounded, and some browsers use another
             // clock for them.

@@ -109,7 +109,9 @@ impl fmt::Display for Micros {
             write!(f, "{} s", format_three_significant_digits(us / 1e6))
         } else {
             let whole = (us / 1e6).round() as u64;
-            let (hours, minutes, seconds) = (whole / 3_600, whole / 60 % 60, whole % 60);
+            let hours = whole / 3_600;
+            let minutes = whole / 60 % 60;
+            let seconds = whole % 60;
             match (hours, minutes, seconds) {
                 (0, m, 0) => write!(f, "{m} min"),
                 (0, m, s) => write!(f, "{m} min {s} s"),

@@ -213,7 +213,8 @@ pub(super) fn note_operations_that_are_off(file: &mut ProtocolFile, notes: &mut 
 }
 
 pub(super) fn find_risk(spec: &mut OperationSpec, is_generated: bool) -> Option<&'static str> {
-    let (mut has_new_password, mut has_empty_password) = (false, false);
+    let mut has_new_password = false;
+    let mut has_empty_password = false;
     edit_body_fields(&mut spec.request, &mut |name, value| {
         has_empty_password |= value.is_empty() && letters_in_lower_case(name).contains("pass");
         has_new_password |= ["newpassword", "oldpassword", "currentpassword"]

@@ -55,8 +55,10 @@ const ASSET_EXTENSIONS: [&str; 25] = [
 pub(super) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is not a list.")?;
-    let (mut requests, mut notes) = (Vec::new(), Notes::default());
-    let (mut pages, mut responses) = (Vec::<String>::new(), Vec::new());
+    let mut requests = Vec::new();
+    let mut notes = Notes::default();
+    let mut pages = Vec::<String>::new();
+    let mut responses = Vec::new();
     for (i, entry) in entries.iter().enumerate() {
         let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str);
         let (Some(method), Some(url)) = (get_str("/request/method"), get_str("/request/url"))

@@ -25,7 +25,8 @@ pub(super) type ResponseValues = Vec<(CaptureSpec, String)>;
 
 pub(super) fn list_response_values(text: &str, headers: &[(&str, &str)]) -> ResponseValues {
     let json = parse_keeping_digits(text).unwrap_or_default();
-    let (mut values, mut level) = (Vec::new(), vec![(String::new(), &json)]);
+    let mut values = Vec::new();
+    let mut level = vec![(String::new(), &json)];
     for _ in 0..MAX_DEPTH {
         let objects =
             level.iter().filter_map(|(pointer, value)| Some((pointer, value.as_object()?)));
@@ -128,7 +129,8 @@ fn link_references(
         let encoder = if value.as_str() == Some(id) { "" } else { "|typed" };
         *value = format!("{}{encoder}}}", reference_marker(&name)).into();
         *body = fwit_plan::json::to_compact_string(&fields);
-        (create.reference_name, create.id_place) = (Some(name), Some(place.clone()));
+        create.reference_name = Some(name);
+        create.id_place = Some(place.clone());
     }
 }
 

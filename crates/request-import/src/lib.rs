@@ -320,7 +320,9 @@ fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
 
 /// Rejects a document before parsing if its values would need more than about 1 GB.
 fn check_json_size(text: &str) -> Result<(), String> {
-    let (mut objects, mut values, mut in_string) = (0, 0, false);
+    let mut objects = 0;
+    let mut values = 0;
+    let mut in_string = false;
     let mut bytes = text.bytes();
     while let Some(byte) = bytes.next() {
         match byte {
@@ -378,9 +380,12 @@ fn build_protocol(
     }
     let nodes = distinct_origins(&requests);
     let mut keys = auth::AuthHeaderCounts::default();
-    let (mut names, mut seen) = (BTreeSet::new(), BTreeSet::new());
+    let mut names = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     let mut operations: Vec<OperationSpec> = Vec::new();
-    let (mut outputs, mut id_places, mut creates) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+    let mut outputs = Vec::new();
+    let mut id_places = BTreeMap::new();
+    let mut creates = BTreeMap::new();
     let is_generated = requests.iter().any(|raw| raw.is_generated);
     let all_headers = Vec::from_iter(requests.iter().flat_map(|raw| raw.headers.clone()));
     har::note_failed_requests(&requests, &mut notes);

@@ -176,17 +176,16 @@ pub(super) fn find_credentials(
         });
         fields
     };
-    let (template, text) = (&file.login.as_ref()?.request, raw.body.as_ref()?);
+    let template = &file.login.as_ref()?.request;
+    let text = raw.body.as_ref()?;
     let json = request::parse_lenient_json(text);
     let is_form = json.is_none()
         && template.content_type.as_deref().is_some_and(|kind| kind.contains("urlencoded"));
-    let (placeholders, values) = (
-        fields(template.clone()),
-        fields(RequestSpec {
-            body: json.or_else(|| Some(text.as_str().into())),
-            ..template.clone()
-        }),
-    );
+    let placeholders = fields(template.clone());
+    let values = fields(RequestSpec {
+        body: json.or_else(|| Some(text.as_str().into())),
+        ..template.clone()
+    });
     let value_of = |placeholder: &str| {
         let value = values.get(placeholders.iter().find(|(_, value)| *value == placeholder)?.0)?;
         Some(if is_form && !text.trim_start().starts_with('{') {

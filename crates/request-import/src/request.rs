@@ -37,7 +37,8 @@ pub(super) fn to_redacted_request_spec(
     auth_headers: &mut AuthHeaderCounts,
     notes: &mut Notes,
 ) -> RequestSpec {
-    let (mut headers, mut content_type) = (BTreeMap::<String, String>::new(), None);
+    let mut headers = BTreeMap::<String, String>::new();
+    let mut content_type = None;
     let is_from_browser = raw.is_recorded
         || raw.headers.iter().any(|(name, _)| {
             name.to_ascii_lowercase().starts_with("sec-fetch-")
@@ -46,7 +47,8 @@ pub(super) fn to_redacted_request_spec(
     let mut spellings = BTreeMap::new();
     let mut secrets: Vec<_> = raw.auth.iter().cloned().collect();
     for (name, value) in &raw.headers {
-        let (name, value) = (name.trim(), value.trim());
+        let name = name.trim();
+        let value = value.trim();
         let lower = name.to_ascii_lowercase();
         if lower == "content-type" {
             content_type = Some(value.to_string()).filter(|kind| !kind.is_empty());
@@ -200,7 +202,8 @@ fn count_colons_outside_strings(text: &str) -> usize {
 
 /// The characters of a JSON text that are outside of its strings, with their positions.
 fn chars_outside_strings(text: &str) -> impl Iterator<Item = (usize, char)> {
-    let (mut inside, mut escaped) = (false, false);
+    let mut inside = false;
+    let mut escaped = false;
     text.char_indices().filter(move |(_, c)| {
         let quote = *c == '"' && !escaped;
         escaped = *c == '\\' && !escaped;
@@ -212,7 +215,8 @@ fn chars_outside_strings(text: &str) -> impl Iterator<Item = (usize, char)> {
 /// Quotes the placeholders that are outside of JSON strings.
 fn quote_bare_placeholders(text: &str) -> String {
     let starts = chars_outside_strings(text).filter(|(at, _)| text[*at..].starts_with("${"));
-    let (mut out, mut done) = (String::new(), 0);
+    let mut out = String::new();
+    let mut done = 0;
     for (at, _) in starts {
         if at < done {
             continue;

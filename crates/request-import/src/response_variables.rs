@@ -159,7 +159,8 @@ pub(super) fn connect_operations(
             file.operations.iter().any(|spec| spec.request.contains(&variable.marker))
         });
     }
-    let (mut setup, mut teardown) = (Vec::new(), Vec::new());
+    let mut setup = Vec::new();
+    let mut teardown = Vec::new();
     for (provider, variables) in
         outputs.iter().enumerate().filter(|(_, variables)| !variables.is_empty())
     {
@@ -239,8 +240,8 @@ pub(super) fn connect_operations(
             true
         }
     });
-    (file.setup, file.teardown) =
-        (setup.iter().map(step).collect(), teardown.iter().map(step).collect());
+    file.setup = setup.iter().map(step).collect();
+    file.teardown = teardown.iter().map(step).collect();
     let operations = std::mem::take(&mut file.operations).into_iter().enumerate();
     file.operations = operations
         .filter(|(op, _)| !setup.contains(op) && !teardown.contains(op))
@@ -261,8 +262,10 @@ fn share_pool_with_equal_creates(file: &mut ProtocolFile, provider: usize) {
             && !spec.request.contains("${key")
     };
     for spec in file.operations.iter_mut().filter(is_equal) {
-        (spec.key, spec.pool) = (create.key, create.pool.clone());
-        (spec.key_from, spec.capture) = (create.key_from.clone(), create.capture.clone());
+        spec.key = create.key;
+        spec.pool = create.pool.clone();
+        spec.key_from = create.key_from.clone();
+        spec.capture = create.capture.clone();
     }
 }
 

@@ -161,7 +161,8 @@ fn is_local_or_private_origin(origin: &str) -> bool {
 /// Whether two origins look like nodes of a cluster: they have the same port. If many services have
 /// that port, their names may differ in numbers and single letters only.
 fn looks_like_same_cluster(a: &str, b: &str) -> bool {
-    let (port_a, port_b) = (scheme_and_port(a), scheme_and_port(b));
+    let port_a = scheme_and_port(a);
+    let port_b = scheme_and_port(b);
     port_a == port_b
         && (!COMMON_WEB_PORTS.contains(&port_a.1)
             || host_name_pattern(origin_host(a)) == host_name_pattern(origin_host(b)))
@@ -190,7 +191,8 @@ fn host_name_pattern(host: &str) -> String {
 /// Whether two paths are the same, or in the same folder. Many services have folders such as
 /// `/api/v1`, so these are compared on the same host only.
 fn are_paths_in_same_folder(a: &str, b: &str, same_host: bool) -> bool {
-    let (a, b) = (strip_query(a), strip_query(b));
+    let a = strip_query(a);
+    let b = strip_query(b);
     let [folder_a, folder_b] =
         [a, b].map(|path| path.rsplit_once('/').map_or("", |(folder, _)| folder));
     let is_version =

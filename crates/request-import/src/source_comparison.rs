@@ -96,7 +96,8 @@ pub(crate) fn note_changed_operations(
     file: &ProtocolFile,
     notes: &mut Notes,
 ) {
-    let (mut changed, mut merged) = (Vec::new(), repeated.to_vec());
+    let mut changed = Vec::new();
+    let mut merged = repeated.to_vec();
     let is_step = |source: &OperationSpec| {
         file.steps().any(|step| {
             step.request.method == source.request.method

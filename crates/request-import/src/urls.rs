@@ -214,7 +214,8 @@ pub(super) fn is_path_of(noun: &str, path: &str) -> bool {
 
 /// Percent-encodes the characters that a URL parser would encode.
 pub(super) fn percent_encode_url(text: &str) -> String {
-    let (mut out, mut rest) = (String::new(), text);
+    let mut out = String::new();
+    let mut rest = text;
     while let Some(c) = rest.chars().next() {
         if let Some(end) = rest.strip_prefix("${").and_then(|placeholder| placeholder.find('}')) {
             let (placeholder, after) = rest.split_at(end + 3);

@@ -185,8 +185,8 @@ fn a_recording_shows_the_token_and_the_id() {
         })
     };
     for id in [json!(4711), json!("ord_x7")] {
-        let (item, bearer) =
-            (format!("/items/{}", id.to_string().trim_matches('"')), "Bearer tok-0123456789");
+        let item = format!("/items/{}", id.to_string().trim_matches('"'));
+        let bearer = "Bearer tok-0123456789";
         let entries = [
             entry(
                 "POST",

@@ -140,7 +140,8 @@ pub struct Check {
 impl Check {
     /// A check without evidence.
     pub fn new(kind: CheckKind, name: impl Into<String>) -> Check {
-        let (status, detail) = (CheckStatus::NotChecked, String::new());
+        let status = CheckStatus::NotChecked;
+        let detail = String::new();
         Check { kind, name: name.into(), variant: None, status, detail, waiver: None }
     }
 

@@ -95,7 +95,8 @@ impl FaultResult {
         match (&mut self.rolling, &other.rolling) {
             (Some(own), Some(more)) => {
                 if more.outcome > own.outcome {
-                    (own.outcome, own.problem) = (more.outcome, more.problem.clone());
+                    own.outcome = more.outcome;
+                    own.problem = more.problem.clone();
                 }
                 own.steps.extend(more.steps.iter().cloned());
             }

@@ -195,14 +195,16 @@ impl Measurements {
                 names.len() - 1
             })
         };
-        let (op, node) = (index(&mut self.operations, op), index(&mut self.nodes, node));
+        let op = index(&mut self.operations, op);
+        let node = index(&mut self.nodes, node);
         self.stats_mut(op, node)
     }
 
     pub fn add_run(&mut self, run: &RunFile) {
         self.time_sources.merge(run.time_sources);
         for (op, counts) in &run.warmup_totals {
-            let (issued, outcomes) = (counts.issued, counts.counts_by_outcome());
+            let issued = counts.issued;
+            let outcomes = counts.counts_by_outcome();
             let more = RequestCounts { issued, outcomes, ..RequestCounts::default() };
             self.stats_by_name_mut(op, ALL_NODES).counts_mut(RunPhase::Warmup).merge(&more);
         }
@@ -335,9 +337,12 @@ impl Measurements {
     /// Writes the sums into a run, replacing those that it has.
     pub fn write_to_run(&self, run: &mut RunFile) {
         run.time_sources = self.time_sources;
-        (run.totals, run.warmup_totals) = (BTreeMap::new(), BTreeMap::new());
-        (run.counts, run.latency) = (Vec::new(), Vec::new());
-        (run.censored, run.parts) = (Vec::new(), Vec::new());
+        run.totals = BTreeMap::new();
+        run.warmup_totals = BTreeMap::new();
+        run.counts = Vec::new();
+        run.latency = Vec::new();
+        run.censored = Vec::new();
+        run.parts = Vec::new();
         let has_last_hops =
             self.iter_stats().any(|(.., OperationNodeStats { counts: [_, measured], .. })| {
                 measured.last_hop_outcomes != measured.outcomes
@@ -367,8 +372,10 @@ impl Measurements {
             for (redirected, times) in stats.latencies_by_redirect() {
                 run.latency.extend(latency_records(key(), redirected, times));
                 run.censored.extend(Measure::ALL.into_iter().filter_map(|measure| {
-                    let (times, (op, node)) = (times.censored_histogram(measure)?, key());
-                    let (count, hist) = (times.len(), EncodedHistogram::from_histogram(times));
+                    let times = times.censored_histogram(measure)?;
+                    let (op, node) = key();
+                    let count = times.len();
+                    let hist = EncodedHistogram::from_histogram(times);
                     Some(CensoredLatencyRecord { op, node, redirected, measure, count, hist })
                 }));
                 if times.breakdown.successes > 0 {

@@ -47,7 +47,8 @@ fn remove_member(json: &str, name: &[u8]) -> Option<String> {
         return Some(json.to_string());
     };
     // Removes one comma too: the one before the key, or the one after it if it is the first key.
-    let (before, behind) = (json.get(..key)?, json.get(end..)?);
+    let before = json.get(..key)?;
+    let behind = json.get(end..)?;
     Some(match before.trim_end().strip_suffix(',') {
         Some(before) => format!("{before}{behind}"),
         None => {
@@ -121,7 +122,9 @@ impl JsonMemberSpan {
 
 fn find_top_level_member(json: &str, key: &[u8]) -> Option<JsonMemberSpan> {
     let bytes = json.as_bytes();
-    let (mut at, mut depth, mut is_key) = (0, 0_usize, false);
+    let mut at = 0;
+    let mut depth = 0_usize;
+    let mut is_key = false;
     while at < bytes.len() {
         match bytes[at] {
             b'{' | b'[' => {

@@ -360,7 +360,8 @@ impl VerificationResult {
 
     /// Explains that only the existence of keys was checked, and why.
     pub fn existence_only_check_message(&self) -> String {
-        let (not_compared, all) = (format_integer(self.not_compared), format_integer(self.present));
+        let not_compared = format_integer(self.not_compared);
+        let all = format_integer(self.present);
         let keys = if self.not_compared == self.present {
             all
         } else {

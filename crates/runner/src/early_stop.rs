@@ -141,14 +141,16 @@ impl ThresholdCheckInput<'_> {
                 }
             }
             ThresholdMetric::Errors => {
-                let (errors, successes) = (row.errors() as f64, row.successes() as f64);
+                let errors = row.errors() as f64;
+                let successes = row.successes() as f64;
                 batches.record_cumulative_sums(errors, errors + successes);
                 sequential::proportion_bounds(batches, self.alpha)
             }
             // The rate is measured from the end of the window's first request on: the time before
             // that depends on how long requests take, not on the rate.
             ThresholdMetric::Rate => {
-                let (successes, seconds) = (row.successes() as f64, self.measured.as_secs());
+                let successes = row.successes() as f64;
+                let seconds = self.measured.as_secs();
                 if self.is_first_with_data || !self.has_finished_request {
                     batches.set_initial_sums(successes, seconds);
                 } else {

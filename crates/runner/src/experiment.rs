@@ -171,7 +171,8 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
     if cluster.sim.is_some() || cluster.protocol.login_for_key(env.api_key.as_deref()).is_some() {
         return Ok(());
     }
-    let (transport, clock) = ((env.transport)(0), env.clock.clone());
+    let transport = (env.transport)(0);
+    let clock = env.clock.clone();
 
     let shared = SharedRunState::new(
         variant.plan.clone(),
@@ -214,7 +215,8 @@ async fn check_leaders_are_trusted<T: Transport, C: Clock + Clone>(
             continue;
         }
         seen.push(&variant.plan.cluster);
-        let (transport, clock) = ((env.transport)(i), env.clock.clone());
+        let transport = (env.transport)(i);
+        let clock = env.clock.clone();
         SharedRunState::new(
             variant.plan.clone(),
             transport,

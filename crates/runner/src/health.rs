@@ -289,7 +289,8 @@ fn rate_not_sustained_warning(input: &HealthInput) -> Option<String> {
         return None;
     }
     let ended = input.measured_counts().completed + input.measured_counts().errors();
-    let (due, missing) = (input.due as f64, input.due.saturating_sub(ended) as f64);
+    let due = input.due as f64;
+    let missing = input.due.saturating_sub(ended) as f64;
     // Allow for the number of requests that a healthy cluster would have in flight now. Requests
     // that were in flight when the window began have ended within it.
     let expected_in_flight = due / seconds * input.service_p50_us as f64 / 1e6 + 1.0;
@@ -576,7 +577,8 @@ fn disturbance_annotations(input: &HealthInput) -> Vec<DisturbanceSpan> {
     let end = input.now.min(to);
     let mut list: Vec<DisturbanceSpan> = Vec::new();
     for span in input.instrument.disturbance_spans(input.now) {
-        let (from, until) = (span.from.max(start), span.until.min(end));
+        let from = span.from.max(start);
+        let until = span.until.min(end);
         if from <= until && span.until >= start {
             list.push(DisturbanceSpan {
                 at_s: round_to_three_decimals(from.since(start).as_secs()),

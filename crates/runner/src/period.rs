@@ -102,8 +102,8 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
 
 /// The node that most recently reported itself as leader; `None` unless there is exactly one.
 fn sole_reported_leader<T: Transport, C: Clock>(run: &LiveRun<T, C>) -> Option<String> {
-    let (leads, topology) =
-        (run.shared.routing.leader_claims.borrow(), run.shared.routing.topology.borrow());
+    let leads = run.shared.routing.leader_claims.borrow();
+    let topology = run.shared.routing.topology.borrow();
     let mut leaders = leads.iter().zip(&topology.nodes).filter(|(l, _)| **l == Some(true));
     let first = leaders.next()?.1.name.clone();
     leaders.next().is_none().then_some(first)

@@ -465,11 +465,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 errors: tally.errors,
                 ops: BTreeMap::from_iter(
                     tally.ops.iter().enumerate().filter(|(_, m)| m.count() > 0).map(|(op, m)| {
-                        let (count, mean_us, sd_us) = (
-                            m.count(),
-                            round_to_three_decimals(m.mean()),
-                            round_to_three_decimals(m.sd()),
-                        );
+                        let count = m.count();
+                        let mean_us = round_to_three_decimals(m.mean());
+                        let sd_us = round_to_three_decimals(m.sd());
                         (
                             name(&measured.operations, op),
                             ClientOperationStats { count, mean_us, sd_us },

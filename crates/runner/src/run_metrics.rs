@@ -174,7 +174,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let RunWindows { measured_from: from, measured_to: to, .. } =
             self.run.shared.recording.recorder.borrow().window_bounds();
         let measured_s = now.min(to).since(from).as_secs();
-        let (empty, none) = (StatsRow::default(), Vec::new());
+        let empty = StatsRow::default();
+        let none = Vec::new();
         // The warm-up is not part of the measurement.
         let (total, by_op) = if measured_s > 0.0 { (total, by_op) } else { (&empty, &none[..]) };
         let longest_outage = self.run.shared.longest_outage();
@@ -195,11 +196,13 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let list = self.run.shared.plan.thresholds.iter().map(|t| {
             let mut result = threshold::evaluate_threshold(t, input);
             if measured_s <= 0.0 {
-                (result.value, result.pass) = (None, None);
+                result.value = None;
+                result.pass = None;
             }
             if let Some((_, reason)) = stopped.as_ref().filter(|(text, _)| *text == t.text) {
                 // The threshold stays violated, whatever was measured after the run was ended.
-                (result.stopped, result.pass) = (true, Some(false));
+                result.stopped = true;
+                result.pass = Some(false);
                 if !reason.is_empty() {
                     result.value_text =
                         format!("{}; ended when it was certain: {reason}", result.value_text);
@@ -231,7 +234,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
     /// The run file's entry for one second.
     pub(crate) fn record_for_second(&self, recorder: &Recorder, second: usize) -> PerSecondRecord {
-        let (empty, measured) = (SecondTally::default(), recorder.measurements());
+        let empty = SecondTally::default();
+        let measured = recorder.measurements();
         let cell = recorder.second_tallies().get(second).unwrap_or(&empty);
         let (littles_law_ratio, target) = self.littles_law_ratio_and_target_load(recorder, second);
         let ops = measured.operations.iter().cloned().zip(cell.ops.iter().cloned());

@@ -34,7 +34,8 @@ const EXAMPLE_FILES: [(&str, &str); 6] = [
 
 /// The pages' text without their examples, and the examples, each with its type and JSON.
 fn split_prose_and_examples() -> (String, Vec<(String, String)>) {
-    let (mut text, mut examples) = (String::new(), Vec::new());
+    let mut text = String::new();
+    let mut examples = Vec::new();
     let mut inside: Option<(String, String)> = None;
     for line in FORMAT_PAGE.lines().chain(PLAN_PAGE.lines()) {
         inside = match (inside, line.strip_prefix("```")) {
@@ -75,7 +76,8 @@ fn reserialize_example(example_type: &str, body: &str) -> Value {
             let (read, view) =
                 run::read_run_with_view(body.as_bytes()).unwrap_or_else(|e| failed(&e));
             assert_eq!(view.warnings, Vec::<String>::new());
-            let (mut provided, mut written) = (BTreeSet::new(), BTreeSet::new());
+            let mut provided = BTreeSet::new();
+            let mut written = BTreeSet::new();
             let reserialized = serde_json::to_value(read).unwrap();
             collect_field_names(&serde_json::from_str(body).unwrap(), &mut provided);
             if view.file.source.is_some() {

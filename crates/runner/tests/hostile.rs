@@ -27,8 +27,10 @@ use crate::cluster::FakeCluster;
 /// A whole run on a fake cluster, with stages, thresholds, events and a read-back.
 static SAMPLE_RUN: LazyLock<fwit_run_file::format::RunFile> = LazyLock::new(|| {
     let mut plan = preset_plan("quick").unwrap();
-    (plan.load.clients, plan.load.duration) = (4, Micros::from_secs(5.0));
-    (plan.subscribers, plan.verify) = (1, true);
+    plan.load.clients = 4;
+    plan.load.duration = Micros::from_secs(5.0);
+    plan.subscribers = 1;
+    plan.verify = true;
     let cluster = FakeCluster::new(5.0);
     let clock = cluster.clock.clone();
     let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
@@ -39,7 +41,8 @@ static SAMPLE_RUN: LazyLock<fwit_run_file::format::RunFile> = LazyLock::new(|| {
 /// An experiment with that run in its periods.
 static SAMPLE_EXPERIMENT_JSON: LazyLock<Vec<u8>> = LazyLock::new(|| {
     let mut file = experiment::stickiness_experiment(&preset_plan("quick").unwrap());
-    (file.design.pairs, file.design.order) = (2, vec![vec![0, 1], vec![1, 0]]);
+    file.design.pairs = 2;
+    file.design.order = vec![vec![0, 1], vec![1, 0]];
     let period = |pair: u32, variant: u32, started_s: f64| {
         serde_json::json!({ "pair": pair, "attempt": 1, "arm": variant, "started_s": started_s,
             "leader": ["n1", "n1"], "run": *SAMPLE_RUN })

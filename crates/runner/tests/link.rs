@@ -18,14 +18,16 @@ fn link_preserves_tables_and_verdicts() {
     assert!(link.len() <= MAX_LINK_CHARS && link.ends_with(|c: char| c.is_ascii_alphanumeric()));
     let back = decode_run_link(&link).unwrap();
     println!("{} characters; left out: {:?}", link.len(), back.left_out);
-    let (before, after) = (build_run_view(&file), build_run_view(&back));
+    let before = build_run_view(&file);
+    let after = build_run_view(&back);
     assert!(before.file.left_out.is_empty() && !after.file.left_out.is_empty());
     let same = |a: &StatsRow, b: &StatsRow| {
         let counts = |row: &StatsRow| (row.issued, row.outcomes, row.redirected, row.completed);
         assert_eq!(counts(a), counts(b));
         assert_eq!(a.parts, b.parts);
         for measure in [Measure::Cluster, Measure::Response] {
-            let (first, other) = (a.latency(measure), b.latency(measure));
+            let first = a.latency(measure);
+            let other = b.latency(measure);
             assert_eq!(
                 (first.at_us, first.max_us, first.count),
                 (other.at_us, other.max_us, other.count)

@@ -205,8 +205,10 @@ pub(crate) fn median_unbiased_quantile(
         return None;
     }
     let rank = ((total as f64 + 1.0 / 3.0) * p + 1.0 / 3.0).clamp(1.0, total as f64);
-    let (below, above) = (rank.floor(), rank.ceil());
-    let (mut cumulative, mut low) = (0.0, None);
+    let below = rank.floor();
+    let above = rank.ceil();
+    let mut cumulative = 0.0;
+    let mut low = None;
     for (start, width, count) in cells {
         let count = count as f64;
         let order_statistic = |k: f64| start + width * (k - cumulative - 0.5) / count;

@@ -172,7 +172,8 @@ impl CapacityEstimator {
             || libm::log(failed / passed) > BRACKET_TOLERANCE
         {
             // There was no step between the two rates, so the capacity can be anywhere in the gap.
-            (low, high) = (low.min(passed), high.max(failed));
+            low = low.min(passed);
+            high = high.max(failed);
         }
         Some(CapacityInterval {
             low: low / (1.0 + undetectable_overload),
@@ -192,10 +193,8 @@ impl CapacityEstimator {
         };
         let mut best = (f64::INFINITY, 0.0, CANDIDATE_SLOPES[0]);
         for slope in CANDIDATE_SLOPES {
-            let (mut low, mut high) = (
-                libm::log(self.min_rate / RAMP_DOWN_FACTOR),
-                libm::log(self.max_rate * RAMP_UP_FACTOR),
-            );
+            let mut low = libm::log(self.min_rate / RAMP_DOWN_FACTOR);
+            let mut high = libm::log(self.max_rate * RAMP_UP_FACTOR);
             for _ in 0..30 {
                 let middle = f64::midpoint(low, high);
                 let surplus: f64 = steps()
@@ -238,8 +237,11 @@ mod tests {
 
     impl Mm1Queue {
         fn simulate_step(&mut self, rate: f64, limit_s: f64, length_s: f64) -> RateStepResult {
-            let (from, to) = (self.now_s + 1.0, self.now_s + 1.0 + length_s);
-            let (mut arrival_s, mut requests, mut late) = (self.now_s, 0.0, 0.0);
+            let from = self.now_s + 1.0;
+            let to = self.now_s + 1.0 + length_s;
+            let mut arrival_s = self.now_s;
+            let mut requests = 0.0;
+            let mut late = 0.0;
             loop {
                 arrival_s += self.random.exponential(1.0 / rate);
                 if arrival_s > to {
@@ -347,10 +349,8 @@ mod tests {
     fn the_search_continues_below_a_rate_that_passed_only_in_a_short_step() {
         let mut search = CapacityEstimator::new(50.0, [5.0, 1e4], 0.01);
         for _ in 0..17 {
-            let (rate, capacity) = (
-                search.next_rate().unwrap(),
-                if search.is_still_bracketing() { 420.0 } else { 330.0 },
-            );
+            let rate = search.next_rate().unwrap();
+            let capacity = if search.is_still_bracketing() { 420.0 } else { 330.0 };
             search.add_step(RateStepResult {
                 rate,
                 requests: 5.0 * rate,

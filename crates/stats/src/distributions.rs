@@ -144,7 +144,8 @@ pub fn beta_quantile(a: f64, b: f64, p: f64) -> f64 {
 /// Clopper and Pearson's interval of the proportion `hits` / `trials`. Its coverage is at least
 /// `level`.
 pub fn clopper_pearson_interval(hits: u64, trials: u64, level: f64) -> [f64; 2] {
-    let (k, rest) = (hits as f64, trials.saturating_sub(hits) as f64);
+    let k = hits as f64;
+    let rest = trials.saturating_sub(hits) as f64;
     let half = (1.0 - level) / 2.0;
     let low = if k > 0.0 { beta_quantile(k, rest + 1.0, half) } else { 0.0 };
     let high = if rest > 0.0 { beta_quantile(k + 1.0, rest, 1.0 - half) } else { 1.0 };
@@ -159,13 +160,16 @@ pub fn chi2_upper_tail(x: f64, df: f64) -> f64 {
     if x.is_infinite() {
         return 0.0;
     }
-    let (a, y) = (df / 2.0, x / 2.0);
+    let a = df / 2.0;
+    let y = x / 2.0;
     if y == 0.0 {
         return 1.0;
     }
     let front = exp(a * log(y) - y - lgamma(a));
     if y < a + 1.0 {
-        let (mut term, mut sum, mut n) = (1.0 / a, 1.0 / a, a);
+        let mut term = 1.0 / a;
+        let mut sum = 1.0 / a;
+        let mut n = a;
         for _ in 0..100_000 {
             n += 1.0;
             term *= y / n;

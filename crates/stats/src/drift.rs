@@ -34,7 +34,8 @@ impl MannKendallTrend {
 pub fn mann_kendall_test(x: &[f64]) -> Result<MannKendallTrend, StatsError> {
     require_enough_finite_values("Mann-Kendall drift test", x, 4)?;
     let n = x.len();
-    let (mut s, mut slopes) = (0_i64, Vec::with_capacity(n * (n - 1) / 2));
+    let mut s = 0_i64;
+    let mut slopes = Vec::with_capacity(n * (n - 1) / 2);
     for i in 0..n {
         for j in i + 1..n {
             let rise = x[j] - x[i];
@@ -48,7 +49,8 @@ pub fn mann_kendall_test(x: &[f64]) -> Result<MannKendallTrend, StatsError> {
     let ties: f64 = sorted.chunk_by(|a, b| a == b).map(|c| term(c.len() as f64)).sum();
     let variance = (term(n as f64) - ties) / 18.0;
     let z = if variance > 0.0 { (s - s.signum()) as f64 / variance.sqrt() } else { 0.0 };
-    let (slope, median) = (median_of_sorted(&slopes), median_of_sorted(&sorted));
+    let slope = median_of_sorted(&slopes);
+    let median = median_of_sorted(&sorted);
     let relative_slope = if median == 0.0 { f64::NAN } else { slope / median };
     Ok(MannKendallTrend {
         s,
@@ -87,11 +89,12 @@ mod tests {
     }
 
     proptest! {
-        #[test]
-        fn reversing_the_series_flips_the_sign(x in prop::collection::vec(-100.0_f64..100.0, 4..40)) {
-            let back: Vec<f64> = x.iter().rev().copied().collect();
-            let (a, b) = (mann_kendall_test(&x).unwrap(), mann_kendall_test(&back).unwrap());
-            prop_assert!(a.s == -b.s && (a.slope + b.slope).abs() < 1e-9 && (a.z + b.z).abs() < 1e-12);
+            #[test]
+            fn reversing_the_series_flips_the_sign(x in prop::collection::vec(-100.0_f64..100.0, 4..40)) {
+                let back: Vec<f64> = x.iter().rev().copied().collect();
+    let a = mann_kendall_test(&x).unwrap();
+    let b = mann_kendall_test(&back).unwrap();
+                prop_assert!(a.s == -b.s && (a.slope + b.slope).abs() < 1e-9 && (a.z + b.z).abs() < 1e-12);
+            }
         }
-    }
 }

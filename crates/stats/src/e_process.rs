@@ -101,14 +101,16 @@ pub fn anytime_valid_interval(
             return None;
         }
         let inside = (0..GRID_STEPS).rev().find(|step| !rejects(grid_point(*step)))?;
-        let (mut accepted, mut rejected) = (grid_point(inside), grid_point(inside + 1));
+        let mut accepted = grid_point(inside);
+        let mut rejected = grid_point(inside + 1);
         for _ in 0..40 {
             let middle = f64::midpoint(accepted, rejected);
             if rejects(middle) { rejected = middle } else { accepted = middle }
         }
         Some(rejected)
     };
-    let (low, high) = (find_bound(-1.0), find_bound(1.0));
+    let low = find_bound(-1.0);
+    let high = find_bound(1.0);
     Ok(low.zip(high).map(|(low, high)| LogRatioInterval { low, high, coverage: 1.0 - alpha }))
 }
 

@@ -152,7 +152,8 @@ proptest! {
         let n = d.len();
         let c = alternating_randomization_test(n).compare_variants(d.into_iter().map(|v| v + shift).collect()).unwrap();
         let j = evaluate_single_metric(&c, InferenceDesign::FIXED_SAMPLE);
-        let (margin, i) = (libm::log(1.05), c.ci95.unwrap());
+let margin = libm::log(1.05);
+let i = c.ci95.unwrap();
         if j.is_different {
             prop_assert!(i.excludes_zero() && j.p <= SIGNIFICANCE_LEVEL);
         }

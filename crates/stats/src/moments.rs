@@ -54,7 +54,8 @@ mod tests {
     #[test]
     fn computes_and_merges_mean_and_deviation() {
         let mut whole = Moments::default();
-        let (mut a, mut b) = (Moments::default(), Moments::default());
+        let mut a = Moments::default();
+        let mut b = Moments::default();
         for (i, v) in [3, 7, 7, 19].into_iter().enumerate() {
             whole.add(v);
             if i < 1 { a.add(v) } else { b.add(v) }

@@ -24,7 +24,8 @@ fn indices_by_ascending_p(p: &[f64]) -> Result<Vec<usize>, StatsError> {
     if let Some((index, &value)) =
         p.iter().enumerate().find(|(_, v)| !v.is_nan() && !(0.0..=1.0).contains(*v))
     {
-        let (subject, expected) = ("p-values", "between 0 and 1");
+        let subject = "p-values";
+        let expected = "between 0 and 1";
         return Err(StatsError::InvalidValue { subject, index, value, expected });
     }
     let mut order: Vec<usize> = (0..p.len()).filter(|&i| !p[i].is_nan()).collect();

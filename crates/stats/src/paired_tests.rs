@@ -48,7 +48,8 @@ fn random_flips_agree_with_all_flips() {
             sum.abs() >= d.iter().sum::<f64>().abs() - 1e-12
         })
         .count();
-    let (p, exact) = (sign_flip_p_value(&d, 9).unwrap(), all as f64 / 65_536.0);
+    let p = sign_flip_p_value(&d, 9).unwrap();
+    let exact = all as f64 / 65_536.0;
     assert!((p - exact).abs() < 5.0 * (exact * (1.0 - exact) / 10_000.0).sqrt(), "{p} {exact}");
     assert_eq!(p, sign_flip_p_value(&d, 9).unwrap());
 }

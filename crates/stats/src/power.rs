@@ -59,7 +59,8 @@ pub fn pairs_needed(
 
 /// The `p`-quantile of the chi-squared distribution.
 fn chi2_quantile(p: f64, df: f64) -> f64 {
-    let (mut low, mut high) = (0.0, 10.0 * df + 10.0);
+    let mut low = 0.0;
+    let mut high = 10.0 * df + 10.0;
     for _ in 0..100 {
         let middle = f64::midpoint(low, high);
         if 1.0 - chi2_upper_tail(middle, df) < p { low = middle } else { high = middle }

@@ -105,7 +105,8 @@ impl RandomStream {
     /// Source: rejection sampling from the continuous envelope `min(1, x^-exponent)`; Devroye,
     /// "Non-Uniform Random Variate Generation", 1986, section II.3.
     pub fn zipf_below(&mut self, count: u32, exponent: f64) -> u32 {
-        let (last, power) = (f64::from(count.max(1)), 1.0 - exponent);
+        let last = f64::from(count.max(1));
+        let power = 1.0 - exponent;
         let is_harmonic = power.abs() < 1e-9;
         let area = if is_harmonic {
             1.0 + libm::log(last)
@@ -157,8 +158,8 @@ impl RandomStream {
         /// The sums of 1 / rank^0.99 over all ranks, and over the first two.
         const ZETA: f64 = 26.469_028_201_783_02;
         const ZETA_2: f64 = 1.503_477_775_028_359_4;
-        let (unit, eta) =
-            (self.uniform_unit(), (1.0 - libm::pow(2.0 / RANKS, 0.01)) / (1.0 - ZETA_2 / ZETA));
+        let unit = self.uniform_unit();
+        let eta = (1.0 - libm::pow(2.0 / RANKS, 0.01)) / (1.0 - ZETA_2 / ZETA);
         let rank = match unit * ZETA {
             ..1.0 => 0,
             1.0..ZETA_2 => 1,
@@ -275,7 +276,8 @@ mod tests {
     #[test]
     fn zipf_frequencies_fit_the_distribution() {
         for exponent in [0.5, 0.99, 1.0, 2.0] {
-            let (mut stream, mut counts) = (RandomStream::new(1, "zipf", 0), [0.0; 20]);
+            let mut stream = RandomStream::new(1, "zipf", 0);
+            let mut counts = [0.0; 20];
             (0..100_000).for_each(|_| counts[stream.zipf_below(20, exponent) as usize] += 1.0);
             let weights: Vec<f64> = (1..=20).map(|rank| f64::from(rank).powf(-exponent)).collect();
             let scale = 100_000.0 / weights.iter().sum::<f64>();
@@ -291,7 +293,8 @@ mod tests {
 
     #[test]
     fn scrambled_keys_are_as_hot_as_those_of_ycsb() {
-        let (mut stream, mut counts) = (RandomStream::new(1, "key", 0), [0_u32; 1000]);
+        let mut stream = RandomStream::new(1, "key", 0);
+        let mut counts = [0_u32; 1000];
         (0..1_000_000).for_each(|_| counts[stream.scrambled_zipf_below(1000) as usize] += 1);
         // YCSB hashes rank 0 to 6284781860667377211.
         assert!((37_000..40_000).contains(&counts[211]));

@@ -195,7 +195,8 @@ impl RandomizationTest {
     fn validate_log_ratios(&self, log_ratios: &[f64]) -> Result<(), StatsError> {
         let subject = "randomization test";
         require_enough_finite_values(subject, log_ratios, 1)?;
-        let (left, right) = (log_ratios.len(), self.orders.len());
+        let left = log_ratios.len();
+        let right = self.orders.len();
         if left == right {
             Ok(())
         } else {

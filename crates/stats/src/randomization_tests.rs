@@ -99,10 +99,8 @@ fn steady_drift_does_not_affect_estimate_or_interval() {
     let test = RandomizationTest::new(&ORDERS, 1);
     let drifting: Vec<f64> =
         FAMILY[0].iter().zip(ORDERS).map(|(d, o)| d + if o == Ab { 0.02 } else { -0.02 }).collect();
-    let (steady, with) = (
-        test.compare_variants(FAMILY[0].to_vec()).unwrap(),
-        test.compare_variants(drifting).unwrap(),
-    );
+    let steady = test.compare_variants(FAMILY[0].to_vec()).unwrap();
+    let with = test.compare_variants(drifting).unwrap();
     assert_near(with.estimate, steady.estimate, 1e-9);
     assert_near(with.sd, steady.sd, 1e-9);
     assert_eq!(with.p, steady.p);

@@ -93,10 +93,8 @@ impl PooledVariance {
                 welch_error(groups.map(variance_of), groups.map(<[f64]>::len))
             }
         };
-        let (change, margin) = (
-            libm::log(geometric_mean(other)? / geometric_mean(baseline)?),
-            t_quantile(0.975, df) * error,
-        );
+        let change = libm::log(geometric_mean(other)? / geometric_mean(baseline)?);
+        let margin = t_quantile(0.975, df) * error;
         Some(RatioTest {
             interval: [change - margin, change + margin].map(libm::exp),
             p: 2.0 * t_cdf(-change.abs() / error, df),
@@ -171,7 +169,8 @@ mod tests {
             };
             (0..1_000).filter(is_claimed).count() as f64 / 1_000.0
         };
-        let (false_claims, power) = (share_of_claims(1.0), share_of_claims(2.0));
+        let false_claims = share_of_claims(1.0);
+        let power = share_of_claims(2.0);
         println!("false claims {false_claims}, power {power}");
         assert!(false_claims <= 0.1 && power >= 0.95);
     }

@@ -58,7 +58,8 @@ pub fn autocorrelation_correction(series: &[f64]) -> AutocorrelationCorrection {
     }
     let error = ((1.0 - r * r) / n).sqrt();
     let phi = (r + (1.0 + 3.0 * r) / n + CORRELATION_SAFETY_ERRORS * error).min(MAX_CORRELATION);
-    let (whole, part) = (ar1_variance_of_mean(phi, n), ar1_variance_of_mean(phi, section));
+    let whole = ar1_variance_of_mean(phi, n);
+    let part = ar1_variance_of_mean(phi, section);
     let factor = ((SECTION_COUNT as f64 - 1.0) * whole / (part - whole)).sqrt();
     AutocorrelationCorrection { correlation: r, factor: Some(factor) }
 }
@@ -116,7 +117,8 @@ impl SectionEstimate {
     /// The ratio of this value to that of another run, and its confidence interval.
     pub fn ratio_to(&self, baseline: &SectionEstimate, level: f64) -> (f64, [f64; 2]) {
         let ratio = self.value / baseline.value;
-        let (a, b) = (self.log_standard_error.powi(2), baseline.log_standard_error.powi(2));
+        let a = self.log_standard_error.powi(2);
+        let b = baseline.log_standard_error.powi(2);
         let each = SECTION_COUNT as f64 - 1.0;
         let df = if a + b > 0.0 { each * (a + b).powi(2) / (a * a + b * b) } else { each };
         (ratio, log_t_interval(ratio, (a + b).sqrt(), df, level))
@@ -150,8 +152,8 @@ impl RunEstimates {
         let rates: Vec<f64> = seconds.iter().map(|s| s.count() as f64).collect();
         let medians: Vec<f64> =
             seconds.iter().filter_map(|s| s.interpolated_quantile(0.5)).collect();
-        let (rates, medians) =
-            (autocorrelation_correction(&rates), autocorrelation_correction(&medians));
+        let rates = autocorrelation_correction(&rates);
+        let medians = autocorrelation_correction(&medians);
         let parts = merge_into_sections(seconds);
         let mut whole = SparseHistogram::default();
         parts.iter().for_each(|(_, part)| whole.merge(part));

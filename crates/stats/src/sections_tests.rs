@@ -60,7 +60,8 @@ fn the_variance_of_a_mean_is_the_sum_over_pairs() {
 }
 
 fn ar1_series(phi: f64, n: usize) -> Vec<f64> {
-    let (mut s, mut x) = (RandomStream::new(3, "series", 0), 0.0);
+    let mut s = RandomStream::new(3, "series", 0);
+    let mut x = 0.0;
     let mut next = || {
         x = phi * x + s.standard_normal();
         x

@@ -96,7 +96,8 @@ impl BatchedRatioEstimator {
     /// The ratio, the variance of its estimate, and the degrees of freedom of that variance; `None`
     /// if there are fewer than two batches.
     fn ratio_variance_and_df(&self) -> Option<(f64, f64, f64)> {
-        let (k, [numerator, denominator]) = (self.list.len() as f64, self.sums());
+        let k = self.list.len() as f64;
+        let [numerator, denominator] = self.sums();
         if self.list.len() < 2 {
             return None;
         }

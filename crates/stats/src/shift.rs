@@ -116,7 +116,8 @@ mod tests {
             .collect();
         let points = log_ratios_by_percentile(&pairs, 1).unwrap();
         for point in &points {
-            let (estimate, ci) = (point.estimate.unwrap(), point.ci95.unwrap());
+            let estimate = point.estimate.unwrap();
+            let ci = point.ci95.unwrap();
             assert_eq!(point.pairs, 10);
             if point.p >= 0.9 {
                 assert!((estimate - libm::log(1.5)).abs() < 0.05 && ci.low > 0.3, "{point:?}");

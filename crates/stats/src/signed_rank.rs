@@ -34,15 +34,16 @@ pub fn walsh_rank_and_coverage(n: usize, level: f64) -> Option<(usize, f64)> {
     }
     if n > MAX_PAIRS_FOR_EXACT_DISTRIBUTION {
         let nf = n as f64;
-        let (mean, sd) =
-            (nf * (nf + 1.0) / 4.0, (nf * (nf + 1.0) * (2.0 * nf + 1.0) / 24.0).sqrt());
+        let mean = nf * (nf + 1.0) / 4.0;
+        let sd = (nf * (nf + 1.0) * (2.0 * nf + 1.0) / 24.0).sqrt();
         let k = (mean + normal_quantile(half) * sd - 0.5).floor() + 1.0;
         let coverage = 1.0 - 2.0 * normal_cdf((k - 1.0 - mean + 0.5) / sd);
         return (k >= 1.0).then_some((k as usize, coverage));
     }
     let ranks: Vec<usize> = (1..=n).collect();
     let all = libm::exp2(n as f64);
-    let (mut below, mut found) = (0.0, None);
+    let mut below = 0.0;
+    let mut found = None;
     for (w, ways) in rank_sum_counts(&ranks).into_iter().enumerate() {
         below += ways / all;
         if below > half {
@@ -81,10 +82,8 @@ mod tests {
 
     #[test]
     fn normal_approximation_agrees_with_exact_distribution() {
-        let (k50, k51) = (
-            walsh_rank_and_coverage(50, 0.95).unwrap(),
-            walsh_rank_and_coverage(51, 0.95).unwrap(),
-        );
+        let k50 = walsh_rank_and_coverage(50, 0.95).unwrap();
+        let k51 = walsh_rank_and_coverage(51, 0.95).unwrap();
         assert_eq!(k50.0, 435); // tables: T(0.025, 50) = 434
         assert!(k51.0 > k50.0 && k51.0 < k50.0 + 30 && (k51.1 - 0.95).abs() < 0.003, "{k51:?}");
     }

@@ -174,42 +174,44 @@ mod tests {
     }
 
     proptest! {
-        /// The percentiles equal those of an HdrHistogram with two significant digits.
-        #[test]
-        fn agrees_with_hdrhistogram(values in proptest::collection::vec(1..60_000_000_u64, 1..300), p in 0.0..1.0_f64) {
-            let mut hdr = Histogram::<u64>::new_with_bounds(1, 1 << 62, 2).unwrap();
-            let mut sparse = SparseHistogram::default();
-            for v in values {
-                hdr.record(v).unwrap();
-                sparse.record(v);
+            /// The percentiles equal those of an HdrHistogram with two significant digits.
+            #[test]
+            fn agrees_with_hdrhistogram(values in proptest::collection::vec(1..60_000_000_u64, 1..300), p in 0.0..1.0_f64) {
+                let mut hdr = Histogram::<u64>::new_with_bounds(1, 1 << 62, 2).unwrap();
+                let mut sparse = SparseHistogram::default();
+                for v in values {
+                    hdr.record(v).unwrap();
+                    sparse.record(v);
+                }
+                prop_assert_eq!(sparse.value_at_quantile(p), Some(hdr.value_at_quantile(p)));
             }
-            prop_assert_eq!(sparse.value_at_quantile(p), Some(hdr.value_at_quantile(p)));
-        }
 
-        /// Writing and reading keeps the counts, and merging equals counting all values in one
-        /// histogram.
-        #[test]
-        fn encoding_round_trips_and_merging_adds_counts(a in proptest::collection::vec(any::<u64>(), 0..50), b in proptest::collection::vec(any::<u64>(), 0..50)) {
-            let histogram = |values: &[u64]| {
-                let mut s = SparseHistogram::default();
-                values.iter().for_each(|v| s.record(*v));
-                s
-            };
-            let (sa, sb) = (histogram(&a), histogram(&b));
-            prop_assert_eq!(SparseHistogram::from_delta_encoded(&sa.to_delta_encoded()), Some(sa.clone()));
-            let (mut ab, mut ba) = (sa.clone(), sb.clone());
-            ab.merge(&sb);
-            ba.merge(&sa);
-            prop_assert_eq!(&ab, &ba);
-            prop_assert_eq!(ab, histogram(&[a, b].concat()));
-        }
+            /// Writing and reading keeps the counts, and merging equals counting all values in one
+            /// histogram.
+            #[test]
+            fn encoding_round_trips_and_merging_adds_counts(a in proptest::collection::vec(any::<u64>(), 0..50), b in proptest::collection::vec(any::<u64>(), 0..50)) {
+                let histogram = |values: &[u64]| {
+                    let mut s = SparseHistogram::default();
+                    values.iter().for_each(|v| s.record(*v));
+                    s
+                };
+    let sa = histogram(&a);
+    let sb = histogram(&b);
+                prop_assert_eq!(SparseHistogram::from_delta_encoded(&sa.to_delta_encoded()), Some(sa.clone()));
+    let mut ab = sa.clone();
+    let mut ba = sb.clone();
+                ab.merge(&sb);
+                ba.merge(&sa);
+                prop_assert_eq!(&ab, &ba);
+                prop_assert_eq!(ab, histogram(&[a, b].concat()));
+            }
 
-        /// Invalid numbers in a file never cause a panic.
-        #[test]
-        fn decoding_arbitrary_numbers_never_panics(gaps in proptest::collection::vec(any::<u32>(), 0..20)) {
-            if let Some(s) = SparseHistogram::from_delta_encoded(&gaps) {
-                let _ = (s.count(), s.value_at_quantile(0.99));
+            /// Invalid numbers in a file never cause a panic.
+            #[test]
+            fn decoding_arbitrary_numbers_never_panics(gaps in proptest::collection::vec(any::<u32>(), 0..20)) {
+                if let Some(s) = SparseHistogram::from_delta_encoded(&gaps) {
+                    let _ = (s.count(), s.value_at_quantile(0.99));
+                }
             }
         }
-    }
 }

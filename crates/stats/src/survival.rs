@@ -56,7 +56,8 @@ pub fn kaplan_meier_quantiles(
         let high = |value| h.highest_equivalent(value);
         h.iter_recorded().map(|s| (high(s.value_iterated_to()), s.count_at_value())).collect()
     };
-    let (events, censored_steps) = (steps(events), steps(censored));
+    let events = steps(events);
+    let censored_steps = steps(censored);
     let longest = |list: &[(u64, u64)]| list.last().map_or(0, |(value, _)| *value);
     let bound = longest(&events).max(longest(&censored_steps));
     let mut at_risk: u64 = events.iter().chain(&censored_steps).map(|(_, n)| *n).sum();
@@ -93,11 +94,12 @@ pub fn interpolated_censored_quantile(
     let neighbours = [rank.floor() / n, rank.ceil() / n];
     let found = kaplan_meier_quantiles(events, censored, &neighbours)?;
     let middle = |found: &CensoredEstimate| {
-        let (low, high) =
-            (events.lowest_equivalent(found.value()), events.highest_equivalent(found.value()));
+        let low = events.lowest_equivalent(found.value());
+        let high = events.highest_equivalent(found.value());
         (!found.is_lower_bound()).then(|| (low as f64 + high as f64 + 1.0) / 2.0)
     };
-    let (low, high) = (middle(found.first()?)?, middle(found.last()?)?);
+    let low = middle(found.first()?)?;
+    let high = middle(found.last()?)?;
     Some(low + rank.fract() * (high - low))
 }
 
@@ -106,7 +108,8 @@ pub fn censored_maximum(
     events: &Histogram<u64>,
     censored: &Histogram<u64>,
 ) -> Option<CensoredEstimate> {
-    let (event, max_censored) = (events.max(), censored.max());
+    let event = events.max();
+    let max_censored = censored.max();
     match (events.is_empty(), censored.is_empty()) {
         (true, true) => None,
         (false, true) => Some(CensoredEstimate::Exact(event)),
@@ -184,7 +187,8 @@ mod tests {
 
     #[test]
     fn two_percent_timeouts_make_p99_a_lower_bound() {
-        let (mut events, mut cut) = (new_latency_histogram(), new_latency_histogram());
+        let mut events = new_latency_histogram();
+        let mut cut = new_latency_histogram();
         events.record_n(5_000, 980).unwrap();
         cut.record_n(10_000_000, 20).unwrap();
         assert_eq!(quantile_estimate(&events, &cut, 0.5).value() / 100, 50);

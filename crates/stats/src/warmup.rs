@@ -44,7 +44,9 @@ pub fn mser5_truncation(x: &[f64]) -> Result<WarmupTruncation, StatsError> {
     let last = k / 2;
     // Goes backwards and updates mean and squared deviations (Welford), so that the total time is
     // linear.
-    let (mut mean, mut squares, mut n) = (0.0, 0.0, 0.0);
+    let mut mean = 0.0;
+    let mut squares = 0.0;
+    let mut n = 0.0;
     let mut candidates = vec![(0.0, 0.0); k];
     for d in (0..k).rev() {
         n += 1.0;

@@ -97,7 +97,8 @@ async fn probe_all_nodes(
         return Err("A simulated cluster is always there: nothing to check.".into());
     }
     let mut options = options(&plan);
-    let (transport, clock) = (host.connect_plan(&mut plan, &mut api_key)?, host.clock());
+    let transport = host.connect_plan(&mut plan, &mut api_key)?;
+    let clock = host.clock();
     options.api_key = api_key.as_deref();
     // All addresses are checked at once and share the browser's timings. A check that reads the
     // timings saves them for the others.
@@ -174,14 +175,17 @@ async fn probe_address(
         if reply.redirect {
             // The target of a redirect is visible only by following it. That is done without the
             // key.
-            (follow, facts.hidden_redirect) = (true, true);
+            follow = true;
+            facts.hidden_redirect = true;
             continue;
         }
         facts.hidden_redirect = false;
         let elapsed = clock.now().since(start);
         facts.round_trip_us =
             Some(facts.round_trip_us.map_or(elapsed.0, |min_us| min_us.min(elapsed.0)));
-        (facts.reachable, facts.readable, facts.status) = (true, true, Some(reply.status));
+        facts.reachable = true;
+        facts.readable = true;
+        facts.status = Some(reply.status);
         facts.redirects_to = reply.final_url;
         let status = reply.text.as_deref().and_then(|t| protocol.parse_node_status(t));
         facts.protocol_fits = status.is_some()

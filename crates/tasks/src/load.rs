@@ -53,7 +53,8 @@ impl RunTask {
     ) -> (LiveRun<T, C>, StartRequest) {
         let RunTask { plan, search, mut start, inputs } = self;
         let session = WorkloadSession::new(&start.run_id, start.api_key.take(), inputs.into());
-        let (id, stop) = (start.run_id.clone(), handle.stop.clone());
+        let id = start.run_id.clone();
+        let stop = handle.stop.clone();
         let run = LiveRun::in_session(session, plan, transport, clock, id, stop);
         run.capacity.replace(search);
         (run, start)

@@ -45,7 +45,8 @@ impl RunTask {
         on_second: &dyn Fn(&SimulatedRun<H>),
     ) -> Result<RunFile, RunFailure> {
         let cluster = self.plan.cluster.sim.as_ref().ok_or("The plan has no simulated cluster.")?;
-        let (clock, began) = (VirtualClock::default(), host.real_time());
+        let clock = VirtualClock::default();
+        let began = host.real_time();
         let transport = SimTransport::new(cluster, self.plan.seed, clock.clone());
         let may_abort = self.plan.thresholds.iter().any(|threshold| threshold.abort);
         self.start.api_key = None;
@@ -82,7 +83,8 @@ impl ExperimentTask {
         self.start.api_key = None;
         self.start.calibration = None;
         self.start.environment.push(cluster_fact());
-        let (clock, began) = (VirtualClock::default(), host.real_time());
+        let clock = VirtualClock::default();
+        let began = host.real_time();
         let plans = self.experiment.plans();
         let clusters = Vec::from_iter(plans.iter().filter_map(|plan| plan.cluster.sim.as_ref()));
         let transports = transports_for_variants(&clusters, self.experiment.file.seed, &clock);

@@ -14,7 +14,8 @@ pub async fn run_trial(host: impl TaskHost, request: TryProtocol) -> Result<Tria
     if plan.cluster.sim.is_some() {
         return Err("A simulated cluster is always there: nothing to try.".into());
     }
-    let (transport, clock) = (host.connect_plan(&mut plan, &mut api_key)?, host.clock());
+    let transport = host.connect_plan(&mut plan, &mut api_key)?;
+    let clock = host.clock();
     // Each trial uses its own keys.
     let id = format!("trial-{}", clock.unix_time_ms());
     let inputs = RunInputs::load(&[&plan.cluster.protocol], inputs)?;

@@ -102,7 +102,8 @@ mod tests {
             path
         };
         let runs = folder.join("page/runs");
-        let (a, b) = (file("a.json", example_run_json()), file("b.json", example_run_json()));
+        let a = file("a.json", example_run_json());
+        let b = file("b.json", example_run_json());
         let lines = publish_runs(&runs, &[a.clone(), b]).unwrap();
         assert!(lines.len() == 2 && lines[0].contains("a.json: “"), "{lines:?}");
         // A run that is published again must be listed once.

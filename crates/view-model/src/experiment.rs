@@ -106,7 +106,8 @@ pub fn format_e_value(e: Option<f64>) -> String {
 /// The number of further pairs that one metric needs: `read p50: about 12 more pairs would show a
 /// difference of 7.6 % (30 if the spread is as large as it may be)`.
 pub fn more_pairs_hint(m: &MetricComparison) -> Option<String> {
-    let (more, effect) = (m.more_pairs?, m.planned_effect?);
+    let more = m.more_pairs?;
+    let effect = m.planned_effect?;
     let effect = fwit_analysis::experiment::displayed_effect(effect, m.ratio);
     let upper_bound = m.more_pairs_at_most.filter(|upper_bound| *upper_bound > more);
     let upper_bound = upper_bound

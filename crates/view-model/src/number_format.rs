@@ -25,7 +25,9 @@ pub use fwit_run_file::count_format::{
 /// A duration in the form `0:07`, `9:59`, `1:02:03`.
 pub fn format_stopwatch_time(us: u64) -> String {
     let s = us.div_ceil(1_000_000);
-    let (h, m, s) = (s / 3_600, s / 60 % 60, s % 60);
+    let h = s / 3_600;
+    let m = s / 60 % 60;
+    let s = s % 60;
     if h > 0 { format!("{h}:{m:02}:{s:02}") } else { format!("{m}:{s:02}") }
 }
 
@@ -61,7 +63,8 @@ impl FormattedValue {
 
 /// The cell for a percentile, in milliseconds.
 pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> FormattedValue {
-    let (p, value) = (percentile.quantile(), summary.at_us[percentile]);
+    let p = percentile.quantile();
+    let value = summary.at_us[percentile];
     let name = percentile_name(p);
     if !summary.has_percentile(percentile) {
         let caveat = Some(format!("The file does not contain {name}."));
@@ -149,7 +152,8 @@ fn format_ms_or_lower_bound(is_lower_bound: bool, us: u64) -> String {
 pub fn censored_requests_note(summary: &LatencySummary) -> Option<String> {
     let censored = summary.censored?;
     let describe_percentile = |percentile: Percentile| {
-        let (p, us) = (percentile.quantile(), censored.successes_at_us[percentile]);
+        let p = percentile.quantile();
+        let us = censored.successes_at_us[percentile];
         let known = percentile_visibility(p, summary.count) != PercentileVisibility::Hidden;
         known.then(|| format!("{} {} ms", percentile_name(p), format_ms(us as f64)))
     };

@@ -135,7 +135,8 @@ async fn start_and_poll_run(
     let begin = json!({ "what": request.api_function, "text": request.file_json, "options": request.options, "data": request.data_files });
     session.execute_script(START_JOB_SCRIPT, begin, COMMAND_TIMEOUT).await?;
     let mut deadline = Instant::now() + request.timeout + request.cleanup_time;
-    let (mut stopped, mut missed_polls) = (false, 0);
+    let mut stopped = false;
+    let mut missed_polls = 0;
     loop {
         tokio::select! {
             () = sleep(POLL_INTERVAL) => {}

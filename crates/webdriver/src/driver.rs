@@ -74,7 +74,8 @@ impl WebDriverProcess {
             return Err(failed("there is no such file.".into()));
         }
         let mut child = driver_command(program).spawn().map_err(|e| failed(e.to_string()))?;
-        let (watchdog_stdin, out) = (child.stdin.take(), child.stdout.take());
+        let watchdog_stdin = child.stdin.take();
+        let out = child.stdout.take();
         let mut driver = WebDriverProcess { child, watchdog_stdin, port: 0 };
         let (sender, lines) = mpsc::channel();
         if let Some(out) = out {
@@ -195,7 +196,8 @@ mod tests {
         use std::os::unix::fs::PermissionsExt;
         let folder = env::temp_dir().join(format!("fwit-drive-{}", std::process::id()));
         std::fs::create_dir_all(&folder).unwrap();
-        let (script, pid) = (folder.join("driver"), folder.join("pid"));
+        let script = folder.join("driver");
+        let pid = folder.join("pid");
         let text = format!(
             "#!/bin/sh\nsleep 600 & echo $! > {}\necho Listening on 127.0.0.1:4444\nwait\n",
             pid.display()

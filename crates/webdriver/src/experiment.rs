@@ -113,7 +113,8 @@ pub(crate) async fn run_experiment_in_several_browsers(
     on_progress: &mut dyn FnMut(&RemoteProgressSnapshot),
 ) -> Result<BrowserExperimentOutcome, BrowserRunError> {
     let start = Instant::now();
-    let (on_progress, current_period) = (RefCell::new(on_progress), RefCell::new(None));
+    let on_progress = RefCell::new(on_progress);
+    let current_period = RefCell::new(None);
     let ends = RefCell::new(Vec::new());
     let about = RefCell::new(ExperimentMetadata::default());
     let begin = ExperimentStartingPoint {

@@ -51,7 +51,8 @@ impl BrowserFleet {
         )
         .await;
         let count = opened.len();
-        let (mut sessions, mut first_failure) = (Vec::new(), None);
+        let mut sessions = Vec::new();
+        let mut first_failure = None;
         for (number, session) in opened.into_iter().enumerate() {
             match session {
                 Ok(session) => sessions.push(session),
@@ -70,7 +71,8 @@ impl BrowserFleet {
             match load_page_and_measure_clock(session, &settings.page).await {
                 Ok(clock) => Ok((name, clock)),
                 Err(command_error) => {
-                    let (page, reason) = (settings.page.clone(), command_error.into_message());
+                    let page = settings.page.clone();
+                    let reason = command_error.into_message();
                     Err(BrowserRunError::PageLoad { page, browser: name, reason })
                 }
             }

@@ -128,7 +128,8 @@ pub(crate) fn browser_session_result(
     end: BrowserCompletion,
     run: Option<String>,
 ) -> BrowserSessionResult {
-    let (name, program) = (browser.name.clone(), browser.session.description.clone());
+    let name = browser.name.clone();
+    let program = browser.session.description.clone();
     BrowserSessionResult {
         name,
         description: program,
@@ -178,11 +179,13 @@ fn merged_outcome(
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
     let failed = |error: MergeError| BrowserRunError::Merge(error.to_string());
     let mut merge = RunMerger::new(plan, browsers.len() as u32).map_err(failed)?;
-    let (mut ends, mut id) = (Vec::new(), None);
+    let mut ends = Vec::new();
+    let mut id = None;
     for ((number, browser), result) in (0..).zip(browsers).zip(result) {
         let added = parse_or_recover_run(result).and_then(|(run, text, end)| {
             let run_id = run.id.clone();
-            let (name, clock) = (browser.name.clone(), browser.clock_offset);
+            let name = browser.name.clone();
+            let clock = browser.clock_offset;
             let problem = match &end {
                 BrowserCompletion::Recovered { reason, .. } => Some(reason.clone()),
                 BrowserCompletion::Complete | BrowserCompletion::Lost(_) => None,

@@ -74,8 +74,8 @@ mod tests {
                     .take(length.map_or(0, |n| n.parse().unwrap()))
                     .read_to_string(&mut body)
                     .unwrap();
-                let (is_new, has_sandbox) =
-                    (body.contains("browserName"), !body.contains("--no-sandbox"));
+                let is_new = body.contains("browserName");
+                let has_sandbox = !body.contains("--no-sandbox");
                 let (status, value) = match is_new {
                     true if has_sandbox && !error.is_empty() => (
                         500,

@@ -65,7 +65,9 @@ impl BrowserProgressTracker {
     pub(crate) fn record_end(&self, browser_index: usize, state: RemoteBrowserState) {
         self.update_browser(browser_index, |entry| {
             entry.state = state;
-            (entry.live.in_flight, entry.live.waiting, entry.live.rate_per_s) = (0, 0, 0.0);
+            entry.live.in_flight = 0;
+            entry.live.waiting = 0;
+            entry.live.rate_per_s = 0.0;
         });
     }
 

@@ -100,7 +100,8 @@ fn reports_missing_key_variable() {
 
 #[tokio::test]
 async fn with_an_admin_address_a_client_keeps_its_own_key() {
-    let (node, admin) = (MockNode::start().await, MockNode::start().await);
+    let node = MockNode::start().await;
+    let admin = MockNode::start().await;
     let flag = format!("--admin=n1={}", admin.url);
     let gateway = GatewayProcess::start(&[&node.url], &["--key-env", KEY_ENV_VAR, &flag]);
     gateway.page_request("GET", "/a").header("authorization", "Bearer mine").send().await.unwrap();

@@ -11,7 +11,8 @@ async fn post_with_redirect_target(gateway: &GatewayProcess, path: &str, to: &st
 
 #[tokio::test]
 async fn redirect_becomes_leader_header() {
-    let (first, second) = (MockNode::start().await, MockNode::start().await);
+    let first = MockNode::start().await;
+    let second = MockNode::start().await;
     let gateway = GatewayProcess::start(&[&first.url, &format!("{}/base", second.url)], &[]);
     let to_second = format!("{}/base/db/set?a=1", second.url);
     for code in [301, 302, 303, 307, 308] {
@@ -71,7 +72,8 @@ async fn non_redirects_pass_through() {
 
 #[tokio::test]
 async fn leader_url_includes_token() {
-    let (first, second) = (MockNode::start().await, MockNode::start().await);
+    let first = MockNode::start().await;
+    let second = MockNode::start().await;
     let gateway = GatewayProcess::start(&[&first.url, &second.url], &["--token"]);
     let token = gateway.printed_text_after("token: every path begins with ");
     let response = post_with_redirect_target(&gateway, "/redirect/307", &second.url).await;

@@ -112,7 +112,8 @@ async fn accept_connections(
     loop {
         let (stream, _) = listener.accept().await.unwrap();
         connections.fetch_add(1, Ordering::Relaxed);
-        let (service, tls) = (TowerToHyperService::new(routes.clone()), tls.clone());
+        let service = TowerToHyperService::new(routes.clone());
+        let tls = tls.clone();
         open.spawn(async move {
             let http_1 = http1::Builder::new();
             let Some(tls) = tls else {

@@ -5,7 +5,8 @@ use crate::node::MockNode;
 
 #[tokio::test]
 async fn the_page_is_served_and_may_use_the_gateway() {
-    let (first, second) = (MockNode::start().await, MockNode::start().await);
+    let first = MockNode::start().await;
+    let second = MockNode::start().await;
     let folder = tempfile::tempdir().unwrap();
     let dist = folder.path().join("dist");
     std::fs::create_dir(&dist).unwrap();
@@ -78,7 +79,8 @@ async fn printed_link_includes_token() {
 
 #[tokio::test]
 async fn serves_nodes_on_requested_number_of_addresses() {
-    let (first, second) = (MockNode::start().await, MockNode::start().await);
+    let first = MockNode::start().await;
+    let second = MockNode::start().await;
     let gateway = GatewayProcess::start(&[&first.url, &second.url], &["--lanes=3"]);
     let printed = gateway.printed_text_after("extra addresses: ");
     let mut addresses = vec!["127.0.0.1"];

@@ -115,7 +115,8 @@ impl PageActions {
         progress: RwSignal<Option<[usize; 2]>>,
         should_continue: &impl Fn() -> bool,
     ) -> Result<(ChunkedDownload, Vec<String>), String> {
-        let (archive, mut missing) = (ChunkedDownload::default(), Vec::new());
+        let archive = ChunkedDownload::default();
+        let mut missing = Vec::new();
         let mut packer = ZipPacker::new();
         for (i, card) in cards.iter().enumerate() {
             if !should_continue() {

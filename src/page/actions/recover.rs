@@ -86,7 +86,8 @@ impl PageActions {
                 });
             }
             ProgressCheckpoint::Run(checkpoint) => {
-                let (id, checkpoint) = (self.engine.run_id(), checkpoint.clone());
+                let id = self.engine.run_id();
+                let checkpoint = checkpoint.clone();
                 if checkpoint.starts_at_first_second && self.download_requested.get_value() {
                     self.download_requested.set_value(false);
                     let checkpoint = checkpoint.clone();

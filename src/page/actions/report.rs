@@ -26,8 +26,8 @@ impl PageActions {
             for json in json_files {
                 packed.push(self.library.analysis_client().pack_for_report(json).await?);
             }
-            let (report, format) =
-                (fwit_export::embed_files_in_report(&report, &packed), ExportFormat::HtmlReport);
+            let report = fwit_export::embed_files_in_report(&report, &packed);
+            let format = ExportFormat::HtmlReport;
             files::download_text_file(
                 &format!("{name}{}", format.file_suffix()),
                 format.mime_type(),

@@ -90,11 +90,9 @@ pub fn ChartFigure(
     let announcement = RwSignal::new(String::new());
     let timer = StoredValue::new_local(None::<Timeout>);
     let cell: MountedPlotHolder = StoredValue::new_local(None);
-    let (host, data, overlay) = (
-        NodeRef::<html::Div>::new(),
-        NodeRef::<html::Canvas>::new(),
-        NodeRef::<html::Canvas>::new(),
-    );
+    let host = NodeRef::<html::Div>::new();
+    let data = NodeRef::<html::Canvas>::new();
+    let overlay = NodeRef::<html::Canvas>::new();
 
     let readout = Signal::derive(move || match signals.frame.get() {
         Some(frame) => chart.with(|c| view.with(|v| c.readout(v, &frame))),
@@ -182,7 +180,8 @@ pub fn ChartFigure(
     };
     let pressed = StoredValue::new(None::<PixelPoint>);
     let on_up = move |ev: PointerEvent| {
-        let (up, down) = (pointer_position(&ev), pressed.get_value());
+        let up = pointer_position(&ev);
+        let down = pressed.get_value();
         apply(ChartInput::PointerUp(up));
         if down.is_some_and(|down| is_click(down, up)) {
             pick();

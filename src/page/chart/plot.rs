@@ -112,7 +112,8 @@ impl CanvasPlot {
         ) else {
             return;
         };
-        let (size, ratio) = (ChartSize::new(w, h), device_pixel_ratio());
+        let size = ChartSize::new(w, h);
+        let ratio = device_pixel_ratio();
         let measure = |text: &str, size| self.painter.measure_text_width(text, size);
         if drawn.as_ref().is_none_or(|d| d.theme != theme) && drawn.is_some() {
             // If this fails, the old colours are kept.
@@ -148,7 +149,8 @@ impl CanvasPlot {
 
     fn build_scene(&self, signals: FigureSignals) -> Option<Scene> {
         let (w, h) = signals.size.get_untracked()?;
-        let (chart, view) = (signals.chart.get_untracked(), signals.view.get_untracked());
+        let chart = signals.chart.get_untracked();
+        let view = signals.view.get_untracked();
         Some(
             chart
                 .draw(&view, ChartSize::new(w, h), &|text, size| {

@@ -16,7 +16,8 @@ pub(super) fn render_cursor_tooltip(
     own_view: RwSignal<Viewport>,
 ) -> Option<impl IntoView> {
     let cursor = own_view.read().cursor?;
-    let (frame, (width, height)) = (signals.frame.get()?, signals.size.get()?);
+    let frame = signals.frame.get()?;
+    let (width, height) = signals.size.get()?;
     let tooltip = signals.chart.read().tooltip(&signals.view.read(), &frame);
     if tooltip.heading.is_empty() && tooltip.rows.is_empty() {
         return None;

@@ -85,7 +85,8 @@ pub(super) fn ComparisonBody(
     // Set whenever the document is built.
     let is_limited_by_browser = RwSignal::new(false);
     let source = Callback::new(move |tabs| {
-        let (mut comparison, selection) = (base_comparison.get(), filtered.selection.get());
+        let mut comparison = base_comparison.get();
+        let selection = filtered.selection.get();
         let control = intervals.resolve_control_run(comparison.control.clone());
         // Intervals come from the seconds, which are not split by node.
         let latest = intervals.latest.get().filter(|_| selection.nodes.is_empty());
@@ -193,7 +194,8 @@ fn ComparisonActions(
                 .and_then(|text| files::download_text_file("comparison.csv", "text/csv", &text)),
         );
     };
-    let (route, actions) = (expect_context::<CurrentRoute>(), expect_context::<PageActions>());
+    let route = expect_context::<CurrentRoute>();
+    let actions = expect_context::<PageActions>();
     let sources = untrack(|| route.compared_runs()).locations();
     let has_embedded_run =
         sources.iter().any(|(_, source)| matches!(source, RunSource::Embedded(_)));

@@ -24,10 +24,12 @@ pub(super) struct FilteredRuns {
 
 impl FilteredRuns {
     pub fn new(whole: OpenedComparisonRuns, filters: ResultFilters) -> FilteredRuns {
-        let (library, route) = (expect_context::<RunLibrary>(), expect_context::<CurrentRoute>());
-        let (runs, selection) =
-            (RwSignal::new(whole.clone()), RwSignal::new(RunSelection::default()));
-        let (error, whole) = (RwSignal::new(None), StoredValue::new(whole));
+        let library = expect_context::<RunLibrary>();
+        let route = expect_context::<CurrentRoute>();
+        let runs = RwSignal::new(whole.clone());
+        let selection = RwSignal::new(RunSelection::default());
+        let error = RwSignal::new(None);
+        let whole = StoredValue::new(whole);
         let requested = Memo::new(move |_| {
             let whole = whole.read_value();
             ComparedPart::new(

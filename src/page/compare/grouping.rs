@@ -29,15 +29,15 @@ fn menu(
     content: fn(&Grouping) -> MenuContent,
     choose: fn(&mut GroupingChoice, String),
 ) -> AnyView {
-    let (route, content) =
-        (expect_context::<CurrentRoute>(), Memo::new(move |_| grouping.with(content)));
+    let route = expect_context::<CurrentRoute>();
+    let content = Memo::new(move |_| grouping.with(content));
     let change = Callback::new(move |value| {
         let mut runs = untrack(|| route.compared_runs());
         choose(&mut runs.grouping, value);
         route.replace_compared_runs(runs);
     });
-    let (chosen, options) =
-        (Signal::derive(move || content.get().0), Signal::derive(move || content.get().1));
+    let chosen = Signal::derive(move || content.get().0);
+    let options = Signal::derive(move || content.get().1);
     select_menu(format!("group-{}", label.to_lowercase()), label, options, chosen, change)
 }
 
@@ -53,7 +53,9 @@ pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
             None => (grouping.by.clone(), grouping.by_options()),
         },
         |choice, by| {
-            (choice.by, choice.across, choice.baseline) = (by, String::new(), String::new());
+            choice.by = by;
+            choice.across = String::new();
+            choice.baseline = String::new();
         },
     );
     let across_options = |grouping: &Grouping| {
@@ -68,7 +70,8 @@ pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
         )
     };
     let across = menu("Across", grouping, across_options, |choice, across| {
-        (choice.across, choice.baseline) = (across, String::new());
+        choice.across = across;
+        choice.baseline = String::new();
     });
     let baselines = |grouping: &Grouping| {
         (

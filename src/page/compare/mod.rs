@@ -27,7 +27,8 @@ use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunStyle};
 /// Opens the runs named in the URL and compares them.
 #[component]
 pub fn CompareView() -> impl IntoView {
-    let (route, actions) = (expect_context::<CurrentRoute>(), expect_context::<PageActions>());
+    let route = expect_context::<CurrentRoute>();
+    let actions = expect_context::<PageActions>();
     let compared_runs = Memo::new(move |_| route.compared_runs());
     let ids = Memo::new(move |_| compared_runs.with(ComparedRuns::ids));
     let locations = Memo::new(move |_| compared_runs.with(ComparedRuns::locations));

@@ -31,11 +31,13 @@ pub(super) fn operation_pairing_menus(runs: &OpenedComparisonRuns) -> AnyView {
     let menu = |(index, (op, partners)): (usize, (&str, Vec<&str>))| {
         let run = runs.iter().find(|run| run.view.op_names().contains(&op));
         let label = format!("“{op}” of {}", run.map_or("", |run| &run.view.file.name));
-        let (id, op) = (format!("pair-{index}"), StoredValue::new(op.to_string()));
+        let id = format!("pair-{index}");
+        let op = StoredValue::new(op.to_string());
         let chosen =
             move || route.compared_runs().pairs.remove(&op.get_value()).unwrap_or_default();
         let option = |partner: &str| {
-            let (value, name) = (partner.to_string(), partner.to_string());
+            let value = partner.to_string();
+            let name = partner.to_string();
             let is_chosen = move || chosen() == name;
             let text = if partner.is_empty() { "not paired" } else { partner }.to_string();
             view! { <option value=value prop:selected=is_chosen>{text}</option> }

@@ -24,7 +24,8 @@ const MAX_SUGGESTED_PAIRS: u64 = 40;
 pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let view = &opened.view;
     let engine = expect_context::<EngineClient>();
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let actions = expect_context::<PageActions>();
+    let notices = expect_context::<NoticeQueue>();
     let plans = view
         .variants
         .iter()

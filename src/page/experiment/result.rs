@@ -69,10 +69,14 @@ fn ExperimentResultBody(opened: Arc<OpenedExperiment>) -> impl IntoView {
 
 #[component]
 fn ExperimentActions(opened: Arc<OpenedExperiment>, source: DocumentSource) -> impl IntoView {
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let actions = expect_context::<PageActions>();
+    let notices = expect_context::<NoticeQueue>();
     let library = expect_context::<RunLibrary>();
-    let (for_download, is_benchmark) = (opened.clone(), opened.view.is_benchmark);
-    let (for_setup, for_report, for_delete) = (opened.clone(), opened.clone(), opened.clone());
+    let for_download = opened.clone();
+    let is_benchmark = opened.view.is_benchmark;
+    let for_setup = opened.clone();
+    let for_report = opened.clone();
+    let for_delete = opened.clone();
     let save = move |_| {
         let name = run_file_name(&for_download.view.name, &for_download.view.id);
         let for_download = for_download.clone();

@@ -23,8 +23,10 @@ fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCar
 /// selected.
 #[component]
 pub(super) fn CompareOrCombineButton() -> impl IntoView {
-    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let library = expect_context::<RunLibrary>();
+    let list = expect_context::<LibraryListState>();
+    let actions = expect_context::<PageActions>();
+    let notices = expect_context::<NoticeQueue>();
     let counts = Memo::new(move |_| {
         let selected = selected_cards(library, list);
         let experiments =
@@ -68,7 +70,8 @@ pub(super) fn CompareOrCombineButton() -> impl IntoView {
 /// Opens the trend of the selected runs, or of all search results if fewer than two are selected.
 #[component]
 pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
-    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let library = expect_context::<RunLibrary>();
+    let list = expect_context::<LibraryListState>();
     let show = move |_| {
         let runs = untrack(|| selected_cards(library, list)).into_iter();
         let ids: Vec<String> =
@@ -94,7 +97,8 @@ pub(super) fn TrendButton(search: Memo<String>) -> impl IntoView {
 /// The number of selected items, with buttons to tag, export and delete them.
 #[component]
 pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
-    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
+    let library = expect_context::<RunLibrary>();
+    let list = expect_context::<LibraryListState>();
     let actions = expect_context::<PageActions>();
     let count = Memo::new(move |_| list.selection.with(|choice| choice.len()));
     let selection_text = move || labels::selected_count_label(count.get());
@@ -114,10 +118,12 @@ pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
     let export = move |_| {
         actions.export_as_zip(untrack(|| selected_cards(library, list)), list.export_progress);
     };
-    let (typed, notices) = (RwSignal::new(String::new()), expect_context::<NoticeQueue>());
+    let typed = RwSignal::new(String::new());
+    let notices = expect_context::<NoticeQueue>();
     let tag = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
-        let (cards, tags) = (untrack(|| selected_cards(library, list)), typed.get_untracked());
+        let cards = untrack(|| selected_cards(library, list));
+        let tags = typed.get_untracked();
         leptos::task::spawn_local(async move {
             if notices.ok_or_show_error(actions.add_tags(cards, &tags).await).is_some() {
                 typed.try_set(String::new());

@@ -59,8 +59,10 @@ pub(super) fn GroupRows(
     visible_ids: Memo<Vec<String>>,
     labelling: RwSignal<Option<String>>,
 ) -> impl IntoView {
-    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
-    let (engine, actions) = (expect_context::<EngineClient>(), expect_context::<PageActions>());
+    let library = expect_context::<RunLibrary>();
+    let list = expect_context::<LibraryListState>();
+    let engine = expect_context::<EngineClient>();
+    let actions = expect_context::<PageActions>();
     let ids = Signal::stored(ids);
     let group = Memo::new(move |_| {
         list.groups

@@ -45,8 +45,10 @@ pub(super) fn LibraryRow(
     #[prop(optional)]
     is_child: bool,
 ) -> impl IntoView {
-    let (library, list) = (expect_context::<RunLibrary>(), expect_context::<LibraryListState>());
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let library = expect_context::<RunLibrary>();
+    let list = expect_context::<LibraryListState>();
+    let actions = expect_context::<PageActions>();
+    let notices = expect_context::<NoticeQueue>();
     let key = StoredValue::new(id.clone());
     let card = Memo::new(move |_| {
         let id = key.get_value();

@@ -13,7 +13,8 @@ use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
 /// The report. Empty until the user starts a check.
 #[component]
 pub fn ConnectionCheckReport() -> impl IntoView {
-    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let engine = expect_context::<EngineClient>();
+    let form = expect_context::<PlanFormState>();
     let finds_leader = move || {
         form.draft
             .with_untracked(|d| d.resolve_protocol().is_none_or(|d| d.supports_leader_discovery()))

@@ -67,8 +67,9 @@ fn start_near_and_far_leader(actions: PageActions, mut plan: Plan) -> Result<(),
 }
 
 fn start_example_sweep(actions: PageActions, mut plan: Plan) -> Result<(), String> {
-    (plan.name, plan.load.warmup, plan.load.duration) =
-        ("Busy leader".into(), Micros::from_secs(1.0), Micros::from_secs(10.0));
+    plan.name = "Busy leader".into();
+    plan.load.warmup = Micros::from_secs(1.0);
+    plan.load.duration = Micros::from_secs(10.0);
     actions.start_sweep(
         plan_sweep(
             &plan,

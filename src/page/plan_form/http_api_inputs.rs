@@ -59,7 +59,8 @@ fn DataFileField(form: PlanFormState, name: String) -> impl IntoView {
     let error = RwSignal::new(None::<String>);
     let on_picked = move |files: Vec<InputFile>| {
         let Some(file) = files.into_iter().next() else { return };
-        let (name, protocol_json) = (name.get_value(), form.draft.read_untracked().custom.clone());
+        let name = name.get_value();
+        let protocol_json = form.draft.read_untracked().custom.clone();
         leptos::task::spawn_local(async move {
             let file = match read_data_file(&name, &file).await {
                 Ok(file) => file,

@@ -42,7 +42,8 @@ use crate::browser::document;
 
 #[component]
 pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
-    let (form, notices) = (expect_context::<PlanFormState>(), expect_context::<NoticeQueue>());
+    let form = expect_context::<PlanFormState>();
+    let notices = expect_context::<NoticeQueue>();
     form.apply_url_prefill(&prefill, notices);
     let engine = expect_context::<EngineClient>();
     extra_addresses::auto_find_extra_addresses(form, engine);

@@ -40,8 +40,8 @@ pub fn RequestRows(form: PlanFormState) -> impl IntoView {
 /// A flow's weight, and the problems of its steps.
 #[component]
 fn FlowRow(form: PlanFormState, name: String) -> impl IntoView {
-    let (weight_path, field) =
-        (StoredValue::new(format!("mix.{name}")), format!("cluster.custom.flows.{name}"));
+    let weight_path = StoredValue::new(format!("mix.{name}"));
+    let field = format!("cluster.custom.flows.{name}");
     let weight =
         move || form.draft.read().field_text(&weight_path.read_value()).unwrap_or_default();
     let set_weight = move |text: String| {

@@ -46,7 +46,8 @@ fn describe_start(form: PlanFormState) -> Result<String, String> {
 impl RunStarter {
     /// Must be called in the form's component.
     pub(super) fn new() -> RunStarter {
-        let (form, notices) = (expect_context::<PlanFormState>(), expect_context::<NoticeQueue>());
+        let form = expect_context::<PlanFormState>();
+        let notices = expect_context::<NoticeQueue>();
         let starter = RunStarter {
             actions: expect_context(),
             sentence: Memo::new(move |_| describe_start(form)),

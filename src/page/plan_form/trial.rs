@@ -38,7 +38,8 @@ pub(super) fn start_trial(form: PlanFormState, engine: EngineClient, notices: No
 /// The report. Empty until the user starts a trial.
 #[component]
 pub fn ProtocolTrialReport() -> impl IntoView {
-    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let engine = expect_context::<EngineClient>();
+    let form = expect_context::<PlanFormState>();
     // Ignore the extra addresses, because a search may add them while the trial is running.
     let trial_inputs = Memo::new(move |_| {
         let urls = |d: &PlanDraft| d.nodes.iter().map(|n| n.url.clone()).collect::<Vec<_>>();
@@ -100,12 +101,14 @@ fn render_trial_report(TrialReport { steps, problems, notes }: TrialReport) -> i
 
 /// The values of a response. A click uses one as the ID or the token, and repeats the trial.
 fn render_response_fields(role: TrialRole, fields: Vec<ResponseField>) -> impl IntoView {
-    let (engine, form) = (expect_context::<EngineClient>(), expect_context::<PlanFormState>());
+    let engine = expect_context::<EngineClient>();
+    let form = expect_context::<PlanFormState>();
     let notices = expect_context::<NoticeQueue>();
     let button = move |field: ResponseField| {
         let action =
             if is_picked_as_token(role, &field) { "Use as the token" } else { "Use as the ID" };
-        let (place, text) = (field.place.to_string(), field.text.clone());
+        let place = field.place.to_string();
+        let text = field.text.clone();
         let pick = move |_| {
             form.edit_draft(|draft| pick_response_field(draft, role, &field));
             // The change discards the current report first.

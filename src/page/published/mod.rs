@@ -16,7 +16,8 @@ use super::state::{CurrentRoute, PlanFormState, navigate_to};
 
 #[component]
 pub fn PublishedView() -> impl IntoView {
-    let (route, list) = (expect_context::<CurrentRoute>(), expect_context::<PublishedList>());
+    let route = expect_context::<CurrentRoute>();
+    let list = expect_context::<PublishedList>();
     // Without results, the form comes first.
     Effect::new(move |_| {
         if list.has_results() == Some(false) {

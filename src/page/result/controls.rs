@@ -95,8 +95,8 @@ fn render_save_contradiction_button(run: &RunView, contradiction_index: usize) -
         .as_ref()?
         .contradictions
         .get(contradiction_index)?;
-    let (name, json) =
-        (format!("contradiction-{}.json", found.key), fwit_plan::json::to_pretty_string(found));
+    let name = format!("contradiction-{}.json", found.key);
+    let json = fwit_plan::json::to_pretty_string(found);
     let save = move |_| {
         notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
     };
@@ -112,8 +112,10 @@ fn render_save_contradiction_button(run: &RunView, contradiction_index: usize) -
 /// Buttons that change the plan and run it again, for when the browser could not keep up.
 #[component]
 fn AdjustAndRerunButtons(plan: fwit_plan::plan::Plan) -> impl IntoView {
-    let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
-    let (engine, notices) = (expect_context::<EngineClient>(), expect_context::<NoticeQueue>());
+    let actions = expect_context::<PageActions>();
+    let form = expect_context::<PlanFormState>();
+    let engine = expect_context::<EngineClient>();
+    let notices = expect_context::<NoticeQueue>();
     // Extra addresses can be made only for nodes on this computer.
     let can_add_connections = plan.cluster.nodes.iter().all(|node| node.url.is_loopback());
     let plan = StoredValue::new(plan);
@@ -170,7 +172,8 @@ fn ReimportButtons(id: String, interpretations: Vec<String>) -> impl IntoView {
         return Some(view! { <p class="hint">{text}</p> }.into_any());
     }
     let button = |name: String| {
-        let (id, option_label) = (id.clone(), reimport_button_label(&name)?);
+        let id = id.clone();
+        let option_label = reimport_button_label(&name)?;
         Some(view! {
             <button
                 type="button"

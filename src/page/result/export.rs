@@ -13,13 +13,12 @@ use crate::page::state::{NoticeQueue, RunLibrary};
 /// One menu item per format. Each one saves the run as a file.
 #[component]
 pub fn ExportItems(run: Arc<OpenedRun>) -> impl IntoView {
-    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let library = expect_context::<RunLibrary>();
+    let notices = expect_context::<NoticeQueue>();
     let item = |format: ExportFormat| {
         let unavailable_reason = format.unavailable_reason(&run.view);
-        let (is_unavailable, about) = (
-            unavailable_reason.is_some(),
-            unavailable_reason.unwrap_or_else(|| format.description().into()),
-        );
+        let is_unavailable = unavailable_reason.is_some();
+        let about = unavailable_reason.unwrap_or_else(|| format.description().into());
         let run = run.clone();
         let save = move |_| {
             let run = run.clone();

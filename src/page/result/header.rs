@@ -32,7 +32,8 @@ use crate::page::state::{
 /// Shows when a recovered run will be deleted, and a button to keep it.
 #[component]
 pub(super) fn RecoveredRunExpiryNotice(run: Arc<OpenedRun>) -> impl IntoView {
-    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let library = expect_context::<RunLibrary>();
+    let notices = expect_context::<NoticeQueue>();
     let id = run.view.file.id.clone();
     let stored_id = StoredValue::new(id.clone());
     let expiry = Memo::new(move |_| library.recovered_run_expiry(&id));
@@ -68,11 +69,13 @@ pub(super) fn EditableRunName(
     run: Arc<OpenedRun>,
     renamed: Callback<Arc<OpenedRun>>,
 ) -> impl IntoView {
-    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
-    let (editing, is_in_library) =
-        (RwSignal::new(false), use_context::<UnsavedRunMarker>().is_none());
+    let library = expect_context::<RunLibrary>();
+    let notices = expect_context::<NoticeQueue>();
+    let editing = RwSignal::new(false);
+    let is_in_library = use_context::<UnsavedRunMarker>().is_none();
     let key = render_keys(&[RunStyle::for_run(&run.view)]).into_string();
-    let (old_name, id) = (run.view.file.name.clone(), run.view.file.id.clone());
+    let old_name = run.view.file.name.clone();
+    let id = run.view.file.id.clone();
     let done = Callback::new(move |new: Option<String>| {
         editing.set(false);
         let Some(name) = new else { return };
@@ -145,8 +148,10 @@ fn CompareWithPreviousItem(run: Arc<OpenedRun>) -> impl IntoView {
 #[component]
 pub(super) fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoView {
     let plan = validate_plan(&run.view.file.plan).ok().filter(|_| run.view.file.source.is_none());
-    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
-    let (actions, form) = (expect_context::<PageActions>(), expect_context::<PlanFormState>());
+    let library = expect_context::<RunLibrary>();
+    let notices = expect_context::<NoticeQueue>();
+    let actions = expect_context::<PageActions>();
+    let form = expect_context::<PlanFormState>();
     let shown_id = run.view.file.id.clone();
     let for_download = run.clone();
     let save = move |_| {
@@ -181,7 +186,8 @@ pub(super) fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> i
                 .collect::<Vec<_>>()
         })
     });
-    let (id, for_export) = (run.view.file.id.clone(), run.clone());
+    let id = run.view.file.id.clone();
+    let for_export = run.clone();
     let own_start = run.view.file.started_at.clone();
     // The older run is the baseline.
     let compare = move |other: String| {
@@ -190,8 +196,10 @@ pub(super) fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> i
         let pair = if other_start <= own_start { [other, id.clone()] } else { [id.clone(), other] };
         navigate_to(&Route::Compare(pair.to_vec().into()));
     };
-    let (is_in_library, for_link) = (use_context::<UnsavedRunMarker>().is_none(), run.clone());
-    let (engine, run_id) = (expect_context::<EngineClient>(), run.view.file.id.clone());
+    let is_in_library = use_context::<UnsavedRunMarker>().is_none();
+    let for_link = run.clone();
+    let engine = expect_context::<EngineClient>();
+    let run_id = run.view.file.id.clone();
     let capacity_result = run.view.file.capacity.clone();
     let busy = move || engine.status.with(EngineStatus::is_busy);
     let filters = expect_context::<ResultFilters>();

@@ -22,13 +22,16 @@ pub(super) fn KeepLinkedRunItems(run: Arc<OpenedRun>) -> impl IntoView {
     if use_context::<UnsavedRunMarker>().is_none() {
         return ().into_any();
     }
-    let (library, route) = (expect_context::<RunLibrary>(), expect_context::<CurrentRoute>());
-    let (actions, notices) = (expect_context::<PageActions>(), expect_context::<NoticeQueue>());
+    let library = expect_context::<RunLibrary>();
+    let route = expect_context::<CurrentRoute>();
+    let actions = expect_context::<PageActions>();
+    let notices = expect_context::<NoticeQueue>();
     let id = run.view.file.id.clone();
     let is_in_library = Memo::new(move |_| {
         library.cards.with(|cards| cards.iter().flatten().any(|card| card.id == id))
     });
-    let (library_address, saved) = (Route::Result(run.view.file.id.clone()), run.clone());
+    let library_address = Route::Result(run.view.file.id.clone());
+    let saved = run.clone();
     let filters = expect_context::<ResultFilters>();
     let save = move |_| {
         let json = saved.json.clone().into_bytes();

@@ -80,8 +80,10 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
     let filters = ResultFilters::synced_with_url();
     provide_context(filters);
     provide_context(HiddenSeries(filters.hidden));
-    let (run, viewer) = (StoredValue::new(run), controls::trace_viewer_url_signal());
-    let (library, notices) = (expect_context::<RunLibrary>(), expect_context::<NoticeQueue>());
+    let run = StoredValue::new(run);
+    let viewer = controls::trace_viewer_url_signal();
+    let library = expect_context::<RunLibrary>();
+    let notices = expect_context::<NoticeQueue>();
     let is_outdated =
         compute_latest(Memo::new(move |_| filters.selection()), move |selection| async move {
             let part = match run.try_get_value().filter(|_| !selection.is_whole_run()) {

@@ -276,7 +276,8 @@ impl AnalysisWorkerClient {
         leptos::task::spawn_local(async move {
             let comparisons = {
                 let mut inner = client.inner.borrow_mut();
-                (inner.link, inner.run_cache) = (None, RunCache::default());
+                inner.link = None;
+                inner.run_cache = RunCache::default();
                 std::mem::take(&mut inner.comparisons)
             };
             for comparison in comparisons {

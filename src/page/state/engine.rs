@@ -182,7 +182,8 @@ struct EngineClientInner {
 impl EngineClient {
     /// Does not start the worker; [`EngineClient::prestart_worker`] or the first request does.
     pub fn new() -> EngineClient {
-        let (live, history) = (RwSignal::new(LiveSnapshot::default()), RwSignal::new(Vec::new()));
+        let live = RwSignal::new(LiveSnapshot::default());
+        let history = RwSignal::new(Vec::new());
         let inbox = Rc::new(RefCell::new(SnapshotBuffer::default()));
         let read = inbox.clone();
         let scheduler = FrameScheduler::new(move || {
@@ -300,7 +301,8 @@ impl EngineClient {
         let mut start = self.new_start_request(json, &plan, api_key);
         if let Some((id, started_at)) = resumed {
             start.since_start_s = environment::seconds_since(&started_at).unwrap_or_default();
-            (start.run_id, start.started_at) = (id, started_at);
+            start.run_id = id;
+            start.started_at = started_at;
         }
         self.start_in_engine(start, native, plan, Some(running), on_end)?;
         self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
@@ -381,7 +383,8 @@ impl EngineClient {
             *inner.inbox.borrow_mut() = SnapshotBuffer::default();
             inner.on_end = Some(on_end);
             inner.on_checkpoint = None;
-            (inner.run_id, inner.locks) = (run_id, locks);
+            inner.run_id = run_id;
+            inner.locks = locks;
             inner.lifecycle = lifecycle;
             inner.unload_guard =
                 EventListener::on_window("beforeunload", |event| event.prevent_default())

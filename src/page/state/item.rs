@@ -83,7 +83,8 @@ impl LibraryItem {
         match self {
             LibraryItem::Run(run) => {
                 let mut view = run.view.clone();
-                (view.file.name, view.file.labels) = (name, labels);
+                view.file.name = name;
+                view.file.labels = labels;
                 LibraryItem::Run(Arc::new(OpenedRun::new(json, view)))
             }
             LibraryItem::Experiment(experiment) => {

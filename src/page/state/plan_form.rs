@@ -262,7 +262,8 @@ impl PlanFormState {
         for (index, node) in draft.nodes.iter_mut().enumerate() {
             let entry_of =
                 |list: &Option<String>| Some(list.as_ref()?.split(',').nth(index)?.into());
-            (node.raft, node.admin) = (entry_of(&prefill.raft), entry_of(&prefill.admin));
+            node.raft = entry_of(&prefill.raft);
+            node.admin = entry_of(&prefill.admin);
             if let Some(addresses) = prefill.addresses_with_extra_ports(index) {
                 let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
                 node.extra_addresses = lines.join("\n");

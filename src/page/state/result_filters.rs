@@ -90,13 +90,15 @@ impl ResultFilters {
                 filters.apply_view_state(state);
             }
         });
-        let (_listener, timer) =
-            (StoredValue::new_local(hash_listener), StoredValue::new_local(None::<Timeout>));
+        let _listener = StoredValue::new_local(hash_listener);
+        let timer = StoredValue::new_local(None::<Timeout>);
         let state = Memo::new(move |_| filters.view_state());
         Effect::new(move |_| {
-            let (state, view_path) = (state.get(), view_path.clone());
+            let state = state.get();
+            let view_path = view_path.clone();
             let later = Timeout::new(URL_DEBOUNCE_MS, move || {
-                let (hash, state) = (document::location_hash(), state);
+                let hash = document::location_hash();
+                let state = state;
                 // The user may have left the page in the meantime.
                 if view_path_of(&hash) == view_path && state.apply_to_fragment(&hash) != hash {
                     document::replace_hash(&state.apply_to_fragment(&hash));

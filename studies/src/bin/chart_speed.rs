@@ -51,7 +51,8 @@ fn main() -> Result<()> {
         .nth(1)
         .map_or(Ok(60), |text| text.parse())
         .context("MINUTES is no number")?;
-    let (page, browser) = (PageServer::serve()?, Browser::start()?);
+    let page = PageServer::serve()?;
+    let browser = Browser::start()?;
     browser.open(&page.url("#/runs"))?;
     browser.resize_viewport(1920, 1080)?;
     browser.wait_for("window.fwit", TIMEOUT)?;

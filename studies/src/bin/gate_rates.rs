@@ -54,10 +54,10 @@ fn count_rule_outcomes(latency_factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
     let part = |from: u64| {
         let mut counts = vec![[0, 0]; rules.len()];
         for pair in (from..pair_count).step_by(2) {
-            let (a, b) =
-                (simulate_run(2 * pair + 1, 1.0), simulate_run(2 * pair + 2, latency_factor));
-            let (before, now) =
-                (RunWithView { file: &a.0, view: &a.1 }, RunWithView { file: &b.0, view: &b.1 });
+            let a = simulate_run(2 * pair + 1, 1.0);
+            let b = simulate_run(2 * pair + 2, latency_factor);
+            let before = RunWithView { file: &a.0, view: &a.1 };
+            let now = RunWithView { file: &b.0, view: &b.1 };
             for (count, result) in
                 counts.iter_mut().zip(regression::evaluate_baseline_rules(&rules, before, now))
             {

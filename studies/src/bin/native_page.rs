@@ -96,18 +96,21 @@ impl Study {
     }
 
     fn compare_rates(&self, rounds: u32) -> Result<()> {
-        let (native, fetch) = (self.open_page(true)?, self.open_page(false)?);
+        let native = self.open_page(true)?;
+        let fetch = self.open_page(false)?;
         let seconds =
             self.plan["load"]["duration_s"].as_f64().context("the plan has no duration")?;
         let script = "const { totals } = await fwit.start(await fwit.findLanes(args[0])); return { totals };";
         let run_in =
             |page: &Browser| successes(&page.eval(script, std::slice::from_ref(&self.plan))?);
-        let (mut speedups, mut efficiencies) = (Vec::new(), Vec::new());
+        let mut speedups = Vec::new();
+        let mut efficiencies = Vec::new();
         println!(
             "| fetch, per second | native page, per second | per CPU second | `fwit run`, per CPU second |"
         );
         for _ in 0..rounds {
-            let (fetched, before) = (run_in(&fetch)?, stat(&self.server.process)?.cpu_ticks);
+            let fetched = run_in(&fetch)?;
+            let before = stat(&self.server.process)?.cpu_ticks;
             let sent = run_in(&native)?;
             let per_cpu_s =
                 sent * TICKS_PER_S / (stat(&self.server.process)?.cpu_ticks - before) as f64;
@@ -136,7 +139,8 @@ impl Study {
         for page in &pages {
             page.eval("fwit.start(args[0]);", std::slice::from_ref(&self.plan))?;
         }
-        let (mut cli, start) = (self.spawn_cli()?, Instant::now());
+        let mut cli = self.spawn_cli()?;
+        let start = Instant::now();
         println!("| MB after | `fwit serve` | `fwit run` | native page | fetch page |");
         let result = [1, 4, 7, 10].into_iter().try_for_each(|minutes| {
             std::thread::sleep(Duration::from_mins(minutes).saturating_sub(start.elapsed()));

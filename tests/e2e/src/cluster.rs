@@ -31,7 +31,8 @@ impl TestCluster {
     /// When `FWIT_CLUSTER_BIN` is not set, no ports are free, or the cluster does not become ready.
     pub fn start(node_count: u16, flags: &[&str]) -> Result<Self> {
         let program = test_env::path_from_env("FWIT_CLUSTER_BIN")?;
-        let (port, count) = (find_free_port_range(node_count)?.to_string(), node_count.to_string());
+        let port = find_free_port_range(node_count)?.to_string();
+        let count = node_count.to_string();
         let mut all = vec!["--nodes", &count, "--port", &port];
         all.extend(flags);
         let running = ClusterProcess::start(&program, &all, CLUSTER_TIMEOUT)?;

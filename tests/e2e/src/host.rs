@@ -107,7 +107,8 @@ async fn accept_connections(
     loop {
         // The connection may break before it is accepted. The browser handles that.
         let Ok((stream, _)) = listener.accept().await else { continue };
-        let (site, requested_paths) = (site.clone(), requested_paths.clone());
+        let site = site.clone();
+        let requested_paths = requested_paths.clone();
         tokio::spawn(async move {
             let service = service_fn(move |request: Request<Incoming>| {
                 let path = request.uri().path().to_owned();

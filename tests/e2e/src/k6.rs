@@ -131,7 +131,8 @@ impl K6RunOutput {
         let total: f64 = weights.clone().map(|(_, weight)| f64::from(*weight)).sum();
         let issued: u64 = run.totals.values().map(|counts| counts.issued).sum();
         for (op, weight) in weights {
-            let (n, p) = (issued as f64, f64::from(*weight) / total);
+            let n = issued as f64;
+            let p = f64::from(*weight) / total;
             let found = run.totals.get(op).map_or(0, |counts| counts.issued) as f64;
             // The limit is four standard deviations. By chance, about one run in a thousand has an
             // operation beyond it.

@@ -229,7 +229,8 @@ impl WebdisCluster {
             optional_tools::find_program_or_skip("redis-server", "apt-get install redis-server")?;
         let webdis = optional_tools::find_program_or_skip("webdis", "apt-get install webdis")?;
         let (Some(redis), Some(webdis)) = (redis, webdis) else { return Ok(None) };
-        let (folder, port) = (tempfile::tempdir()?, find_free_port_range(3)?);
+        let folder = tempfile::tempdir()?;
+        let port = find_free_port_range(3)?;
         let mut processes = Vec::new();
         for i in 0..3 {
             processes.push(start_redis_server(&redis, folder.path(), port, i)?);

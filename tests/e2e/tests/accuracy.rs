@@ -175,7 +175,8 @@ impl ReferenceLoopComparison {
         let ms = |side: &ServiceTimeSamples| {
             (percentile(&side.client_ms, p), percentile(&side.server_ms, p))
         };
-        let ((engine, at_engine), (bare, at_bare)) = (ms(&self.engine), ms(&self.reference));
+        let (engine, at_engine) = ms(&self.engine);
+        let (bare, at_bare) = ms(&self.reference);
         println!(
             "p{}: engine {engine:.2} ms (server {at_engine:.2}), loop {bare:.2} ms (server \
              {at_bare:.2}), ratio {ratio:.3}, allowed {:.3}; {} and {} answers",
@@ -206,7 +207,8 @@ fn compare_with_reference_loop(
     let server = MockServer::start(options).unwrap();
     open_page(browser, &page);
     let addresses = extra_addresses(&server, address_count);
-    let (warmup, measured) = (ROUND_WARMUP, ROUND_MEASURED);
+    let warmup = ROUND_WARMUP;
+    let measured = ROUND_MEASURED;
     let mut plan = read_only_plan(&server, &addresses, changes);
     plan["load"]["warmup_s"] = json!(warmup.as_secs_f64());
     plan["load"]["duration_s"] = json!(measured.as_secs_f64());
@@ -221,7 +223,8 @@ fn compare_with_reference_loop(
         body: String::new(),
         post_share: 0.0,
     };
-    let (mut engine, mut bare) = (ServiceTimeSamples::default(), ServiceTimeSamples::default());
+    let mut engine = ServiceTimeSamples::default();
+    let mut bare = ServiceTimeSamples::default();
     let mut last = None;
     let mut rounds: Vec<[ServiceTimeSamples; 2]> = Vec::new();
     let mut parts: [Vec<[f64; 2]>; 2] = Default::default();
@@ -306,7 +309,8 @@ fn assert_client_overhead_comparable(parts: &[Vec<[f64; 2]>; 2]) {
         .each_ref()
         .map(|side| side.iter().map(|[browser, page]| browser + page).collect::<Vec<_>>());
     let logs: Vec<f64> = engine.iter().zip(&bare).map(|(e, b)| (e / b).ln()).collect();
-    let (ratio, error) = (mean(&logs).exp(), standard_error(&logs));
+    let ratio = mean(&logs).exp();
+    let error = standard_error(&logs);
     println!("browser and page, engine over loop: {ratio:.3} ± {error:.3}");
     assert!(ratio.ln().abs() < 4.0_f64.ln(), "{ratio}");
     for (i, name) in ["browser", "page"].into_iter().enumerate() {
@@ -357,8 +361,8 @@ impl RunWithServerRecords {
     }
 
     fn print_summary(&self) {
-        let (ours, theirs) =
-            (self.service_percentile_ms(Percentile::P50), self.window_records.percentile_ms(0.5));
+        let ours = self.service_percentile_ms(Percentile::P50);
+        let theirs = self.window_records.percentile_ms(0.5);
         println!(
             "service p50 {ours:.2} ms, server {theirs:.2} ms ({:+.1} %); p99 {:.2} ms, server \
              {:.2} ms; {:.0}/s, in flight {:.2}",
@@ -380,7 +384,8 @@ impl RunWithServerRecords {
         for measure in [Measure::Service, Measure::Cluster] {
             assert_eq!(self.view.total.latency(measure).count, self.view.total.successes());
         }
-        let (total, waiting) = (&self.view.total, u64::from(self.file.concurrency.clients));
+        let total = &self.view.total;
+        let waiting = u64::from(self.file.concurrency.clients);
         assert!(total.response.count.abs_diff(total.successes()) <= waiting, "{total:?}");
         let sources = self.view.file.time_sources;
         assert_eq!(sources.wire + sources.page_clock, self.view.total.successes());
@@ -397,7 +402,8 @@ impl RunWithServerRecords {
     /// Checks that the five parts add up to the response time. The browser's and the page's parts
     /// depend on the machine, so they are only printed.
     fn assert_latency_parts_add_up(&self) {
-        let (parts, response) = (self.view.total.parts.unwrap(), self.view.total.response.mean_us);
+        let parts = self.view.total.parts.unwrap();
+        let response = self.view.total.response.mean_us;
         println!("mean response {response:.0} µs: {parts:?}");
         // The histograms' means are accurate to 0.1 %.
         assert!((parts.response_us() / response - 1.0).abs() < 1e-3, "{parts:?}");
@@ -408,7 +414,8 @@ impl RunWithServerRecords {
     /// the page itself needs for each.
     fn assert_all_clients_in_flight(&self) {
         let concurrency = self.file.concurrency;
-        let (parts, response) = (self.view.total.parts.unwrap(), self.view.total.response.mean_us);
+        let parts = self.view.total.parts.unwrap();
+        let response = self.view.total.response.mean_us;
         let expected = 50.0 * (1.0 - parts.page_us / response);
         println!("{:.1} under way, {expected:.1} expected", concurrency.effective);
         assert!((0.9 * expected..50.1).contains(&concurrency.effective), "{concurrency:?}");
@@ -424,7 +431,8 @@ impl RunWithServerRecords {
         let expected = in_flight * self.window_records.mean_ms() / (response - wait);
         // Exclude the end of the window: requests in progress at the end were aborted, and the
         // server has no record of them.
-        let (skip, length) = (self.file.window.warmup_s, self.file.window.measured_s - 0.5);
+        let skip = self.file.window.warmup_s;
+        let length = self.file.window.measured_s - 0.5;
         let at_server = self
             .all_records
             .mean_concurrency(Duration::from_secs_f64(skip), Duration::from_secs_f64(length));

@@ -78,8 +78,9 @@ fn fill_short_load_fields(browser: &Browser) {
 
 #[test]
 fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
-    let (page, server, browser) =
-        (PageServer::serve().unwrap(), start_slow_server(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let server = start_slow_server();
+    let browser = Browser::from_pool().unwrap();
     let node_url = server.url("127.0.0.1");
     open_form(&browser, &page, &node_url);
     let mut expected = vec![node_url.clone()];
@@ -130,8 +131,9 @@ fn fifty_clients_get_nine_addresses_and_higher_concurrency() {
 
 #[test]
 fn start_button_finds_addresses_but_scripted_and_loaded_plans_are_unchanged() {
-    let (page, server, browser) =
-        (PageServer::serve().unwrap(), start_slow_server(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let server = start_slow_server();
+    let browser = Browser::from_pool().unwrap();
     let node_url = server.url("127.0.0.1");
     open_form(&browser, &page, &node_url);
     fill_short_load_fields(&browser);

@@ -131,7 +131,8 @@ fn arrivals_at_a_full_queue_are_dropped_counted_and_reported() {
         "think_ms": null, "think_jitter_ms": null, "queue_max": 500, "warmup_s": 0, "duration_s": 4 });
     start_run_with_options(&browser, &single_node_plan(&server, &load), &json!({}));
     let (_, file, view) = wait_for_run(&browser);
-    let (due, dropped) = (file.concurrency.due.unwrap(), file.concurrency.dropped);
+    let due = file.concurrency.due.unwrap();
+    let dropped = file.concurrency.dropped;
     let issued = view.total.issued;
     println!("{due} due, {issued} issued, {dropped} dropped");
     // Requests that were neither issued nor dropped were in the queue when the load ended. A

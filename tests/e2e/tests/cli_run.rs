@@ -60,11 +60,13 @@ pub fn exit_code_and_output(output: &Output) -> (Option<i32>, String) {
 
 #[test]
 fn exit_code_reflects_the_outcome() {
-    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let folder = TempDir::new().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let folder = folder.path();
     // The same plan with and without a browser: each run matches the nodes' counts.
     for command in [fwit_run_command(folder, &[]), native_run_command(folder)] {
-        let (mut command, before) = (command, cluster.request_counts_by_op());
+        let mut command = command;
+        let before = cluster.request_counts_by_op();
         write_plan_file(folder, &cluster, 3, "errors < 50%");
         let (code, text) = exit_code_and_output(&command.output().unwrap());
         assert!(code == Some(0) && text.contains("✓ errors < 50%"), "{code:?} {text}");
@@ -98,7 +100,8 @@ fn exit_code_reflects_the_outcome() {
 #[test]
 fn browser_crash_fails_the_command_and_saves_partial_run() {
     use crate::drive::{kill_one_browser, symlink_chromedriver};
-    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let folder = TempDir::new().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     write_plan_file(folder.path(), &cluster, 60, "errors < 50%");
     let driver = symlink_chromedriver(folder.path());
     let browser = std::env::var_os("CHROME").unwrap();
@@ -125,7 +128,8 @@ fn slow_two_firefoxes_share_a_plan() {
     else {
         return println!("left out: GECKODRIVER and FIREFOX name no programs");
     };
-    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let folder = TempDir::new().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     write_plan_file(folder.path(), &cluster, 3, "errors < 50%");
     let args = ["--firefox", "--browsers", "2"];
     let output = browser_run_command([&driver, &firefox], folder.path(), &args).output().unwrap();
@@ -140,7 +144,8 @@ fn slow_two_firefoxes_share_a_plan() {
 fn a_run_of_two_browsers_is_watched_in_the_page_and_ended_by_ctrl_c() {
     use nix::sys::signal::{Signal, kill};
     use nix::unistd::Pid;
-    let (folder, cluster) = (TempDir::new().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let folder = TempDir::new().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     write_plan_file(folder.path(), &cluster, 600, "errors < 50%");
     let mut command = fwit_run_command(folder.path(), &["--browsers", "2"]);
     let mut child = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();

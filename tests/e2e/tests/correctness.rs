@@ -248,9 +248,10 @@ struct PublisherCounts {
 
 /// Publishes events on a server that drops every n-th event and sends every m-th twice; 0 for none.
 fn run_against_faulty_publisher(drop_every: u64, double_every: u64) -> (PublisherCounts, RunView) {
-    let (streams, server) =
-        (OpenStreams::default(), Arc::new(Mutex::new(PublisherCounts::default())));
-    let (out, shared_counts) = (streams.clone(), server.clone());
+    let streams = OpenStreams::default();
+    let server = Arc::new(Mutex::new(PublisherCounts::default()));
+    let out = streams.clone();
+    let shared_counts = server.clone();
     let url = plain_server::serve_with_streams(
         move |request| {
             if request.path != "/publish" {

@@ -28,7 +28,8 @@ fn start_item_server() -> (String, Arc<Mutex<ItemStore>>) {
     let shared = store.clone();
     let url = plain_server::serve(move |request: &PlainRequest| {
         let mut store = shared.lock().unwrap();
-        let (method, path) = (request.method.as_str(), &request.path);
+        let method = request.method.as_str();
+        let path = &request.path;
         if path.starts_with("/items/") {
             *store.counts.entry(method.to_string()).or_default() += 1;
         }
@@ -185,7 +186,8 @@ fn data_files_reach_the_server_unchanged_and_are_not_saved() {
 
 #[test]
 fn start_asks_before_it_changes_existing_records_and_a_script_is_not_asked() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     let api = fwit_test_support::rest_api::RestApi::default();
     let request = json!({ "method": "PUT", "path": "/items/${key|number}" });
     let operations = json!([{ "name": "put", "kind": "write", "key": "any", "request": request }]);
@@ -212,8 +214,9 @@ fn start_asks_before_it_changes_existing_records_and_a_script_is_not_asked() {
 
 #[test]
 fn redirects_and_404s_are_counted_as_the_server_logs_them() {
-    let (page, browser, (api, plan)) =
-        (PageServer::serve().unwrap(), Browser::from_pool().unwrap(), redirecting_api::start());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
+    let (api, plan) = redirecting_api::start();
     browser.open(&page.url("#/")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let saved = browser.eval("return JSON.stringify(await fwit.start(args[0]));", &[plan]).unwrap();
@@ -224,11 +227,13 @@ fn redirects_and_404s_are_counted_as_the_server_logs_them() {
 
 #[test]
 fn start_asks_before_it_writes_to_another_system_and_a_pasted_url_is_a_get() {
-    let (api, page) = (RestApi::default(), PageServer::serve().unwrap());
+    let api = RestApi::default();
+    let page = PageServer::serve().unwrap();
     api.respond_instead(|request, _| {
         Some((if request.path == "/health?a=1&b=2" { 200 } else { 404 }, json!({})))
     });
-    let (url, browser) = (api.serve(), Browser::from_pool().unwrap());
+    let url = api.serve();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url(&format!("#/?nodes=n1={url}"))).unwrap();
     click_button(&browser, "Start");
     browser
@@ -290,7 +295,8 @@ fn commands_in_this_order_run_as_a_flow() {
     let (file, _) =
         fwit_analysis::run::read_run_with_view(run_from_form(&browser).as_bytes()).unwrap();
     wait_for_text("main (4 steps)");
-    let (flow, server) = (&file.flows[0], api.state());
+    let flow = &file.flows[0];
+    let server = api.state();
     assert!(flow.completed > 0 && flow.failed() == 0, "{flow:?}");
     let reads = server.requests_to("GET", "/items/").len() as u64;
     assert!(

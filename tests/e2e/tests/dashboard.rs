@@ -75,7 +75,8 @@ pub fn layout_of(browser: &Browser) -> Value {
 
 #[test]
 fn comparison_and_run_fit_the_first_screen() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start_headless_shell().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     wait(&browser, "window.fwit");
     browser.resize_viewport(1280, 800).unwrap();
@@ -121,7 +122,8 @@ fn filters_apply_to_every_chart_and_table_move_nothing_and_survive_a_reload() {
     browser.resize_viewport(1280, 800).unwrap();
     open_simulated_comparison(&browser, 60);
     // The headline, reads, writes, throughput, errors and the table.
-    let (all, layout) = (content_with(&browser, ""), layout_of(&browser));
+    let all = content_with(&browser, "");
+    let layout = layout_of(&browser);
     let changed = |parameter: &str| -> Vec<bool> {
         let content = content_with(&browser, parameter);
         assert_eq!(layout_of(&browser), layout, "{parameter}");

@@ -88,7 +88,8 @@ fn hosted_page_works_with_strict_csp_and_offline() {
     let built = PageServer::dist_folder().unwrap();
     let (folder, build) = build_hosted_site(&built, "fwit");
     let host = StaticHost::serve(strict_csp_site(&folder, &build), 0).unwrap();
-    let (port, url) = (host.port(), host.url("/tools/fwit/#/?preset=quick"));
+    let port = host.port();
+    let url = host.url("/tools/fwit/#/?preset=quick");
     let browser = Browser::start().unwrap();
     let assert_no_console_errors =
         || assert_eq!(browser.take_console_errors().unwrap(), Vec::<String>::new());

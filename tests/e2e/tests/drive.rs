@@ -158,7 +158,8 @@ fn sorted_latency_samples(runs: &[RunFile], measure: Measure) -> Vec<u64> {
 
 #[test]
 fn two_browsers_produce_one_merged_run() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let before = cluster.request_counts_by_op();
     let mut updates = Vec::new();
     let plan = cluster_plan(&cluster, 13, 6);
@@ -191,7 +192,8 @@ fn two_browsers_produce_one_merged_run() {
 
 #[test]
 fn unreachable_nodes_are_rejected_with_the_page_message() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(1, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(1, &[]).unwrap();
     let plan = cluster_plan(&cluster, 2, 5);
     cluster.stop().unwrap();
     let result = run_in_browsers(
@@ -207,7 +209,8 @@ fn unreachable_nodes_are_rejected_with_the_page_message() {
 #[test]
 #[ignore = "slow: `cargo xtask prove slow` runs it"]
 fn slow_two_browsers_share_every_period_of_an_experiment() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let before = cluster.request_counts_by_op();
     let mut variants = BTreeSet::new();
     let mut on_progress = |progress: &RemoteProgressSnapshot| {
@@ -251,7 +254,8 @@ fn slow_two_browsers_share_every_period_of_an_experiment() {
 #[cfg(target_os = "linux")]
 #[test]
 fn experiment_keeps_completed_pairs_after_losing_a_browser() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let folder = TempDir::new().unwrap();
     let driver = symlink_chromedriver(folder.path());
     let mut is_killed = false;
@@ -280,7 +284,8 @@ fn experiment_keeps_completed_pairs_after_losing_a_browser() {
 #[test]
 #[ignore = "slow: `cargo xtask prove slow` runs it"]
 fn slow_killed_browser_loses_only_its_own_part() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let folder = TempDir::new().unwrap();
     let driver = symlink_chromedriver(folder.path());
     assert_run_survives_killed_browser(
@@ -303,7 +308,8 @@ fn assert_run_survives_killed_browser(
 ) {
     let before = cluster.request_counts_by_op();
     let stop = BrowserStopHandle::default();
-    let (mut killed_at, mut gone_at) = (None, None);
+    let mut killed_at = None;
+    let mut gone_at = None;
     let mut on_progress = |progress: &RemoteProgressSnapshot| {
         let gone = progress.browsers.iter().any(|b| matches!(b.state, RemoteBrowserState::Gone(_)));
         match killed_at {
@@ -419,7 +425,8 @@ fn browser_pids(driver: &Path) -> Vec<i32> {
 fn grid_of_two_and_of_four_browsers() {
     let seconds = std::env::var("FWIT_GRID_S").expect("FWIT_GRID_S says how long");
     let seconds = seconds.parse().expect("FWIT_GRID_S is a number");
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     for browsers in [2, 4] {
         let Some(grid) = SeleniumGrid::start(browsers).unwrap() else { return };
         let at_grid = BrowserSettings {

@@ -38,7 +38,8 @@ fn assert_engine_works(browser: &Browser) {
 /// server stalls for a while, so that requests time out.
 fn assert_same_url_requests_are_timed_individually(browser: &Browser) {
     let usual = Duration::from_millis(20);
-    let (after, length) = (Duration::from_secs(2), Duration::from_secs(2));
+    let after = Duration::from_secs(2);
+    let length = Duration::from_secs(2);
     let server = MockServer::start(MockServerOptions::with_latency(LatencyProfile::Stall {
         usual,
         after,

@@ -8,7 +8,8 @@ use crate::dashboard::{text_of, wait};
 
 #[test]
 fn an_experiment_file_can_be_edited_as_text_and_started() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     wait(&browser, "window.fwit");
     let file = json!({ "format": "fwit-experiment", "version": 1, "name": "from a file",

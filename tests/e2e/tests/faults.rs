@@ -93,7 +93,8 @@ fn nodes_that_die_and_come_back_lose_no_acknowledged_write() {
         "subscribers": 3, "verify": true,
     });
     let mut restarted_nodes: Vec<Option<RestartedNode>> = vec![None, None, None];
-    let (mut rng, mut fault_counts) = (SeededRng(7), FaultCounts::default());
+    let mut rng = SeededRng(7);
+    let mut fault_counts = FaultCounts::default();
     let (mut written, mut issued) = (0, 0);
     for round in 1..=rounds {
         start_run(&browser, &plan);

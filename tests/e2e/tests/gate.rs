@@ -188,7 +188,8 @@ fn regression_gate_is_reliable_under_cpu_contention() {
         });
         let args = ["--baseline", "main.json", "--fail-on", "get.cluster.p95 +20 %"];
         let codes = |ms| (0..jobs).map(|_| run(ms, &args)).collect::<Vec<_>>();
-        let (same, twice) = (codes(20), codes(40));
+        let same = codes(20);
+        let twice = codes(40);
         finished.store(true, Ordering::Relaxed);
         assert!(!same.contains(&Some(99)), "{same:?}");
         assert!(!twice.contains(&Some(0)), "{twice:?}");

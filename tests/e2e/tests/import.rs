@@ -56,10 +56,12 @@ fn expected_totals(path: &str) -> Value {
 
 #[test]
 fn dropped_files_and_folders_import_with_correct_totals() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
-    let (k6, jtl) = ("k6/points.json", "jmeter/mix.csv.jtl");
+    let k6 = "k6/points.json";
+    let jtl = "jmeter/mix.csv.jtl";
     // Three files of one Locust run become one run.
     let locust_files = ["run.json", "run_failures.csv", "run_stats_history.csv"]
         .map(|name| fixture_path("../together").canonicalize().unwrap().join(name));
@@ -78,7 +80,8 @@ fn dropped_files_and_folders_import_with_correct_totals() {
     let folder = tempfile::tempdir().unwrap();
     let inner = folder.path().join("results");
     std::fs::create_dir_all(inner.join("old")).unwrap();
-    let (oha, locust) = ("oha/get.json", "locust/run.json");
+    let oha = "oha/get.json";
+    let locust = "locust/run.json";
     std::fs::copy(fixture_path(oha), inner.join("a.json")).unwrap();
     std::fs::copy(fixture_path(locust), inner.join("old/b.json")).unwrap();
     std::fs::write(inner.join("notes.txt"), "remember the milk").unwrap();
@@ -124,7 +127,8 @@ fn dropped_files_and_folders_import_with_correct_totals() {
 
 #[test]
 fn imports_zip_archive_pasted_text_and_links() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
 
@@ -155,7 +159,8 @@ fn imports_zip_archive_pasted_text_and_links() {
     assert!(names.iter().any(|n| n == "Before the update"), "{names:?}");
 
     // Links to two files, each with its own run name.
-    let (a, b) = (std::fs::read_to_string(fixture_path("oha/get.json")).unwrap(), text);
+    let a = std::fs::read_to_string(fixture_path("oha/get.json")).unwrap();
+    let b = text;
     let server = plain_server::serve(move |request| match request.path.as_str() {
         "/oha.json" => ("200 OK", a.clone()),
         "/fwit-t.log" => ("200 OK", b.clone()),
@@ -198,7 +203,8 @@ fn unexpected_console_errors(browser: &Browser) -> Vec<String> {
 
 #[test]
 fn large_import_keeps_page_responsive_and_can_be_cancelled() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", WAIT_TIMEOUT).unwrap();
     // Create a JTL in the page, with one request every hundred milliseconds.
@@ -259,7 +265,8 @@ fn large_import_keeps_page_responsive_and_can_be_cancelled() {
 
 #[test]
 fn a_dropped_folder_gets_its_baseline_and_follows_a_pattern() {
-    let (page, folder) = (PageServer::serve().unwrap(), tempfile::TempDir::new().unwrap());
+    let page = PageServer::serve().unwrap();
+    let folder = tempfile::TempDir::new().unwrap();
     let output = std::fs::read_to_string(fixture_path("../benchmarks/pgbench-count.txt")).unwrap();
     let files = [
         "pair/after",

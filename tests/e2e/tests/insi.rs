@@ -18,15 +18,13 @@ fn both_versions_pass_the_stickiness_experiment_and_a_killed_leader() {
                 .map(|(number, url)| format!("n{number}={url}")),
         );
         let raft = format!("--raft={}", RAFT_ADDRESSES.join(","));
-        let (gateway, browser) = (
-            TestGateway::start_with_flags(
-                &nodes,
-                None,
-                forwards.then_some(raft.as_str()).as_slice(),
-            )
-            .unwrap(),
-            Browser::start_headless_shell().unwrap(),
-        );
+        let gateway = TestGateway::start_with_flags(
+            &nodes,
+            None,
+            forwards.then_some(raft.as_str()).as_slice(),
+        )
+        .unwrap();
+        let browser = Browser::start_headless_shell().unwrap();
         browser.open(&gateway.page_url).unwrap();
         let mut plan = cluster.lock().unwrap().plan();
         plan["cluster"] =

@@ -26,7 +26,8 @@ fn slow_k6_script_follows_the_plan_and_its_output_imports() {
         output.run
     );
 
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let script = "const [id] = await fwit.import(new Blob([args[0]]), { name: 'lines.json' });

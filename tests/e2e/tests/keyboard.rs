@@ -18,7 +18,8 @@ fn wait_for_focused_view(browser: &Browser, heading: &str) {
 
 #[test]
 fn page_is_usable_by_keyboard_from_setup_to_comparison() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     browser.resize_viewport(1280, 700).unwrap();
     let cluster = TestCluster::start(3, &["--page-origin", &page.origin()]).unwrap();
     browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();

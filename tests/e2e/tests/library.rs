@@ -100,7 +100,8 @@ fn location_hash(browser: &Browser) -> Value {
 
 #[test]
 fn runs_are_found_labelled_sorted_and_renamed() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     let ids = import_three_runs(&browser, &page);
 
     // Tags and a note. Too long ones are reported, and Escape changes nothing.
@@ -205,7 +206,8 @@ fn runs_are_found_labelled_sorted_and_renamed() {
 
 #[test]
 fn runs_can_be_deleted_restored_exported_and_reimported() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     let ids = import_three_runs(&browser, &page);
     set_tags_and_note(&browser, &ids[2], "kept", "of hey");
     rename_run(&browser, &ids[2], "a / name: with “signs”");
@@ -278,7 +280,8 @@ fn runs_can_be_deleted_restored_exported_and_reimported() {
 
 #[test]
 fn edits_in_two_tabs_do_not_overwrite_each_other() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     let ids = import_three_runs(&browser, &page);
     // The first tab has the run open, with its labels in the dialog.
     browser.eval("return fwit.run(args[0]).then(() => 1);", &[json!(ids[0])]).unwrap();
@@ -327,7 +330,8 @@ fn edits_in_two_tabs_do_not_overwrite_each_other() {
 
 #[test]
 fn database_upgrade_blocked_by_another_tab_is_reported_and_retried() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     // A page of the same origin that has the first version of the database open, like an old fwit.
     browser.open(&page.url("null")).unwrap();
     let hold = "window.held = await new Promise((done, fail) => {
@@ -375,7 +379,8 @@ fn database_upgrade_blocked_by_another_tab_is_reported_and_retried() {
 
 #[test]
 fn a_library_of_the_previous_release_is_listed_completely() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     browser.open(&page.url("null")).unwrap();
     // The records of the database's version 2, as that release's page has written them.
     let stores = include_bytes!("../fixtures/library-2.json.gz");

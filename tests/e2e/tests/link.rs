@@ -14,7 +14,8 @@ const SELECTED_OPERATIONS_JS: &str = "document.getElementById('filter-op')?.valu
 
 #[test]
 fn shared_link_reproduces_result_and_selection() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let simulate = "const plan = fwit.preset('three regions');

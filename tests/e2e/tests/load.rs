@@ -88,7 +88,8 @@ fn counts_match_the_cluster_with_and_without_stickiness() {
         let sources = file.time_sources;
         assert_eq!(sources.wire + sources.page_clock, view.total.successes());
         assert!(sources.page_clock <= 50, "{sources:?}");
-        let (wait, response) = (view.total.wait.mean_us, view.total.response.mean_us);
+        let wait = view.total.wait.mean_us;
+        let response = view.total.response.mean_us;
         assert!(view.total.service.mean_us + wait <= response * 1.02, "{:?}", view.total);
 
         // The number of redirects matches the nodes' counts, except for those in progress at the

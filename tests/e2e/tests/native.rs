@@ -25,7 +25,8 @@ struct Setup {
 
 impl Setup {
     fn new() -> Setup {
-        let (folder, api) = (TempDir::new().unwrap(), RestApi::default());
+        let folder = TempDir::new().unwrap();
+        let api = RestApi::default();
         api.state().omits_cors = true;
         let fwit = Command::new(fwit_e2e::fwit_binary_path().unwrap());
         let server =
@@ -112,7 +113,8 @@ fn a_reload_reconnects_to_the_load_and_its_controls() {
     setup.eval("fwit.level(5);");
     wait(browser, "document.getElementById('live-level')?.placeholder == '5 now'");
     click_button(browser, "Stop");
-    let (shown, saved) = (setup.shown_run(), setup.server.saved_runs());
+    let shown = setup.shown_run();
+    let saved = setup.server.saved_runs();
     assert_eq!((saved.len(), saved[0].ended), (1, RunEndReason::Stopped));
     assert_eq!(shown["totals"], json!(saved[0].totals));
     let counts = &saved[0].totals["get"];

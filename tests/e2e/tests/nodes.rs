@@ -14,7 +14,8 @@ fn wait_for_text(browser: &Browser, selector: &str, text: &str) {
 
 #[test]
 fn form_requires_api_key_and_validates_it() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     let cluster = TestCluster::start(1, &["--api-key", "right"]).unwrap();
     browser.open(&page.url(&format!("#/?nodes={}", cluster.nodes_link_param()))).unwrap();
     wait_for_text(&browser, "#node-problem", "An API key is needed");
@@ -29,7 +30,8 @@ fn form_requires_api_key_and_validates_it() {
 
 #[test]
 fn simulated_examples_run_without_contacting_a_node() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     let count_messages = "window.messages = 0;
         const post = Worker.prototype.postMessage;

@@ -128,7 +128,8 @@ fn send_read_or_write(
 fn another_checker_agrees_on_histories_of_the_local_cluster() {
     let cluster = TestCluster::start(3, &["--hop-ms", "4"]).unwrap();
     let nodes: Vec<String> = cluster.nodes().iter().map(|node| node.url.clone()).collect();
-    let (client, start) = (Client::new(), Instant::now());
+    let client = Client::new();
+    let start = Instant::now();
     let mut wrong = 0;
     for history in 0..400 {
         let key = format!("history-{history}");
@@ -187,7 +188,8 @@ impl SwitchableProxy {
     fn new(to: u16) -> io::Result<Self> {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let port = listener.local_addr()?.port();
-        let (to, connections) = (Arc::new(AtomicU16::new(to)), Arc::new(Mutex::new(Vec::new())));
+        let to = Arc::new(AtomicU16::new(to));
+        let connections = Arc::new(Mutex::new(Vec::new()));
         let proxy = Self { port, target_port: to.clone(), connections: connections.clone() };
         // The thread ends with the test process.
         thread::spawn(move || {
@@ -195,7 +197,8 @@ impl SwitchableProxy {
                 let to = (Ipv4Addr::LOCALHOST, to.load(Ordering::Relaxed));
                 let Ok(server) = TcpStream::connect(to) else { continue };
                 for (from, into) in [(&client, &server), (&server, &client)] {
-                    let (mut from, mut into) = (from.try_clone()?, into.try_clone()?);
+                    let mut from = from.try_clone()?;
+                    let mut into = into.try_clone()?;
                     connections.lock().unwrap().push(from.try_clone()?);
                     thread::spawn(move || {
                         // Either side may close the connection at any time.

@@ -35,10 +35,12 @@ pub fn serve_with_streams(
 ) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());
-    let (handler, streams) = (Arc::new(handler), streams.clone());
+    let handler = Arc::new(handler);
+    let streams = streams.clone();
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {
-            let (handler, streams) = (handler.clone(), streams.clone());
+            let handler = handler.clone();
+            let streams = streams.clone();
             // The thread ends when the client disconnects.
             std::thread::spawn(move || handle_connection(stream, &*handler, &streams).ok());
         }
@@ -83,8 +85,10 @@ pub fn read_request(reader: &mut impl BufRead) -> std::io::Result<Option<PlainRe
         return Ok(None);
     }
     let mut parts = line.split_whitespace().map(ToString::to_string);
-    let (method, path) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
-    let (mut length, mut last_event_id) = (0, None);
+    let method = parts.next().unwrap_or_default();
+    let path = parts.next().unwrap_or_default();
+    let mut length = 0;
+    let mut last_event_id = None;
     loop {
         let mut header = String::new();
         reader.read_line(&mut header)?;

@@ -40,8 +40,8 @@ fn run_experiment(browser: &Browser, experiment: &Value) -> ExperimentView {
 fn identical_variants_rarely_report_a_difference() {
     let count = std::env::var("FWIT_REAL").expect("FWIT_REAL says how many");
     let count: u32 = count.parse().expect("FWIT_REAL is a number");
-    let (page, cluster) =
-        (PageServer::serve().unwrap(), TestCluster::start(3, &["--client-ms", "5"]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &["--client-ms", "5"]).unwrap();
     let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();

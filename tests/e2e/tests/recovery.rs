@@ -136,7 +136,8 @@ fn wait_for_recovered_run(browser: &Browser, id: &str) -> RunFile {
 
 #[test]
 fn interrupted_run_is_recovered_on_next_visit() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let kills =
         std::env::var("FWIT_KILLS").map_or(4, |n| n.parse().expect("FWIT_KILLS is a number"));
     let browser = Browser::from_pool().unwrap();

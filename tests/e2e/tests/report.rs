@@ -42,7 +42,8 @@ fn the_report_opens_from_a_disk_and_has_the_pages_numbers() {
     fs::write(&path, report.text).unwrap();
     let address = url::Url::from_file_path(&path).unwrap();
 
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start_headless_shell().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let text = serde_json::to_string(&file).unwrap();
@@ -86,7 +87,8 @@ fn alphanumeric_only(text: &str) -> String {
 
 #[test]
 fn first_screen_matches_in_page_html_markdown_and_terminal() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start_headless_shell().unwrap();
     let folder = tempfile::tempdir().unwrap();
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let run = folder.path().join("run.json");

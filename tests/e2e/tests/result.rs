@@ -23,7 +23,8 @@ fn selection_and_all_exports_match_native_output() {
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let mut plan = preset_plan("busy leader").unwrap();
-    (plan.load.warmup, plan.load.duration) = (Micros::from_secs(10.0), Micros::from_secs(50.0));
+    plan.load.warmup = Micros::from_secs(10.0);
+    plan.load.duration = Micros::from_secs(50.0);
     start_run(&browser, &serde_json::from_str(&serialization::plan_to_json(&plan)).unwrap());
     let (_, file, view) = wait_for_run(&browser);
     browser.eval(&format!("location.hash = '#/run/{}';", view.file.id), &[]).unwrap();
@@ -103,8 +104,8 @@ fn assert_hdrhistogram_libraries_agree(file: &RunFile, view: &RunView) {
     let written = |export_format| {
         export_run(export_format, file, view, &ExportSelection::default()).unwrap().text
     };
-    let (log, distribution) =
-        (written(ExportFormat::HdrLog), written(ExportFormat::HdrPercentiles));
+    let log = written(ExportFormat::HdrLog);
+    let distribution = written(ExportFormat::HdrPercentiles);
     let script = "
 import sys, tempfile
 from hdrh.histogram import HdrHistogram
@@ -153,7 +154,8 @@ print(count)
             |line: &&str| !line.starts_with("#[Max") && !line.starts_with("#[Buckets");
         text.trim().lines().filter(is_comparable).map(Into::into).collect()
     };
-    let (theirs, ours) = (lines(stdout), lines(&distribution));
+    let theirs = lines(stdout);
+    let ours = lines(&distribution);
     let first_difference = theirs.iter().zip(&ours).find(|(theirs, ours)| theirs != ours);
     assert_eq!((first_difference, theirs.len()), (None, ours.len()), "npm's library");
 }

@@ -20,7 +20,8 @@ fn measure_memory_bytes(browser: &Browser) -> f64 {
 fn memory_does_not_grow_with_the_length_of_a_run() {
     let seconds = std::env::var("FWIT_SOAK_S").expect("FWIT_SOAK_S says how long");
     let seconds: u64 = seconds.parse().expect("FWIT_SOAK_S is a number");
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let browser = Browser::from_pool().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();

@@ -49,7 +49,8 @@ fn box_text(browser: &Browser) -> String {
 
 #[test]
 fn one_click_in_the_demo_gives_a_comparison_that_is_one_row_and_can_be_repeated() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let browser =
         open_form(&page, &format!("#/?nodes={}&demo_rtt=400", cluster.nodes_link_param()));
     wait(&browser, "document.querySelector('.node-states').innerText.includes('leader')");
@@ -123,7 +124,8 @@ fn sticky_clients_use_the_leader_of_a_cluster_that_never_redirects() {
 
 #[test]
 fn one_button_repeats_a_comparison_that_the_browser_has_limited() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(3, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(3, &[]).unwrap();
     let browser =
         open_form(&page, &format!("#/?nodes={}&demo_rtt=400", cluster.nodes_link_param()));
     shorten_load(&browser);
@@ -135,7 +137,8 @@ fn one_button_repeats_a_comparison_that_the_browser_has_limited() {
         "document.querySelector('.compare .answer') && !document.querySelector('.busy-line')";
     wait(&browser, is_shown);
     assert!(text_of(&browser, ".compare").contains("Can't tell for"));
-    let (address, heavy) = (wait(&browser, "location.hash"), shown_runs(&browser));
+    let address = wait(&browser, "location.hash");
+    let heavy = shown_runs(&browser);
 
     click_button(&browser, "Run with a lighter load");
     wait(&browser, &format!("location.hash !== {address} && {is_shown}"));
@@ -158,7 +161,8 @@ fn change_form(
     token_url: &mut String,
 ) {
     let first = random.uniform_below(2) as usize;
-    let (url, other) = (urls[first], urls[1 - first]);
+    let url = urls[first];
+    let other = urls[1 - first];
     let click = |selector: &str, index: u32| {
         let script =
             "const all = document.querySelectorAll(args[0]); all[args[1] % all.length]?.click();";
@@ -186,10 +190,13 @@ fn change_form(
 
 #[test]
 fn the_servers_get_what_the_sentence_says_and_the_token_stays_with_its_own() {
-    let (page, servers) = (PageServer::serve().unwrap(), [start_api(), start_api()]);
+    let page = PageServer::serve().unwrap();
+    let servers = [start_api(), start_api()];
     let browser = open_form(&page, "#/");
-    let (mut random, mut token_url) = (RandomStream::new(1, "start", 0), String::new());
-    let (mut sentences, mut saw_token) = (BTreeSet::new(), false);
+    let mut random = RandomStream::new(1, "start", 0);
+    let mut token_url = String::new();
+    let mut sentences = BTreeSet::new();
+    let mut saw_token = false;
     shorten_load(&browser);
     fill_field(&browser, BOX, &servers[0].1);
     for _ in 0..14 {
@@ -243,7 +250,8 @@ fn the_servers_get_what_the_sentence_says_and_the_token_stays_with_its_own() {
 
 #[test]
 fn only_a_finished_text_is_checked_and_never_with_its_requests() {
-    let (page, (api, url)) = (PageServer::serve().unwrap(), start_api());
+    let page = PageServer::serve().unwrap();
+    let (api, url) = start_api();
     api.state().omits_cors = true;
     let browser = open_form(&page, "#/");
     let folder = tempfile::tempdir().unwrap();

@@ -34,7 +34,8 @@ fn assert_run_in_library(browser: &Browser, id: &str) {
 
 #[test]
 fn persistent_storage_request_reports_denial_and_grant() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let id = simulate_run(&browser, 5);
@@ -53,7 +54,8 @@ fn persistent_storage_request_reports_denial_and_grant() {
 
 #[test]
 fn run_exceeding_storage_quota_is_reported_and_still_viewable() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let quota = |bytes: Option<u32>| {
@@ -74,7 +76,8 @@ fn run_exceeding_storage_quota_is_reported_and_still_viewable() {
 
 #[test]
 fn page_works_without_indexeddb_and_warns_that_runs_are_not_saved() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     // Simulates browsers and private windows without storage.
     let without = "Object.defineProperty(window, 'indexedDB', { value: undefined });";
     let script = json!({ "source": without });
@@ -89,7 +92,8 @@ fn page_works_without_indexeddb_and_warns_that_runs_are_not_saved() {
 
 #[test]
 fn cancelled_and_restarted_export_downloads_once() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let ids = [simulate_run(&browser, 5), simulate_run(&browser, 6)];
@@ -119,7 +123,8 @@ fn cancelled_and_restarted_export_downloads_once() {
 
 #[test]
 fn an_aborted_transaction_is_not_taken_for_full_storage() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start().unwrap();
     browser.open(&page.url("#/runs")).unwrap();
     browser.wait_for("window.fwit", RUN_TIMEOUT).unwrap();
     let abort_after_last_write = "for (const name of ['add', 'put']) {

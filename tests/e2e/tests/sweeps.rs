@@ -63,7 +63,8 @@ fn lists_in_the_form_run_a_sweep_whose_curve_grows_until_stop() {
 
 #[test]
 fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
-    let (page, folder) = (PageServer::serve().unwrap(), simulate_two_sweeps());
+    let page = PageServer::serve().unwrap();
+    let folder = simulate_two_sweeps();
     let browser = open(&page, "#/runs");
     drag_and_drop_files(&browser, &[&folder.path().join("v2"), &folder.path().join("v1")]);
     let all = content_with(&browser, "compare");
@@ -126,7 +127,8 @@ fn dropped_folders_are_grouped_as_in_the_terminal_and_shared_faithfully() {
 
 #[test]
 fn a_dropped_folder_without_a_grid_is_listed_as_in_the_terminal() {
-    let (page, folder) = (PageServer::serve().unwrap(), TempDir::new().unwrap());
+    let page = PageServer::serve().unwrap();
+    let folder = TempDir::new().unwrap();
     std::fs::create_dir(folder.path().join("out")).unwrap();
     for (name, clients) in [("smoke", 1), ("soak", 20), ("spike", 200)] {
         let metrics = json!({
@@ -154,7 +156,8 @@ fn a_dropped_folder_without_a_grid_is_listed_as_in_the_terminal() {
 
 #[test]
 fn dropped_parts_are_joined_into_one_run() {
-    let (page, folder) = (PageServer::serve().unwrap(), TempDir::new().unwrap());
+    let page = PageServer::serve().unwrap();
+    let folder = TempDir::new().unwrap();
     let url = RestApi::default().serve();
     let start = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs().to_string();
     for (part, file) in [("1/3", "1.json"), ("3/3", "3.json")] {
@@ -172,7 +175,8 @@ fn dropped_parts_are_joined_into_one_run() {
 
 #[test]
 fn fwit_open_groups_by_the_real_folders_and_its_shared_link_outlives_it() {
-    let (page, folder) = (PageServer::serve().unwrap(), simulate_two_sweeps());
+    let page = PageServer::serve().unwrap();
+    let folder = simulate_two_sweeps();
     // An installed fwit embeds the hosted page.
     let (hosted, _) = build_hosted_site(&PageServer::dist_folder().unwrap(), "fwit");
     let browser = Browser::start_headless_shell().unwrap();

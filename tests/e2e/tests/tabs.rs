@@ -13,7 +13,8 @@ fn open_route(browser: &Browser, page: &PageServer, route: &str) {
 
 #[test]
 fn second_tab_warns_about_active_run_and_lists_it_afterwards() {
-    let (page, cluster) = (PageServer::serve().unwrap(), TestCluster::start(1, &[]).unwrap());
+    let page = PageServer::serve().unwrap();
+    let cluster = TestCluster::start(1, &[]).unwrap();
     let browser = Browser::from_pool().unwrap();
     let plan = |name: &str, duration_s: u32| {
         let node = &cluster.nodes()[0];

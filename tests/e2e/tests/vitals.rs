@@ -39,7 +39,8 @@ fn server_metrics_match_procfs() {
     });
     let pids: Vec<u32> = cluster.nodes().iter().map(|n| n.pid.unwrap()).collect();
     let finished = Arc::new(AtomicBool::new(false));
-    let (until, watched) = (finished.clone(), pids);
+    let until = finished.clone();
+    let watched = pids;
     let watch = std::thread::spawn(move || {
         let mut seen: Vec<Vec<(f64, f64)>> = vec![Vec::new(); watched.len()];
         while !until.load(Ordering::Relaxed) {

@@ -17,7 +17,8 @@ const HOLD_SECOND_FILE_JS: &str = "const real = fetch, held = new Promise((go) =
 
 #[test]
 fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start_headless_shell().unwrap();
     browser
         .send_devtools_command(
             "Page.addScriptToEvaluateOnNewDocument",
@@ -57,7 +58,8 @@ fn linked_result_renders_before_second_wasm_file_without_layout_shift() {
 
 #[test]
 fn linked_comparison_has_its_charts_before_the_second_wasm_file() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start_headless_shell().unwrap();
     browser.resize_viewport(1280, 800).unwrap();
     browser
         .send_devtools_command(
@@ -84,7 +86,8 @@ fn linked_comparison_has_its_charts_before_the_second_wasm_file() {
 
 #[test]
 fn linked_result_stays_if_second_wasm_file_fails() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::start_headless_shell().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::start_headless_shell().unwrap();
     let fail = "const real = fetch, failed = new Promise((go) => (window.fail = go));
         window.fetch = (url, ...more) => /split_rest/.test(url) ? failed.then(() => new Response('', { status: 404 })) : real(url, ...more);";
     browser
@@ -115,13 +118,14 @@ fn link_opens_without_workers_and_mismatched_workers_are_rejected() {
     let mut paths =
         fs::read_dir(&copy).unwrap().map(|entry| entry.unwrap().path().join("fwit-worker_bg.wasm"));
     let worker_wasm = paths.find(|path| path.exists()).unwrap();
-    let (mut bytes, build) = (fs::read(&worker_wasm).unwrap(), b"fwit-messages-");
+    let mut bytes = fs::read(&worker_wasm).unwrap();
+    let build = b"fwit-messages-";
     let at = bytes.windows(build.len()).position(|part| part == build).unwrap();
     bytes[at] = b'F';
     fs::write(worker_wasm, bytes).unwrap();
 
-    let (page, browser) =
-        (PageServer::serve_folder(&copy).unwrap(), Browser::start_headless_shell().unwrap());
+    let page = PageServer::serve_folder(&copy).unwrap();
+    let browser = Browser::start_headless_shell().unwrap();
     let link = RUN_LINK.trim();
     browser.open(&page.url(&format!("#/link?run={link}"))).unwrap();
     browser.wait_for("window.fwit && document.querySelector('.chart-plot')", RUN_TIMEOUT).unwrap();

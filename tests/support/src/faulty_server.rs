@@ -96,7 +96,8 @@ pub async fn start_faulty_server(fault: ServerFault) -> (String, Arc<FaultyServe
             };
             let Ok((stream, _)) = accepted else { return };
             server_state.connections.fetch_add(1, Ordering::SeqCst);
-            let (fault, state) = (fault.clone(), server_state.clone());
+            let fault = fault.clone();
+            let state = server_state.clone();
             tokio::spawn(async move {
                 handle_connection(stream, &fault, &state).await;
                 state.closed.fetch_add(1, Ordering::SeqCst);
@@ -153,7 +154,8 @@ async fn read_request(stream: &mut TcpStream, buffer: &mut Vec<u8>) -> Option<Pa
             let length = length.unwrap_or_default();
             if body.len() >= length {
                 buffer.drain(..head.len() + 4 + length);
-                let (method, path) = (first.next()?.to_owned(), first.next()?.to_owned());
+                let method = first.next()?.to_owned();
+                let path = first.next()?.to_owned();
                 return Some(ParsedRequest { method, path, body: body[..length].to_owned() });
             }
         }

@@ -18,8 +18,11 @@ pub fn all_features_plan() -> Plan {
     if let Some(sim) = &mut plan.cluster.sim {
         sim.outages = vec![SimOutage { node: "leader-far".into(), at_s: 15.0, back_s: Some(25.0) }];
         sim.rate_limit = Some(SimRateLimit { per_s: 150.0, burst: 50.0 });
-        (sim.drift.per_minute, sim.drift.sigma, sim.drift.persistence) = (1.1, 0.02, 0.95);
-        (sim.events.loss, sim.events.duplication) = (0.02, 0.01);
+        sim.drift.per_minute = 1.1;
+        sim.drift.sigma = 0.02;
+        sim.drift.persistence = 0.95;
+        sim.events.loss = 0.02;
+        sim.events.duplication = 0.01;
         sim.nodes[1].read.shape = fwit_plan::plan::DistributionShape::Bimodal;
         sim.nodes[2].read.shape = fwit_plan::plan::DistributionShape::Exponential;
     }

@@ -31,7 +31,8 @@ impl InsiCluster {
             ..InsiCluster::default()
         }));
         for node in 0..3 {
-            let (api, shared) = (RestApi::default(), cluster.clone());
+            let api = RestApi::default();
+            let shared = cluster.clone();
             api.respond_instead(move |request, _| {
                 Some(shared.lock().unwrap().respond(node, request))
             });
@@ -60,10 +61,8 @@ impl InsiCluster {
             self.leader = (self.leader + 1) % 3;
         }
         let mut parts = request.path.trim_start_matches("/db/api/v1/").split(['?', '&']);
-        let (route, body) = (
-            parts.next().unwrap(),
-            serde_json::from_slice::<Value>(&request.body).unwrap_or_default(),
-        );
+        let route = parts.next().unwrap();
+        let body = serde_json::from_slice::<Value>(&request.body).unwrap_or_default();
         let key = parts
             .find_map(|part| part.strip_prefix("key="))
             .or(body["key"].as_str())

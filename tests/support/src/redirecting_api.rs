@@ -33,10 +33,8 @@ pub fn start() -> (RestApi, Value) {
         json!({ "name": name, "kind": kind, "key": "any", "pool": "none", "request": request })
     });
     operations[3]["answers"] = json!([{ "status": "303", "class": "ok" }]);
-    let (protocol, nodes) = (
-        json!({ "title": "API", "operations": operations }),
-        json!([{ "name": "a", "url": api.serve() }]),
-    );
+    let protocol = json!({ "title": "API", "operations": operations });
+    let nodes = json!([{ "name": "a", "url": api.serve() }]);
     let load = json!({ "entities": 1, "warmup_s": 0, "duration_s": 3, "think_ms": 0, "think_jitter_ms": 0 });
     (
         api,

@@ -104,7 +104,9 @@ impl ApiState {
     }
 
     fn respond(&mut self, request: &ApiRequest) -> (u16, Value) {
-        let (method, path, body) = (request.method.as_str(), request.path.as_str(), request.json());
+        let method = request.method.as_str();
+        let path = request.path.as_str();
+        let body = request.json();
         if (method, path) == ("POST", "/login") {
             if body != json!({ "username": "alice", "password": "correct-horse" }) {
                 return (403, json!({ "error": format!("wrong credentials: {body}") }));
@@ -180,7 +182,8 @@ impl RestApi {
     pub fn serve(&self) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
-        let (state, start) = (self.state.clone(), Instant::now());
+        let state = self.state.clone();
+        let start = Instant::now();
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let state = state.clone();
@@ -267,8 +270,9 @@ impl Transport for RestApi {
             .map(|(name, value)| (name.to_lowercase(), value.clone()))
             .collect();
         headers.insert("host".into(), call.base.into());
-        let (method, path, body) =
-            (request.method.name().into(), request.path.to_string(), request.body_bytes().into());
+        let method = request.method.name().into();
+        let path = request.path.to_string();
+        let body = request.body_bytes().into();
         let (status, body) = self.state().handle(ApiRequest {
             at: self.clock.now(),
             method,

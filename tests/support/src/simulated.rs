@@ -37,7 +37,8 @@ fn sample_plan(seconds: f64) -> Plan {
     if let Some(sim) = &mut plan.cluster.sim {
         sim.outages = vec![SimOutage { node: "leader-far".into(), at_s: 5.0, back_s: Some(8.0) }];
         sim.rate_limit = Some(SimRateLimit { per_s: 150.0, burst: 50.0 });
-        (sim.events.loss, sim.events.duplication) = (0.02, 0.01);
+        sim.events.loss = 0.02;
+        sim.events.duplication = 0.01;
     }
     plan
 }
@@ -60,7 +61,8 @@ pub fn simulate_plan(
 ) -> RunFile {
     let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
-    let (clock, api_key) = (transport.clock().clone(), api_key.map(Into::into));
+    let clock = transport.clock().clone();
+    let api_key = api_key.map(Into::into);
     let run =
         TestRun::new(plan, transport.clone(), clock, id.into(), api_key, StopHandle::default());
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();

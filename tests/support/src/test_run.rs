@@ -45,7 +45,8 @@ impl TestRun {
         stop: StopHandle,
     ) -> Self {
         let session = WorkloadSession::new(&run_id, api_key, Arc::default());
-        let (transport, clock) = (AnyTransport::new(transport), AnyClock::new(clock));
+        let transport = AnyTransport::new(transport);
+        let clock = AnyClock::new(clock);
         Self::in_session(session, plan, transport, clock, run_id, stop)
     }
 

@@ -11,7 +11,9 @@ use wasm_bindgen_cli_support::Bindgen;
 fn main() -> Result<()> {
     let mut paths = env::args_os().skip(1).map(PathBuf::from);
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));
-    let (program, out, name) = (next("PROGRAM")?, next("OUT")?, next("NAME")?);
+    let program = next("PROGRAM")?;
+    let out = next("OUT")?;
+    let name = next("NAME")?;
     #[cfg(feature = "split")]
     let program = if paths.next().is_some() { split_wasm_module(&program, &out)? } else { program };
     let mut output = Bindgen::new()
@@ -37,9 +39,11 @@ fn main() -> Result<()> {
 /// Splits the module: writes its second file to `out`, and returns the path of the first.
 #[cfg(feature = "split")]
 fn split_wasm_module(program: &std::path::Path, out: &std::path::Path) -> Result<PathBuf> {
-    let (bytes, first) = (std::fs::read(program)?, out.with_extension("wasm"));
+    let bytes = std::fs::read(program)?;
+    let first = out.with_extension("wasm");
     let mut options = wasm_split_cli_support::Options::new(&bytes);
-    (options.output_dir, options.main_out_path) = (out, &first);
+    options.output_dir = out;
+    options.main_out_path = &first;
     wasm_split_cli_support::transform(options)
         .map_err(|error| anyhow::anyhow!("cannot split {}: {error:#}", program.display()))?;
     Ok(first)

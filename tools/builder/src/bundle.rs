@@ -32,7 +32,8 @@ pub fn inline_imports<'a>(
     module_source_for: impl Fn(&str) -> Option<&'a str>,
 ) -> Result<String> {
     ensure!(glue.contains("__wbg_init as default"), "the glue code does not export its start");
-    let (mut out, mut rest) = (String::new(), String::new());
+    let mut out = String::new();
+    let mut rest = String::new();
     for line in glue.lines() {
         let Some(import) = line.strip_prefix("import ") else {
             writeln!(rest, "{line}")?;
@@ -56,7 +57,8 @@ pub fn inline_imports<'a>(
 
 /// Turns a module's text into the body of a function that returns the module's exports.
 fn module_to_function_body(specifier: &str, text: &str) -> Result<String> {
-    let (mut body, mut names) = (String::new(), Vec::new());
+    let mut body = String::new();
+    let mut names = Vec::new();
     for line in text.lines() {
         if line.starts_with("import ") {
             bail!("{specifier} imports something: {line}");

@@ -90,7 +90,8 @@ pub fn bundle_compiled_page(
         let workers = scope.spawn(|| files_of(["fwit-worker"; 2]));
         (files_of(["fwit-page", "page"]), workers.join())
     });
-    let (mut files, mut workers) = (page?, workers.ok().context("wasm-bindgen has failed")??);
+    let mut files = page?;
+    let mut workers = workers.ok().context("wasm-bindgen has failed")??;
     let module = |specifier: &str| file_text(&workers, specifier.trim_start_matches("./")).ok();
     let worker = bundle::bundle_worker_script(
         assets.copied_file_text(WORKER_LOADER_FILE)?,

@@ -22,7 +22,9 @@ fn main() -> Result<()> {
     }
     let mut paths = env::args_os().skip(1).map(PathBuf::from);
     let mut next = |name| paths.next().with_context(|| format!("{name} is missing"));
-    let (root, target, out) = (next("ROOT")?, next("TARGET")?, next("OUT")?);
+    let root = next("ROOT")?;
+    let target = next("TARGET")?;
+    let out = next("OUT")?;
     let mut page = page_cargo_command(&root, &target, PageBuildProfile::Page)?
         .spawn()
         .context("cannot run cargo")?;

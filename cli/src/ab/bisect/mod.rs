@@ -127,7 +127,8 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
 fn remove_verify_and_thresholds(plan: &mut Plan) -> Vec<String> {
     let checks = planned_checks(plan).into_iter();
     let skipped = checks.filter(|c| !matches!(c.kind, CheckKind::Fault | CheckKind::LoadCompleted));
-    (plan.verify, plan.thresholds) = (false, Vec::new());
+    plan.verify = false;
+    plan.thresholds = Vec::new();
     skipped.map(|check| check.name).collect()
 }
 
@@ -305,7 +306,8 @@ impl Bisection<'_> {
         };
         let mut file = ab_run::create_ab_experiment(self.plan.as_ref(), &builds, design)?;
         let one_at_a_time = self.flags.one_at_a_time;
-        let (interrupt, progress) = (&self.interrupt, &self.progress);
+        let interrupt = &self.interrupt;
+        let progress = &self.progress;
         let ab_run = AbRun::new(
             builds,
             &file,

@@ -41,7 +41,8 @@ pub struct Slowdown {
 impl Slowdown {
     pub fn find_largest(view: &ExperimentView) -> Option<Slowdown> {
         let m = view.comparisons.first()?.largest_slowdown(view.is_benchmark)?;
-        let (id, name) = (m.id.clone(), m.name.clone());
+        let id = m.id.clone();
+        let name = m.name.clone();
         Some(Slowdown { id, name, unit: m.unit, ratio: m.ratio, ci95: m.ci95 })
     }
 
@@ -84,7 +85,8 @@ impl From<VersionEffectEstimate> for CommitEffect {
 
 impl fmt::Display for CommitEffect {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (change, [low, high]) = (format_ratio_short(self.ratio), self.ci95);
+        let change = format_ratio_short(self.ratio);
+        let [low, high] = self.ci95;
         write!(f, "{change} (95 % confidence interval {})", format_ratio_range(low, high))
     }
 }
@@ -176,7 +178,9 @@ mod tests {
 
     fn summary_for_commit_effect(step: CommitEffect, commit_count: usize) -> (CheckStatus, String) {
         let commit = |i| GitCommit { hash: format!("c{i}"), subject: "x".into() };
-        let (id, name, unit) = ("t".into(), "t".into(), MetricUnit::Micros);
+        let id = "t".into();
+        let name = "t".into();
+        let unit = MetricUnit::Micros;
         let slowdown = Slowdown { id, name, unit, ratio: 1.3, ci95: Some([1.25, 1.35]) };
         let commits = (1..=commit_count).map(commit).collect();
         BisectResult::Found { slowdown, commits, candidate: commit(1), step: Some(step) }

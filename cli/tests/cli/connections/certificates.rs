@@ -75,7 +75,8 @@ fn lengths(value: &[u8]) -> (usize, usize) {
 }
 
 fn sequence_items(sequence: &[u8]) -> Vec<Vec<u8>> {
-    let (mut items, mut rest) = (Vec::new(), &sequence[lengths(sequence).0..]);
+    let mut items = Vec::new();
+    let mut rest = &sequence[lengths(sequence).0..];
     while !rest.is_empty() {
         let (header, content) = lengths(rest);
         let (item, after) = rest.split_at(header + content);

@@ -202,7 +202,8 @@ impl Case {
 fn curl_and_fwit_agree_on_completeness_status_and_bytes() {
     let count =
         std::env::var("FWIT_CURL_CASES").map_or(DEFAULT_CASES, |count| count.parse().unwrap());
-    let (next, failed) = (AtomicUsize::new(0), AtomicUsize::new(0));
+    let next = AtomicUsize::new(0);
+    let failed = AtomicUsize::new(0);
     let check_cases = || {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         for seed in seeds.take_while(|seed| *seed < count) {

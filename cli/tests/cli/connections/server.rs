@@ -102,7 +102,8 @@ impl WireServer {
             .build()
             .unwrap();
         let listener = runtime.block_on(TcpListener::bind("127.0.0.1:0")).unwrap();
-        let (port, log) = (listener.local_addr().unwrap().port(), Arc::<ServerLog>::default());
+        let port = listener.local_addr().unwrap().port();
+        let log = Arc::<ServerLog>::default();
         let tls = certificate.map(|certificate| certificate.acceptor(setup.is_http2));
         let shared_log = log.clone();
         runtime.spawn(async move {

@@ -201,7 +201,8 @@ impl CommandGenerator {
     }
 
     fn body_option(&mut self, kind: usize) -> (&'static str, String) {
-        let (text, json) = (self.pick(TEXTS), self.pick(JSON));
+        let text = self.pick(TEXTS);
+        let json = self.pick(JSON);
         match (kind, self.below(6)) {
             (0, 0) => ("--data-urlencode", format!("{}{text}", self.pick(&["q=", "=", "a[b]="]))),
             (0, _) => (
@@ -232,7 +233,9 @@ impl CommandGenerator {
     pub fn command(&mut self, origin: &str) -> String {
         let url = format!("{origin}{}{}", self.pick(PATHS), self.pick(QUERIES));
         let mut words = vec![self.quote(&url)];
-        let (mut prelude, mut input, body_kind) = (String::new(), String::new(), self.below(3));
+        let mut prelude = String::new();
+        let mut input = String::new();
+        let body_kind = self.below(3);
         for _ in 0..self.below(6) {
             let (option, value) = match self.below(14) {
                 0..=2 => {

@@ -42,8 +42,8 @@ fn read_request(stream: &TcpStream) -> Option<Request> {
 /// Returns its origin. A request is recorded before it gets its response.
 fn start_recording_server() -> (String, mpsc::Receiver<Request>) {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    let (origin, (sender, requests)) =
-        (format!("http://{}", listener.local_addr().unwrap()), mpsc::channel());
+    let origin = format!("http://{}", listener.local_addr().unwrap());
+    let (sender, requests) = mpsc::channel();
     std::thread::spawn(move || {
         for mut stream in listener.incoming().flatten() {
             let sender = sender.clone();
@@ -63,7 +63,8 @@ fn canonical_json(text: &str) -> Option<String> {
     serde_json::from_str::<serde::de::IgnoredAny>(text)
         .ok()
         .filter(|_| text.trim().starts_with(['{', '[']))?;
-    let (mut out, mut rest) = (String::new(), text);
+    let mut out = String::new();
+    let mut rest = text;
     while let Some(start) = rest.find('"') {
         out.extend(rest[..start].split_whitespace());
         let mut strings = serde_json::Deserializer::from_str(&rest[start..]).into_iter::<String>();
@@ -169,7 +170,8 @@ fn compare_with_curl(
     let [expected, sent] = [expected, sent].map(normalize);
     let mut outcome = Outcome::Equal;
     for part in BTreeSet::from_iter(expected.keys().chain(sent.keys())) {
-        let (curl, fwit) = (expected.get(part), sent.get(part));
+        let curl = expected.get(part);
+        let fwit = sent.get(part);
         if curl != fwit && !imported.notes.iter().any(|note| explains(note, part)) {
             return Err(format!("{part}:\n curl {curl:?}\n fwit {fwit:?}\n{:?}", imported.notes));
         }
@@ -184,7 +186,8 @@ fn compare_with_curl(
 fn fwit_sends_what_curl_sends_or_says_why_not() {
     let count = std::env::var("CURL_CASES").map_or(200, |count| count.parse().unwrap());
     let (origin, requests) = start_recording_server();
-    let (mut outcomes, mut faults) = (BTreeMap::new(), Vec::new());
+    let mut outcomes = BTreeMap::new();
+    let mut faults = Vec::new();
     for seed in 0..count {
         let command = CommandGenerator::new(seed).command(&origin);
         match compare_with_curl(&command, &origin, &requests) {

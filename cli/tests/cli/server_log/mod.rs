@@ -115,7 +115,8 @@ impl Case {
         let (server, _runtime) = LoggingServer::start(self.behavior, self.is_http2);
         let (file, run, rows) = self.run(&server.origin);
         let log = server.log.lock().unwrap().clone();
-        let (traffic, mut total) = (&file.traffic, OutcomeCounts::default());
+        let traffic = &file.traffic;
+        let mut total = OutcomeCounts::default();
         file.totals.values().for_each(|counts| total.merge(counts));
         let context = format!("{self:?}\n{total:?}\n{traffic:?}\n{:?}", file.errors);
 
@@ -234,7 +235,8 @@ impl Case {
 fn every_request_in_the_log_is_in_the_result() {
     let count = std::env::var("FWIT_SERVER_LOG_CASES")
         .map_or(DEFAULT_CASES, |count| count.parse().unwrap());
-    let (next, failed) = (AtomicU64::new(0), AtomicU64::new(0));
+    let next = AtomicU64::new(0);
+    let failed = AtomicU64::new(0);
     let check_cases = || {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
         for seed in seeds.take_while(|seed| *seed < count) {

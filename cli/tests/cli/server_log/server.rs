@@ -96,7 +96,8 @@ impl LoggingServer {
             if self.behavior == Behavior::Resets {
                 socket.set_zero_linger().unwrap();
             }
-            let (server, tls) = (self.clone(), tls.clone());
+            let server = self.clone();
+            let tls = tls.clone();
             tokio::spawn(async move {
                 if !server.is_http2 {
                     server.serve(socket).await;
@@ -113,7 +114,8 @@ impl LoggingServer {
             last_active: Mutex::new(Instant::now()),
             closing: Notify::new(),
         });
-        let (server, connection) = (self.clone(), state.clone());
+        let server = self.clone();
+        let connection = state.clone();
         let service =
             service_fn(move |request| server.clone().respond(connection.clone(), request));
         let mut builder = Builder::new(TokioExecutor::new());
@@ -142,8 +144,8 @@ impl LoggingServer {
         connection: Arc<Connection>,
         request: Request<Incoming>,
     ) -> Result<Response<Full<Bytes>>, h2::Error> {
-        let (arrived, target) =
-            (Instant::now(), request.uri().path_and_query().unwrap().to_string());
+        let arrived = Instant::now();
+        let target = request.uri().path_and_query().unwrap().to_string();
         let is_load = target.starts_with("/load/") && !target.contains("moved");
         let idle_time =
             std::mem::replace(&mut *connection.last_active.lock().unwrap(), arrived).elapsed();
@@ -171,7 +173,8 @@ impl LoggingServer {
             }
             behavior => behavior,
         };
-        let (mut response, mut body) = (Response::builder(), Bytes::from_static(b"ok"));
+        let mut response = Response::builder();
+        let mut body = Bytes::from_static(b"ok");
         match behavior {
             Behavior::Stalls => std::future::pending().await,
             Behavior::Resets => return Err(h2::Reason::INTERNAL_ERROR.into()),
@@ -196,7 +199,8 @@ impl LoggingServer {
         }
         let response = response.body(Full::new(body)).unwrap();
         let entry = &mut self.log.lock().unwrap()[index];
-        (entry.status, entry.duration) = (Some(response.status().as_u16()), arrived.elapsed());
+        entry.status = Some(response.status().as_u16());
+        entry.duration = arrived.elapsed();
         *connection.last_active.lock().unwrap() = Instant::now();
         Ok(response)
     }

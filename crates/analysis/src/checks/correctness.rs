@@ -64,7 +64,8 @@ pub(super) fn evaluate_correctness_check(
                 (0, _) => (without_comparison, "no read could be compared with a write".into()),
                 (checked, 0) => (Passed, format!("{} checked", format_integer(checked))),
                 (checked, stale) => {
-                    let (checked, stale) = (format_integer(checked), format_integer(stale));
+                    let checked = format_integer(checked);
+                    let stale = format_integer(stale);
                     (Passed, format!("{checked} checked; {stale} were stale where that is allowed"))
                 }
             }
@@ -172,7 +173,9 @@ fn describe_first_violation(kind: CheckKind, v: &VerificationResult) -> Option<S
         ViolationKind::CounterLow | ViolationKind::CounterHigh => CheckKind::Counters,
     };
     let finding = v.findings.iter().find(|f| kind_of(f.kind) == kind && !f.is_allowed)?;
-    let (key, node, at) = (&finding.key, &finding.node, Micros(finding.at_us));
+    let key = &finding.key;
+    let node = &finding.node;
+    let at = Micros(finding.at_us);
     Some(format!(". For example {key}, read from {node} at {at}: {}", finding.description()))
 }
 

@@ -7,7 +7,8 @@ use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;
 
 pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDetail {
-    let (delivered, lost) = (events.total_delivered(), events.total_lost());
+    let delivered = events.total_delivered();
+    let lost = events.total_lost();
     let counts = format!("{} delivered, {} lost", format_integer(delivered), format_integer(lost));
     let unconnected: Vec<_> = events.list.iter().filter(|s| !s.has_connected()).collect();
     let error = unconnected.iter().find_map(|subscriber| subscriber.last_error.as_ref());
@@ -31,7 +32,8 @@ pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDe
     if delivered == 0 {
         (NotChecked, format!("{counts}{excused}"))
     } else if !unconnected.is_empty() {
-        let (some, all) = (unconnected.len(), events.list.len());
+        let some = unconnected.len();
+        let all = events.list.len();
         (Inconclusive, format!("{counts}{excused}; {some} of {all} never connected{error}"))
     } else if let Some(worst) = events.list.iter().find(|s| s.lost > s.received) {
         let error =

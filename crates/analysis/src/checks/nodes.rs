@@ -42,7 +42,8 @@ struct NodeRequests {
 }
 
 fn requests_of(file: &RunFile, node: &NodeRecord) -> NodeRequests {
-    let (mut first_hops, mut last_hops) = (OutcomeCounts::default(), OutcomeCounts::default());
+    let mut first_hops = OutcomeCounts::default();
+    let mut last_hops = OutcomeCounts::default();
     for entry in file.counts.iter().filter(|entry| entry.node == node.name) {
         first_hops.merge(&entry.counts);
         last_hops.merge(entry.last_hop.as_ref().unwrap_or(&entry.counts));

@@ -101,7 +101,8 @@ pub(super) fn evaluate_error_share(file: &RunFile) -> StatusAndDetail {
     if final_outage_s(file).is_some_and(|s| s > MOSTLY_FAILED_SHARE * file.window.measured_s) {
         return (Inconclusive, "no request succeeded in the second half of the run".into());
     }
-    let (not_found, conflicts) = (format_integer(total.not_found), format_integer(total.conflict));
+    let not_found = format_integer(total.not_found);
+    let conflicts = format_integer(total.conflict);
     (
         Passed,
         format!("{}; not found {not_found}, conflict {conflicts}", describe_failure_count(&total)),

@@ -255,7 +255,8 @@ mod tests {
         };
         assert_eq!(outlier_note(&file), None);
         for index in 0..file.periods.len() {
-            let (pair, variant) = (file.periods[index].pair, file.periods[index].variant);
+            let pair = file.periods[index].pair;
+            let variant = file.periods[index].variant;
             if variant == 1 && [2, 7].contains(&pair) {
                 file.periods[index] = sample_period(pair, 1, index as u32, 6.0);
             }

@@ -34,7 +34,8 @@ pub fn period_from_run(
 ) -> PeriodRecord {
     strip_unused_run_data(&mut run);
     let number = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
-    let (pair, variant) = (number(id.pair), number(id.variant));
+    let pair = number(id.pair);
+    let variant = number(id.variant);
     PeriodRecord { pair, attempt: id.attempt, variant, started_s, leader, invalid: None, run }
 }
 
@@ -74,12 +75,14 @@ pub fn assemble_experiment_result(
     metadata: ExperimentMetadata,
 ) -> Result<(ExperimentFile, ExperimentView), RunFileError> {
     let mut file = experiment.file.clone();
-    (file.id, file.started_at, file.finished_at) =
-        (metadata.id, metadata.started_at, metadata.finished_at);
+    file.id = metadata.id;
+    file.started_at = metadata.started_at;
+    file.finished_at = metadata.finished_at;
     file.environment = BTreeMap::from_iter(metadata.environment);
     file.calibration = BTreeMap::from_iter(metadata.calibration);
-    (file.ended, file.problem, file.periods) =
-        (Some(outcome.ended), outcome.error, outcome.periods);
+    file.ended = Some(outcome.ended);
+    file.problem = outcome.error;
+    file.periods = outcome.periods;
     file.cleanup = outcome.cleanup;
     file.set_required_version();
     let view = analyze_experiment(&file)?;

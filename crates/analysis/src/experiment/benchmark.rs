@@ -153,8 +153,9 @@ fn is_missing_only_in_b(metric: &BenchmarkMetric, values: &Sides<Vec<Option<f64>
 
 /// The check that the command does not fail with B alone.
 fn only_b_fails_check(tests: &PairTests, periods: Sides<PeriodCounts>) -> Check {
-    let (a, b, all) =
-        (periods.baseline.excluded, periods.candidate.excluded, periods.candidate.total);
+    let a = periods.baseline.excluded;
+    let b = periods.candidate.excluded;
+    let all = periods.candidate.total;
     let VariantNames { a: a_name, b: b_name } = tests.variants;
     let detail = format!("{b} of {all} periods of {b_name} failed, and {a} of {a_name}");
     tests.new_check("failed periods").with_result(judge_failed_periods(a, b), detail)
@@ -163,7 +164,8 @@ fn only_b_fails_check(tests: &PairTests, periods: Sides<PeriodCounts>) -> Check 
 /// Checks that the metrics could have revealed a difference between the builds.
 fn metrics_vary_check(family: &[PairedValues]) -> Check {
     let names: Vec<&str> = family.iter().map(|number| number.metric.name.as_str()).collect();
-    let (check, names) = (check_with_default_name(CheckKind::BenchmarkNumbers), names.join(", "));
+    let check = check_with_default_name(CheckKind::BenchmarkNumbers);
+    let names = names.join(", ");
     let advice = "Choose the number that matters with --number";
     let mut rates = family.iter().filter(|number| number.metric.is_higher_better()).peekable();
     let is_zero = |rate: &PairedValues| rate.values.iter().flatten().all(|value| *value == 0.0);
@@ -214,7 +216,8 @@ fn compare_benchmark_variants(
             format!("{}. Their pairs are excluded.", checks[0].detail),
         );
     }
-    let (mut family, mut incomplete) = (Vec::new(), Vec::new());
+    let mut family = Vec::new();
+    let mut incomplete = Vec::new();
     for (i, number) in benchmark.metrics.iter().enumerate().filter(|_| !pairs.is_empty()) {
         let values = values_of_metric(&pairs, i, number);
         let check = tests.new_check(&number.name);

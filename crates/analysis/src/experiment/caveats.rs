@@ -154,7 +154,8 @@ fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
         let (delivered, lost) = counts
             .map(|events| (events.total_delivered(), events.total_lost()))
             .reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))?;
-        let (delivered, lost) = (format_integer(delivered), format_integer(lost));
+        let delivered = format_integer(delivered);
+        let lost = format_integer(lost);
         Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
     };
     let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();

@@ -34,7 +34,8 @@ pub fn extend_experiment(
     file.design.order = Vec::new();
     file.design.pairs = existing_pairs + extra_pairs;
     file.extended.push(existing_pairs);
-    (file.ended, file.problem) = (None, None);
+    file.ended = None;
+    file.problem = None;
     Ok(file)
 }
 
@@ -43,7 +44,8 @@ pub fn extend_experiment(
 fn normalized_variant_plans(file: &ExperimentFile) -> Vec<(&str, Option<PlanFile>)> {
     let plan = |variant| {
         let mut plan = file.variant_plan(variant)?.with_defaults();
-        (plan.load.warmup_s, plan.load.duration_s) = (0.0, 0.0);
+        plan.load.warmup_s = 0.0;
+        plan.load.duration_s = 0.0;
         Some(PlanFile { name: String::new(), seed: 0, ..plan })
     };
     file.variants.iter().map(|variant| (variant.name.as_str(), plan(variant))).collect()
@@ -143,7 +145,8 @@ mod tests {
 
     #[test]
     fn combines_all_pairs_of_experiments_with_the_same_plan() {
-        let (first, mut second) = (random_order_experiment(1.1), random_order_experiment(1.1));
+        let first = random_order_experiment(1.1);
+        let mut second = random_order_experiment(1.1);
         second.started_at = "2027".into();
         let all = combine_experiments(&[second.clone(), first.clone()]).unwrap();
         assert_eq!((all.design.pairs, all.periods.len()), (20, 40));

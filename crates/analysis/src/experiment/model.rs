@@ -225,7 +225,8 @@ impl Experiment {
     pub fn compares_only_stickiness(&self) -> bool {
         let neutral = |variant: &ExperimentVariant| {
             let mut plan = variant.plan.clone();
-            (plan.disable_leader_stickiness, plan.send_to_leader) = (false, false);
+            plan.disable_leader_stickiness = false;
+            plan.send_to_leader = false;
             plan
         };
         let sticky = |variant: &ExperimentVariant| !variant.plan.disable_leader_stickiness;

@@ -208,8 +208,8 @@ fn resolve_period_order(
     file: &ExperimentFile,
     errors: &mut Vec<ValidationProblem>,
 ) -> Vec<Vec<usize>> {
-    let (variants, pairs) =
-        (file.variants.len().min(MAX_VARIANTS), file.design.pairs.min(MAX_PAIRS) as usize);
+    let variants = file.variants.len().min(MAX_VARIANTS);
+    let pairs = file.design.pairs.min(MAX_PAIRS) as usize;
     if file.design.order.is_empty() {
         if file.design.extendable {
             return (0..pairs)
@@ -325,7 +325,8 @@ mod tests {
             name: "more".into(),
             changes: [("load.entities".to_string(), json!(30))].into(),
         });
-        (file.design.pairs, file.design.extendable) = (6, false);
+        file.design.pairs = 6;
+        file.design.extendable = false;
         let experiment = Experiment::from_file(&file).unwrap();
         for position in 0..3 {
             for variant in 0..3 {

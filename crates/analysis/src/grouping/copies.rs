@@ -66,7 +66,8 @@ fn has_precise_figures(RunView { total, .. }: &RunView) -> bool {
 
 fn have_equal_figures_after_rounding(a: &RunView, b: &RunView) -> bool {
     let is_close = |a: f64, b: f64| a > 0.0 && (a - b).abs() <= MAX_ROUNDING * a;
-    let (of_a, of_b) = (&a.total.cluster, &b.total.cluster);
+    let of_a = &a.total.cluster;
+    let of_b = &b.total.cluster;
     a.total.errors() == b.total.errors()
         && is_close(of_a.mean_us, of_b.mean_us)
         && is_close(of_a.max_us as f64, of_b.max_us as f64)

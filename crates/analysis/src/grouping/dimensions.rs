@@ -65,10 +65,9 @@ impl Dimension {
         let values = Vec::from_iter(
             values.into_iter().map(|value| if value.is_empty() { MISSING.into() } else { value }),
         );
-        let (levels, quantities) = (
-            levels_of(&values),
-            values.iter().map(|value| split_quantity(value)).collect::<Option<Vec<_>>>(),
-        );
+        let levels = levels_of(&values);
+        let quantities =
+            values.iter().map(|value| split_quantity(value)).collect::<Option<Vec<_>>>();
         let quantities = quantities.filter(|all| {
             all.iter().all(|(unit, _)| *unit == all[0].0 && unit != "v")
                 && levels_of(all.iter().map(|(_, number)| number.to_bits())) == levels

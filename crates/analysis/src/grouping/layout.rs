@@ -502,7 +502,8 @@ fn remove_copies(group: &mut Vec<usize>, runs: &[&RunView]) {
     let all = group.clone();
     group.retain(|run| {
         !all.iter().any(|other| {
-            let (earlier, later) = (runs[*other], runs[*run]);
+            let earlier = runs[*other];
+            let later = runs[*run];
             let has_same_origin = earlier.file.id == later.file.id
                 || later.is_simulated() && earlier.file.plan.seed == later.file.plan.seed;
             other < run && has_same_origin && earlier.total == later.total

@@ -317,7 +317,8 @@ pub(super) fn distinct_count(values: &[String]) -> usize {
 
 /// Whether most combinations of the two parts occur, or the heads are series over one quantity.
 fn vary_independently(heads: &[String], tails: &[String], names: usize) -> bool {
-    let (head_count, tail_count) = (distinct_count(heads), distinct_count(tails));
+    let head_count = distinct_count(heads);
+    let tail_count = distinct_count(tails);
     let units = tails.iter().map(|tail| Some(split_quantity(tail)?.0)).collect::<Option<Vec<_>>>();
     let has_common_unit = units.is_some_and(|units| {
         distinct_count(&units) == 1 && !["", "v"].contains(&units[0].as_str())

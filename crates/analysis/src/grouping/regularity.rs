@@ -27,7 +27,8 @@ pub(super) fn have_different_loads(grouping: &Grouping, runs: &[&RunView]) -> bo
 
 /// Both lists have one entry per given run.
 pub(super) fn is_regular(grouping: &Grouping, all_runs: &[&RunView], all_paths: &[String]) -> bool {
-    let (runs, paths) = (grouping.select(all_runs), grouping.select(all_paths));
+    let runs = grouping.select(all_runs);
+    let paths = grouping.select(all_paths);
     let has_names = grouping.dimensions.iter().any(Dimension::is_label);
     // fwit's own sweeps may be incomplete, and its runs state all their differences.
     if runs.iter().all(|run| run.file.source.is_none())

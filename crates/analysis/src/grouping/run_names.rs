@@ -127,7 +127,8 @@ mod tests {
     fn names(runs: &[(&str, u32, bool)]) -> Vec<String> {
         let view = |(name, clients, is_sticky): &(&str, u32, bool)| {
             let mut run = sample_run_view("a", 1.0);
-            (run.file.name, run.file.concurrency.clients) = (name.to_string(), *clients);
+            run.file.name = name.to_string();
+            run.file.concurrency.clients = *clients;
             run.file.plan.disable_leader_stickiness = !is_sticky;
             // Generated addresses differ whenever the number of clients does.
             run.file.plan.cluster.nodes[0].extra_addresses =

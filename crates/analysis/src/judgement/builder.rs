@@ -87,7 +87,8 @@ impl<'a> EvidenceBuilder<'a> {
     }
 
     fn find_flaw(&self, estimate: &Estimate) -> Option<Reason> {
-        let (baseline, candidate) = (self.baseline.first()?, self.candidate.first()?);
+        let baseline = self.baseline.first()?;
+        let candidate = self.candidate.first()?;
         if baseline.capacity_limit != candidate.capacity_limit {
             return Some(Reason::OtherLimit);
         }

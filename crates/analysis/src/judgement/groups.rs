@@ -436,7 +436,8 @@ fn test_capacities(groups: Sides<&[&RunView]>) -> Option<RatioTest> {
             run.file.capacity.as_ref()?.interval_per_s.map(|[a, b]| [low.min(a), high.max(b)])
         })
     };
-    let (a, b) = (hull(groups.baseline)?, hull(groups.candidate)?);
+    let a = hull(groups.baseline)?;
+    let b = hull(groups.candidate)?;
     let interval = [b[0] / a[1], b[1] / a[0]];
     Some(RatioTest {
         interval,

@@ -152,7 +152,8 @@ impl RunWithEvents<'_> {
         /// A shorter event has no figures of its own.
         const MIN_DURATION_S: f64 = 0.5;
         let Event { at_s, until_s, kind, ref description } = self.events[index];
-        let (before, after) = (self.seconds_before(index), self.seconds_after(index));
+        let before = self.seconds_before(index);
+        let after = self.seconds_after(index);
         let stats_before = time_range_stats(&self.seconds, before.start, before.end);
         // Only the seconds that lie within it.
         let during = time_range_stats(
@@ -214,7 +215,8 @@ impl RunWithEvents<'_> {
     }
 
     fn recovery_from(&self, index: usize, before: TimeRangeStats) -> ThroughputRecovery {
-        let (at_s, own) = (self.events[index].at_s, self.seconds_of(index));
+        let at_s = self.events[index].at_s;
+        let own = self.seconds_of(index);
         // A later dip belongs to the next fault.
         let faults = self.events[index + 1..]
             .iter()

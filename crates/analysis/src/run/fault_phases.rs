@@ -212,7 +212,8 @@ pub fn list_fault_phases(file: &RunFile, selection: &RunSelection) -> Vec<FaultP
     if !has_faults || has_failed || !is_whole || file.series.seconds.is_empty() {
         return Vec::new();
     }
-    let (start_s, end_s) = (first_measured_second(file), end_of_complete_seconds(file));
+    let start_s = first_measured_second(file);
+    let end_s = end_of_complete_seconds(file);
     let ops = selection.selected_operations(file);
     let phase = |from_s: u32, to_s: u32| {
         Phase::new(file, ops.as_deref(), from_s.max(start_s), to_s.min(end_s))

@@ -42,7 +42,8 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
     if file.source.is_some() && (total.issued == 0 || file.series.seconds.is_empty()) {
         return Vec::new();
     }
-    let (from, to) = (file.window.warmup_s, file.window.warmup_s + file.window.measured_s);
+    let from = file.window.warmup_s;
+    let to = file.window.warmup_s + file.window.measured_s;
     let mut seconds: Vec<_> = file
         .series
         .seconds
@@ -317,7 +318,8 @@ mod tests {
         let warning = |found: u64, none: u64| {
             let mut row = total_row(found, 0);
             row.outcomes[RequestOutcome::NotFound.index()] = none;
-            (row.issued, row.completed) = (found + none, found + none);
+            row.issued = found + none;
+            row.completed = found + none;
             build_headline_warnings(&row, &[], &[]).join(" ")
         };
         assert!(

@@ -31,16 +31,20 @@ fn fit_growth<'a>(times_s: &[f64], node: &'a NodeMetricSeries) -> Option<MemoryG
     let readings = Vec::from_iter(
         known.filter_map(|(at_s, bytes)| Some(Reading { at_s: *at_s, bytes: (*bytes)? })),
     );
-    let (first, last) = (readings.first()?, readings.last()?);
+    let first = readings.first()?;
+    let last = readings.last()?;
     if readings.len() < MIN_READINGS || last.at_s - first.at_s < MIN_DURATION_S {
         return None;
     }
     let count = readings.len() as f64;
     let mean_s = readings.iter().map(|reading| reading.at_s).sum::<f64>() / count;
     let mean_bytes = readings.iter().map(|reading| reading.bytes).sum::<f64>() / count;
-    let (mut time_squares, mut byte_squares, mut products) = (0.0, 0.0, 0.0);
+    let mut time_squares = 0.0;
+    let mut byte_squares = 0.0;
+    let mut products = 0.0;
     for reading in &readings {
-        let (seconds, bytes) = (reading.at_s - mean_s, reading.bytes - mean_bytes);
+        let seconds = reading.at_s - mean_s;
+        let bytes = reading.bytes - mean_bytes;
         time_squares += seconds * seconds;
         byte_squares += bytes * bytes;
         products += seconds * bytes;

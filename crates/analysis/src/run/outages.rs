@@ -111,8 +111,8 @@ fn part_beside_freezes(file: &RunFile, gap: WriteGap) -> Option<WriteGap> {
     const MIN_FROZEN_SHARE: f64 = 0.25;
     const MIN_REMAINING_S: f64 = 1.0;
     let shorten = |gap: WriteGap, freeze: &DisturbanceSpan| {
-        let (before_s, after_s) =
-            ((freeze.at_s - gap.from_s).max(0.0), (gap.until_s - freeze.until_s).max(0.0));
+        let before_s = (freeze.at_s - gap.from_s).max(0.0);
+        let after_s = (gap.until_s - freeze.until_s).max(0.0);
         if before_s + after_s > (1.0 - MIN_FROZEN_SHARE) * (gap.until_s - gap.from_s) {
             return Some(gap);
         }
@@ -152,9 +152,12 @@ pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
 
 /// Periods without a successful request, although requests were waiting or failing.
 fn idle_periods(file: &RunFile) -> Vec<Outage> {
-    let (first, end) = (first_measured_second(file), end_of_complete_seconds(file));
+    let first = first_measured_second(file);
+    let end = end_of_complete_seconds(file);
     let seconds = file.series.seconds.iter().filter(|second| (first..end).contains(&second.t_s));
-    let (mut periods, mut successes, mut active_s) = (Vec::<Outage>::new(), 0.0, 0.0);
+    let mut periods = Vec::<Outage>::new();
+    let mut successes = 0.0;
+    let mut active_s = 0.0;
     // Scattered timeouts still expire after the load has paused.
     let timeouts = |second: &PerSecondRecord| {
         second
@@ -180,7 +183,8 @@ fn idle_periods(file: &RunFile) -> Vec<Outage> {
                 > timeouts(second).min(max_scattered);
         let at_s = f64::from(second.t_s);
         if count > 0.0 {
-            (successes, active_s) = (successes + count, active_s + 1.0);
+            successes = successes + count;
+            active_s = active_s + 1.0;
         } else if let Some(last) =
             periods.last_mut().filter(|last| has_demand && last.until_s >= at_s)
         {
@@ -224,7 +228,9 @@ mod tests {
     #[test]
     fn pauses_of_fwit_are_subtracted_from_a_gap() {
         let mut file = sample_run_file("a", 20, |_, _| vec![5; 20]);
-        let (at_s, until_s, kind) = (14.157, 17.0, DisturbanceKind::Late);
+        let at_s = 14.157;
+        let until_s = 17.0;
+        let kind = DisturbanceKind::Late;
         file.health.annotations.push(DisturbanceSpan {
             at_s,
             until_s,

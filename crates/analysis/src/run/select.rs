@@ -150,7 +150,8 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
 
 /// The selected seconds within the measured window, or all of them if none is.
 fn counted_seconds(file: &RunFile, selection: &RunSelection) -> Option<(u32, u32)> {
-    let ((from, to), end_s) = (selection.seconds?, file.window.warmup_s + file.window.measured_s);
+    let (from, to) = selection.seconds?;
+    let end_s = file.window.warmup_s + file.window.measured_s;
     // The window of an import ends with its last response.
     let end = if file.source.is_some() { to } else { to.min((end_s - 1e-6).ceil() as u32) };
     let first = from.max(first_measured_second(file));
@@ -198,8 +199,8 @@ struct OperationSums {
 fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     let mut seconds = std::mem::take(&mut part.series.seconds);
     seconds.retain(|second| (from..to).contains(&second.t_s));
-    let (mut ops, mut parts) =
-        (BTreeMap::<&String, OperationSums>::new(), LatencyBreakdownSums::default());
+    let mut ops = BTreeMap::<&String, OperationSums>::new();
+    let mut parts = LatencyBreakdownSums::default();
     for second in &seconds {
         parts.merge(&LatencyBreakdownSums::from_array(second.parts));
         for (op, cell) in &second.ops {
@@ -222,7 +223,8 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
         );
         let op_sums = measured.stats_by_name_mut(op, ALL_NODES);
         let counts = op_sums.counts_mut(RunPhase::Measured);
-        (counts.outcomes, counts.last_hop_outcomes) = (sum.outcomes, sum.outcomes);
+        counts.outcomes = sum.outcomes;
+        counts.last_hop_outcomes = sum.outcomes;
         (counts.issued, counts.completed) = (sum.outcomes.iter().sum(), counts.successes());
         counts.lacks_bytes = true;
         let timeouts = sum.outcomes[RequestOutcome::Timeout.index()];
@@ -283,12 +285,15 @@ fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
     part.timeline.clear();
     part.errors.clear();
     part.health.annotations.clear();
-    (part.leadership, part.vitals, part.verification) = (None, None, None);
+    part.leadership = None;
+    part.vitals = None;
+    part.verification = None;
 }
 
 /// The length of these seconds, s. The last one of a run may be shorter.
 fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
-    let (whole, end) = (to.saturating_sub(from), file.window.warmup_s + file.window.measured_s);
+    let whole = to.saturating_sub(from);
+    let end = file.window.warmup_s + file.window.measured_s;
     let inside = f64::from(to).min(end) - f64::from(from);
     // The last responses still arrive after the end of the window.
     if inside > 0.0 { inside } else { f64::from(whole) }
@@ -349,7 +354,9 @@ fn node_rows_for_time_range(
     let seconds = || file.series.seconds.iter().filter(|s| (from..to).contains(&s.t_s));
     let length_s = time_range_length_s(file, from, to);
     let row = |node: &String| {
-        let (mut successes, mut errors, mut sum_us) = (0, 0, 0.0);
+        let mut successes = 0;
+        let mut errors = 0;
+        let mut sum_us = 0.0;
         for [ok, failed, mean_us] in seconds().filter_map(|second| second.nodes.get(node)) {
             successes += u64::from(*ok);
             errors += u64::from(*failed);

@@ -39,7 +39,10 @@ fn median(values: impl Iterator<Item = f64>) -> Option<f64> {
 
 /// The ratio to the `usual` means of the operations, and whether it is clearly high.
 fn compare_latency(client: &VirtualClientView, usual: &[Option<f64>]) -> Option<(f64, bool)> {
-    let (mut own, mut expected, mut variance, mut count) = (0.0, 0.0, 0.0, 0_u64);
+    let mut own = 0.0;
+    let mut expected = 0.0;
+    let mut variance = 0.0;
+    let mut count = 0_u64;
     for (op, usual_us) in client.ops.iter().zip(usual) {
         let Some(usual_us) = usual_us else { continue };
         own += op.count as f64 * op.mean_us;
@@ -71,12 +74,13 @@ pub fn find_struggling_clients(run: &RunView) -> Vec<StrugglingClient<'_>> {
         };
         let usual = Vec::from_iter((0..run.ops.len()).map(usual_mean));
         for client in peers {
-            let (error_share, latency) = (error_share(client), compare_latency(client, &usual));
+            let error_share = error_share(client);
+            let latency = compare_latency(client, &usual);
             let fails_more = client.errors >= MIN_ERRORS
                 && error_share >= MIN_ERROR_SHARE.max(ERROR_FACTOR * usual_errors);
             if fails_more || latency.is_some_and(|(_, is_slow)| is_slow) {
-                let (requests, latency_ratio) =
-                    (request_count(client), latency.map(|(ratio, _)| ratio));
+                let requests = request_count(client);
+                let latency_ratio = latency.map(|(ratio, _)| ratio);
                 found.push(StrugglingClient { client, requests, error_share, latency_ratio });
             }
         }

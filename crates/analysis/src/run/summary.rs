@@ -28,7 +28,8 @@ use fwit_stats::sparse::SparseHistogram;
 pub fn build_run_view(file: &RunFile) -> RunView {
     let measured = Measurements::from_run(file);
     let (view, times) = build_overview(file, &measured, &Measure::ALL);
-    let (used, nodes) = (&view.ops, node_names(file));
+    let used = &view.ops;
+    let nodes = node_names(file);
     let cells = used.iter().flat_map(|(op, _)| {
         nodes.iter().map(|node| measured_row(file, &measured, &Measure::ALL, Some(op), Some(node)))
     });
@@ -232,8 +233,10 @@ fn with_last_hops_of_older_file(file: &RunFile, mut rows: Vec<StatsRow>) -> Vec<
 /// Replaces the row's figures with those that the file reports, where its histograms are less
 /// exact.
 fn apply_reported_figures(file: &RunFile, mut row: StatsRow) -> StatsRow {
-    let (op, node) = (row.op.clone(), row.node.clone());
-    let (op, node) = (op.as_deref(), node.as_deref());
+    let op = row.op.clone();
+    let node = row.node.clone();
+    let op = op.as_deref();
+    let node = node.as_deref();
     let is_selected =
         |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
     if !file.left_out.is_empty() {

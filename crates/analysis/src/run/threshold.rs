@@ -153,8 +153,8 @@ pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> T
 
 /// The value in µs; `None` if tables would not show it either.
 fn latency_stat_us(row: &StatsRow, measure: Measure, stat: LatencyStatistic) -> Option<f64> {
-    let (summary, timeouts) =
-        (row.latency(measure), row.outcome_count(RequestOutcome::Timeout) as f64);
+    let summary = row.latency(measure);
+    let timeouts = row.outcome_count(RequestOutcome::Timeout) as f64;
     match stat {
         _ if summary.count_including_censored() == 0 => None,
         LatencyStatistic::Mean if summary.count == 0 => None,

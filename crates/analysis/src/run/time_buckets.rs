@@ -185,7 +185,8 @@ pub fn bucket_width_s(file: &RunFile, seconds: Option<(u32, u32)>) -> u32 {
 /// Sums the selected requests. Buckets are aligned with the start of the selected seconds, or else
 /// with the end of the warm-up, so that those of different runs line up.
 pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32) -> TimeBuckets {
-    let (seconds, width_s) = (&file.series.seconds, width_s.max(1));
+    let seconds = &file.series.seconds;
+    let width_s = width_s.max(1);
     let ops = selection.selected_operations(file);
     let is_selected = |op: &String| ops.as_ref().is_none_or(|ops| ops.contains(op));
     let has_selected_requests = file.totals.iter().any(|(op, n)| n.issued > 0 && is_selected(op));
@@ -279,7 +280,8 @@ fn sum_seconds(
     nodes: &[String],
 ) -> TimeBucket {
     let mut bucket = TimeBucket::default();
-    let (mut sum, mut active_s) = (NodeSecondStats::default(), 0);
+    let mut sum = NodeSecondStats::default();
+    let mut active_s = 0;
     for second in seconds {
         let before = sum.successes;
         if latency == BucketLatency::Mean {

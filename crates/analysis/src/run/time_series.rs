@@ -45,7 +45,8 @@ pub(super) fn build_heat_map(
         .unwrap_or(coarsest);
     // Logarithms are slow, so they are computed once per bucket, not once per cell.
     let bin = |bucket| (decades(bucket) * per_decade).floor() as i64;
-    let (first, last) = (bin(lowest), bin(highest));
+    let first = bin(lowest);
+    let last = bin(highest);
     let row_of: Vec<usize> =
         (lowest..=highest).map(|bucket| (bin(bucket) - first) as usize).collect();
     let rows = (last - first + 1) as usize;

@@ -31,7 +31,8 @@ pub fn short_warmup_hint(seconds: &[PerSecondView], warmup_s: f64) -> Option<Str
             Some(*last)
         })
         .collect();
-    let (mut drop, mut settled) = (0, true);
+    let mut drop = 0;
+    let mut settled = true;
     for series in [rate, latency] {
         let Ok(warmup) = mser5_truncation(&series) else { continue };
         let head = series.get(..warmup.drop_values).unwrap_or_default();

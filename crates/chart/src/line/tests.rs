@@ -7,10 +7,8 @@ use crate::scene::estimate_text_width;
 
 fn three_series_chart(n: usize) -> LineChart {
     let x: Arc<[f64]> = (0..n).map(|i| i as f64).collect();
-    let (time, lat) = (
-        ChartAxis::linear("time", AxisQuantity::Elapsed),
-        ChartAxis::linear("latency", AxisQuantity::Micros),
-    );
+    let time = ChartAxis::linear("time", AxisQuantity::Elapsed);
+    let lat = ChartAxis::linear("latency", AxisQuantity::Micros);
     let mut c = LineChart::new("Latency", time, lat, x).unwrap();
     for s in 0..3 {
         let y = (0..n)
@@ -50,8 +48,8 @@ fn missing_values_interrupt_the_line() {
 fn draws_line_breaks_and_error_bars() {
     let edge = |by: f64| (0..20).map(|i| 1000.0 + by * f64::from(i)).collect::<Arc<[f64]>>();
     let x: Arc<[f64]> = (0..20).map(f64::from).collect();
-    let (time, lat) =
-        (ChartAxis::linear("", AxisQuantity::Date), ChartAxis::log("", AxisQuantity::Micros));
+    let time = ChartAxis::linear("", AxisQuantity::Date);
+    let lat = ChartAxis::log("", AxisQuantity::Micros);
     let band = Some([edge(0.5), edge(2.0)]);
     let series =
         LineSeries { label: "p50".into(), color: ColorName::for_series(0), y: edge(1.0), band };

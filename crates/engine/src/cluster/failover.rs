@@ -159,7 +159,8 @@ mod tests {
 
     #[test]
     fn only_pauses_in_the_measured_window_count() {
-        let (pauses, window) = (ClientPauseTracker::default(), (Micros(100), Micros(200)));
+        let pauses = ClientPauseTracker::default();
+        let window = (Micros(100), Micros(200));
         pauses.record_pause(Micros(50), Micros(120), ClientPauseReason::Failure, window);
         pauses.record_pause(Micros(130), Micros(900), ClientPauseReason::RetryAfter, window);
         let paused = |until| pauses.totals_in_window((window.0, Micros(until)));

@@ -205,7 +205,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut requests: FuturesUnordered<_> = (0..nodes)
             .map(|node| async move { (node, self.fetch_node_status(node).await) })
             .collect();
-        let (mut leader, mut leader_urls, mut hosts) = (None, Vec::new(), Vec::new());
+        let mut leader = None;
+        let mut leader_urls = Vec::new();
+        let mut hosts = Vec::new();
         let start = self.clock.now();
         let mut timeout = self.plan.load.timeout;
         loop {
@@ -335,8 +337,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     fn record_status(&self, node: u16, status: Option<&NodeStatus>) {
         let Some(status) = status else { return self.record_missing_status(node) };
-        let (topology, mut leadership) =
-            (self.routing.topology.borrow(), self.recording.leadership.borrow_mut());
+        let topology = self.routing.topology.borrow();
+        let mut leadership = self.recording.leadership.borrow_mut();
         let leader = status
             .is_leader
             .map_or_else(|| topology.leader_named_in_status(status), |leads| leads.then_some(node));

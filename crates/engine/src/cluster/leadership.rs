@@ -100,7 +100,8 @@ impl LeadershipTracker {
         if report.leader != leader {
             report.since = now;
         }
-        (report.leader, report.term) = (leader, term);
+        report.leader = leader;
+        report.term = term;
         // A leader that was cut off still reports that it leads. So the higher term counts, or else
         // the newer report.
         let last_leader = self.spans.iter().rev().find_map(|span| span.leader);

@@ -45,7 +45,8 @@ impl RollingObservations {
 
     pub(super) fn begin_step(&mut self, now: Micros) {
         self.nodes.iter_mut().for_each(|node| node.downtime = Micros::ZERO);
-        (self.errors, self.outages) = (0, WriteOutageTracker::new(now, Micros::MAX));
+        self.errors = 0;
+        self.outages = WriteOutageTracker::new(now, Micros::MAX);
     }
 
     pub(super) fn record_probe(&mut self, node: u16, is_up: bool, sent: Micros, now: Micros) {

@@ -52,7 +52,8 @@ impl WriteOutageTracker {
         }
         // A conflict ends the wait for its own response, but does not show that writes work again.
         self.longest = self.longest_until(now, monitor);
-        (self.attempted_at, self.has_failure) = (None, false);
+        self.attempted_at = None;
+        self.has_failure = false;
     }
 
     pub fn end_at(&mut self, now: Micros) {

@@ -194,7 +194,8 @@ impl OperationHistory {
         if !self.is_enabled || operation.kind != OperationKind::Write {
             return None;
         }
-        let (number, at) = (self.next_write_number, write.began);
+        let number = self.next_write_number;
+        let at = write.began;
         if operation.key == KeySelection::Counter {
             self.counters.entry(key.to_string()).or_default().unacknowledged += 1;
             return Some(WriteInProgress { number, value: None });
@@ -528,7 +529,8 @@ mod tests {
 
         fn read_from_node(&mut self, is_leader: bool, key: &str, found: ObservedValue) {
             let op = self.operation_named("get");
-            let (began, at_us) = (Micros(self.at), self.at);
+            let began = Micros(self.at);
+            let at_us = self.at;
             let ended = Micros(self.at + 1);
             let read = ReadContext {
                 op: 1,

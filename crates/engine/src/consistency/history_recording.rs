@@ -60,7 +60,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         started_write: Option<WriteInProgress>,
         exchange: &Exchange,
     ) {
-        let (reply, outcome, node) = (exchange.reply(), exchange.proven_outcome(), exchange.node);
+        let reply = exchange.reply();
+        let outcome = exchange.proven_outcome();
+        let node = exchange.node;
         let Some(operation) = self.protocol.operations().get(request.op) else { return };
         // Keys from responses are recorded when they are captured.
         if !self.recording.history.borrow().is_enabled() || operation.key_source().is_some() {

@@ -88,7 +88,8 @@ fn random_history(
     lag: u64,
 ) -> Vec<HistoryOp> {
     let mut free: Vec<u64> = (0..clients).map(|_| u64::from(random.uniform_below(10))).collect();
-    let (mut ops, mut effects) = (Vec::new(), Vec::new());
+    let mut ops = Vec::new();
+    let mut effects = Vec::new();
     for number in 1..=count {
         let client = (0..clients).min_by_key(|i| free[*i]).unwrap();
         let began = free[client];
@@ -128,8 +129,8 @@ fn zone_check_agrees_with_brute_force() {
     let all = requested.unwrap_or(5_000_u64);
     for seed in 0..all {
         let mut random = RandomStream::new(seed, "order", 0);
-        let (count, clients) =
-            (3 + u64::from(random.uniform_below(6)), 2 + random.uniform_below(3) as usize);
+        let count = 3 + u64::from(random.uniform_below(6));
+        let clients = 2 + random.uniform_below(3) as usize;
         let lag = [0, 10, 40][random.uniform_below(3) as usize];
         let ops = random_history(&mut random, count, clients, lag);
         let [plain, with_resent] = linearizable_without_and_with_resends(&ops);

@@ -130,10 +130,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         keys.retain(|key| {
             is_verified || !self.session.created.borrow().counters_existed.contains_key(key)
         });
-        let (mut concurrency, mut last_response) = (
-            (self.plan.load.clients as usize).clamp(MIN_INITIAL_CONCURRENCY, MAX_CONCURRENCY),
-            self.clock.now(),
-        );
+        let mut concurrency =
+            (self.plan.load.clients as usize).clamp(MIN_INITIAL_CONCURRENCY, MAX_CONCURRENCY);
+        let mut last_response = self.clock.now();
         for _ in 0..MAX_ATTEMPTS {
             let count = keys.len();
             let reads = stream::iter(std::mem::take(&mut keys))
@@ -280,7 +279,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             (i, self.clock.now(), self.verify_item(nodes, &items[i]).await)
         });
         let mut reads = pin!(reads.buffer_unordered(concurrency));
-        let (mut round, mut last_response) = (ReadRoundCounts::default(), self.clock.now());
+        let mut round = ReadRoundCounts::default();
+        let mut last_response = self.clock.now();
         while let Some((i, began, read)) = reads.next().await {
             let state = &mut progress.states[i];
             let (verdict, node_count) = match read {
@@ -289,14 +289,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     let before =
                         if let ReadBackItemState::Failed(count) = *state { count } else { 0 };
                     *state = ReadBackItemState::Failed(before + 1);
-                    (round.failures, progress.last_error) = (round.failures + 1, Some(error));
+                    round.failures = round.failures + 1;
+                    progress.last_error = Some(error);
                     if self.clock.now().since(last_response) >= self.plan.load.timeout {
                         break;
                     }
                     continue;
                 }
             };
-            (round.responses, last_response) = (round.responses + 1, self.clock.now());
+            round.responses = round.responses + 1;
+            last_response = self.clock.now();
             let wrong_reads =
                 if let ReadBackItemState::Unsettled(count) = *state { count } else { 0 };
             if verdict.is_wrong() && (began < settled_at || wrong_reads < MIN_REREADS) {
@@ -453,7 +455,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Result<(ItemVerdict, usize), String> {
         let (pool, key) = item.pool_and_key();
         let reads = join_all(nodes.iter().map(|node| self.read_key(*node, pool, key))).await;
-        let (mut responses, mut error) = (Vec::<KeyReadResult>::new(), String::new());
+        let mut responses = Vec::<KeyReadResult>::new();
+        let mut error = String::new();
         for read in reads {
             match read {
                 // Several nodes may redirect to the same one.

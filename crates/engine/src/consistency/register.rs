@@ -112,7 +112,8 @@ impl KeyWriteHistory {
     pub fn record_acknowledged(&mut self, write_number: u32, node: u16, at: Micros) {
         // Search from the end, because a write that ends has usually begun recently.
         if let Some(write) = self.writes.iter_mut().rev().find(|w| w.number == write_number) {
-            (write.node, write.ended) = (node, at);
+            write.node = node;
+            write.ended = at;
             self.was_stored |= write.value.is_some();
         }
     }

@@ -49,10 +49,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         nodes.retain(|node| self.routing.leader_cache.is_member(*node));
         let settled_at = self.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
         while nodes.len() > 1 {
-            let (is_final, failures) = (
-                self.clock.now() >= settled_at,
-                &RefCell::new(BTreeMap::from_iter(nodes.iter().map(|node| (*node, 0)))),
-            );
+            let is_final = self.clock.now() >= settled_at;
+            let failures = &RefCell::new(BTreeMap::from_iter(nodes.iter().map(|node| (*node, 0))));
             let due = std::mem::take(&mut pending)
                 .into_iter()
                 .filter(|(_, suspect)| suspect.is_some() || self.clock.now() < settled_at);

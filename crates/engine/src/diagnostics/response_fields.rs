@@ -82,7 +82,8 @@ fn looks_like_token(name: &str, text: &str) -> bool {
 pub(super) fn mask_secret_fields(text: &str) -> String {
     let json: Value =
         fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.trim().into());
-    let (mut masked, mut pending) = (text.to_string(), vec![("", &json)]);
+    let mut masked = text.to_string();
+    let mut pending = vec![("", &json)];
     while let Some((name, value)) = pending.pop().filter(|_| masked.len() < 65_536) {
         match value {
             Value::Object(members) => {

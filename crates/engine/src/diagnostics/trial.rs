@@ -274,10 +274,9 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
             // The text is not shown, because any part of it may be the token.
             Ok(Some(reply)) => {
                 let text = reply.text.filter(|_| reply.status < 300).unwrap_or_default();
-                (step.status, step.fields) = (
-                    reply.status,
-                    list_response_fields(&text, &[], true, &|text| self.shared.session.mask(text)),
-                );
+                step.status = reply.status;
+                step.fields =
+                    list_response_fields(&text, &[], true, &|text| self.shared.session.mask(text));
             }
             Ok(None) => {}
             Err(error) => step.failure = Some(self.excerpt(&error.to_string())),
@@ -336,7 +335,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         let mut described = self.describe_exchange(&request, &result);
         described.fields.clear();
         if is_error && !described.is_error {
-            (described.class, described.problem) = ("failed".into(), error);
+            described.class = "failed".into();
+            described.problem = error;
         }
         self.results.push(TrialRequestResult { op: name.into(), is_error, ..described });
         !is_error
@@ -424,7 +424,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         keys: &ClientKeys,
         generator: &mut RequestGenerator,
     ) {
-        let (shared, pass) = (self.shared, Pass::default());
+        let shared = self.shared;
+        let pass = Pass::default();
         let operations = shared.protocol.operations();
         for (index, step) in flow.steps.iter().enumerate() {
             let name =
@@ -470,7 +471,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
         pass: Option<&Pass>,
     ) -> RequestOutcome {
         let (shared, op) = (self.shared, reserved.op);
-        let (protocol, operations) = (&shared.protocol, shared.protocol.operations());
+        let protocol = &shared.protocol;
+        let operations = shared.protocol.operations();
         let mut chosen = GeneratedRequest::default();
         chosen.op = op;
         generator.fill_key_and_value(
@@ -580,7 +582,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
     }
 
     fn describe_headers(&self, sent: &OperationRequest<'_>) -> Vec<(String, String)> {
-        let (shared, hidden) = (self.shared, || "…".to_string());
+        let shared = self.shared;
+        let hidden = || "…".to_string();
         let listed = sent.http.headers.list.iter().map(|(name, value)| {
             (name.clone(), if is_secret_name(name) { hidden() } else { self.mask(value) })
         });

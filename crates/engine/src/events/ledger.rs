@@ -224,7 +224,8 @@ impl EventDeliveryLedger {
             self.subscribers.get_mut(subscriber).and_then(|s| s.seen.get_mut(publisher as usize));
         // An event that this run did not publish is ignored, and must not use memory.
         let Some(seen) = seen.filter(|_| (1..=published).contains(&seq)) else { return false };
-        let (word, bit) = ((seq / 64) as usize, 1_u64 << (seq % 64));
+        let word = (seq / 64) as usize;
+        let bit = 1_u64 << (seq % 64);
         if seen.received_bits.len() <= word {
             seen.received_bits.resize(word + 1, 0);
         }
@@ -262,7 +263,9 @@ impl EventDeliveryLedger {
         };
         let due = |p: &PublishStatus| matches!(p, PublishStatus::Acknowledged(at) if s.first_opened_at.is_some_and(|from| *at >= from));
         let lost = |(seq, p): &(u64, &PublishStatus)| due(p) && !seen.contains(*seq);
-        let (mut all, mut missed, mut overdue) = (0, 0, 0);
+        let mut all = 0;
+        let mut missed = 0;
+        let mut overdue = 0;
         for (_, publishing) in (state.settled + 1..).zip(&state.pending).filter(lost) {
             all += 1;
             if let PublishStatus::Acknowledged(at) = publishing {

@@ -66,7 +66,8 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
     let address = addresses
         .filter(|_| shared.protocol.stream_occupies_connection() || auth.stream_needs_http());
     let address = address.and_then(|l| l.get(subscriber / nodes.len() % l.len().max(1)).copied());
-    let (mut position, mut position_time) = (None, Micros::ZERO);
+    let mut position = None;
+    let mut position_time = Micros::ZERO;
     loop {
         // A stream that is not a WebSocket uses one of the address's connections while it is open.
         let mut url = node.url.clone();
@@ -109,7 +110,8 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
                 }
             }
         };
-        (position, position_time) = (reader.position, reader.position_time);
+        position = reader.position;
+        position_time = reader.position_time;
         if reader.is_position_expired && position.take().is_some() {
             // The node no longer has the events since then, including those that were in flight.
             let from = position_time - shared.plan.load.timeout;

@@ -47,7 +47,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if pending.is_empty() {
             return Ok(());
         }
-        let (steps, nodes) = (self.client_setup_steps(), self.find_step_nodes().await);
+        let steps = self.client_setup_steps();
+        let nodes = self.find_step_nodes().await;
         let first_error = RefCell::new(None);
         let is_cancelled = || is_stopped() || first_error.borrow().is_some();
         let setups = stream::iter(&pending)
@@ -194,12 +195,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .errors
                 .push(format!("what the setup of {} created remains", count_clients(due.len())));
         }
-        let (nodes, succeeded) = (self.find_step_nodes().await, Cell::new(0));
+        let nodes = self.find_step_nodes().await;
+        let succeeded = Cell::new(0);
         let teardowns = stream::iter(&due).map(|client| {
             self.tear_down_client(client, self.node_for_steps(client, &nodes), &succeeded)
         });
         let mut teardowns = pin!(teardowns.buffer_unordered(self.client_step_concurrency()));
-        let (mut done, mut last_error, mut last_success) = (0, None, self.clock.now());
+        let mut done = 0;
+        let mut last_error = None;
+        let mut last_success = self.clock.now();
         while let Some(ended) = teardowns.next().await {
             match ended {
                 Ok(()) => (done, last_success) = (done + 1, self.clock.now()),

@@ -32,7 +32,8 @@ mod native {
         /// Applies a `Set-Cookie` header of a response from this URL. Returns the cookie's name and
         /// value, unless the jar is full or the header is invalid.
         pub fn store(&mut self, url: &str, header: &str) -> Option<(String, String)> {
-            let (url, cookie) = (Url::parse(url).ok()?, RawCookie::parse(header.to_owned()).ok()?);
+            let url = Url::parse(url).ok()?;
+            let cookie = RawCookie::parse(header.to_owned()).ok()?;
             let is_new = || self.0.iter_any().all(|known| known.name() != cookie.name());
             let count = self.0.iter_any().count();
             // A known name may come with another path, so it has a limit too.

@@ -156,7 +156,8 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         let mut deadline = self.clock.now() + FIRST_LOGIN_TIMEOUT;
         let max_connection_attempts =
             MIN_CONNECTION_ATTEMPTS.max(self.plan.cluster.nodes.len() as u32);
-        let (mut failed_connections, mut has_failed) = (0, false);
+        let mut failed_connections = 0;
+        let mut has_failed = false;
         while let Some(due) = self
             .identity
             .token
@@ -224,7 +225,8 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
     /// Logs in again. If that hangs, further attempts go to the next nodes. The earlier ones are
     /// not cancelled, because the server may only be slow.
     async fn renew_token(&self, login: &Login) -> Option<LoginError> {
-        let (state, mut attempts) = (&self.identity.token, FuturesUnordered::new());
+        let state = &self.identity.token;
+        let mut attempts = FuturesUnordered::new();
         for sent in 0.. {
             if sent < MAX_CONCURRENT_RENEWALS {
                 attempts.push(self.attempt_login(login, attempts.len()));
@@ -316,7 +318,8 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
         request: &ProtocolRequest<'_>,
     ) -> Result<LoginResponse, TransportError> {
         let (origin, prefix) = split_origin_and_path(base_url).unwrap_or((base_url, ""));
-        let (mut moved, mut earlier_headers) = (None::<ProtocolRequest>, Vec::new());
+        let mut moved = None::<ProtocolRequest>;
+        let mut earlier_headers = Vec::new();
         let mut redirects = 0;
         loop {
             let (base, current) =
@@ -343,7 +346,9 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
                     !is_decided && is_login_form_again(request, last_path, &reply);
                 return Ok(LoginResponse { reply, is_login_form_again });
             }
-            (moved, earlier_headers, redirects) = (next, reply.headers, redirects + 1);
+            moved = next;
+            earlier_headers = reply.headers;
+            redirects = redirects + 1;
         }
     }
 

@@ -208,15 +208,18 @@ impl CapacitySearch {
         if let Some(max_success_rate) =
             steps.iter().map(|j| j.step.successes_per_s).reduce(f64::max)
         {
-            (low, best) = (low.min(max_success_rate), best.min(max_success_rate));
+            low = low.min(max_success_rate);
+            best = best.min(max_success_rate);
         }
         let (below, above): (Vec<_>, Vec<_>) = steps.iter().partition(passed);
         capacity.bottleneck = find_bottleneck(&below, &above, &node_info, ops);
         if capacity.bottleneck == Some(Bottleneck::Client) || low >= self.max_rate {
             let max_passed_rate = max_passed_rate.unwrap_or(low).min(best).min(self.max_rate);
-            (capacity.found, capacity.per_s) = (CapacityFinding::AtLeast, max_passed_rate);
+            capacity.found = CapacityFinding::AtLeast;
+            capacity.per_s = max_passed_rate;
         } else {
-            (capacity.found, capacity.per_s) = (CapacityFinding::Between, best);
+            capacity.found = CapacityFinding::Between;
+            capacity.per_s = best;
             capacity.interval_per_s = Some([low, high]);
         }
         capacity

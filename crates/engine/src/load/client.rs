@@ -261,7 +261,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let shared = &*self.shared;
         let identity = shared.identities.of_client(self.number);
         self.update_sticky_node();
-        let (operations, op) = (shared.protocol.operations(), reserved.op);
+        let operations = shared.protocol.operations();
+        let op = reserved.op;
         shared.recording.recorder.borrow_mut().record_request_arrival(due, now);
         let mut pending = PendingRequest::new(
             shared,
@@ -393,7 +394,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         exchange: &Exchange,
     ) {
         let shared = &*self.shared;
-        let (outcome, response) = (exchange.outcome, exchange.reply());
+        let outcome = exchange.outcome;
+        let response = exchange.reply();
         if outcome == RequestOutcome::Ok {
             let operations = shared.protocol.operations();
             if operations[chosen.op].kind != OperationKind::Read {
@@ -435,7 +437,9 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     /// Updates the client's back-off, and the node that it sticks to.
     fn update_routing(&self, sample: &RequestSample, operation: &Operation, exchange: &Exchange) {
         let shared = &*self.shared;
-        let (outcome, response, now) = (exchange.outcome, exchange.reply(), sample.done);
+        let outcome = exchange.outcome;
+        let response = exchange.reply();
+        let now = sample.done;
         if let Some(pause) = response.and_then(|reply| reply.retry_after) {
             self.not_before.set((now + pause.min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
         }

@@ -34,7 +34,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         due: Micros,
         now: Micros,
     ) -> Option<Micros> {
-        let (shared, keys) = (&*self.shared, self.keys.as_deref()?);
+        let shared = &*self.shared;
+        let keys = self.keys.as_deref()?;
         let steps = &shared.protocol.flows().get(flow)?.steps;
         let identity = shared.identities.of_client(self.number);
         let pass = Pass::default();
@@ -86,7 +87,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
     /// Counts a request after the first of its pass, and returns the time. `None` if the load is over.
     fn begin_later_step(&self) -> Option<Micros> {
         let shared = &*self.shared;
-        let (now, windows) = (shared.clock.now(), shared.recording.windows.get());
+        let now = shared.clock.now();
+        let windows = shared.recording.windows.get();
         let is_over = now >= windows.measured_to
             || shared.routing.permits.is_closed_to_new_requests()
             || !shared.workload.request_limit.allows_more();

@@ -63,8 +63,8 @@ mod tests {
         assert!(parking.is_active(9_999));
         parking.set_active_count(1);
         let mut cx = Context::from_waker(Waker::noop());
-        let (mut client_1, mut client_5) =
-            (pin!(parking.wait_until_active(1)), pin!(parking.wait_until_active(5)));
+        let mut client_1 = pin!(parking.wait_until_active(1));
+        let mut client_5 = pin!(parking.wait_until_active(5));
         assert!(
             client_1.as_mut().poll(&mut cx).is_pending()
                 && client_5.as_mut().poll(&mut cx).is_pending()

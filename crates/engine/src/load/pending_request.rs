@@ -69,7 +69,8 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
     /// Waits for a connection permit for the client's address at a node. `is_next_hop` is set for
     /// every hop after a request's first. `None` if no new requests may be issued.
     pub async fn acquire_permit(&self, node: u16, is_next_hop: bool) -> Option<ConnectionPermit> {
-        let (address, permits) = (self.address_for_node(node)?, &self.shared.routing.permits);
+        let address = self.address_for_node(node)?;
+        let permits = &self.shared.routing.permits;
         let acquire = if is_next_hop {
             permits.acquire_for_next_hop(address)
         } else {
@@ -125,7 +126,8 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
         now: Micros,
     ) {
         self.is_pending = false;
-        (self.sample.outcome, self.sample.done) = (outcome, now);
+        self.sample.outcome = outcome;
+        self.sample.done = now;
         let (known, pending_ticket) = match network_timing {
             TimingAvailability::Known(timing) => (Some(timing), None),
             TimingAvailability::Pending(ticket) => (None, Some(ticket)),

@@ -371,7 +371,8 @@ mod tests {
         let pool = PermitPool::new(&[1], 10);
         let held = poll_once(&mut pool.acquire(0)).unwrap();
         let mut entry = pool.acquire(0);
-        let (given_up, mut status) = (pool.acquire_with_priority(0), pool.acquire_with_priority(0));
+        let given_up = pool.acquire_with_priority(0);
+        let mut status = pool.acquire_with_priority(0);
         drop(given_up);
         drop(held);
         assert!(!entry.is_granted() && poll_once(&mut status).is_some());
@@ -382,7 +383,8 @@ mod tests {
     fn closed_pool_grants_next_hops_but_rejects_new_requests() {
         let pool = PermitPool::new(&[1], 10);
         let held = poll_once(&mut pool.acquire(0)).unwrap();
-        let (entry, mut onward) = (pool.acquire(0), pool.acquire_for_next_hop(0));
+        let entry = pool.acquire(0);
+        let mut onward = pool.acquire_for_next_hop(0);
         pool.close_to_new_requests();
         assert!(entry.is_rejected() && !onward.is_granted());
         drop((entry, held));

@@ -142,7 +142,8 @@ impl RequestGenerator {
     }
 
     fn shared_blob_key(&self, number: u32) -> String {
-        let (id, owner) = (&self.session_id, self.owners.owner_of_number(number));
+        let id = &self.session_id;
+        let owner = self.owners.owner_of_number(number);
         match self.owners.are_several() {
             true => format!("{BLOB_KEY_PREFIX}{id}-shared-{owner}-{number}"),
             false => format!("{BLOB_KEY_PREFIX}{id}-{number}"),
@@ -183,7 +184,8 @@ impl RequestGenerator {
         now: impl FnOnce() -> Micros,
         out: &mut GeneratedRequest,
     ) {
-        (out.event, out.tracked_key) = (None, None);
+        out.event = None;
+        out.tracked_key = None;
         out.key.clear();
         out.value.clear();
         out.version.clear();

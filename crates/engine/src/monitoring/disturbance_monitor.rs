@@ -238,7 +238,8 @@ mod tests {
         // 99 ms late every 2.7 s: 3.7 % of the time, but only one heartbeat in a hundred.
         let mut i = DisturbanceMonitor::default();
         i.reset_for_load_start(Micros(0), (Micros(0), Micros(60 * SECOND_US)));
-        let (mut due, mut stall) = (Micros(0), Micros(2_700_000));
+        let mut due = Micros(0);
+        let mut stall = Micros(2_700_000);
         while due < Micros(60 * SECOND_US) {
             let now = if due >= stall { due + Micros(99_000) } else { due };
             if due >= stall {

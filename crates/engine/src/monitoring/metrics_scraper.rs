@@ -46,7 +46,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if requests.is_empty() {
                 return;
             }
-            let (mut readings, mut longest) = (Vec::new(), 0);
+            let mut readings = Vec::new();
+            let mut longest = 0;
             while let Some((node, text)) = requests.next().await {
                 longest = longest.max(text.as_ref().map_or(0, |(text, _)| text.len() as u64));
                 let reading = text.and_then(|(text, at)| {

@@ -120,7 +120,8 @@ pub fn parse_prometheus_metrics(
 }
 
 fn skip_labels(text: &str) -> &str {
-    let (mut quoted, mut escaped) = (false, false);
+    let mut quoted = false;
+    let mut escaped = false;
     for (i, c) in text.char_indices() {
         match c {
             _ if escaped => escaped = false,

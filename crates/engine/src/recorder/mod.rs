@@ -258,7 +258,8 @@ impl Recorder {
     /// Copies the nodes' protocols and `timing_header` from another recorder.
     pub fn copy_connection_info(&mut self, other: &Recorder) {
         for (node, known) in self.nodes.iter_mut().zip(&other.nodes) {
-            (node.http_version, node.timing_header) = (known.http_version, known.timing_header);
+            node.http_version = known.http_version;
+            node.timing_header = known.timing_header;
         }
     }
 
@@ -318,10 +319,8 @@ impl Recorder {
                 && !sample.is_expected_refusal
             {
                 let last_hop = sample.done.since(sample.sent);
-                let (issued, due) = (
-                    self.is_in_measured_window(sample.issued),
-                    self.is_in_measured_window(sample.due),
-                );
+                let issued = self.is_in_measured_window(sample.issued);
+                let due = self.is_in_measured_window(sample.due);
                 if issued || due {
                     self.latency_histograms_mut(&sample)
                         .record_without_response(&sample, last_hop, issued, due);

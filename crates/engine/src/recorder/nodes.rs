@@ -26,7 +26,8 @@ impl Recorder {
 
     /// The node's counts of that second; `None` if the limit [`MAX_SERIES_BUCKETS`] is reached.
     fn node_second_stats_mut(&mut self, at: Micros, node: u16) -> Option<&mut NodeSecondStats> {
-        let (index, has_capacity) = (usize::from(node), self.cells < MAX_SERIES_BUCKETS);
+        let index = usize::from(node);
+        let has_capacity = self.cells < MAX_SERIES_BUCKETS;
         let known = self.second_tally_mut(at)?.nodes.len();
         if known <= index {
             if !has_capacity {

@@ -126,7 +126,8 @@ fn earlier_hops_are_timed_like_the_last_one() {
         ..NetworkTiming::default()
     };
     for (last_hop, redirect_us) in [(detailed, 1_000), (without_details, 7_000)] {
-        let (mut r, overhead) = (single_client_recorder(), HopOverhead::default());
+        let mut r = single_client_recorder();
+        let overhead = HopOverhead::default();
         r.time_earlier_hop(
             (sample.issued, sample.sent),
             crate::environment::TimingAvailability::Pending(6),
@@ -229,11 +230,14 @@ proptest! {
     #[test]
     fn every_request_is_counted_exactly_once(requests in proptest::collection::vec((0..2_u8, 0..10_usize, 0..9_000_000_u64, 0..2_000_000_u64, any::<bool>()), 0..200)) {
         let mut r = recorder_with_clients(9);
-        let (mut responses, mut due_answers, mut cut) = (0, 0, 0);
+let mut responses = 0;
+let mut due_answers = 0;
+let mut cut = 0;
         for (i, (op, outcome, issued, latency_us, late)) in requests.iter().enumerate() {
             let mut sample = request_sample(*op, RequestOutcome::ALL[*outcome], *issued, *latency_us);
             // Includes all clients and nodes, and requests with and without redirects.
-            (sample.client, sample.first_node) = (i as u32 % 9, i as u16 % 2);
+sample.client = i as u32 % 9;
+sample.first_node = i as u16 % 2;
             if i % 3 == 0 {
                 sample = redirected_sample(sample, 10, 20);
             }

@@ -92,7 +92,8 @@ pub fn replace_item_key_with_placeholder(message: String, key: &str) -> String {
 
 /// Replaces a word where no letter or digit is next to it.
 fn replace_whole_word(text: &str, word: &str, replacement: &str) -> String {
-    let (mut out, mut copied) = (String::new(), 0);
+    let mut out = String::new();
+    let mut copied = 0;
     for (start, _) in text.match_indices(word).take_while(|_| !word.is_empty()) {
         let end = start + word.len();
         if !text[..start].ends_with(char::is_alphanumeric)

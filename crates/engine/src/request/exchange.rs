@@ -224,7 +224,8 @@ impl Exchange {
 
     /// Turns a success into an error, because its response lacks something.
     pub fn reject_response(&mut self, problem: String) {
-        (self.outcome, self.problem) = (RequestOutcome::WrongAnswer, Some(problem));
+        self.outcome = RequestOutcome::WrongAnswer;
+        self.problem = Some(problem);
     }
 }
 
@@ -309,7 +310,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 || !is_followed && self.try_following_in_browser(request, &exchange)
             {
                 let node = next.as_ref().map_or(exchange.node, |next| next.node);
-                (moved, exchange.was_redirected) = (next, true);
+                moved = next;
+                exchange.was_redirected = true;
                 Ok(node)
             } else if http.method == request.http.method
                 && self.may_name_next_node(request, &exchange)
@@ -350,7 +352,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             hop = observer.begin_next_hop(node).await?;
             // The plan's timeout applies to the cluster, not to the wait for a permit.
             deadline += hop.sent.since(queued);
-            (exchange.node, exchange.sent) = (node, hop.sent);
+            exchange.node = node;
+            exchange.sent = hop.sent;
         }
         // The write has been executed, whatever the response to the GET after it says.
         if moved.is_some_and(|moved| moved.http.method != request.http.method)

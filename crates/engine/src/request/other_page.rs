@@ -32,7 +32,8 @@ impl ReachedPage {
             let (path, query) = target.split_once('?').unwrap_or((target, ""));
             (percent_decode(path.trim_end_matches('/')), percent_decode(query))
         };
-        let ((path, query), (reached_path, reached_query)) = (split(requested), split(reached));
+        let (path, query) = split(requested);
+        let (reached_path, reached_query) = split(reached);
         let is_same_path =
             if path.is_empty() { reached_path.is_empty() } else { reached_path.ends_with(&path) };
         let mut parameters = query.split('&').filter(|parameter| !parameter.is_empty());

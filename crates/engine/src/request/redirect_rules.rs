@@ -20,8 +20,8 @@ pub fn method_after_redirect(
     status: u16,
     location: &str,
 ) -> Option<HttpMethod> {
-    let ((origin, prefix), (new_origin, new_path)) =
-        (split_origin_and_path(base)?, split_origin_and_path(location)?);
+    let (origin, prefix) = split_origin_and_path(base)?;
+    let (new_origin, new_path) = split_origin_and_path(location)?;
     let is_same_path = new_path.strip_prefix(prefix.trim_end_matches('/')).map(without_query)
         == Some(without_query(&request.path));
     // Behind a proxy, nodes differ only in a prefix of the path.

@@ -19,7 +19,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         hop: u32,
         issued: Micros,
     ) -> Result<u16, Option<String>> {
-        let (node, reply) = (exchange.node, &exchange.response);
+        let node = exchange.node;
+        let reply = &exchange.response;
         let redirected = matches!(reply, Ok(Some(reply)) if reply.redirect);
         let name = self.node_name(node);
         if hop >= MAX_REDIRECTS {
@@ -68,7 +69,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 "{node_name} redirects to a location that this browser can't see{suffix}"
             );
         };
-        let (base, to) = (BaseUrl::parse(to), self.session.mask(to));
+        let base = BaseUrl::parse(to);
+        let to = self.session.mask(to);
         if base.is_ok_and(|base| self.routing.trust.borrow().is_allowed(&base)) {
             return format!("{node_name} redirects to {to}{suffix}");
         }

@@ -22,8 +22,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Option<Box<MovedRequest>> {
         let location = reply.location.as_deref()?;
         let method = method_after_redirect(base, request, reply.status, location)?;
-        let ((origin, path), keeps_body) =
-            (split_origin_and_path(location)?, method == request.method);
+        let (origin, path) = split_origin_and_path(location)?;
+        let keeps_body = method == request.method;
         let is_same_origin = split_origin_and_path(base)?.0 == origin;
         let may_name_leader = !is_same_origin || !keeps_body || ends_with_path(location, request);
         if self.protocol.supports_leader_discovery() && may_name_leader {

@@ -69,7 +69,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         identity: &'a Identity,
         item: Option<SharedPoolItem>,
     ) -> RequestValues<'a> {
-        let (rng, unix_time_ms) = (&self.workload.unmeasured_rng, self.clock.unix_time_ms());
+        let rng = &self.workload.unmeasured_rng;
+        let unix_time_ms = self.clock.unix_time_ms();
         RequestValues::new(&self.plan, &self.session, identity, rng, unix_time_ms, item)
     }
 
@@ -100,7 +101,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     ) -> Exchange {
         let follows_leader =
             self.protocol.supports_leader_discovery() && policy != RetryPolicy::SameNode;
-        let (mut has_pending_attempt, mut attempt) = (false, 1);
+        let mut has_pending_attempt = false;
+        let mut attempt = 1;
         let rate_limit = &self.session.rate_limit;
         loop {
             while self.clock.now() < rate_limit.paused_until() {

@@ -57,7 +57,8 @@ fn pack_timer(at: Micros, order: u64, index: u32) -> u128 {
 
 /// The inverse of [`pack_timer`].
 fn unpack_timer(entry: u128) -> (Micros, u64, u32) {
-    let (at, rest) = ((!entry >> 64) as u64, !entry as u64);
+    let at = (!entry >> 64) as u64;
+    let rest = !entry as u64;
     (Micros(at), rest >> 24, (rest & 0xff_ffff) as u32)
 }
 
@@ -334,7 +335,8 @@ mod tests {
 
     #[test]
     fn sliced_run_gives_same_result_and_yields() {
-        let (clock, outer) = (VirtualClock::default(), VirtualClock::default());
+        let clock = VirtualClock::default();
+        let outer = VirtualClock::default();
         let count = Cell::new(0);
         let work = async {
             for _ in 0..2_000 {

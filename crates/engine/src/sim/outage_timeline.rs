@@ -46,7 +46,8 @@ impl OutageTimeline {
         changes.sort_by(Ord::cmp);
         changes.dedup();
         changes.push(Micros::MAX);
-        let (mut leader, mut due) = (Some(first_leader), None);
+        let mut leader = Some(first_leader);
+        let mut due = None;
         for change in changes {
             // An election ends after its duration, unless a node changed its state before that.
             if let Some(at) = due.take_if(|at| *at <= change) {

@@ -133,7 +133,8 @@ mod tests {
 
     #[test]
     fn value_is_visible_from_its_commit_time() {
-        let (mut store, key) = (SimKeyValueStore::default(), hash_key("value", "k"));
+        let mut store = SimKeyValueStore::default();
+        let key = hash_key("value", "k");
         assert_ne!(key, hash_key("blob", "k"));
         let value = Some(StoredValue::new(18, "v"));
         store.commit_write(key, value, Micros(100));

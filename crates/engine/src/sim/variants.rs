@@ -32,8 +32,8 @@ mod tests {
 
     #[test]
     fn equal_variants_share_one_cluster() {
-        let (a, mut b) =
-            (preset_sim_cluster("drifting").unwrap(), preset_sim_cluster("drifting").unwrap());
+        let a = preset_sim_cluster("drifting").unwrap();
+        let mut b = preset_sim_cluster("drifting").unwrap();
         b.between.mean_ms *= 2.0;
         let clock = VirtualClock::default();
         let list = transports_for_variants(&[&a, &b, &a], 1, &clock);

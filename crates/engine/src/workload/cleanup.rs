@@ -119,8 +119,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Adds everything else that the run has written to the result.
     fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<KeyToDelete> {
         let CreatedKeys { keys, other_writes, counters_existed } = self.session.created.take();
-        let (operations, mut created) =
-            (self.protocol.operations(), self.session.items.borrow_mut());
+        let operations = self.protocol.operations();
+        let mut created = self.session.items.borrow_mut();
         let keys = keys.into_iter().flat_map(|(delete, keys)| {
             keys.into_iter().map(move |(key, created)| (delete, key, created))
         });
@@ -253,7 +253,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     continue;
                 }
             }
-            (is_deleted[index], last_success) = (true, self.clock.now());
+            is_deleted[index] = true;
+            last_success = self.clock.now();
             self.session.progress.set(Some(Progress {
                 task: "cleaning up",
                 noun: "key",

@@ -145,7 +145,8 @@ impl ClientKeys {
         exchange: &mut Exchange,
         new_items: &[SharedPoolItem],
     ) {
-        let (operation, outcome) = (&shared.protocol.operations()[reserved.op], exchange.outcome);
+        let operation = &shared.protocol.operations()[reserved.op];
+        let outcome = exchange.outcome;
         let Some(pool) = operation.named_pool() else { return };
         if let Some(item) = &reserved.item {
             let may_be_gone = outcome.is_success() && outcome != RequestOutcome::Conflict

@@ -81,14 +81,15 @@ mod tests {
     use super::*;
 
     proptest! {
-        #[test]
-        fn each_client_gets_only_its_own_keys(space in 1..500_u32, first in 0..9_u32, count in 1..300_u32, client in 0..999_u32, drawn: u32) {
-            let owners = KeyOwners::new(&KeyValueConfig { space, first, ..KeyValueConfig::default() }, count);
-            let (key, counter) = (owners.own_key(client, drawn % space), owners.own_counter(client, drawn % space));
-            prop_assert!(key < owners.key_count() && counter < owners.counter_count());
-            for name in [format!("stress-key-{}", first + key), format!("stress-counter-{}", first + counter), format!("stress-blob-a-1-{client}-{key}")] {
-                prop_assert_eq!(owners.owner_of(&name), client % count);
+            #[test]
+            fn each_client_gets_only_its_own_keys(space in 1..500_u32, first in 0..9_u32, count in 1..300_u32, client in 0..999_u32, drawn: u32) {
+                let owners = KeyOwners::new(&KeyValueConfig { space, first, ..KeyValueConfig::default() }, count);
+    let key = owners.own_key(client, drawn % space);
+    let counter = owners.own_counter(client, drawn % space);
+                prop_assert!(key < owners.key_count() && counter < owners.counter_count());
+                for name in [format!("stress-key-{}", first + key), format!("stress-counter-{}", first + counter), format!("stress-blob-a-1-{client}-{key}")] {
+                    prop_assert_eq!(owners.owner_of(&name), client % count);
+                }
             }
         }
-    }
 }

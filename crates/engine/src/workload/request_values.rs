@@ -136,9 +136,10 @@ impl<'a> RequestValues<'a> {
 
     /// The request's cells, files and captured values. Any of them may be a secret.
     pub fn private_texts(&self) -> Vec<String> {
-        let (item, setup) =
-            (self.item.as_ref().map(|item| item.borrow()), self.session.setup_values.borrow());
-        let (of_client, of_pass) = (self.identity.values.borrow(), self.pass_values());
+        let item = self.item.as_ref().map(|item| item.borrow());
+        let setup = self.session.setup_values.borrow();
+        let of_client = self.identity.values.borrow();
+        let of_pass = self.pass_values();
         let captured = item
             .iter()
             .flat_map(|item| &item.captured)
@@ -146,7 +147,8 @@ impl<'a> RequestValues<'a> {
             .chain(of_client.iter())
             .chain(&of_pass)
             .map(|(_, value)| value.as_str());
-        let (cells, files) = (self.cells.borrow(), self.files.borrow());
+        let cells = self.cells.borrow();
+        let files = self.files.borrow();
         let files = files.iter().filter_map(|bytes| {
             Some(bytes.get(..MAX_MASKED_VALUE_BYTES).unwrap_or(bytes).utf8_chunks().next()?.valid())
         });

@@ -85,7 +85,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         write: TimedOperation,
         exchange: &Exchange,
     ) -> Vec<SharedPoolItem> {
-        let (operation, mut created) = (request.operation, self.session.items.borrow_mut());
+        let operation = request.operation;
+        let mut created = self.session.items.borrow_mut();
         // A list may be on another page, but the ID in the address of a login page is none.
         let outcome = if operation.fills_pool && operation.kind == OperationKind::Read {
             exchange.outcome
@@ -175,8 +176,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let items = self.record_operation_end(chosen, request, write, &mut exchange);
         self.record_in_journal(request, &chosen.key, &exchange, &items);
         if started.is_some() {
-            let (mut history, outcome) =
-                (self.recording.history.borrow_mut(), write_outcome(&exchange));
+            let mut history = self.recording.history.borrow_mut();
+            let outcome = write_outcome(&exchange);
             history.record_write_end(
                 request.operation,
                 chosen.history_key(),

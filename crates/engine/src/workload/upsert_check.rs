@@ -27,7 +27,8 @@ impl Drop for RepetitionGuard<'_> {
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Whether the create that has returned this item must be repeated before any is deleted.
     pub(crate) fn must_repeat_create(&self, op: usize, item: &SharedPoolItem) -> bool {
-        let (operation, created) = (&self.protocol.operations()[op], self.session.items.borrow());
+        let operation = &self.protocol.operations()[op];
+        let created = self.session.items.borrow();
         created.needs_repetition(operation)
             && created.permission_by_evidence(&item.borrow()) == Permission::Undecided
             && !created.repeating.contains(&op)
@@ -62,10 +63,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     fn renew_unique_values(&self, key: &mut String, request: &mut OperationRequest<'_>) {
         let mut unique_values =
             request.values.as_ref().map(|values| values.unique_values.borrow_mut());
-        let (http, suffix) = (
-            &mut request.http,
-            format!("{:06x}", self.workload.unmeasured_rng.borrow_mut().next_u64() >> 40),
-        );
+        let http = &mut request.http;
+        let suffix = format!("{:06x}", self.workload.unmeasured_rng.borrow_mut().next_u64() >> 40);
         for value in unique_values.iter_mut().flat_map(|values| values.iter_mut()).chain([key]) {
             let new = format!(
                 "{}{suffix}",

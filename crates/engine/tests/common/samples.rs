@@ -21,7 +21,9 @@ pub fn record_random_requests(recorder: &mut Recorder, rng: &mut RandomStream, s
     for n in 0..samples {
         let due = Micros(n * RUN_DURATION.0 / samples);
         let roll = rng.next_u64();
-        let (node, op, client) = ((roll % 3) as u16, (roll / 3 % 9) as u8, (roll / 27 % 50) as u32);
+        let node = (roll % 3) as u16;
+        let op = (roll / 3 % 9) as u8;
+        let client = (roll / 27 % 50) as u32;
         // 1 to 8.2 ms.
         let service = Micros(1_000 << (roll >> 60 & 3) | roll >> 32 & 0xfff);
         let issued = due + Micros(roll >> 20 & 0xff);

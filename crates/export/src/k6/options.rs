@@ -158,8 +158,8 @@ fn has_integer_rates(load: &LoadConfig) -> bool {
 /// k6 has no steps. A step becomes a stage without duration, followed by a constant one.
 fn build_stages(load: &LoadConfig, time_unit_s: f64) -> Value {
     let stage = |length: Micros, target: f64| {
-        let (duration, target) =
-            (format_k6_duration(length.as_secs()), (target * time_unit_s).round() as u64);
+        let duration = format_k6_duration(length.as_secs());
+        let target = (target * time_unit_s).round() as u64;
         json!({ "duration": duration, "target": target })
     };
     let all = load.stages.iter().flat_map(|s| {

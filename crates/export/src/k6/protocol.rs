@@ -11,10 +11,16 @@ const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 /// The parts of the protocol's file that the script uses, with all defaults written out.
 pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
     let mut file = file.clone();
-    (file.notes, file.tested, file.spare_parameter) = (String::new(), String::new(), None);
-    (file.events, file.vitals, file.faults) = (None, None, Vec::new());
+    file.notes = String::new();
+    file.tested = String::new();
+    file.spare_parameter = None;
+    file.events = None;
+    file.vitals = None;
+    file.faults = Vec::new();
     for operation in &mut file.operations {
-        (operation.deleted_by, operation.cleanup, operation.local) = (None, None, false);
+        operation.deleted_by = None;
+        operation.cleanup = None;
+        operation.local = false;
         if file.version >= 3 && operation.request.has_untyped_json(&file.headers) {
             operation.request.content_type = Some("application/json".into());
         }
@@ -35,7 +41,8 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         );
     }
     if let Some(leader) = &mut file.leader {
-        (leader.redirected, leader.faults_when) = (None, None);
+        leader.redirected = None;
+        leader.faults_when = None;
         normalize_request(&mut leader.request, false);
     }
     file

@@ -99,7 +99,8 @@ pub fn check(files: &[RunFile; 2], links: &[RunFile; 2], logs: &[Log; 2], filter
         part.0.series.seconds.retain(|_| filter.node.is_none());
         part
     });
-    let (sent, received) = (compare(&[&a, &b]), compare(&[&linked_a, &linked_b]));
+    let sent = compare(&[&a, &b]);
+    let received = compare(&[&linked_a, &linked_b]);
     let verdicts = |compared: &Compared| {
         Vec::from_iter(
             compared.judged.iter().map(|judged| (judged.estimate.values, judged.verdict)),
@@ -204,7 +205,8 @@ pub fn check_fast_failures(
     convert: fn(&Log) -> RunFile,
     random: &mut Random,
 ) {
-    let (mut broken, all) = (log.clone(), Filter::default());
+    let mut broken = log.clone();
+    let all = Filter::default();
     let successes =
         Vec::from_iter(log.requests.iter().filter(|request| request.is_success()).copied());
     let limit_us =
@@ -214,9 +216,11 @@ pub fn check_fast_failures(
         .iter_mut()
         .filter(|request| request.is_success() && 1e3 * request.latency_ms as f64 >= limit_us)
     {
-        (request.status, request.latency_ms) = (503, 1);
+        request.status = 503;
+        request.latency_ms = 1;
     }
-    let (original, broken) = (extract(file, &all), extract(&convert(&broken), &all));
+    let original = extract(file, &all);
+    let broken = extract(&convert(&broken), &all);
     let Compared { comparison, headline, .. } = compare(&[&original, &broken, &original]);
     assert!(!headline.contains("best"), "{headline}");
     for metric in &comparison.metrics {
@@ -246,7 +250,8 @@ pub fn steady_log(pattern: &[(usize, u64, u16)]) -> Log {
 #[test]
 fn headlines_begin_with_what_makes_runs_unequal() {
     let run = |pattern: &[_]| extract(&formats::record(&steady_log(pattern)), &Filter::default());
-    let (healthy, mut faster) = (run(&[(0, 8, 200)]), run(&[(0, 4, 200)]));
+    let healthy = run(&[(0, 8, 200)]);
+    let mut faster = run(&[(0, 4, 200)]);
     faster.0.thresholds.push(ThresholdResult {
         text: "p95 < 1ms".into(),
         value: None,

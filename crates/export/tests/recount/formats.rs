@@ -17,7 +17,8 @@ use super::reference::{Filter, Log, NODES, OPERATIONS, Request, TIMED_OUT, TIMEO
 const START_S: u64 = 1_767_225_600;
 
 pub fn record(log: &Log) -> RunFile {
-    let (us, (from, to)) = (|ms| Micros(1000 * ms), log.bounds_ms());
+    let us = |ms| Micros(1000 * ms);
+    let (from, to) = log.bounds_ms();
     let nodes = NODES.map(String::from);
     // Further operations are reads.
     let further =
@@ -31,12 +32,10 @@ pub fn record(log: &Log) -> RunFile {
     }));
     events.sort_by_key(|(at_ms, ..)| *at_ms);
     for (at_ms, is_start, request) in events {
-        let (op, first_node, last_node, issued) = (
-            request.op as u8,
-            request.first_node as u16,
-            request.last_node as u16,
-            us(request.start_ms),
-        );
+        let op = request.op as u8;
+        let first_node = request.first_node as u16;
+        let last_node = request.last_node as u16;
+        let issued = us(request.start_ms);
         let redirected = first_node != last_node;
         if is_start {
             recorder.record_request_issued(op, first_node, issued);
@@ -70,9 +69,10 @@ pub fn record(log: &Log) -> RunFile {
         recorder.record_request_outcome(sample, Some(last_node), None, None);
     }
     let mut file = RunFile::new(Default::default());
-    (file.id, file.plan.load.timeout_ms) = ("recorded".into(), TIMEOUT_MS as f64);
-    (file.started_at, file.finished_at) =
-        ("2026-01-01T00:00:00Z".into(), "2026-01-01T00:02:00Z".into());
+    file.id = "recorded".into();
+    file.plan.load.timeout_ms = TIMEOUT_MS as f64;
+    file.started_at = "2026-01-01T00:00:00Z".into();
+    file.finished_at = "2026-01-01T00:02:00Z".into();
     file.window =
         WindowDurations { warmup_s: us(from).as_secs(), measured_s: us(to - from).as_secs() };
     file.operations = ops

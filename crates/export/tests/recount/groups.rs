@@ -77,11 +77,9 @@ fn check_metric(table: &GroupTable, index: usize, logs: &[Log], filter: &Filter)
                 .step_by(4)
                 .filter(|log| log.count(filter).errors() <= log.count(filter).successes());
             let values = Vec::from_iter(usable.filter_map(value));
-            let (expected, shown) = (
-                (!values.is_empty())
-                    .then(|| values.iter().product::<f64>().powf(1.0 / values.len() as f64)),
-                table.cells[row][build].metrics[index].typical,
-            );
+            let expected = (!values.is_empty())
+                .then(|| values.iter().product::<f64>().powf(1.0 / values.len() as f64));
+            let shown = table.cells[row][build].metrics[index].typical;
             assert_near(shown, expected, precision_of(filter), &what);
             let quantity = if metric.is_latency() {
                 fwit_chart::number::AxisQuantity::Micros

@@ -67,8 +67,8 @@ fn check_case(seed: u64) {
         _ => (formats::record, Some(random.pick(&[0, 3]))),
     };
     let logs = [(); 2].map(|()| Log::generate(random, length_s, warmup_s));
-    let (filter, files) =
-        (Filter::generate(random), logs.each_ref().map(|log| saved(&convert(log))));
+    let filter = Filter::generate(random);
+    let files = logs.each_ref().map(|log| saved(&convert(log)));
     let links = files.each_ref().map(|file| linked(file, &filter));
     for file in [&files[0], &links[0]] {
         single_run::check(file, &logs[0], &filter);

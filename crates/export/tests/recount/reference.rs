@@ -94,17 +94,17 @@ impl Log {
         ]);
         let percents = [503, TIMED_OUT, 404, 409]
             .map(|status| (status, random.pick(&[0, 0, 0, 0, 0, 0, 0, 3, 3, 60])));
-        let (base_ms, slow_factor, has_redirects) = (
-            5 + random.below(30),
-            random.pick(&[1, 8]),
-            warmup_s.is_some() && random.below(2) == 0,
-        );
-        let (idle_percent, per_second) = (random.pick(&[0, 0, 20, 70]), 10 + random.below(25));
+        let base_ms = 5 + random.below(30);
+        let slow_factor = random.pick(&[1, 8]);
+        let has_redirects = warmup_s.is_some() && random.below(2) == 0;
+        let idle_percent = random.pick(&[0, 0, 20, 70]);
+        let per_second = 10 + random.below(25);
         let mut requests = Vec::new();
         for second in 0..length_s {
             let is_idle = (1..length_s - 1).contains(&second) && random.below(100) < idle_percent;
             for _ in 0..if is_idle { 0 } else { per_second + random.below(5) } {
-                let (op, first_node) = (random.pick(mix), random.pick(&[0, 1]));
+                let op = random.pick(mix);
+                let first_node = random.pick(&[0, 1]);
                 let status = percents
                     .iter()
                     .find(|(_, percent)| random.below(100) < *percent)

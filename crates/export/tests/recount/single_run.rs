@@ -24,7 +24,8 @@ fn parse(text: &str) -> Option<f64> {
 }
 
 pub fn check(file: &RunFile, log: &Log, filter: &Filter) {
-    let (run, part) = (build_run_view(file), build_selection_view(file, &selection_of(filter)));
+    let run = build_run_view(file);
+    let part = build_selection_view(file, &selection_of(filter));
     let document = run_document(
         &run,
         RunFilters {
@@ -95,7 +96,8 @@ fn check_tile(tile: &MetricTile, shown: &str, log: &Log, filter: &Filter) {
 }
 
 fn check_headline_and_node_load(run: &RunView, log: &Log) {
-    let (all, headline) = (log.count(&Filter::default()), run_headline(run));
+    let all = log.count(&Filter::default());
+    let headline = run_headline(run);
     let error_share = all.share(all.errors());
     if !headline.starts_with("Most errors are at") {
         assert_eq!(headline.contains("of the requests failed"), error_share > 0.05, "{headline}");
@@ -221,10 +223,8 @@ fn check_charts(
             let of_kind = Filter { is_write: kind, ..Filter::default() };
             let requests =
                 Vec::from_iter(inside.iter().filter(|request| of_kind.matches(request)).cloned());
-            let (point, median) = (
-                parse(&latencies.1[index - hidden][column]),
-                reference::percentile_us(&requests, 50),
-            );
+            let point = parse(&latencies.1[index - hidden][column]);
+            let median = reference::percentile_us(&requests, 50);
             let is_write = kind.or(filter.is_write);
             let max = log.count(&Filter { is_write, ..filter.clone() }).percentile_us(100);
             // Only responses to the warm-up can exceed the maximum.
@@ -256,10 +256,8 @@ pub fn check_approximations(link: &RunFile, log: &Log, filter: &Filter) {
 
 /// Locust's history has only the counts at the end of each interval.
 pub fn check_locust(log: &Log, interval_s: u64) {
-    let (run, all) = (
-        build_run_view(&saved(&formats::through_locust(log, interval_s))),
-        log.count(&Filter::default()),
-    );
+    let run = build_run_view(&saved(&formats::through_locust(log, interval_s)));
+    let all = log.count(&Filter::default());
     assert_eq!(
         (run.total.successes() as f64, run.total.errors() as f64),
         (all.successes(), all.errors())

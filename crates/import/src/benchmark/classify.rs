@@ -19,8 +19,10 @@ pub struct ClassifiedOutput {
 /// # Errors
 /// A program reports that it has failed.
 pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
-    let (lines, mut output) = (split_lines(text), ClassifiedOutput::default());
-    let (mut settings, mut details) = (Vec::new(), Vec::new());
+    let lines = split_lines(text);
+    let mut output = ClassifiedOutput::default();
+    let mut settings = Vec::new();
+    let mut details = Vec::new();
     let all = split_runs(text, &lines, usize::MAX);
     for tool in TOOLS {
         let runs = Vec::from_iter(

@@ -27,7 +27,8 @@ type Outline<'a> = [&'a str; HEADINGS.len()];
 pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>) -> Vec<String> {
     let patterns = HEADINGS.map(Pattern::new);
     let mut outline = Outline::default();
-    let (mut outlines, mut titles) = (Vec::new(), Vec::new());
+    let mut outlines = Vec::new();
+    let mut titles = Vec::new();
     let plain_title = Pattern::new(PLAIN_TITLE);
     for above in lines_above {
         let after_results = above.rsplit(|line| line.usage.get() != LineUse::Ignored).next();

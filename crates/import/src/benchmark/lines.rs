@@ -33,7 +33,8 @@ pub struct ParsedLines {
 
 /// The words of a name, in lower case. One may also end at an underscore or a capital letter.
 fn has_word(text: &str, is_match: impl Fn(&str) -> bool) -> bool {
-    let (mut spaced, mut before) = (String::new(), ' ');
+    let mut spaced = String::new();
+    let mut before = ' ';
     for c in text.chars() {
         spaced.extend((c.is_uppercase() && before.is_lowercase()).then_some(' '));
         spaced.extend(c.to_lowercase());
@@ -109,7 +110,8 @@ impl MetricLineParser {
 
     pub fn parse_lines(&self, text: &str) -> ParsedLines {
         let mut output = ParsedLines::default();
-        let (mut section, mut found) = (SectionHeadings::default(), Vec::new());
+        let mut section = SectionHeadings::default();
+        let mut found = Vec::new();
         for line in text.lines().map(str::trim).filter(|line| !line.is_empty()) {
             let parts = self.line_pattern.captures(line);
             if let Some(value) =
@@ -208,7 +210,8 @@ impl MetricLineParser {
     ) -> Result<MetricValue, String> {
         let (value, comma) =
             parse_number(value).ok_or_else(|| format!("{name} is “{value}”, not a number"))?;
-        let (rest, lower_name) = (rest.to_lowercase(), name.to_lowercase());
+        let rest = rest.to_lowercase();
+        let lower_name = name.to_lowercase();
         let unit = rest.split(|c: char| c.is_ascii_digit() || ",;".contains(c)).next();
         let unit = unit.unwrap_or_default();
         let per_second = per_second_factor(unit).or_else(|| per_second_factor(&lower_name));

@@ -43,7 +43,8 @@ impl MetricValue {
     }
 
     pub fn into_failure_metric(mut self) -> MetricValue {
-        (self.number.kind, self.number.higher_is_better) = (BenchmarkMetricKind::Failures, false);
+        self.number.kind = BenchmarkMetricKind::Failures;
+        self.number.higher_is_better = false;
         self
     }
 

@@ -49,7 +49,8 @@ fn has_marker(tool: &Tool, head: &[u8]) -> bool {
 }
 
 fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let (format, text) = (format!("{} output", tool.name), input.read_remaining_text()?);
+    let format = format!("{} output", tool.name);
+    let text = input.read_remaining_text()?;
     if text.len() > MAX_OUTPUT_BYTES {
         return Err(ImportError::TooLarge(format!("{format} of more than 32 MB")));
     }
@@ -63,7 +64,8 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         .collect::<Result<_, _>>()
         .map_err(|reason| ImportError::no_requests(&format, &reason))?;
     let headings = name_by_headings(runs.iter().map(|run| run.lines.above));
-    let (mut drafts, mut without_results) = (Vec::new(), Vec::new());
+    let mut drafts = Vec::new();
+    let mut without_results = Vec::new();
     for ((run, result), heading) in runs.iter().zip(results).zip(&headings) {
         if result.drafts.is_empty() {
             without_results.push(format!(

@@ -177,7 +177,8 @@ impl<'a> Lines<'a> {
         &self,
         mut parse: impl FnMut(&'a Line) -> Option<(K, Option<T>)>,
     ) -> Vec<T> {
-        let (mut seen, mut values) = (BTreeSet::new(), Vec::new());
+        let mut seen = BTreeSet::new();
+        let mut values = Vec::new();
         for line in &self.all {
             let Some((field, value)) = parse(line) else { continue };
             line.is_compared.set(line.is_compared.get() || self.marks_as_compared);

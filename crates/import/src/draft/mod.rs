@@ -593,7 +593,8 @@ impl RunDraft {
             self.errors.len() - 1
         });
         let (group, [from, to]) = &mut self.errors[index];
-        (*from, *to) = ((*from).min(first), (*to).max(last));
+        *from = (*from).min(first);
+        *to = (*to).max(last);
         group.count = group.count.saturating_add(count);
         if group.samples.len() < 5 {
             group.samples.extend(sample);

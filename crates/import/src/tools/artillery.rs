@@ -200,7 +200,8 @@ fn add_counts_by_endpoint(draft: &mut RunDraft, all: &PeriodMetrics) {
         for (text, n) in &outcomes.errors {
             let left = rest.errors.entry(text.clone()).or_default();
             let n = (*n).min(*left).min(unanswered);
-            (*left, unanswered) = (*left - n, unanswered - n);
+            *left = *left - n;
+            unanswered = unanswered - n;
             json_summary::add_transport_failures(draft, op_node, text, n);
         }
         if let Some(times) = all.latency_summary(&format!("{ENDPOINT_LATENCY_PREFIX}{name}")) {

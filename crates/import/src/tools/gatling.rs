@@ -143,7 +143,8 @@ struct RequestStats {
 impl RequestStats {
     fn total_ok_ko_counts(&self) -> Option<[u64; 3]> {
         let TotalOkKo { total, ok, ko } = &self.number_of_requests;
-        let (total, ok) = (parse_count(total)?, parse_count(ok)?);
+        let total = parse_count(total)?;
+        let ok = parse_count(ok)?;
         // Some versions write `-` if no request failed.
         let ko = parse_count(ko).unwrap_or(total.saturating_sub(ok));
         (ok + ko == total).then_some([total, ok, ko])
@@ -259,7 +260,9 @@ fn kind_from_request_name(request_name: &str) -> OperationKind {
 fn parse_text_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut draft = RunDraft::new(gatling_source_info("simulation.log", LatencyDetail::Samples));
     let (mut users, mut peak_users) = (0_u32, 0_u32);
-    let (mut malformed_lines, mut first, mut line_number) = (0_u64, 0, 0);
+    let mut malformed_lines = 0_u64;
+    let mut first = 0;
+    let mut line_number = 0;
     while let Some(line) = input.next_line()? {
         line_number += 1;
         let mut fields: Vec<&str> = line.split('\t').collect();
@@ -334,7 +337,8 @@ fn parse_request_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
     let four = field(3).and_then(parse_epoch_ms_to_us).is_some()
         && field(4).and_then(parse_epoch_ms_to_us).is_some();
     let before = if four { 4 } else { 2 };
-    let (began, ended) = (parse_epoch_ms_to_us(field(before)?)?, parse_epoch_ms_to_us(field(1)?)?);
+    let began = parse_epoch_ms_to_us(field(before)?)?;
+    let ended = parse_epoch_ms_to_us(field(1)?)?;
     let took_ms = u32::try_from(ended.checked_sub(began)? / 1_000).ok()?;
     let name = field(before + 1)?;
     let groups = if at > before + 2 { field(before + 2)? } else { "" };

@@ -180,10 +180,13 @@ fn read_record<R: BufRead>(
     }
     match records.read_array::<1>()? {
         [1] => {
-            let (groups, name) = (records.read_group_path()?, records.read_cached_string()?);
+            let groups = records.read_group_path()?;
+            let name = records.read_cached_string()?;
             let op = &operation_name(groups.iter().map(String::as_str), &name);
-            let (began, ended) = (records.read_i32()?, records.read_i32()?);
-            let (ok, message) = (records.read_bool()?, records.read_cached_string()?);
+            let began = records.read_i32()?;
+            let ended = records.read_i32()?;
+            let ok = records.read_bool()?;
+            let message = records.read_cached_string()?;
             // A request that was never sent, only received, has no valid end.
             if let Ok(took_ms) = u32::try_from(i64::from(ended) - i64::from(began)) {
                 let began_us = (run.start_ms + i64::from(began)) * 1_000;

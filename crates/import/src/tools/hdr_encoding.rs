@@ -150,7 +150,8 @@ impl BucketCollector {
     }
 
     fn push_count(&mut self, count: u64) -> Result<(), String> {
-        let (group, within) = (self.index / self.half, self.index % self.half);
+        let group = self.index / self.half;
+        let within = self.index % self.half;
         self.index = self.index.saturating_add(1);
         if count == 0 {
             return Ok(());

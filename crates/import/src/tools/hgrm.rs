@@ -82,7 +82,8 @@ pub(super) fn find_unit_in_text(line: &str) -> Option<TimeUnit> {
 
 fn parse_percentile_tables(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut drafts = Vec::new();
-    let (mut table, mut stated) = (None::<PercentileTable>, None);
+    let mut table = None::<PercentileTable>;
+    let mut stated = None;
     let chosen = input.overrides().time_unit();
     loop {
         let line_number = input.line_number() + 1;

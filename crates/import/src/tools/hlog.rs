@@ -70,7 +70,9 @@ fn parse_interval_line(line: &str) -> Option<IntervalLine<'_>> {
     };
     let mut cells = rest.splitn(4, ',').map(str::trim);
     let mut line_number = || cells.next()?.parse().ok().filter(|n: &f64| n.is_finite());
-    let (start_s, length_s, max) = (line_number()?, line_number()?, line_number()?);
+    let start_s = line_number()?;
+    let length_s = line_number()?;
+    let max = line_number()?;
     Some(IntervalLine { tag, start_s, length_s, max, histogram: cells.next()? })
 }
 
@@ -308,9 +310,11 @@ fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
              and waits were left out.",
         );
     }
-    let (mut start_s, mut base_s) = (None, None);
+    let mut start_s = None;
+    let mut base_s = None;
     let mut op = String::new();
-    let (mut first_error, mut last_line_failed) = (None, false);
+    let mut first_error = None;
+    let mut last_line_failed = false;
     loop {
         let line_number = input.line_number() + 1;
         let Some(line) = input.next_line()? else { break };

@@ -155,7 +155,8 @@ impl StatsSummary {
     /// `None` if a count is out of range.
     fn outcome_counts(&self) -> Option<OutcomeCounts> {
         let n = |n: i64| (0..=MAX_COUNT).contains(&n).then_some(n as u64);
-        let (requests, responses) = (n(self.request_count)?, n(self.response_count)?);
+        let requests = n(self.request_count)?;
+        let responses = n(self.response_count)?;
         let status = |field: fn(&ErrorStatusCounts) -> i64| {
             n(field(&self.statuses))?.checked_add(n(field(&self.extensions.http))?)
         };

@@ -114,8 +114,8 @@ impl JmeterRun {
 
     /// `line` is the sample's position, for warnings.
     pub(super) fn add_sample(&mut self, row: &JtlSample, line: u64, profile: &JtlFileProfile) {
-        let (time, latency_us) =
-            (profile.parse_timestamp(&row.started), profile.parse_latency_us(&row.elapsed));
+        let time = profile.parse_timestamp(&row.started);
+        let latency_us = profile.parse_latency_us(&row.elapsed);
         let success = match row.success.as_ref().map(|text| text.to_ascii_lowercase()).as_deref() {
             Some("true" | "1" | "yes") => Some(true),
             Some("false" | "0" | "no") => Some(false),
@@ -230,7 +230,8 @@ impl JmeterRun {
             // Both times are rounded.
             self.overlaps += u64::from(began < until.saturating_sub(2 * step_us));
             label.clone_from(&row.label);
-            (*from, *until) = (began, ended);
+            *from = began;
+            *until = ended;
         } else if self.last_by_thread.len() < MAX_CLIENTS {
             self.last_by_thread.insert(row.thread.clone(), (row.label.clone(), began, ended));
         }
@@ -331,9 +332,11 @@ fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     let mut rows = CsvRowReader::new(input.reader_mut(), b',');
     let mut runs = vec![JmeterRun::new("CSV")];
     let mut columns: Option<Vec<String>> = None;
-    let (mut short_rows, mut last) = (SkippedLineCounter::default(), 1);
+    let mut short_rows = SkippedLineCounter::default();
+    let mut last = 1;
     let mut row = JtlSample::default();
-    let (mut samples, mut has_aggregated_rows) = (None, false);
+    let mut samples = None;
+    let mut has_aggregated_rows = false;
     let mut server_readings = 0_u64;
     while rows.advance_row()? {
         last = rows.line_number();

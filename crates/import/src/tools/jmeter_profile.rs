@@ -51,7 +51,8 @@ impl JtlFileProfile {
     ) -> JtlFileProfile {
         let mut rows = CsvRowReader::new(head, b',');
         let mut names = None;
-        let (mut head_rows, mut bytes) = (Vec::new(), Vec::new());
+        let mut head_rows = Vec::new();
+        let mut bytes = Vec::new();
         // The last row may be cut off.
         while rows.advance_row().unwrap_or(false) {
             if let Some(header) = parse_header_row(&rows) {
@@ -153,7 +154,8 @@ fn date_order_with_shorter_span(rows: &[JtlSample]) -> Option<DayMonthOrder> {
         let times = times.collect::<Option<Vec<i64>>>()?;
         Some(times.iter().max()? - times.iter().min()?)
     };
-    let (day, month) = (length(DayMonthOrder::DayFirst)?, length(DayMonthOrder::MonthFirst)?);
+    let day = length(DayMonthOrder::DayFirst)?;
+    let month = length(DayMonthOrder::MonthFirst)?;
     match () {
         () if day < month / 2 => Some(DayMonthOrder::DayFirst),
         () if month < day / 2 => Some(DayMonthOrder::MonthFirst),
@@ -165,7 +167,9 @@ fn date_order_with_shorter_span(rows: &[JtlSample]) -> Option<DayMonthOrder> {
 /// something else.
 fn are_wrapping_timestamps_unordered(times: &[Option<(Option<i64>, TimestampQuality)>]) -> bool {
     let mut cycle = TimestampUnwrapper::default();
-    let (mut before, mut jumps, mut rows) = (None, 0, 0);
+    let mut before = None;
+    let mut jumps = 0;
+    let mut rows = 0;
     for (at, kind) in times.iter().flatten() {
         let (Some(at), 1..) = (at, kind.wraparound_us()) else { continue };
         let round = cycle.make_continuous(*at, kind.wraparound_us()) - at;

@@ -163,7 +163,8 @@ impl XmlParserState {
     fn handle_start_tag(&mut self, element: &BytesStart<'_>, sample_number: u64) {
         let name = element.name();
         if is_sample_element(name.as_ref()) {
-            let (row, is_http) = (sample_from_element(element), name.as_ref() == b"httpSample");
+            let row = sample_from_element(element);
+            let is_http = name.as_ref() == b"httpSample";
             let can_nest =
                 self.sub_sample_depth.is_none() && self.samples.len() < MAX_TRANSACTION_DEPTH;
             let is_request = match self.samples.last_mut() {

@@ -180,7 +180,8 @@ impl ReportedLatency {
     /// `op_node` identifies.
     pub fn add_for_sole_operation(self, draft: &mut RunDraft, op_node: OpNodeIndex) {
         let summary = self.into_summary(draft);
-        let (op, node) = (draft.op_name(op_node), draft.node_name(op_node.node));
+        let op = draft.op_name(op_node);
+        let node = draft.node_name(op_node.node);
         for (op, node) in [(None, None), (Some(&op), None), (None, Some(&node))] {
             push_summary(draft, op.cloned(), node.cloned(), summary.clone());
         }

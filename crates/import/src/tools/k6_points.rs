@@ -256,7 +256,10 @@ impl K6RunCollector {
         if let Some(RequestAwaitingOutcome { method, name, url, vu, ended_us, ms }) =
             self.pending.take()
         {
-            let (method, name, url, vu) = (&*method, &*name, &*url, &*vu);
+            let method = &*method;
+            let name = &*name;
+            let url = &*url;
+            let vu = &*vu;
             let point = RequestPoint {
                 method,
                 name,
@@ -409,8 +412,8 @@ struct PointMetadata<'a> {
 fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut runs = K6RunCollector::new("JSON lines");
     let mut declared = HashSet::new();
-    let (mut malformed, mut invalid) =
-        (SkippedLineCounter::default(), SkippedLineCounter::default());
+    let mut malformed = SkippedLineCounter::default();
+    let mut invalid = SkippedLineCounter::default();
     let mut line_number = 0;
     while let Some(text) = input.next_line()? {
         line_number += 1;
@@ -439,12 +442,12 @@ fn parse_k6_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
             runs.thresholds.declare(&line.metric, &line.data.metric_kind, expressions.collect());
             continue;
         }
-        let (ended_us, value) =
-            (parse_rfc3339_to_epoch_us(&line.data.time), line.data.value.unwrap_or(f64::NAN));
+        let ended_us = parse_rfc3339_to_epoch_us(&line.data.time);
+        let value = line.data.value.unwrap_or(f64::NAN);
         runs.last_us = runs.last_us.max(ended_us);
         runs.thresholds.add_point(&line.metric, value);
-        let (tags, metadata) =
-            (line.data.tags.unwrap_or_default(), line.data.metadata.unwrap_or_default());
+        let tags = line.data.tags.unwrap_or_default();
+        let metadata = line.data.metadata.unwrap_or_default();
         if line.metric == "fwit_run" {
             k6_script::start_script_run(&mut runs.current, &metadata.plan, ended_us);
             continue;
@@ -512,8 +515,8 @@ fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErro
     }
     let mut header = rows.all_cells();
     let mut columns = CsvColumnIndexes::new(&header);
-    let (mut short_rows, mut invalid) =
-        (SkippedLineCounter::default(), SkippedLineCounter::default());
+    let mut short_rows = SkippedLineCounter::default();
+    let mut invalid = SkippedLineCounter::default();
     let mut last = 1;
     while rows.advance_row()? {
         last = rows.line_number();

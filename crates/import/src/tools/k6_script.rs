@@ -151,7 +151,8 @@ pub(super) fn finish_script_run(draft: &mut RunDraft, last_us: Option<i64>) {
     let Some(plan) = draft.script_results.as_ref().and_then(|results| results.plan()) else {
         return;
     };
-    let (warmup_s, planned_s) = (plan.load.warmup.as_secs(), plan.load.duration.as_secs());
+    let warmup_s = plan.load.warmup.as_secs();
+    let planned_s = plan.load.duration.as_secs();
     let elapsed_s =
         draft.started_us.zip(last_us).map(|(from, to)| to.saturating_sub(from) as f64 / 1e6);
     let measured = elapsed_s.map_or(planned_s, |s| s - warmup_s);

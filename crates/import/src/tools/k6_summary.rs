@@ -235,8 +235,8 @@ struct RequestCounts {
 impl RequestCounts {
     /// `None` if `part` is empty, or can't be a part of these.
     fn without(self, part: RequestCounts) -> Option<RequestCounts> {
-        let (total, failed) =
-            (self.total.checked_sub(part.total)?, self.failed.checked_sub(part.failed)?);
+        let total = self.total.checked_sub(part.total)?;
+        let failed = self.failed.checked_sub(part.failed)?;
         (part.total > 0 && failed <= total).then_some(RequestCounts { total, failed })
     }
 }
@@ -249,7 +249,8 @@ fn add_tagged_requests(
     has_no_failures: bool,
 ) -> RequestCounts {
     let grouping_key = choose_grouping_tag(metrics, all.total);
-    let (mut rest, mut skipped_tags) = (all, Vec::new());
+    let mut rest = all;
+    let mut skipped_tags = Vec::new();
     for (tag, metric) in submetrics(metrics, "http_reqs").take(crate::draft::MAX_OPERATIONS) {
         let Some((key, value)) =
             parse_single_tag(tag).filter(|(key, _)| Some(*key) == grouping_key)
@@ -358,7 +359,8 @@ fn choose_grouping_tag(metrics: &K6MetricMap, total: u64) -> Option<&str> {
 fn parse_single_tag(tag: &str) -> Option<(&str, &str)> {
     let inner = tag.strip_prefix('{')?.strip_suffix('}')?.trim();
     let (key, value) = inner.split_once(':')?;
-    let (key, value) = (key.trim(), value.trim().trim_matches('"'));
+    let key = key.trim();
+    let value = value.trim().trim_matches('"');
     let is_single = !value.is_empty() && !value.contains(',') && !value.contains("://");
     (is_single && !key.is_empty()).then_some((key, value))
 }

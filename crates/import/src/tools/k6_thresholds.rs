@@ -140,6 +140,7 @@ fn decides_only_what_the_points_decide() {
         thresholds.add_point("failed", f64::from(n % 4 == 0));
     }
     let passed = Vec::from_iter(thresholds.take_results().iter().map(|result| result.pass));
-    let (yes, no) = (Some(true), Some(false));
+    let yes = Some(true);
+    let no = Some(false);
     assert_eq!(passed, [no, yes, None, yes, no, None, no, yes]);
 }

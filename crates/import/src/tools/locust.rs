@@ -164,7 +164,8 @@ fn add_stats_entry(
     means: &mut BTreeMap<OpNodeIndex, (f64, u64)>,
 ) {
     let method = entry.method.as_deref().unwrap_or_default();
-    let (name, kind) = (op_name(method, &entry.name), kind_from_method(method));
+    let name = op_name(method, &entry.name);
+    let kind = kind_from_method(method);
     let counts = parse_count(&entry.num_requests).zip(parse_count(&entry.num_failures));
     let Some((requests, failures)) = counts else {
         draft.warn_of_loss(format!("“{name}” was left out: its counts are invalid."));

@@ -421,7 +421,8 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
     if is_truncated {
         draft.warn("It ends within a row: it is cut off.");
     }
-    let (full, recent) = (seconds.is_full_history, seconds.has_windowed_percentiles());
+    let full = seconds.is_full_history;
+    let recent = seconds.has_windowed_percentiles();
     seconds.write_to_draft(&mut draft);
     let last = |mut stats: LocustRowStats| {
         if recent {

@@ -145,7 +145,8 @@ impl HistorySeries {
         let known = self.from_us.get_or_insert(from);
         *known = (*known).min(from);
         if row_time_us > self.to_us {
-            (self.previous_us, self.to_us) = (Some(self.to_us).filter(|us| *us > 0), row_time_us);
+            self.previous_us = Some(self.to_us).filter(|us| *us > 0);
+            self.to_us = row_time_us;
         }
         second.max(*known)
     }

@@ -133,7 +133,9 @@ impl PercentileTable {
 
     /// Records the table's latencies for an operation. `unit_us` is the table's unit in µs.
     pub(crate) fn add_to_draft(&self, draft: &mut RunDraft, op_node: OpNodeIndex, unit_us: f64) {
-        let (mut out_of_range, mut before, mut counted) = (0, None, 0);
+        let mut out_of_range = 0;
+        let mut before = None;
+        let mut counted = 0;
         let mut add = |value: f64, n: u64| match to_micros(value, unit_us) {
             Some(us) if n > 0 => draft.add_latencies(op_node, us, n),
             Some(_) => {}

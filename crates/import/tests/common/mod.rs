@@ -301,7 +301,8 @@ impl Fuzzer {
         if lines.is_empty() {
             return Vec::new();
         }
-        let (a, b) = (self.random_index(lines.len()), self.random_index(lines.len()));
+        let a = self.random_index(lines.len());
+        let b = self.random_index(lines.len());
         match self.random_index(3) {
             0 => lines.swap(a, b),
             1 => lines.insert(a, lines[b]),

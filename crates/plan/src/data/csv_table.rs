@@ -39,7 +39,8 @@ pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String>
     }
     let mut reader =
         open_reader(text, if header.names.len() == 1 { NO_DELIMITER } else { header.delimiter });
-    let (mut row, mut rows_read) = (StringRecord::new(), 0);
+    let mut row = StringRecord::new();
+    let mut rows_read = 0;
     let (mut line, mut counted_bytes) = (1, 0);
     while reader.read_record(&mut row).map_err(|error| format!("is not valid CSV: {error}"))? {
         rows_read += 1;

@@ -5,9 +5,11 @@ use super::positions::end_of_string;
 /// Replaces `//`, `#` and `/* */` comments and trailing commas by spaces, so that all other
 /// characters keep their positions. An unclosed `/*` remains, and is a syntax error.
 pub fn blank_comments_and_trailing_commas(text: &[u8]) -> Vec<u8> {
-    let (mut out, mut at) = (text.to_vec(), 0);
+    let mut out = text.to_vec();
+    let mut at = 0;
     // The last byte outside of comments, and its offset if it is a comma after a value.
-    let (mut last, mut comma) = (b',', None);
+    let mut last = b',';
+    let mut comma = None;
     while let Some(&byte) = text.get(at) {
         let rest = &text[at..];
         let comment_length = match rest {

@@ -18,9 +18,14 @@ fn quote_inexact_numbers<'a>(
     [prefix, suffix]: [&str; 2],
     member: Option<&str>,
 ) -> Cow<'a, str> {
-    let (bytes, mut out, mut copied, mut at) = (text.as_bytes(), String::new(), 0, 0);
+    let bytes = text.as_bytes();
+    let mut out = String::new();
+    let mut copied = 0;
+    let mut at = 0;
     // The current depth, and that of the object whose `member` is being read.
-    let (mut depth, mut member_depth, mut last_string) = (0_usize, None, "");
+    let mut depth = 0_usize;
+    let mut member_depth = None;
+    let mut last_string = "";
     while let Some(byte) = bytes.get(at) {
         let start = at;
         at += 1;
@@ -83,7 +88,8 @@ pub fn text_of_value(value: &Value) -> (Cow<'_, str>, bool) {
     if let Some(text) = value.as_str().filter(|text| !text.starts_with(MARKER)) {
         return (text.into(), false);
     }
-    let (json, start) = (super::to_compact_string(value), format!("\"{MARKER}"));
+    let json = super::to_compact_string(value);
+    let start = format!("\"{MARKER}");
     let mut parts = json.split(&start);
     let first = parts.next().unwrap_or_default().to_string();
     (parts.fold(first, |out, part| out + &part.replacen('"', "", 1)).into(), true)

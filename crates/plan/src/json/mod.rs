@@ -32,9 +32,11 @@ pub struct JsonError {
 impl JsonError {
     /// `has_position`: whether the user can see the text.
     fn new(text: &[u8], error: &serde_json::Error, has_position: bool) -> JsonError {
-        let (full, line, column) = (error.to_string(), error.line(), error.column());
-        let (path, position) =
-            (positions::field_path_at(text, line, column), format!("line {line}, column {column}"));
+        let full = error.to_string();
+        let line = error.line();
+        let column = error.column();
+        let path = positions::field_path_at(text, line, column);
+        let position = format!("line {line}, column {column}");
         let location = match (path.is_empty(), has_position) {
             (true, true) => position,
             (true, false) => "the top".into(),

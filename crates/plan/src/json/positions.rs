@@ -17,7 +17,10 @@ fn scan<'t>(
     text: &'t [u8],
     visit: &mut dyn FnMut(&[PathSegment<'t>], usize),
 ) -> Vec<PathSegment<'t>> {
-    let (mut path, mut at, mut is_key, mut is_item) = (Vec::new(), 0, false, false);
+    let mut path = Vec::new();
+    let mut at = 0;
+    let mut is_key = false;
+    let mut is_item = false;
     while let Some(byte) = text.get(at) {
         if !byte.is_ascii_whitespace() && std::mem::take(&mut is_item) && *byte != b']' {
             visit(&path, at);
@@ -81,7 +84,8 @@ pub(super) fn field_path_at(text: &[u8], line: usize, column: usize) -> String {
 
 /// The line of the field `leaves.1.a`, or else of its closest parent that the text has.
 pub fn line_of_field(text: &[u8], field: &str) -> Option<usize> {
-    let (mut best, field) = (None, format!("{field}."));
+    let mut best = None;
+    let field = format!("{field}.");
     scan(text, &mut |path, offset| {
         let rest = path.iter().try_fold(field.as_bytes(), |rest, step| {
             match step {
@@ -97,7 +101,8 @@ pub fn line_of_field(text: &[u8], field: &str) -> Option<usize> {
 
 /// The path of the first field that an object has twice.
 pub fn find_duplicate_field(text: &[u8]) -> Option<String> {
-    let (mut seen, mut duplicate) = (BTreeSet::new(), None);
+    let mut seen = BTreeSet::new();
+    let mut duplicate = None;
     scan(text, &mut |path, _| {
         if let Some(PathSegment::Key(object, key)) = path.last()
             && !seen.insert((*object, *key))

@@ -69,7 +69,8 @@ const fn define_field(
     default: &'static str,
     range: [f64; 2],
 ) -> PlanField {
-    let (path, label) = (Cow::Borrowed(path), Cow::Borrowed(label));
+    let path = Cow::Borrowed(path);
+    let label = Cow::Borrowed(label);
     PlanField { path, group, model, label, unit, description, kind, default, range }
 }
 

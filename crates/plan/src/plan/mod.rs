@@ -136,7 +136,8 @@ impl Plan {
 
     /// The names of the load's operations that may update or delete existing records.
     pub fn operations_changing_existing_records(&self) -> Vec<(&str, ExistingRecords)> {
-        let (protocol, sent) = (&self.cluster.protocol, Vec::from_iter(self.operations_in_mix()));
+        let protocol = &self.cluster.protocol;
+        let sent = Vec::from_iter(self.operations_in_mix());
         let operations = protocol
             .operations()
             .iter()

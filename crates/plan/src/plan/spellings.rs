@@ -242,7 +242,8 @@ impl<'t> WrittenFile<'t> {
             if let Some(value) = value.filter(|value| value.is_f64())
                 && let Ok(whole) = value.as_f64().unwrap_or_default().to_string().parse::<u32>()
             {
-                (*value, self.is_changed) = (whole.into(), true);
+                *value = whole.into();
+                self.is_changed = true;
             }
         }
         let Some(Value::Object(load)) = plan.get_mut("load") else { return };

@@ -275,7 +275,9 @@ mod tests {
     /// A plan that has some of everything that is divided.
     fn plan_to_split(clients: u32, rate: Option<f64>, subscribers: u32, keys: u32) -> Plan {
         let mut plan = preset_plan("quick").unwrap();
-        (plan.load.clients, plan.subscribers, plan.keys.space) = (clients, subscribers, keys);
+        plan.load.clients = clients;
+        plan.subscribers = subscribers;
+        plan.keys.space = keys;
         plan.verify = true;
         if let Some(rate_per_s) = rate {
             plan.load.model =

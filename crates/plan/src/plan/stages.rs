@@ -39,7 +39,8 @@ pub struct LoadStage {
 fn stage_start_times_and_levels(
     stages: &[LoadStage],
 ) -> impl Iterator<Item = (Micros, f64, &LoadStage)> {
-    let (mut at, mut level) = (Micros::ZERO, 0.0);
+    let mut at = Micros::ZERO;
+    let mut level = 0.0;
     stages.iter().map(move |stage| {
         let from = if stage.ramp == StageRamp::Step { stage.target } else { level };
         let here = (at, from, stage);

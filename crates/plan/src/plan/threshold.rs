@@ -127,7 +127,8 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
             "there is no comparison: write <, >, <=, >= or =".into(),
         ));
     };
-    let (left, right) = (rest[..at].trim(), &rest[at..]);
+    let left = rest[..at].trim();
+    let right = &rest[at..];
     let (mark, sign) = operators
         .into_iter()
         .find(|(m, _)| right.starts_with(m))

@@ -382,8 +382,8 @@ fn validate_mix(
 }
 
 fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
-    let (protocol, mut problems) =
-        (plan.cluster.protocol.source_file(), ProblemCollector::default());
+    let protocol = plan.cluster.protocol.source_file();
+    let mut problems = ProblemCollector::default();
     let changing = if protocol.version >= 3 {
         plan.operations_changing_existing_records()
     } else {
@@ -545,69 +545,72 @@ mod tests {
     }
 
     proptest! {
-        /// Any valid plan must be the same after conversion to its file, form or link and back.
-        #[test]
-        fn any_plan_round_trips_through_file_form_and_link(
-            name in "[ -~äß日本]{0,40}",
-            seed in any::<u64>(),
-            nodes in 1..8_u16,
-            extra_addresses in 0..5_u16,
-            clients in 1..10_000_u32,
-            think in proptest::option::of((0..100_000_u64, 0..100_000_u64)),
-            rate in 1..1_000_000_u32,
-            (warmup, duration, timeout) in (0..86_400_000_u64, 1_000..86_400_000_u64, 1..600_000_u64),
-            weights in proptest::collection::vec(0..1_000_u32, 9),
-            (space, known, value_bytes) in (1..=1_000_000_u32, 1..=10_000_u32, 1..=1_048_576_u32),
-            (sticky, verify, constant) in any::<(bool, bool, bool)>(),
-            subscribers in 0..=100_u32,
-        ) {
-            let mut plan = preset_plan("quick").unwrap();
-            (plan.name, plan.seed) = (name.trim().to_string(), seed);
-            plan.cluster.nodes = (0..nodes)
-                .map(|i| NodeConfig { raft: None, admin: None,
-                    name: format!("node {i}"),
-                    url: BaseUrl::parse(&format!("https://h{i}.example:{}/base", 1 + i)).unwrap(),
-                    extra_addresses: (0..extra_addresses).map(|l| BaseUrl::parse(&format!("http://l{l}.h{i}.localhost")).unwrap()).collect(),
-                })
-                .collect();
-            plan.load = LoadConfig {
-                model: match think {
-                    Some((think, jitter)) => LoadModel::Closed { think: Micros(think * 10), jitter: Micros(jitter * 10) },
-                    None => LoadModel::Open {
-                        rate_per_s: f64::from(rate) / 100.0,
-                        arrivals: if constant { ArrivalDistribution::Constant } else { ArrivalDistribution::Poisson },
+            /// Any valid plan must be the same after conversion to its file, form or link and back.
+            #[test]
+            fn any_plan_round_trips_through_file_form_and_link(
+                name in "[ -~äß日本]{0,40}",
+                seed in any::<u64>(),
+                nodes in 1..8_u16,
+                extra_addresses in 0..5_u16,
+                clients in 1..10_000_u32,
+                think in proptest::option::of((0..100_000_u64, 0..100_000_u64)),
+                rate in 1..1_000_000_u32,
+                (warmup, duration, timeout) in (0..86_400_000_u64, 1_000..86_400_000_u64, 1..600_000_u64),
+                weights in proptest::collection::vec(0..1_000_u32, 9),
+                (space, known, value_bytes) in (1..=1_000_000_u32, 1..=10_000_u32, 1..=1_048_576_u32),
+                (sticky, verify, constant) in any::<(bool, bool, bool)>(),
+                subscribers in 0..=100_u32,
+            ) {
+                let mut plan = preset_plan("quick").unwrap();
+    plan.name = name.trim().to_string();
+    plan.seed = seed;
+                plan.cluster.nodes = (0..nodes)
+                    .map(|i| NodeConfig { raft: None, admin: None,
+                        name: format!("node {i}"),
+                        url: BaseUrl::parse(&format!("https://h{i}.example:{}/base", 1 + i)).unwrap(),
+                        extra_addresses: (0..extra_addresses).map(|l| BaseUrl::parse(&format!("http://l{l}.h{i}.localhost")).unwrap()).collect(),
+                    })
+                    .collect();
+                plan.load = LoadConfig {
+                    model: match think {
+                        Some((think, jitter)) => LoadModel::Closed { think: Micros(think * 10), jitter: Micros(jitter * 10) },
+                        None => LoadModel::Open {
+                            rate_per_s: f64::from(rate) / 100.0,
+                            arrivals: if constant { ArrivalDistribution::Constant } else { ArrivalDistribution::Poisson },
+                        },
                     },
-                },
-                clients,
-                warmup: Micros(warmup * 1_000),
-                duration: Micros(duration * 1_000),
-                requests: None,
-                timeout: Micros(timeout * 1_000),
-                queue_max: if think.is_none() { 1 + rate / 10 } else { DEFAULT_QUEUE_CAPACITY },
-                failover: rate % 2 == 0,
-                stages: Vec::new(),
-            };
-            plan.mix.iter_mut().zip(&weights).for_each(|(m, w)| m.1 = *w);
-            plan.mix[0].1 += 1;
-            plan.keys = KeyValueConfig { space, first: known, known, value_bytes, ..plan.keys };
-            (plan.disable_leader_stickiness, plan.verify, plan.subscribers) = (!sticky, verify, subscribers);
-            prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));
-            prop_assert_eq!(super::super::decode_plan_link(&super::super::encode_plan_link(&plan)), Ok(plan.clone()));
-            prop_assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
-        }
+                    clients,
+                    warmup: Micros(warmup * 1_000),
+                    duration: Micros(duration * 1_000),
+                    requests: None,
+                    timeout: Micros(timeout * 1_000),
+                    queue_max: if think.is_none() { 1 + rate / 10 } else { DEFAULT_QUEUE_CAPACITY },
+                    failover: rate % 2 == 0,
+                    stages: Vec::new(),
+                };
+                plan.mix.iter_mut().zip(&weights).for_each(|(m, w)| m.1 = *w);
+                plan.mix[0].1 += 1;
+                plan.keys = KeyValueConfig { space, first: known, known, value_bytes, ..plan.keys };
+    plan.disable_leader_stickiness = !sticky;
+    plan.verify = verify;
+    plan.subscribers = subscribers;
+                prop_assert_eq!(serialization::parse_plan(&serialization::plan_to_json(&plan)), Ok(plan.clone()));
+                prop_assert_eq!(super::super::decode_plan_link(&super::super::encode_plan_link(&plan)), Ok(plan.clone()));
+                prop_assert_eq!(super::super::PlanDraft::from_plan(&plan).to_plan(), Ok(plan));
+            }
 
-        /// Any text gives a plan or a list of problems.
-        #[test]
-        fn any_text_is_a_plan_or_has_problems(text in "[\\PC]{0,200}", at in any::<usize>(), bit in 0..7_u8) {
-            prop_assert!(serialization::parse_plan(&text).is_err());
-            let mut json = serialization::plan_to_json(&preset_plan("quick").unwrap()).into_bytes();
-            let at = at % json.len();
-            json[at] ^= 1 << bit;
-            if let Ok(json) = String::from_utf8(json)
-                && let Err(problems) = serialization::parse_plan(&json)
-            {
-                prop_assert!(!problems.is_empty());
+            /// Any text gives a plan or a list of problems.
+            #[test]
+            fn any_text_is_a_plan_or_has_problems(text in "[\\PC]{0,200}", at in any::<usize>(), bit in 0..7_u8) {
+                prop_assert!(serialization::parse_plan(&text).is_err());
+                let mut json = serialization::plan_to_json(&preset_plan("quick").unwrap()).into_bytes();
+                let at = at % json.len();
+                json[at] ^= 1 << bit;
+                if let Ok(json) = String::from_utf8(json)
+                    && let Err(problems) = serialization::parse_plan(&json)
+                {
+                    prop_assert!(!problems.is_empty());
+                }
             }
         }
-    }
 }

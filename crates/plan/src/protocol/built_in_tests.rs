@@ -345,7 +345,8 @@ fn classifies_responses_recorded_from_real_systems() {
         ("opensearch", search_found, "3", None),
         ("seaweedfs", "a", "a", None),
     ] {
-        let (protocol, get) = (protocol_named(name), operation_index(&protocol_named(name), "get"));
+        let protocol = protocol_named(name);
+        let get = operation_index(&protocol_named(name), "get");
         assert_eq!(protocol.extract_value(get, text).as_deref(), Some(value), "{name}");
         assert_eq!(protocol.extract_version(get, Some(text)).as_deref(), version, "{name}");
     }

@@ -106,7 +106,8 @@ impl<'a> CaptureSource<'a> {
             }
             CaptureSpec::Pointer(pointer) => pointer,
         };
-        let (text, steps) = (self.body.text()?, JsonPointer::parse(pointer).ok()?);
+        let text = self.body.text()?;
+        let steps = JsonPointer::parse(pointer).ok()?;
         let json = self.body.json()?;
         let mut values = steps.find_all(json);
         // A number beyond 64 bits has lost digits. This is rare, so it is worth a second pass.

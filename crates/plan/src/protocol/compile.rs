@@ -136,7 +136,8 @@ impl ProtocolCompiler {
             file.version = file.version.max(4);
         }
         self.version = file.version;
-        (self.client_names, self.keeps_cookies) = (client_value_names(&file), file.cookies);
+        self.client_names = client_value_names(&file);
+        self.keeps_cookies = file.cookies;
         if file.cookies {
             self.add_cookie_problem("cookies");
         }

@@ -80,7 +80,8 @@ impl ProtocolCompiler {
     }
 
     pub(super) fn leave_scope(&mut self) {
-        (self.scope, self.escapes_text_bodies) = (PlaceholderScope::default(), false);
+        self.scope = PlaceholderScope::default();
+        self.escapes_text_bodies = false;
     }
 
     /// Checks `key_from` and `capture` of an operation.
@@ -200,18 +201,17 @@ impl ProtocolCompiler {
         operations: &mut [Operation],
         shared_rules: &[ResponseRule],
     ) -> Vec<Operation> {
-        let (first_index, mut compiled) = (operations.len(), Vec::new());
+        let first_index = operations.len();
+        let mut compiled = Vec::new();
         for (i, (spec, writer)) in specs.iter().zip(operations).enumerate() {
             let Some(request) = &spec.cleanup else { continue };
-            let (path, delete) = (
-                format!("operations.{i}.cleanup"),
-                OperationSpec::new(
-                    request.label(),
-                    OperationKind::Write,
-                    KeySelectionSpec::Any,
-                    NO_POOL,
-                    request.clone(),
-                ),
+            let path = format!("operations.{i}.cleanup");
+            let delete = OperationSpec::new(
+                request.label(),
+                OperationKind::Write,
+                KeySelectionSpec::Any,
+                NO_POOL,
+                request.clone(),
             );
             let Some(delete) = self.compile_request_and_rules(
                 &path,
@@ -262,10 +262,9 @@ impl ProtocolCompiler {
                 .map(String::from)
                 .to_vec();
         names.extend_from_slice(&self.client_names);
-        (self.scope, self.escapes_text_bodies) = (
-            PlaceholderScope { is_dynamic: true, has_repetitions: self.version >= 2, names },
-            true,
-        );
+        self.scope =
+            PlaceholderScope { is_dynamic: true, has_repetitions: self.version >= 2, names };
+        self.escapes_text_bodies = true;
         // Shared headers with placeholders may need values that exist only after the setup.
         let common = self.common.clone();
         self.common.retain(|_, value| !value.contains("${"));

@@ -71,7 +71,8 @@ pub fn make_key_provider(
     } else {
         KeySelectionSpec::Fresh
     };
-    (spec.pool, spec.key_from) = (pool.clone(), Some(place));
+    spec.pool = pool.clone();
+    spec.key_from = Some(place);
     Some(pool)
 }
 
@@ -287,7 +288,8 @@ pub fn unique_operation_name(
     } else {
         source_name.to_string()
     };
-    let (mut name, mut before) = (String::new(), ' ');
+    let mut name = String::new();
+    let mut before = ' ';
     for c in base.chars() {
         // `listPets` becomes `list_pets`.
         if c.is_ascii_uppercase() && before.is_ascii_lowercase() {

@@ -208,9 +208,11 @@ impl FlowRecords {
     }
 
     fn follow_flow(&mut self, file: &ProtocolFile, steps: &[FlowStepSpec]) -> Vec<StepRecords> {
-        let (written, mut known) = (&file.operations[..], values_read_in_setup(file));
+        let written = &file.operations[..];
+        let mut known = values_read_in_setup(file);
         let mut pool_fillers = BTreeMap::new();
-        let (mut found, mut reads) = (Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut reads = Vec::new();
         let learn = |known: &mut KnownValues, name: &String, origin| {
             known.retain(|(other, _)| other != name);
             known.push((name.clone(), origin));

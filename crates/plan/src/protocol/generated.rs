@@ -155,7 +155,8 @@ impl GeneratedValue {
 
 fn parse_integer(arguments: &[&str]) -> Option<GeneratedValue> {
     let [min, max] = arguments else { return None };
-    let (min, max) = (min.parse().ok()?, max.parse().ok()?);
+    let min = min.parse().ok()?;
+    let max = max.parse().ok()?;
     (min <= max).then_some(GeneratedValue::Integer { min, max })
 }
 
@@ -165,13 +166,15 @@ fn parse_float(arguments: &[&str]) -> Option<GeneratedValue> {
         [min, max, decimals] => (min, max, Some(decimals.parse().ok().filter(|n| *n <= 17)?)),
         _ => return None,
     };
-    let (min, max) = (parse_decimal(min)?, parse_decimal(max)?);
+    let min = parse_decimal(min)?;
+    let max = parse_decimal(max)?;
     (min <= max && (max - min).is_finite()).then_some(GeneratedValue::Float { min, max, decimals })
 }
 
 fn parse_text(arguments: &[&str]) -> Option<GeneratedValue> {
     let ([min @ max] | [min, max]) = arguments else { return None };
-    let (min_chars, max_chars) = (min.parse().ok()?, max.parse().ok()?);
+    let min_chars = min.parse().ok()?;
+    let max_chars = max.parse().ok()?;
     (0 <= min_chars && min_chars <= max_chars && max_chars <= MAX_TEXT_CHARS)
         .then_some(GeneratedValue::Text { min_chars, max_chars })
 }

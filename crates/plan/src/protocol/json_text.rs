@@ -3,8 +3,10 @@
 /// Gives each placeholder without an encoder one: `typed` if it stands for a whole value,
 /// and otherwise `json`. A text that is one placeholder is the whole document.
 pub fn with_json_encoders(text: &str) -> String {
-    let (mut out, mut rest) = (String::new(), text);
-    let (mut is_in_string, mut is_escaped) = (false, false);
+    let mut out = String::new();
+    let mut rest = text;
+    let mut is_in_string = false;
+    let mut is_escaped = false;
     while let Some((before, (name, after))) =
         rest.split_once("${").and_then(|(before, rest)| Some((before, rest.split_once('}')?)))
     {
@@ -25,7 +27,8 @@ pub fn with_json_encoders(text: &str) -> String {
             _ => "|json",
         };
         out.extend(["${", name, encoder, "}"]);
-        (rest, is_escaped) = (after, false);
+        rest = after;
+        is_escaped = false;
     }
     out + rest
 }

@@ -469,8 +469,9 @@ impl Protocol {
             // The whole body may be a string in quotes.
             Some(text.trim().trim_matches('"').to_string()).filter(|text| !text.is_empty())
         };
-        let (name, leader_url, leader_host) =
-            (extract_field(&leader.name), extract_field(&leader.url), extract_field(&leader.host));
+        let name = extract_field(&leader.name);
+        let leader_url = extract_field(&leader.url);
+        let leader_host = extract_field(&leader.host);
         let term = extract_field(&leader.term).and_then(|term| term.parse().ok());
         let id = extract_field(&leader.id);
         let leader_id = extract_field(&leader.leader_id);

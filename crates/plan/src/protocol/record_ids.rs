@@ -178,7 +178,8 @@ impl Protocol {
         op: usize,
         sent: &[&Operation],
     ) -> Option<ExistingRecords> {
-        let (operation, spec) = (self.operations.get(op)?, self.file.operations.get(op)?);
+        let operation = self.operations.get(op)?;
+        let spec = self.file.operations.get(op)?;
         if operation.kind != OperationKind::Write {
             return None;
         }

@@ -120,7 +120,9 @@ impl StreamSplitter {
 
     /// Events end with an empty line; the `data` lines are the message (HTML standard, 9.2).
     fn take_server_sent_events(&mut self) -> Vec<MessageOrResumePosition> {
-        let (mut messages, mut data, mut id) = (Vec::new(), Vec::new(), None);
+        let mut messages = Vec::new();
+        let mut data = Vec::new();
+        let mut id = None;
         // Start of the current event, and of the current line.
         let (mut start, mut line) = (0, 0);
         while let Some(length) = self.buffer[line..].find(['\n', '\r']) {

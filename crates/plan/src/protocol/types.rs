@@ -162,7 +162,8 @@ impl RequestHeaders {
         let mut list = self.list.clone();
         list.retain(|(other, _)| !other.eq_ignore_ascii_case(name));
         list.push((name.into(), value));
-        let (captured, credentials) = (self.captured.clone(), self.credentials.clone());
+        let captured = self.captured.clone();
+        let credentials = self.credentials.clone();
         RequestHeaders { captured, credentials, ..RequestHeaders::new(None, list) }
     }
 

@@ -112,10 +112,14 @@ fn is_name_char(c: char) -> bool {
 
 /// Looks for a value after each word. Only a whole body can have values without quotes.
 fn edit_document(text: &str, is_whole_body: bool, depth: u32, edit: FieldEditor) -> String {
-    let (mut out, mut copied, mut at) = (String::new(), 0, 0);
+    let mut out = String::new();
+    let mut copied = 0;
+    let mut at = 0;
     while let Some(start) = text[at..].find(is_name_char).map(|offset| at + offset) {
         at = text[start..].find(|c| !is_name_char(c)).map_or(text.len(), |length| start + length);
-        let (before, word, rest) = (&text[..start], &text[start..at], &text[at..]);
+        let before = &text[..start];
+        let word = &text[start..at];
+        let rest = &text[at..];
         let field = multipart_field(before, rest)
             .or_else(|| element_text(before, word, rest))
             .or_else(|| Some((word, quoted_value(rest).filter(|_| !is_in_part_header(before))?)))
@@ -185,7 +189,8 @@ fn quoted_value(rest: &str) -> Option<Range<usize>> {
         rest.strip_prefix(['"', '\'']).unwrap_or(rest).trim_start().strip_prefix([':', '='])?;
     let value = value.trim_start().trim_start_matches('[').trim_start();
     let quote = value.chars().next().filter(|c| ['"', '\''].contains(c))?;
-    let (start, mut is_escaped) = (rest.len() - value.len() + 1, false);
+    let start = rest.len() - value.len() + 1;
+    let mut is_escaped = false;
     let length = rest[start..].find(|c| {
         let is_end = c == quote && !is_escaped;
         is_escaped = c == '\\' && !is_escaped;

@@ -99,7 +99,8 @@ impl SecretMask {
             masks.iter().flat_map(|mask| mask.find_ranges(text.as_bytes(), MAX_ESCAPE_DEPTH));
         let mut ranges = Vec::from_iter(ranges);
         ranges.sort_unstable_by_key(|range| range.start);
-        let (mut masked, mut copied) = (String::new(), 0);
+        let mut masked = String::new();
+        let mut copied = 0;
         for range in ranges {
             if let Some(before) = text.get(copied..text.floor_char_boundary(range.start)) {
                 masked.extend([before, REPLACEMENT]);
@@ -209,7 +210,9 @@ fn indexed_patterns(secret: &str) -> impl Iterator<Item = ([u8; MIN_DISTINCTIVE_
 
 /// Returns the decoded bytes, and the offset in `text` of each and of their end.
 fn unescape(text: &[u8], marker: u8, decode: EscapeDecoder) -> (Vec<u8>, Vec<usize>) {
-    let (mut decoded, mut offsets, mut at) = (Vec::new(), Vec::new(), 0);
+    let mut decoded = Vec::new();
+    let mut offsets = Vec::new();
+    let mut at = 0;
     while let Some(&byte) = text.get(at) {
         let escape = if byte == marker { decode(&text[at..]) } else { None };
         let (bytes, length) =

@@ -91,7 +91,8 @@ pub(crate) fn is_credential_name(name: &str) -> bool {
 
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
 pub(crate) fn split_into_lowercase_words(name: &str) -> Vec<String> {
-    let (mut words, mut before) = (vec![String::new()], ' ');
+    let mut words = vec![String::new()];
+    let mut before = ' ';
     for c in name.chars() {
         if !c.is_alphanumeric() || c.is_uppercase() && before.is_lowercase() {
             words.push(String::new());

@@ -124,7 +124,8 @@ fn split_quoted_value(text: &str) -> (String, &str) {
         let (value, rest) = text.split_at(text.find(';').unwrap_or(text.len()));
         return (value.trim_end().into(), rest);
     };
-    let (mut value, mut chars) = (String::new(), quoted.chars());
+    let mut value = String::new();
+    let mut chars = quoted.chars();
     while let Some(c) = chars.next() {
         match c {
             '"' => return (value, chars.as_str()),

@@ -54,7 +54,8 @@ fn collect_curl_requests(
     text: &str,
     order: RequestOrder,
 ) -> Result<Option<RequestsAndNotes>, String> {
-    let (mut requests, mut notes) = (Vec::new(), Notes::default());
+    let mut requests = Vec::new();
+    let mut notes = Notes::default();
     let mut variables = ShellVariables::new();
     let mut has_command = false;
     let mut outputs = ResponseVariables::default();
@@ -82,7 +83,8 @@ fn collect_curl_requests(
             outputs.record(assignment, &mut requests);
             continue;
         };
-        let (request_count, note_count) = (requests.len(), notes.0.len());
+        let request_count = requests.len();
+        let note_count = notes.0.len();
         has_command = true;
         for request_args in options.split(|word| word == "--next" || word == "-:") {
             match parse_curl_args(request_args, stdin.as_deref(), &variables, &mut notes) {

@@ -18,7 +18,8 @@ pub(crate) struct JsonValue {
 /// The outer values come first.
 pub(super) fn list_json_values(body: &str) -> Vec<JsonValue> {
     let json = parse_keeping_digits(body).unwrap_or_default();
-    let (mut values, mut level) = (Vec::new(), vec![(String::new(), &json)]);
+    let mut values = Vec::new();
+    let mut level = vec![(String::new(), &json)];
     for _ in 0..MAX_JSON_DEPTH {
         let children = level.iter().flat_map(|(pointer, value)| {
             children_of(value)

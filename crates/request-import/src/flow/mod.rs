@@ -70,7 +70,8 @@ pub(crate) fn build_flow(
 
     let mut file = draft.to_protocol(title, &mut notes);
     share_common_headers(&mut file);
-    (file.auth, file.cookies) = (keys.into_most_common(&mut notes), has_jar);
+    file.auth = keys.into_most_common(&mut notes);
+    file.cookies = has_jar;
     let nodes = crate::distinct_origins(&requests);
     let credentials = match &foreign_login {
         Some(raw @ ImportedRequest { token: Some(token), .. }) => {

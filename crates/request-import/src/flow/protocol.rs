@@ -43,8 +43,8 @@ pub(super) struct Step {
 
 impl Step {
     pub fn new(operation: OperationSpec, raw: &ImportedRequest) -> Step {
-        let (start, text) =
-            (format!("${{{RESPONSE_VARIABLE_PREFIX}"), to_compact_string(&operation.request));
+        let start = format!("${{{RESPONSE_VARIABLE_PREFIX}");
+        let text = to_compact_string(&operation.request);
         let names =
             text.split(&start).skip(1).filter_map(|rest| rest.split_once(RESPONSE_VARIABLE_PREFIX));
         let label = match graphql::operation_name(&operation.request) {
@@ -212,7 +212,8 @@ impl FlowDraft {
 
     /// Equal requests share an operation.
     fn to_operations(&self, names: &Names) -> (Vec<OperationSpec>, Vec<FlowStepOptions>) {
-        let (mut operations, mut steps) = (Vec::<OperationSpec>::new(), Vec::new());
+        let mut operations = Vec::<OperationSpec>::new();
+        let mut steps = Vec::new();
         let mut taken = BTreeSet::from([FLOW_NAME.to_owned()]);
         let mut unset = Vec::from_iter(&self.fixed_values);
         for (index, step) in self.steps.iter().enumerate() {

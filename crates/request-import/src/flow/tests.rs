@@ -46,7 +46,8 @@ fn describe(imported: &ImportedProtocol) -> Vec<String> {
 /// `request` is `METHOD PATH BODY`. A response that is a string is a page.
 fn entry(request: &str, status: u16, response: &Value) -> Value {
     let mut parts = request.splitn(3, ' ');
-    let (method, path) = (parts.next().unwrap(), parts.next().unwrap());
+    let method = parts.next().unwrap();
+    let path = parts.next().unwrap();
     let mut request = json!({ "method": method, "url": format!("http://a{path}"), "headers": [] });
     if let Some(body) = parts.next() {
         let kind = if body.starts_with('{') {

@@ -123,7 +123,8 @@ fn render_body(
                 let schema =
                     whole.pointer(&format!("/properties/{}", escape_json_pointer_segment(name)));
                 if schema.is_some_and(|schema| is_file_schema(document, schema)) {
-                    let (name, text) = (name.clone(), VALUE_MARKER.to_string());
+                    let name = name.clone();
+                    let text = VALUE_MARKER.to_string();
                     return vec![MultipartField {
                         file_name: Some(name.clone()),
                         name,

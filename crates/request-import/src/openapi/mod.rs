@@ -43,12 +43,13 @@ pub(super) fn collect_openapi_requests(
     document: &Value,
     only: &[String],
 ) -> Result<RequestsAndNotes, String> {
-    let (mut requests, mut notes) = (Vec::new(), Notes::default());
+    let mut requests = Vec::new();
+    let mut notes = Notes::default();
     notes.extend(refs::external_ref_notes(document));
     let all = find_operations(document, &mut notes)?;
     let selected = select_operations(all, only, &mut notes)?;
-    let (collections, mut examples) =
-        (collections::find_collections(document, &selected), Vec::new());
+    let collections = collections::find_collections(document, &selected);
+    let mut examples = Vec::new();
     for DocumentedOperation { method, path, item, operation, .. } in selected {
         let created = collections.iter().find(|collection| collection.path == path);
         let is_parent =

@@ -23,7 +23,8 @@ pub(super) fn resolve_ref<'a>(document: &'a Value, value: &'a Value) -> &'a Valu
 
 /// Notes on the other files to which a document refers.
 pub(super) fn external_ref_notes(document: &Value) -> Vec<String> {
-    let (mut files, mut pending) = (Vec::new(), vec![document]);
+    let mut files = Vec::new();
+    let mut pending = vec![document];
     while let Some(value) = pending.pop() {
         match value {
             Value::Array(list) => pending.extend(list),

@@ -27,7 +27,8 @@ pub(super) fn operation_auth(
         None => schemes.keys().collect(),
     };
     let schemes = names.into_iter().filter_map(|name| schemes.get(name));
-    let (mut first_note, mut found) = (None, None);
+    let mut first_note = None;
+    let mut found = None;
     for scheme in schemes.map(|scheme| resolve_ref(document, scheme)) {
         match parse_security_scheme(scheme) {
             Ok(auth) => found = found.or(Some(auth)),

@@ -155,8 +155,8 @@ fn detect_shell(text: &str) -> ShellKind {
 /// Whether a text contains a Windows path: `C:\Users`.
 fn has_windows_path(text: &str) -> bool {
     text.match_indices(":\\").any(|(at, sign)| {
-        let (mut before, after) =
-            (text[..at].chars().rev(), text[at + sign.len()..].chars().next());
+        let mut before = text[..at].chars().rev();
+        let after = text[at + sign.len()..].chars().next();
         before.next().is_some_and(|c| c.is_ascii_uppercase())
             && before.next().is_none_or(char::is_whitespace)
             && after.is_none_or(|c| c.is_alphanumeric() || c == '>')

@@ -88,7 +88,9 @@ fn read_backslashes(chars: &mut Peekable<impl Iterator<Item = char>>, word: &mut
 
 /// Splits a line into arguments as Windows programs do.
 fn split_arguments(line: &str) -> Vec<String> {
-    let (mut args, mut word, mut quoted) = (Vec::new(), None::<String>, false);
+    let mut args = Vec::new();
+    let mut word = None::<String>;
+    let mut quoted = false;
     let mut chars = line.chars().peekable();
     while let Some(c) = chars.next() {
         match c {
@@ -111,7 +113,8 @@ fn split_arguments(line: &str) -> Vec<String> {
 /// Parses PowerShell commands. A backtick escapes a character, and a quote within quotes is
 /// doubled. `\"` is a quote too, because older versions need it to pass quotes to programs.
 pub(super) fn parse_powershell_commands(text: &str) -> Result<Vec<ShellCommand>, String> {
-    let (mut all, mut word) = (vec![ShellCommand::default()], None::<String>);
+    let mut all = vec![ShellCommand::default()];
+    let mut word = None::<String>;
     let text = text.replace('\r', "");
     let mut chars = text.chars().peekable();
     let end = |all: &mut Vec<ShellCommand>, word: &mut Option<String>| {

@@ -134,7 +134,9 @@ fn experiment_for_case(case: ExperimentCase, seed: u64) -> Experiment {
         .into(),
     };
     file.variants = vec![variant("A", 1.0), variant("B", case.factor)];
-    (file.design.pairs, file.design.period_s, file.design.settle_s) = (case.pairs, 4.0, 1.0);
+    file.design.pairs = case.pairs;
+    file.design.period_s = 4.0;
+    file.design.settle_s = 1.0;
     file.design.extendable = case.random_order;
     Experiment::from_file(&file).unwrap()
 }

@@ -155,7 +155,8 @@ fn random_faults_are_reproducible_by_seed() {
             None,
         )
     };
-    let (first, second) = (run().1, run().1);
+    let first = run().1;
+    let second = run().1;
     assert_eq!(rounded_timeline(&first), rounded_timeline(&second));
     let times = first.file.timeline.len();
     assert!((4..=18).contains(&times), "{times}");
@@ -170,7 +171,8 @@ fn user_can_change_load_during_run() {
     let rate = |from: u32, to: u32| -> u32 {
         view.seconds.iter().filter(|s| (from..to).contains(&s.t_s)).map(|s| s.successes).sum()
     };
-    let (before, after) = (rate(6, 11), rate(15, 20));
+    let before = rate(6, 11);
+    let after = rate(15, 20);
     assert!(after > 2 * before && after < 4 * before, "{before} {after}");
     assert_eq!(file.clients.len(), 15);
     let events: Vec<_> = rounded_timeline(&view).iter().map(|e| (e.2, e.3)).collect();

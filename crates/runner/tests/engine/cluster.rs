@@ -282,7 +282,8 @@ impl Transport for FakeCluster {
                 });
             }
             let path = &call.request.path;
-            (reply.final_url, reply.served_by) = (Some(format!("{leader}{path}")), name);
+            reply.final_url = Some(format!("{leader}{path}"));
+            reply.served_by = name;
         }
         state.request_count.set(state.request_count.get() + 1);
         let silent = state.hang_every.get();
@@ -313,7 +314,8 @@ impl Transport for FakeCluster {
         if let Some(store) = state.store.borrow_mut().as_mut()
             && let Some((status, text)) = store.handle_request(call.request, self.clock.now())
         {
-            (reply.status, reply.bytes) = (status, text.len() as u64);
+            reply.status = status;
+            reply.bytes = text.len() as u64;
             reply.text = (call.wants_text)(status).then_some(text);
         }
         if call.request.path.ends_with("/events") && !state.has_rate_limited.replace(true) {

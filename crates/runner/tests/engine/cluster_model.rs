@@ -75,7 +75,8 @@ impl ClusterQueueingModel {
         discipline: QueueDiscipline,
     ) -> Result<ModelPrediction, StatsError> {
         self.validate()?;
-        let (r, w) = (self.read_share, 1.0 - self.read_share);
+        let r = self.read_share;
+        let w = 1.0 - self.read_share;
         let demand = r * self.read + w * self.write;
         let delay = self.rtt[0] + w * self.replication;
         let classes = solve_multi_class(&[vec![demand]], &[delay], &[self.think], &[self.clients])?;
@@ -93,7 +94,9 @@ impl ClusterQueueingModel {
         discipline: QueueDiscipline,
     ) -> Result<ModelPrediction, StatsError> {
         self.validate()?;
-        let (r, w, m) = (self.read_share, 1.0 - self.read_share, self.rtt.len() as f64);
+        let r = self.read_share;
+        let w = 1.0 - self.read_share;
+        let m = self.rtt.len() as f64;
         let leader = r * self.read / m + w * self.write;
         let follower = (r * self.read + w * self.redirect) / m;
         let mut demand = vec![follower; self.rtt.len()];
@@ -137,9 +140,10 @@ impl ClusterQueueingModel {
                 right: n,
             });
         }
-        let (r, w) = (self.read_share, 1.0 - self.read_share);
-        let (own_leader, own_follower) =
-            (r * self.read + w * self.write, r * self.read + w * self.redirect);
+        let r = self.read_share;
+        let w = 1.0 - self.read_share;
+        let own_leader = r * self.read + w * self.write;
+        let own_follower = r * self.read + w * self.redirect;
         let mut demand = vec![vec![0.0; n]; n];
         let mut delay = Vec::with_capacity(n);
         for (i, row) in demand.iter_mut().enumerate() {
@@ -364,7 +368,8 @@ mod tests {
         );
         m.read_share = 1.5;
         assert!(m.predict_sticky_leader_routing(QueueDiscipline::Fcfs).is_err());
-        (m.read_share, m.rtt) = (0.5, vec![]);
+        m.read_share = 0.5;
+        m.rtt = vec![];
         assert!(m.predict_random_routing(QueueDiscipline::Fcfs).is_err());
     }
 }

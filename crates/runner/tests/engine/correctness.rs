@@ -97,7 +97,8 @@ fn one_lost_write_in_a_thousand_is_found() {
 
 #[test]
 fn stale_reads_are_counted_exactly_and_are_no_loss() {
-    let (behind, until) = (Micros::from_millis(200.0), Micros::from_secs(20.0));
+    let behind = Micros::from_millis(200.0);
+    let until = Micros::from_secs(20.0);
     let (found, store) = verify_against_store(
         verifying_plan(1),
         FakeStore { read_lag: behind, lag_until: until, ..FakeStore::default() },

@@ -145,7 +145,8 @@ fn warns_when_near_calibrated_browser_limit() {
 #[test]
 fn hints_that_warm_up_was_too_short() {
     let mut long = five_client_plan();
-    (long.load.warmup, long.load.duration) = (Micros::ZERO, Micros(60_000_000));
+    long.load.warmup = Micros::ZERO;
+    long.load.duration = Micros(60_000_000);
     let cluster = FakeCluster::new(5.0);
     // For the first ten seconds, all requests wait for the end of the stall.
     cluster.state.stall_window.set((Micros(500_000), Micros(10_000_000)));

@@ -62,7 +62,8 @@ pub fn run_with_coarse_clock(
 fn open_model_plan(rate_per_s: f64) -> Plan {
     let mut open = quick_plan();
     open.load.model = LoadModel::Open { rate_per_s, arrivals: ArrivalDistribution::Poisson };
-    (open.load.warmup, open.load.duration) = (Micros(1_000_000), Micros(10_000_000));
+    open.load.warmup = Micros(1_000_000);
+    open.load.duration = Micros(10_000_000);
     open.load.clients = 200;
     for (i, node) in open.cluster.nodes.iter_mut().enumerate() {
         let address = |l: usize| format!("http://l{l}.localhost:{}", 7_101 + i);
@@ -76,8 +77,9 @@ fn open_model_plan(rate_per_s: f64) -> Plan {
 fn stages_add_and_remove_clients_between_requests() {
     let mut staged = quick_plan();
     staged.load.stages = stages::parse_stages("0→40 in 10s, 40 for 10s, 5 for 10s").unwrap();
-    (staged.load.clients, staged.load.warmup, staged.load.duration) =
-        (40, Micros(4_000_000), Micros(26_000_000));
+    staged.load.clients = 40;
+    staged.load.warmup = Micros(4_000_000);
+    staged.load.duration = Micros(26_000_000);
     for node in 0..staged.cluster.nodes.len() {
         let port = 7_101 + node;
         let address = |l: usize| {
@@ -204,7 +206,8 @@ fn arrivals_at_full_queue_are_dropped_and_counted() {
     let (file, view) = run_on_fake_cluster(plan.clone(), &FakeCluster::new(50.0), None);
     let issued: u64 =
         file.totals.values().chain(file.warmup_totals.values()).map(|c| c.issued).sum();
-    let (due, dropped) = (file.concurrency.due.unwrap(), file.concurrency.dropped);
+    let due = file.concurrency.due.unwrap();
+    let dropped = file.concurrency.dropped;
     // Requests that were neither issued nor dropped were still waiting when the load ended.
     assert_eq!(due - dropped - issued, 40);
     assert!(dropped > 2_000, "{dropped}");

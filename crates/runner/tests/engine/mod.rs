@@ -66,10 +66,12 @@ fn try_run_with_api_key(
     cluster: &FakeCluster,
     stop_at: Option<Micros>,
 ) -> Result<(RunFile, RunView), RunStartError> {
-    let (stop, clock) = (StopHandle::default(), cluster.clock.clone());
+    let stop = StopHandle::default();
+    let clock = cluster.clock.clone();
     let key = key.map(ToString::to_string);
     let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), key, stop.clone());
-    let (sent, early_stop) = (Cell::new(0), RefCell::new(ThresholdCheckHistory::default()));
+    let sent = Cell::new(0);
+    let early_stop = RefCell::new(ThresholdCheckHistory::default());
     let work = run.execute(|run| {
         let live = run.live_snapshot(sent.get());
         sent.set(sent.get() + live.view.seconds.len());
@@ -134,7 +136,8 @@ fn sticky_clients_stay_on_leader_after_first_redirect() {
     assert_eq!(cluster.state.max_in_flight.get(), 6);
     // The service time is the cluster's 5 ms, independent of the queue. The response time includes
     // the wait.
-    let (service, response) = (view.total.service, view.total.response);
+    let service = view.total.service;
+    let response = view.total.response;
     assert!(service.at_us.iter().all(|v| v.abs_diff(5_000) <= 5), "{service:?}");
     assert!(response.at_us[Percentile::P50] > 25_000, "{response:?}");
     assert!((view.file.concurrency.littles_law_ratio.unwrap() - 1.0).abs() < 0.02);
@@ -355,7 +358,8 @@ fn unreachable_cluster_fails_to_start() {
 #[test]
 fn damaged_and_foreign_files_give_typed_errors() {
     let mut small = quick_plan();
-    (small.load.clients, small.load.warmup) = (4, Micros::ZERO);
+    small.load.clients = 4;
+    small.load.warmup = Micros::ZERO;
     let (file, _) = run_on_fake_cluster(small, &FakeCluster::new(40.0), Some(Micros(1_500_000)));
     let json = serde_json::to_vec(&file).unwrap();
     for cut in (0..json.len() - 1).step_by(json.len() / 50) {

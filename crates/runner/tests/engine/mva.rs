@@ -326,20 +326,21 @@ mod tests {
     }
 
     proptest! {
-        #[test]
-        fn the_bounds_of_operational_analysis_hold(
-            demand in prop::collection::vec(0.01_f64..5.0, 1..5), delay in 0.0_f64..20.0, think in 0.0_f64..20.0, n in 1_u32..60,
-        ) {
-            let s = solve_single_class(&demand, delay, think, n).unwrap();
-            let (sum, largest) = (demand.iter().sum::<f64>(), demand.iter().fold(0.0_f64, |a, b| a.max(*b)));
-            prop_assert!(s.throughput <= (f64::from(n) / (sum + delay + think)).min(1.0 / largest) + 1e-12);
-            // Little's law over the whole cycle.
-            prop_assert!((s.throughput * (think + s.response) - f64::from(n)).abs() < 1e-9 * f64::from(n));
-            // A class that is split into two equal ones behaves like the single class.
-            if n % 2 == 0 && n <= 30 {
-                let two = solve_multi_class(&vec![demand; 2], &[delay; 2], &[think; 2], &[n / 2; 2]).unwrap();
-                prop_assert!((two[0].throughput * 2.0 - s.throughput).abs() < 1e-9);
+            #[test]
+            fn the_bounds_of_operational_analysis_hold(
+                demand in prop::collection::vec(0.01_f64..5.0, 1..5), delay in 0.0_f64..20.0, think in 0.0_f64..20.0, n in 1_u32..60,
+            ) {
+                let s = solve_single_class(&demand, delay, think, n).unwrap();
+    let sum = demand.iter().sum::<f64>();
+    let largest = demand.iter().fold(0.0_f64, |a, b| a.max(*b));
+                prop_assert!(s.throughput <= (f64::from(n) / (sum + delay + think)).min(1.0 / largest) + 1e-12);
+                // Little's law over the whole cycle.
+                prop_assert!((s.throughput * (think + s.response) - f64::from(n)).abs() < 1e-9 * f64::from(n));
+                // A class that is split into two equal ones behaves like the single class.
+                if n % 2 == 0 && n <= 30 {
+                    let two = solve_multi_class(&vec![demand; 2], &[delay; 2], &[think; 2], &[n / 2; 2]).unwrap();
+                    prop_assert!((two[0].throughput * 2.0 - s.throughput).abs() < 1e-9);
+                }
             }
         }
-    }
 }

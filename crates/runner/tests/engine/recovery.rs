@@ -12,7 +12,8 @@ fn run_saving_checkpoints_until(
 ) -> (RunCheckpoint, Vec<String>, RunFile) {
     let clock = cluster.clock.clone();
     let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
-    let (last, parts) = (RefCell::new(None), RefCell::new(Vec::new()));
+    let last = RefCell::new(None);
+    let parts = RefCell::new(Vec::new());
     let known = Cell::new(0_usize);
     let ended = cluster.clock.block_on(run.execute(|run| {
         let start = run.shared.recording.windows.get().start;
@@ -94,8 +95,10 @@ fn error_names_the_damaged_checkpoint_part() {
 
 #[test]
 fn live_snapshots_count_only_the_active_clients() {
-    let (cluster, plan) = (FakeCluster::new(5.0), quick_plan());
-    let (clients, counted) = (plan.load.clients, Cell::new(0));
+    let cluster = FakeCluster::new(5.0);
+    let plan = quick_plan();
+    let clients = plan.load.clients;
+    let counted = Cell::new(0);
     let run = TestRun::new(
         plan,
         cluster.clone(),

@@ -115,7 +115,8 @@ fn circular_leader_reports_fail_after_five_hops() {
         "{:?}",
         view.file.errors
     );
-    let (hits, issued) = (cluster.state.redirects.get(), total_issued(&file));
+    let hits = cluster.state.redirects.get();
+    let issued = total_issued(&file);
     assert!(hits <= 6 * issued, "{hits} redirects for {issued} requests");
 }
 
@@ -192,7 +193,8 @@ fn unreachable_leader_address_is_not_retried_repeatedly() {
         .map(|c| c.counts.issued)
         .sum();
     assert!(to_unreachable <= clients, "{to_unreachable} requests to nobody");
-    let (failed, all) = (view.total.errors(), view.total.issued);
+    let failed = view.total.errors();
+    let all = view.total.issued;
     assert!(failed < all / 50, "{failed} of {all} failed");
     // The search takes time only once per failed request, not for each later one.
     let parts = view.total.parts.as_ref().unwrap();

@@ -50,7 +50,8 @@ struct LeaderlessCluster {
 
 impl LeaderlessCluster {
     fn write_and_replicate(&self, node: usize, key: &str, value: &str) {
-        let (state, now) = (&self.state, self.clock.now());
+        let state = &self.state;
+        let now = self.clock.now();
         state.writes.set(state.writes.get() + 1);
         let every = |n: u64| n > 0 && state.writes.get().is_multiple_of(n);
         for (other, store) in state.stores.borrow_mut().iter_mut().enumerate() {
@@ -147,7 +148,8 @@ fn items_protocol_plan() -> Plan {
     let mut plan = quick_plan();
     plan.cluster.protocol = protocol::parse_protocol("custom", ITEMS_PROTOCOL).unwrap().into();
     plan.mix = vec![("put".into(), 1), ("get".into(), 1)];
-    (plan.verify, plan.subscribers) = (true, 0);
+    plan.verify = true;
+    plan.subscribers = 0;
     plan.load.clients = 12;
     plan.keys.space = 50;
     plan.load.duration = Micros::from_secs(20.0);
@@ -230,7 +232,8 @@ fn a_read_of_any_key_finds_lost_writes_if_it_returns_written_values() {
             r#""GET", "path": "/items/${key}""#,
             &format!(r#""GET", "path": "{read_path}""#),
         );
-        let (mut plan, cluster) = (items_protocol_plan(), LeaderlessCluster::default());
+        let mut plan = items_protocol_plan();
+        let cluster = LeaderlessCluster::default();
         plan.cluster.protocol = protocol::parse_protocol("custom", &text).unwrap().into();
         plan.keys.space = key_space;
         cluster.state.lost_before.set(lost_at.unwrap_or_default());
@@ -256,7 +259,8 @@ fn a_read_of_any_key_finds_lost_writes_if_it_returns_written_values() {
 
 #[test]
 fn clients_leave_a_dead_node_and_return_to_it() {
-    let (from, until) = (Micros::from_secs(8.0), Micros::from_secs(14.0));
+    let from = Micros::from_secs(8.0);
+    let until = Micros::from_secs(14.0);
     let run = |failover: bool| {
         let cluster = LeaderlessCluster::default();
         cluster.state.down.set(Some((0, from, until)));

@@ -33,12 +33,11 @@ fn selecting_everything_matches_the_whole_run() {
 
     // With selected seconds, the numbers are the same to two digits, if nothing happened at the
     // edges.
-    let (from, to) = (
-        view.file.window.warmup_s as u32,
-        (view.file.window.warmup_s + view.file.window.measured_s) as u32,
-    );
+    let from = view.file.window.warmup_s as u32;
+    let to = (view.file.window.warmup_s + view.file.window.measured_s) as u32;
     let window = time_range_view(&file, from, to);
-    let (found, expected) = (window.total.completed, all.total.completed);
+    let found = window.total.completed;
+    let expected = all.total.completed;
     assert!(found.abs_diff(expected) * 100 < expected, "{found} {expected}");
     for (rough, exact) in window.total.cluster.at_us.iter().zip(all.total.cluster.at_us) {
         let apart = (*rough as f64 - exact as f64).abs() / exact as f64;
@@ -113,7 +112,8 @@ fn time_ranges_add_up_and_out_of_range_is_empty() {
 fn selects_by_operation_and_node() {
     let (file, view) = run_on_fake_cluster(quick_plan(), &FakeCluster::new(5.0), None);
     let row = &view.by_op_node[0];
-    let (op, node) = (row.op.clone().unwrap(), row.node.clone().unwrap());
+    let op = row.op.clone().unwrap();
+    let node = row.node.clone().unwrap();
     let selection =
         RunSelection { ops: vec![op.clone()], nodes: vec![node], ..RunSelection::default() };
     let found = selection_view(&file, &selection);

@@ -127,7 +127,9 @@ fn after_a_crash_there_is_a_new_leader_and_the_run_goes_on() {
             view.total.outcome_count(RequestOutcome::Network) > 0
                 && view.total.outcome_count(RequestOutcome::Unavailable) > 0
         );
-        let (before, during, after) = (second(8), second(10), second(30));
+        let before = second(8);
+        let during = second(10);
+        let after = second(30);
         assert!(before.errors == 0 && after.errors == 0, "{before:?} {after:?}");
         assert!(during.errors > 50 && during.successes < before.successes, "{during:?}");
         assert!(after.successes > before.successes / 2, "{after:?}");
@@ -188,7 +190,8 @@ fn events_are_delivered_or_counted_as_lost() {
         assert_eq!((s.lost, s.duplicates, s.disconnects), (0, 0, 0), "{s:?}");
     }
     let mut lossy = preset_cluster("busy leader");
-    (lossy.events.loss, lossy.events.duplication) = (0.05, 0.02);
+    lossy.events.loss = 0.05;
+    lossy.events.duplication = 0.02;
     let (_, view) = run_simulation(simulated_plan(lossy, true, 30.0));
     for s in &view.file.subscribers.list {
         let share = s.lost as f64 / view.file.subscribers.published as f64;
@@ -199,7 +202,8 @@ fn events_are_delivered_or_counted_as_lost() {
 #[test]
 fn service_times_drift() {
     let mut sim = preset_cluster("no difference");
-    (sim.drift.per_minute, sim.drift.sigma) = (1.5, 0.0);
+    sim.drift.per_minute = 1.5;
+    sim.drift.sigma = 0.0;
     let mut plan = simulated_plan(sim, true, 120.0);
     plan.load.clients = 1;
     let (_, view) = run_simulation(plan);
@@ -214,7 +218,8 @@ fn service_times_drift() {
     };
     // Each minute, about 3.4 ms of the 8.4 ms latency grow by a factor of 1.5, with a think time of
     // 14.5 ms.
-    let (early, late) = (mean_rate(2, 12), mean_rate(110, 120));
+    let early = mean_rate(2, 12);
+    let late = mean_rate(110, 120);
     assert!(late < early * 0.92 && late > early * 0.7, "{early} {late}");
 }
 
@@ -222,7 +227,8 @@ fn service_times_drift() {
 fn reads_and_writes_can_be_forwarded_or_sent_to_the_leader() {
     let run = |reads, writes| {
         let mut sim = preset_cluster("three regions");
-        (sim.reads, sim.writes) = (reads, writes);
+        sim.reads = reads;
+        sim.writes = writes;
         run_simulation(simulated_plan(sim, false, 30.0)).1
     };
     let median = |view: &RunView, op: &str, node: &str| {
@@ -325,7 +331,8 @@ fn linearizability_of_preset(
     change(&mut plan);
     let transport =
         SimTransport::new(plan.cluster.sim.as_ref().unwrap(), plan.seed, VirtualClock::default());
-    let (clock, stop) = (transport.clock().clone(), StopHandle::default());
+    let clock = transport.clock().clone();
+    let stop = StopHandle::default();
     let run = TestRun::new(plan, transport.clone(), clock, "order".into(), None, stop);
     let ended = transport.clock().block_on(run.execute(|_| ())).unwrap().unwrap();
     let file = run.to_run_file(ended, &RunMetadata::default());
@@ -364,7 +371,8 @@ fn a_large_regression_is_found_although_the_runs_drift() {
     let drifting = |seed: u64, slower: f64| {
         let mut cluster = preset_cluster("no difference");
         for node in &mut cluster.nodes {
-            (node.distance.mean_ms, node.distance.jitter_ms) = (0.1, 0.0);
+            node.distance.mean_ms = 0.1;
+            node.distance.jitter_ms = 0.0;
             node.read.mean_ms = 5.0 * slower;
         }
         cluster.drift.per_minute = 1.15;
@@ -373,7 +381,9 @@ fn a_large_regression_is_found_although_the_runs_drift() {
         run_simulation(plan)
     };
     let rules = [regression::parse_baseline_rule("get.cluster.p50 +60 %", &["get"]).unwrap()];
-    let (before, again, slower) = (drifting(1, 1.0), drifting(2, 1.0), drifting(3, 4.0));
+    let before = drifting(1, 1.0);
+    let again = drifting(2, 1.0);
+    let slower = drifting(3, 4.0);
     let side = |run: &'_ (RunFile, RunView)| -> CheckStatus {
         let [first, second] = [&before, run].map(|(file, view)| RunWithView { file, view });
         regression::evaluate_baseline_rules(&rules, first, second).remove(0).status

@@ -172,7 +172,8 @@ fn a_pause_after_an_error_is_latency_only_without_a_leader() {
     {
         let (run, _) =
             ConsulNodes { role, fail_every: 5, ..ConsulNodes::default() }.run(&json!({}));
-        let (cluster, wait) = (run.total.cluster.max_us, run.total.wait.max_us);
+        let cluster = run.total.cluster.max_us;
+        let wait = run.total.wait.max_us;
         assert_eq!(cluster > 2 * SERVICE_TIME.0, is_latency, "{role:?}: {cluster}");
         assert!(is_latency || wait >= STATUS_TIME.0, "{role:?}: {wait}");
     }

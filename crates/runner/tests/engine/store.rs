@@ -92,7 +92,8 @@ impl FakeStore {
         let keys: BTreeSet<&String> = self.truth.keys().chain(self.stored.keys()).collect();
         let values = keys.into_iter().filter(|key| key.starts_with("stress-key"));
         values.fold((0, 0), |(missing, outdated), key| {
-            let (truth, now) = (self.truth.get(key), self.value_at(key, Micros(u64::MAX)));
+            let truth = self.truth.get(key);
+            let now = self.value_at(key, Micros(u64::MAX));
             match (truth, &now) {
                 _ if truth == now.as_ref() => (missing, outdated),
                 (_, None) => (missing + 1, outdated),

@@ -47,7 +47,8 @@ fn final_hang_appears_in_headline_and_percentiles() {
     plan.disable_leader_stickiness = true;
     let (_, view) = run_on_fake_cluster(plan, &cluster, None);
     assert_eq!(view.headlines, ["No request succeeded in the last 8 s of the measured time."]);
-    let (service, response) = (view.total.service, view.total.response);
+    let service = view.total.service;
+    let response = view.total.response;
     for summary in [service, response] {
         assert!(
             summary.is_max_lower_bound() && summary.is_percentile_lower_bound(Percentile::P999),
@@ -108,7 +109,8 @@ fn a_tab_that_is_suspended_breaks_littles_law() {
 #[test]
 fn load_waits_for_scheduled_start() {
     let cluster = FakeCluster::new(5.0);
-    let (clock, stop) = (cluster.clock.clone(), StopHandle::default());
+    let clock = cluster.clock.clone();
+    let stop = StopHandle::default();
     let run = TestRun::new(read_only_plan(3), cluster.clone(), clock, "r1".into(), None, stop);
     let at = Micros::from_secs(7.0);
     run.begin_at.set(Some(at));

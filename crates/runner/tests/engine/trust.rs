@@ -129,7 +129,9 @@ fn included_periods_with_api_key(
 ) -> Result<usize, RunStartError> {
     plan.load.clients = 3;
     let mut file = stickiness_experiment(&plan);
-    (file.design.pairs, file.design.period_s, file.design.settle_s) = (6, 5.0, 1.0);
+    file.design.pairs = 6;
+    file.design.period_s = 5.0;
+    file.design.settle_s = 1.0;
     let experiment = Experiment::from_file(&file).unwrap();
     let env = ExperimentEnvironment {
         inputs: Default::default(),

@@ -68,7 +68,8 @@ fn experiment_is_deterministic_and_file_stays_small() {
     )
     .unwrap();
     let mut file = stickiness_experiment(&plan);
-    (file.design.pairs, file.design.period_s) = (6, 10.0);
+    file.design.pairs = 6;
+    file.design.period_s = 10.0;
     let run_once = || {
         let experiment = Experiment::from_file(&file).unwrap();
         let clock = VirtualClock::default();
@@ -89,7 +90,8 @@ fn experiment_is_deterministic_and_file_stays_small() {
         };
         clock.block_on(run_experiment(&experiment, env, &|_| {})).unwrap().unwrap()
     };
-    let (first, again) = (run_once(), run_once());
+    let first = run_once();
+    let again = run_once();
     assert!(first == again);
     let bytes = serde_json::to_vec(&first.periods).unwrap().len();
     println!("{} periods of 50 clients: {bytes} bytes", first.periods.len());

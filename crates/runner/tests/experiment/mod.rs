@@ -36,7 +36,9 @@ fn sample_experiment_file() -> ExperimentFile {
     plan.load.clients = 12;
     plan.subscribers = 0;
     let mut file = stickiness_experiment(&plan);
-    (file.design.pairs, file.design.period_s, file.design.settle_s) = (8, 4.0, 1.0);
+    file.design.pairs = 8;
+    file.design.period_s = 4.0;
+    file.design.settle_s = 1.0;
     file.design.extendable = false;
     file
 }
@@ -80,7 +82,8 @@ fn run_with_tick_hook(
 
 fn file_with_outcome(mut file: ExperimentFile, outcome: &ExperimentOutcome) -> ExperimentFile {
     file.periods.clone_from(&outcome.periods);
-    (file.ended, file.problem) = (Some(outcome.ended), outcome.error.clone());
+    file.ended = Some(outcome.ended);
+    file.problem = outcome.error.clone();
     file.id = "x1".into();
     file
 }
@@ -267,7 +270,8 @@ fn experiment_can_be_extended_and_resumed() {
 fn stops_early_when_metric_is_decided() {
     let cluster = FakeCluster::new(1.0);
     let mut file = sample_experiment_file();
-    (file.design.pairs, file.design.extendable) = (40, true);
+    file.design.pairs = 40;
+    file.design.extendable = true;
     file.design.stop_when_decided = Some("write p99".into());
     let outcome = run_on_fake_cluster(&file, &cluster, &|_, _| {});
     let pairs = outcome.periods.len() / 2;

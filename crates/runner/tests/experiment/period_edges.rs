@@ -17,7 +17,9 @@ fn run_variants_with_latencies(
     let mut file = stickiness_experiment(plan);
     let variant = |name: &str| VariantSpec { name: name.into(), changes: [].into() };
     file.variants = vec![variant("A"), variant("B")];
-    (file.design.pairs, file.design.period_s, file.design.settle_s) = (8, 4.0, warmup_s);
+    file.design.pairs = 8;
+    file.design.period_s = 4.0;
+    file.design.settle_s = warmup_s;
     file.design.extendable = false;
     file.seed = seed;
     let experiment = Experiment::from_file(&file).unwrap();

@@ -23,8 +23,11 @@ use crate::cluster::{FakeCluster, store};
 
 pub fn plan_to_split() -> Plan {
     let mut plan = preset_plan("three regions").unwrap();
-    (plan.load.clients, plan.subscribers, plan.verify) = (24, 3, true);
-    (plan.load.warmup, plan.load.duration) = (Micros::from_secs(2.0), Micros::from_secs(10.0));
+    plan.load.clients = 24;
+    plan.subscribers = 3;
+    plan.verify = true;
+    plan.load.warmup = Micros::from_secs(2.0);
+    plan.load.duration = Micros::from_secs(10.0);
     let ops = ["get"];
     // The simulated cluster has no counters.
     plan.mix.iter_mut().filter(|(op, _)| op == "bump").for_each(|(_, weight)| *weight = 0);
@@ -165,7 +168,8 @@ fn wrong_and_correct_key_counts(plans: &[Plan]) -> Vec<(u64, u64)> {
     let cluster = FakeCluster::new(5.0);
     cluster.state.store.replace(Some(store::FakeStore::default()));
     let start = |(i, plan): (usize, &Plan)| {
-        let (clock, id) = (cluster.clock.clone(), format!("part-{i}"));
+        let clock = cluster.clock.clone();
+        let id = format!("part-{i}");
         TestRun::new(plan.clone(), cluster.clone(), clock, id, None, StopHandle::default())
     };
     let runs: Vec<_> = plans.iter().enumerate().map(start).collect();
@@ -182,7 +186,8 @@ fn wrong_and_correct_key_counts(plans: &[Plan]) -> Vec<(u64, u64)> {
 #[test]
 fn browsers_do_not_flag_each_others_writes() {
     let mut plan = preset_plan("quick").unwrap();
-    (plan.verify, plan.keys.space) = (true, 120);
+    plan.verify = true;
+    plan.keys.space = 120;
     let weight = |op: &str| u32::from(["set", "get", "delete", "bump"].contains(&op));
     plan.mix.iter_mut().for_each(|(op, w)| *w = weight(op));
     let mut plans = split_plan(&plan, 3).unwrap().parts;

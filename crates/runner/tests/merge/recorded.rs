@@ -108,7 +108,8 @@ fn replay_into_run_file(
         None,
         StopHandle::default(),
     );
-    let (from, to) = (Micros(WARMUP_AND_TOTAL_US.0), Micros(WARMUP_AND_TOTAL_US.1));
+    let from = Micros(WARMUP_AND_TOTAL_US.0);
+    let to = Micros(WARMUP_AND_TOTAL_US.1);
     run.shared.recording.windows.set(RunWindows {
         start: Micros(0),
         measured_from: from,
@@ -165,8 +166,8 @@ fn replay_into_run_file(
 fn merged_parts_equal_single_recorder() {
     let mut plan = preset_plan("three regions").unwrap();
     plan.load.clients = 18;
-    (plan.load.warmup, plan.load.duration) =
-        (Micros(WARMUP_AND_TOTAL_US.0), Micros(WARMUP_AND_TOTAL_US.1 - WARMUP_AND_TOTAL_US.0));
+    plan.load.warmup = Micros(WARMUP_AND_TOTAL_US.0);
+    plan.load.duration = Micros(WARMUP_AND_TOTAL_US.1 - WARMUP_AND_TOTAL_US.0);
     plan.subscribers = 0;
     let events = random_recorder_calls(18, plan.mix.len() as u32, plan.cluster.nodes.len() as u32);
     let whole = replay_into_run_file(&plan, &events, Some);

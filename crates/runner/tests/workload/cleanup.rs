@@ -37,10 +37,12 @@ fn writes(api: &RestApi) -> Vec<String> {
 
 #[test]
 fn after_stop_nothing_remains_and_the_teardown_comes_last() {
-    let (api, mut scenario) = (api_with_buckets(200, 200), scenario_with_bucket());
+    let api = api_with_buckets(200, 200);
+    let mut scenario = scenario_with_bucket();
     // Without think time, creates are in flight at the stop.
     scenario.plan["load"] = json!({ "entities": 6, "warmup_s": 0, "duration_s": 60, "think_ms": 0, "think_jitter_ms": 0 });
-    (scenario.plan["mix"], scenario.stop_at) = (json!({ "post_items": 1 }), Some(Micros(1)));
+    scenario.plan["mix"] = json!({ "post_items": 1 });
+    scenario.stop_at = Some(Micros(1));
     let file = scenario.run(&api).unwrap();
     assert_check(
         &file,
@@ -71,7 +73,8 @@ fn failed_deletes_and_teardowns_are_reported() {
         "DELETE /buckets/${bucket} failed: HTTP 500",
     );
 
-    let (api, mut scenario) = (RestApi::with_tokens_for(10.0), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(10.0);
+    let mut scenario = Scenario::from_curl();
     scenario.plan["mix"] = json!({ "get_items": 1 });
     api.respond_instead(|request, _| {
         (request.method == "DELETE" && request.path != "/items/2")
@@ -88,7 +91,8 @@ fn failed_deletes_and_teardowns_are_reported() {
 
 #[test]
 fn cleanup_deletes_generated_keys_and_never_real_records() {
-    let (named, none) = (json!({ "pool": "items" }), json!({}));
+    let named = json!({ "pool": "items" });
+    let none = json!({});
     let returns_id = |pointer: &str| json!({ "pool": "items", "key_from": { "pointer": pointer } });
     let delete =
         |path: &str, more| operation("delete", "forget", &format!("DELETE /items/{path}"), more);
@@ -121,8 +125,8 @@ fn cleanup_deletes_generated_keys_and_never_real_records() {
             false,
         ),
     ] {
-        let (api, mut scenario) =
-            (RestApi::default(), Scenario::with_operations(&json!([write, delete])));
+        let api = RestApi::default();
+        let mut scenario = Scenario::with_operations(&json!([write, delete]));
         api.state().items.insert("1".into(), json!({ "id": 1 }));
         if scenario.plan.to_string().contains("${real.") {
             scenario.add_file("real", b"id\n1\n");
@@ -150,7 +154,9 @@ fn an_experiment_sets_up_once_and_cleans_up_after_its_last_period() {
     let (plan, _) = scenario_with_bucket().prepare();
     let variants = json!([{ "name": "few", "changes": {} }, { "name": "many", "changes": { "load.entities": 8 } }]);
     let mut file = default_experiment_file(&plan, "E", serde_json::from_value(variants).unwrap());
-    (file.design.pairs, file.design.period_s, file.design.settle_s) = (6, 4.0, 1.0);
+    file.design.pairs = 6;
+    file.design.period_s = 4.0;
+    file.design.settle_s = 1.0;
     let environment = ExperimentEnvironment {
         transport: &|_| AnyTransport::new(api.clone()),
         clock: AnyClock::new(api.clock.clone()),
@@ -213,7 +219,8 @@ fn a_create_that_redirects_to_its_item_may_leave_it() {
 #[test]
 fn a_server_that_refuses_duplicates_is_cleaned_up() {
     for (refusal, always_creates) in [(409, false), (500, false), (409, true)] {
-        let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+        let api = RestApi::default();
+        let mut scenario = Scenario::from_curl();
         let create = &mut scenario.protocol()["operations"][0];
         (create["request"]["body"]["text"], create["always_creates"]) =
             (json!("n${int(1,999999999)}"), json!(always_creates));
@@ -235,7 +242,8 @@ fn a_server_that_refuses_duplicates_is_cleaned_up() {
 
 #[test]
 fn rows_with_an_empty_cell_say_nothing_about_an_upsert_by_that_column() {
-    let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+    let api = RestApi::default();
+    let mut scenario = Scenario::from_curl();
     scenario.protocol()["operations"][0]["request"]["body"]["email"] = json!("${u.email}");
     let rows: String =
         (0..5000).map(|row| if row < 12 { "n,\n".into() } else { format!("n,e{row}\n") }).collect();
@@ -256,7 +264,9 @@ fn items_that_a_delete_does_not_find_are_tried_again_and_then_reported() {
     for (lag_s, status, detail) in
         [(2.0, CheckStatus::Passed, "deleted"), (60.0, CheckStatus::Inconclusive, "may remain")]
     {
-        let (api, mut scenario, mut first_s) = (RestApi::default(), Scenario::from_curl(), None);
+        let api = RestApi::default();
+        let mut scenario = Scenario::from_curl();
+        let mut first_s = None;
         scenario.plan["mix"] = json!({ "post_items": 1 });
         api.respond_instead(move |request, _| {
             let now = request.at.as_secs();
@@ -270,7 +280,8 @@ fn items_that_a_delete_does_not_find_are_tried_again_and_then_reported() {
 
 #[test]
 fn a_number_is_not_deleted_again_after_a_delete_without_a_clear_response() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(1e3), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(1e3);
+    let mut scenario = Scenario::from_curl();
     scenario.plan["mix"] = json!({ "post_items": 2, "delete_items": 1 });
     let mut lost_responses = 0..3;
     api.respond_instead(move |request, items| {
@@ -287,7 +298,8 @@ fn a_number_is_not_deleted_again_after_a_delete_without_a_clear_response() {
 
 #[test]
 fn keys_that_no_delete_finds_are_all_reported() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(1e3), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(1e3);
+    let mut scenario = Scenario::from_curl();
     scenario.plan["mix"] = json!({ "post_items": 2, "delete_items": 1 });
     api.respond_instead(|request, _| (request.method == "DELETE").then(|| (404, json!({}))));
     let file = scenario.run(&api).unwrap();

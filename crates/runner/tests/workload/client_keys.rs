@@ -83,13 +83,15 @@ fn requests_by_key(api: &RestApi) -> BTreeMap<String, usize> {
 
 #[test]
 fn clients_of_all_stages_are_set_up_before_the_load_and_unmeasured() {
-    let (api, mut scenario) = (start_server(|_| None), scenario(1));
+    let api = start_server(|_| None);
+    let mut scenario = scenario(1);
     scenario.plan["load"]["stages"] = json!([{ "clients": 2, "duration": 1, "ramp": "step" }, { "clients": 40, "duration": 2, "ramp": "step" }]);
     let file = scenario.run(&api).unwrap();
     assert_eq!((assert_all_keys_deleted(&api), requests_by_key(&api).len()), (40, 40));
     assert_check(&file, CheckKind::Cleanup, CheckStatus::Passed, "");
     let server = api.state();
-    let (setups, reads) = (server.requests_to("POST", "/keys"), server.requests_to("GET", "/data"));
+    let setups = server.requests_to("POST", "/keys");
+    let reads = server.requests_to("GET", "/data");
     assert_eq!(file.totals["get"].ok, reads.len() as u64);
     assert!(server.requests_to("POST", "/limits").iter().all(|step| step.at < reads[0].at));
     let concurrent = setups.iter().filter(|step| step.at == setups[0].at).count();
@@ -98,7 +100,8 @@ fn clients_of_all_stages_are_set_up_before_the_load_and_unmeasured() {
 
 #[test]
 fn arrivals_take_the_identities_in_turn() {
-    let (api, mut scenario) = (start_server(|_| None), scenario(7));
+    let api = start_server(|_| None);
+    let mut scenario = scenario(7);
     scenario.plan["load"] = json!({ "clients": 7, "rate": 70, "warmup": 0, "duration": 3 });
     scenario.run(&api).unwrap();
     let counts = BTreeSet::from_iter(requests_by_key(&api).into_values());
@@ -129,7 +132,8 @@ fn a_failed_setup_names_its_cause_and_only_created_keys_are_deleted() {
 fn keys_are_deleted_after_a_stop() {
     // During the setup, and during the load.
     for (stop_at, is_complete) in [(Micros(1), false), (Micros(2_000_000), true)] {
-        let (api, mut scenario) = (start_server(|_| None), scenario(5_000));
+        let api = start_server(|_| None);
+        let mut scenario = scenario(5_000);
         (scenario.stop_at, scenario.plan["load"]["think_ms"]) = (Some(stop_at), json!(5_000));
         scenario.plan["load"]["duration_s"] = json!(60);
         drop(scenario.run(&api));

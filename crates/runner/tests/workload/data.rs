@@ -175,7 +175,8 @@ fn numbers_keep_their_digits_in_plans_files_and_ids() {
     scenario.plan = serde_json::from_str(&serialization::plan_to_json(&plan)).unwrap();
     assert_eq!(first_body(&scenario), format!(r#"{{"own":{numbers},"cell":{numbers},"n":5.00}}"#));
 
-    let (api, mut id) = (RestApi::with_tokens_for(10.0), 10_u128.pow(22));
+    let api = RestApi::with_tokens_for(10.0);
+    let mut id = 10_u128.pow(22);
     api.respond_instead(move |request, _| {
         id += 1;
         (request.path == "/items").then(|| (201, json!(format!(r#"{{"id":{id}}}"#))))

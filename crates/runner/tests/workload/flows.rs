@@ -25,7 +25,8 @@ fn step_of(request: &ApiRequest) -> Option<usize> {
 
 /// `failing` is a step, and how often it fails: 3 for every third request.
 fn start_shop(failing: Option<(usize, u32)>) -> RestApi {
-    let (api, mut counts) = (RestApi::default(), [0; 3]);
+    let api = RestApi::default();
+    let mut counts = [0; 3];
     api.respond_instead(move |request, orders| {
         if request.method == "DELETE" {
             let removed = orders.remove(request.path.rsplit('/').next()?);
@@ -112,8 +113,9 @@ fn order_values_and_counts_equal_the_log_of_the_server() {
     for (load, failing) in
         loads().into_iter().flat_map(|load| failures.map(|failing| (load.clone(), failing)))
     {
-        let (api, mut scenario, case) =
-            (start_shop(failing), shop_scenario(), format!("{load} {failing:?}"));
+        let api = start_shop(failing);
+        let mut scenario = shop_scenario();
+        let case = format!("{load} {failing:?}");
         scenario.plan["load"] = load.clone();
         let file = scenario.run(&api).unwrap();
         let server = api.state();
@@ -154,7 +156,8 @@ fn order_values_and_counts_equal_the_log_of_the_server() {
 
 #[test]
 fn an_arrival_starts_a_pass() {
-    let (api, mut scenario) = (start_shop(None), shop_scenario());
+    let api = start_shop(None);
+    let mut scenario = shop_scenario();
     scenario.plan["mix"] = json!({ "buy": 1 });
     scenario.plan["load"] = json!({ "model": "open", "arrivals": "constant", "rate_per_s": 50, "warmup_s": 0, "duration_s": 4 });
     scenario.run(&api).unwrap();
@@ -254,7 +257,8 @@ fn cleanup_deletes_what_failed_and_unfinished_passes_created() {
     for (load, failing) in
         loads().into_iter().flat_map(|load| [(load.clone(), None), (load, Some((2, 3)))])
     {
-        let (api, mut scenario) = (start_shop(failing), shop_scenario());
+        let api = start_shop(failing);
+        let mut scenario = shop_scenario();
         add_delete(&mut scenario, "DELETE /orders/${order}");
         scenario.protocol()["flows"]["buy"][1] = json!({ "do": "order", "think": "300ms" });
         (scenario.plan["load"], scenario.plan["cleanup"]) = (load.clone(), json!(true));
@@ -295,7 +299,8 @@ fn a_step_that_reads_the_record_confirms_a_redirected_delete_of_the_cleanup() {
 #[test]
 fn a_record_that_an_upsert_returns_is_never_deleted() {
     for load in loads() {
-        let (api, mut scenario) = (RestApi::default(), shop_scenario());
+        let api = RestApi::default();
+        let mut scenario = shop_scenario();
         api.respond_instead(|_, _| {
             Some((200, json!({ "id": "existing", "items": [{ "id": "p1", "price": 1 }] })))
         });
@@ -323,7 +328,8 @@ fn rules_test_a_header_and_the_size_of_the_body() {
         (json!({ "header": "X-Cache", "starts_with": "" }), false),
     ] {
         let rules = json!({ "answers": [{ "when": when, "class": "rejected" }] });
-        let (api, body) = (RestApi::default(), body.clone());
+        let api = RestApi::default();
+        let body = body.clone();
         api.respond_instead(move |_, _| Some((200, body.clone())));
         let file = Scenario::with_operations(&json!([operation("get", "any", "GET /a", &rules)]))
             .run(&api)

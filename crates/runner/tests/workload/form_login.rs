@@ -16,7 +16,9 @@ fn cookie<'a>(request: &'a ApiRequest, name: &str) -> Option<&'a str> {
 
 /// A session lasts `lifetime_s`. Without one, every page redirects to the form.
 fn start_site(lifetime_s: f64) -> RestApi {
-    let (api, mut forms, mut expiries) = (RestApi::default(), 0, Vec::new());
+    let api = RestApi::default();
+    let mut forms = 0;
+    let mut expiries = Vec::new();
     api.respond_instead(move |request, _| {
         let session = cookie(request, "session").and_then(|id| id.strip_prefix("Session-")?.parse::<usize>().ok());
         let is_logged_in = session.is_some_and(|id| expiries[id] > request.at);
@@ -107,7 +109,8 @@ fn a_rule_decides_about_a_login() {
 
 #[test]
 fn a_session_with_a_lifetime_is_renewed_in_time() {
-    let (api, mut scenario) = (start_site(5.0), scenario(true, "p&w"));
+    let api = start_site(5.0);
+    let mut scenario = scenario(true, "p&w");
     (scenario.protocol()["login"]["lifetime_s"], scenario.plan["load"]["duration_s"]) =
         (json!(5), json!(20));
     scenario.run(&api).unwrap();

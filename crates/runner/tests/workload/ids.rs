@@ -18,7 +18,8 @@ fn four_curl_commands_give_a_valid_run() {
         json!({ "entities": 6, "think_ms": 50 }),
         json!({ "model": "open", "entities": 1, "rate_per_s": 300 }),
     ] {
-        let (api, mut scenario) = (RestApi::with_tokens_for(10.0), verified_scenario());
+        let api = RestApi::with_tokens_for(10.0);
+        let mut scenario = verified_scenario();
         scenario.plan["load"] = load;
         (scenario.plan["load"]["warmup_s"], scenario.plan["load"]["duration_s"]) =
             (json!(0), json!(30));
@@ -57,7 +58,8 @@ fn four_curl_commands_give_a_valid_run() {
 fn a_server_that_loses_items_fails_and_keeps_the_evidence() {
     // With these weights, the load deletes every item, so only a delete can notice the loss.
     for mix in [json!({}), json!({ "delete_items": 1 })] {
-        let (api, mut scenario) = (RestApi::with_tokens_for(1000.0), verified_scenario());
+        let api = RestApi::with_tokens_for(1000.0);
+        let mut scenario = verified_scenario();
         scenario.plan["mix"] = mix;
         scenario.protocol()["teardown"] =
             json!([{ "request": { "method": "DELETE", "path": "/all" } }]);
@@ -79,7 +81,8 @@ fn a_server_that_loses_items_fails_and_keeps_the_evidence() {
 
 #[test]
 fn a_server_that_returns_one_id_for_all_items_does_not_pass() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(1000.0), verified_scenario());
+    let api = RestApi::with_tokens_for(1000.0);
+    let mut scenario = verified_scenario();
     scenario.plan["mix"] = json!({ "post_items": 1, "get_items": 1 });
     api.respond_instead(|request, items| {
         (request.path == "/items").then(|| {
@@ -133,8 +136,8 @@ fn captured_values_and_rows_stay_with_their_key() {
         "6 writes of “create”, for which the protocol has no delete",
     );
     let server = api.state();
-    let (creates, renewals) =
-        (server.requests_to("POST", "/items"), server.requests_to("POST", "/renew/"));
+    let creates = server.requests_to("POST", "/items");
+    let renewals = server.requests_to("POST", "/renew/");
     assert!(creates.len() == 6 && renewals.len() > 100);
     for renewal in renewals {
         let id: usize = renewal.path.trim_start_matches("/renew/").parse().unwrap();
@@ -145,7 +148,8 @@ fn captured_values_and_rows_stay_with_their_key() {
 
 #[test]
 fn a_trial_creates_first_deletes_last_and_hides_the_token() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(10.0), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(10.0);
+    let mut scenario = Scenario::from_curl();
     scenario.protocol()["operations"].as_array_mut().unwrap().reverse();
     let (plan, session) = scenario.prepare();
     let steps = api

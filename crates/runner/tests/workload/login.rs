@@ -22,7 +22,8 @@ fn a_token_is_renewed_before_it_expires() {
         // The lifetime is learned from the first 401.
         (json!({ "token": "a-token" }), 1..7),
     ] {
-        let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+        let api = RestApi::default();
+        let mut scenario = Scenario::from_curl();
         scenario.plan["load"]["duration_s"] = json!(45);
         let mut expiry = Micros::ZERO;
         api.respond_instead(move |request, _| match request.path.as_str() {
@@ -40,7 +41,8 @@ fn a_token_is_renewed_before_it_expires() {
 
 #[test]
 fn constant_401s_cause_one_login_per_second_and_do_not_stall_the_load() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(1000.0), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(1000.0);
+    let mut scenario = Scenario::from_curl();
     scenario.plan["load"]["duration_s"] = json!(10);
     api.respond_instead(|request, _| (request.method == "GET").then(|| (401, Value::Null)));
     let file = scenario.run(&api).unwrap();
@@ -75,7 +77,8 @@ fn rejected_or_missing_credentials_prevent_the_start() {
 
 #[test]
 fn server_errors_are_retried_but_a_rejection_stops_the_run() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(5.0), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(5.0);
+    let mut scenario = Scenario::from_curl();
     scenario.plan["load"]["duration_s"] = json!(60);
     let mut statuses = [503, 500, 200, 502, 200, 401].into_iter();
     api.respond_instead(move |request, _| {
@@ -92,7 +95,8 @@ fn server_errors_are_retried_but_a_rejection_stops_the_run() {
 
 #[test]
 fn only_the_user_can_trust_the_origin_of_a_login() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(10.0), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(10.0);
+    let mut scenario = Scenario::from_curl();
     scenario.protocol()["login"]["origin"] = json!("http://auth:2");
     scenario.plan["cluster"]["trusted_origins"] = json!(["http://auth:2"]);
     assert_eq!(
@@ -148,7 +152,8 @@ fn every_s3_request_is_signed_and_the_secret_is_never_sent() {
 
 #[test]
 fn a_hanging_renewal_is_retried_before_the_token_expires() {
-    let (api, mut scenario) = (RestApi::with_tokens_for(5.0), Scenario::from_curl());
+    let api = RestApi::with_tokens_for(5.0);
+    let mut scenario = Scenario::from_curl();
     scenario.plan["load"]["duration_s"] = json!(15);
     scenario.protocol()["login"]["lifetime_s"] = json!(5);
     let mut hangs = [false, true, true].into_iter();
@@ -163,7 +168,8 @@ fn a_hanging_renewal_is_retried_before_the_token_expires() {
 #[test]
 fn only_the_responses_that_the_protocol_names_cause_a_login() {
     for (status, text, logins) in [(403, "expired", 2), (200, "expired", 2), (403, "denied", 1)] {
-        let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+        let api = RestApi::default();
+        let mut scenario = Scenario::from_curl();
         scenario.protocol()["login"]["renew_on"] =
             json!([{ "status": "200,403", "when": { "contains": "expired" } }]);
         api.respond_instead(move |request, _| {
@@ -177,7 +183,8 @@ fn only_the_responses_that_the_protocol_names_cause_a_login() {
 
 #[test]
 fn the_load_waits_for_a_first_login_that_is_postponed() {
-    let (api, mut statuses) = (RestApi::default(), [429, 503].into_iter());
+    let api = RestApi::default();
+    let mut statuses = [429, 503].into_iter();
     api.respond_instead(move |request, _| {
         (request.path == "/login").then(|| Some((statuses.next()?, json!({ "retry_after": 3 }))))?
     });
@@ -187,7 +194,8 @@ fn the_load_waits_for_a_first_login_that_is_postponed() {
 
 #[test]
 fn a_second_secret_is_sent_and_masked() {
-    let (api, mut scenario) = (RestApi::default(), Scenario::from_curl());
+    let api = RestApi::default();
+    let mut scenario = Scenario::from_curl();
     scenario.protocol()["login"]["request"]["body"]["client_secret"] = json!("${client_secret}");
     assert!(scenario.run(&api).unwrap_err().to_string().contains("user:password:client_secret"));
     scenario.key = Some("alice:correct:horse:battery-staple");

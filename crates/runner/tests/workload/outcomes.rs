@@ -81,7 +81,8 @@ fn version_3_has_new_uuids_in_each_run_and_sends_json_as_json() {
 
 #[test]
 fn an_invalid_repetition_is_plain_data_in_version_1() {
-    let (body, api) = (json!({ "$repeat": "daily" }), responding_with(200, json!({})));
+    let body = json!({ "$repeat": "daily" });
+    let api = responding_with(200, json!({}));
     let mut scenario = one_operation("POST /a", &json!({ "body": body }));
     scenario.protocol()["version"] = json!(1);
     scenario.run(&api).unwrap();
@@ -107,7 +108,8 @@ fn nearly_only_conflicts_or_missing_new_items_are_inconclusive() {
     for (method, status, detail) in
         [("POST", 409, "created almost nothing"), ("GET", 404, "had just created")]
     {
-        let (api, mut count) = (RestApi::default(), 0);
+        let api = RestApi::default();
+        let mut count = 0;
         api.respond_instead(move |request, _| {
             let is_affected = request.method == method && request.path.starts_with("/items");
             count += u32::from(is_affected);
@@ -143,7 +145,8 @@ fn a_watch_starts_again_after_410_and_its_losses_are_reported() {
     let resume = json!({ "position_at": "/version", "path": "/watch?from=${position}" });
     scenario.protocol()["events"] = json!({ "stream": "json", "path": "/watch", "event": { "pointer": "/event" }, "resume": resume });
     (scenario.plan["subscribers"], scenario.plan["verify"]) = (json!(1), json!(true));
-    let (api, mut last_event) = (RestApi::default(), Value::Null);
+    let api = RestApi::default();
+    let mut last_event = Value::Null;
     api.respond_instead(move |request, _| match request.path.as_str() {
         "/watch" => Some((200, json!([{ "version": 1, "event": last_event }]))),
         "/watch?from=1" => Some((

@@ -21,7 +21,8 @@ fn count_restarts(has_leader: bool, status: Value, write_status: u16) -> usize {
     }
     scenario.plan["chaos"] = json!(["at 1s: rolling restart within 8s"]);
     scenario.plan["load"]["duration_s"] = json!(30);
-    let (api, mut is_restarted) = (RestApi::default(), false);
+    let api = RestApi::default();
+    let mut is_restarted = false;
     api.respond_instead(move |request, _| {
         let node = &request.headers["host"][7..8];
         is_restarted |= node == "b" && request.path == "/restart";

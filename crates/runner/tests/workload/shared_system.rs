@@ -137,7 +137,8 @@ fn create(case: Case, request: &ApiRequest, items: &mut BTreeMap<String, Value>)
 }
 
 fn start_server(case: Case) -> RestApi {
-    let (api, mut random) = (RestApi::default(), RandomStream::new(case.seed, "server", 0));
+    let api = RestApi::default();
+    let mut random = RandomStream::new(case.seed, "server", 0);
     api.state().items.extend(EXISTING.map(|id| (id.to_string(), existing_record(id))));
     let mut written = BTreeSet::new();
     api.respond_instead(move |request, items| {
@@ -200,10 +201,8 @@ fn protocol(case: Case) -> Value {
             } else {
                 json!({ "pointer": "/id" })
             };
-            let (pool, body) = (
-                json!({ "pool": "items" }),
-                json!({ "email": "${users.email}", "text": "${value}" }),
-            );
+            let pool = json!({ "pool": "items" });
+            let body = json!({ "email": "${users.email}", "text": "${value}" });
             let mut operations = vec![
                 operation(
                     "create",
@@ -286,7 +285,8 @@ fn scenario(case: Case) -> Scenario {
         _ => json!({ "entities": clients, "think_ms": 400 }),
     };
     (scenario.plan["load"]["warmup_s"], scenario.plan["load"]["duration_s"]) = (json!(0), json!(1));
-    (scenario.plan["seed"], scenario.stop_at) = (json!(case.seed), case.stops.then_some(Micros(1)));
+    scenario.plan["seed"] = json!(case.seed);
+    scenario.stop_at = case.stops.then_some(Micros(1));
     scenario
 }
 
@@ -302,7 +302,9 @@ fn assert_nothing_harmed_or_revealed(case: Case, api: &RestApi, output: &str) ->
 
 #[test]
 fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
-    let (mut deleted, mut masked_errors, mut warnings) = (0, 0, 0);
+    let mut deleted = 0;
+    let mut masked_errors = 0;
+    let mut warnings = 0;
     for case in (0..640).map(Case::from_seed) {
         let api = start_server(case);
         let file = scenario(case).run(&api).unwrap();
@@ -354,7 +356,8 @@ fn runs_keep_existing_records_and_secrets_and_report_what_remains() {
 #[test]
 fn trials_keep_existing_records_and_secrets() {
     for case in (0..160).chain(320..480).map(Case::from_seed) {
-        let (api, (mut plan, session)) = (start_server(case), scenario(case).prepare());
+        let api = start_server(case);
+        let (mut plan, session) = scenario(case).prepare();
         plan.cleanup = case.has_login;
         let steps = api.clock.block_on(send_trial_requests(
             plan,
@@ -377,7 +380,8 @@ fn trials_keep_existing_records_and_secrets() {
 #[test]
 fn a_plan_that_deletes_listed_records_works_and_is_named() {
     let case = Case { style: Style::List, ..Case::from_seed(0) };
-    let (api, mut scenario) = (start_server(case), scenario(case));
+    let api = start_server(case);
+    let mut scenario = scenario(case);
     assert!(scenario.prepare().0.operations_changing_existing_records().is_empty());
     (scenario.plan["mix"], scenario.plan["load"]["duration_s"]) =
         (json!({ "list": 1, "delete": 1 }), json!(5));

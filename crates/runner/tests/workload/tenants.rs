@@ -99,7 +99,8 @@ fn a_correct_store_passes_and_ends_empty() {
     for ((selector, order, load), has_namespaces) in
         cases().flat_map(|case| [(case.clone(), true), (case, false)])
     {
-        let (api, mut scenario) = (start_store(has_namespaces, ""), scenario(selector, order));
+        let api = start_store(has_namespaces, "");
+        let mut scenario = scenario(selector, order);
         let case = format!("{selector:?} {order} {load} {has_namespaces}");
         scenario.plan["load"] = load;
         let file = scenario.run(&api).unwrap();
@@ -142,7 +143,8 @@ fn only_the_creator_reads_and_deletes_a_record_with_an_id() {
         operation("delete", "forget", "DELETE /items/${key}", &items),
     ]);
     scenario.plan["mix"] = json!({ "create": 2, "get": 4, "delete": 1 });
-    let (api, mut owners) = (RestApi::default(), Vec::new());
+    let api = RestApi::default();
+    let mut owners = Vec::new();
     api.respond_instead(move |request, _| match (request.method.as_str(), request.path.as_str()) {
         (_, "/login") => Some((200, json!({ "token": request.json()["name"] }))),
         ("POST", _) => {
@@ -162,7 +164,8 @@ fn only_the_creator_reads_and_deletes_a_record_with_an_id() {
 
 #[test]
 fn each_client_logs_in_and_renews_with_its_own_row() {
-    let (api, mut scenario) = (RestApi::default(), scenario(Selector::Login, "per_client"));
+    let api = RestApi::default();
+    let mut scenario = scenario(Selector::Login, "per_client");
     scenario.plan["load"]["duration_s"] = json!(25);
     let mut expiries = Vec::new();
     api.respond_instead(move |request, _| {

@@ -18,11 +18,14 @@ fn preloading_scenario() -> Scenario {
 #[test]
 fn a_rate_limit_delays_unmeasured_requests_and_recovers_before_the_load() {
     for (window_s, has_retry_after) in [(1.0, true), (1.0, false), (10.0, true), (10.0, false)] {
-        let (api, mut window_end, mut count) = (RestApi::default(), 0.0, 0);
+        let api = RestApi::default();
+        let mut window_end = 0.0;
+        let mut count = 0;
         api.respond_instead(move |request, _| {
             let now = request.at.as_secs();
             if now >= window_end {
-                (window_end, count) = (now + window_s, 0);
+                window_end = now + window_s;
+                count = 0;
             }
             count += u32::from(request.path != "/");
             let retry_after = has_retry_after.then(|| (window_end - now).ceil());

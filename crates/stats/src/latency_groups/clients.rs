@@ -78,8 +78,8 @@ impl ClientMeanLatencies {
         let variance: Option<f64> = ops
             .iter()
             .map(|o| {
-                let (sd, deviation) =
-                    (o.sd_us.filter(|s| s.is_finite() && *s >= 0.0)?, o.mean_us - mean_us);
+                let sd = o.sd_us.filter(|s| s.is_finite() && *s >= 0.0)?;
+                let deviation = o.mean_us - mean_us;
                 Some(share(o) * (sd * sd + deviation * deviation))
             })
             .sum();
@@ -180,7 +180,8 @@ pub fn cluster_clients(
         .map(|(_, m)| m.sd_us.filter(|s| *s > 0.0).map(|s| s / (m.count as f64).sqrt() / m.mean_us))
         .collect();
     let heterogeneity = errors.and_then(|e| heterogeneity_test(&ln, &e).ok());
-    let (two, three) = (optimal_kmeans_1d(&ln, &[], 2)?, optimal_kmeans_1d(&ln, &[], 3)?);
+    let two = optimal_kmeans_1d(&ln, &[], 2)?;
+    let three = optimal_kmeans_1d(&ln, &[], 3)?;
     let dip_p = dip_test(&ln)?.p;
     let differ = heterogeneity.is_none_or(|h| h.is_significant_and_large());
     let within_sum_of_squares =

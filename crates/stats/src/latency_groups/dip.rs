@@ -53,10 +53,12 @@ pub fn dip_statistic_of_sorted(x: &[f64]) -> DipStatistic {
     if n < 2 || x[0] == x[n - 1] {
         return DipStatistic { dip: floor, low: 0, high: n.saturating_sub(1) };
     }
-    let (mut low, mut high) = (0, n - 1);
+    let mut low = 0;
+    let mut high = n - 1;
     // All heights are ranks: a step of the distribution function has the height 1.
     let mut dip = 1.0_f64;
-    let (mut minorant, mut majorant) = (Vec::new(), Vec::new());
+    let mut minorant = Vec::new();
+    let mut majorant = Vec::new();
     loop {
         compute_hull_corners(x, low, high, true, &mut minorant);
         compute_hull_corners(x, low, high, false, &mut majorant);
@@ -64,7 +66,8 @@ pub fn dip_statistic_of_sorted(x: &[f64]) -> DipStatistic {
         if distance < dip {
             break;
         }
-        let (to_left, to_right) = (minorant[left], majorant[right]);
+        let to_left = minorant[left];
+        let to_right = majorant[right];
         // The distance of the distribution function from its hulls, outside of the new modal
         // interval.
         for w in minorant[..=left].windows(2) {
@@ -82,7 +85,8 @@ pub fn dip_statistic_of_sorted(x: &[f64]) -> DipStatistic {
         if (to_left, to_right) == (low, high) || to_left >= to_right {
             break;
         }
-        (low, high) = (to_left, to_right);
+        low = to_left;
+        high = to_right;
     }
     DipStatistic { dip: dip * floor, low, high }
 }
@@ -122,7 +126,9 @@ fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64,
     if minorant.len() == 2 && majorant.len() == 2 {
         return (1.0, 0, majorant.len() - 1);
     }
-    let (mut best, mut left, mut right) = (0.0, 0, majorant.len() - 1);
+    let mut best = 0.0;
+    let mut left = 0;
+    let mut right = majorant.len() - 1;
     // At a corner of the minorant, use the majorant's segment above it. Its right end is the right
     // limit.
     let mut segment = 0;
@@ -130,10 +136,13 @@ fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64,
         while segment + 1 < majorant.len() - 1 && majorant[segment + 1] < g {
             segment += 1;
         }
-        let (a, b) = (majorant[segment], majorant[segment + 1]);
+        let a = majorant[segment];
+        let b = majorant[segment + 1];
         let d = a as f64 + (x[g] - x[a]) * ecdf_slope(x, a, b) - g as f64 + 1.0;
         if d > best && b >= g {
-            (best, left, right) = (d, i, segment + 1);
+            best = d;
+            left = i;
+            right = segment + 1;
         }
     }
     // At a corner of the majorant, use the minorant's segment below it. Its left end is the left
@@ -143,10 +152,13 @@ fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64,
         while segment + 1 < minorant.len() - 1 && minorant[segment + 1] <= l {
             segment += 1;
         }
-        let (a, b) = (minorant[segment], minorant[segment + 1]);
+        let a = minorant[segment];
+        let b = minorant[segment + 1];
         let d = l as f64 - (a as f64 + (x[l] - x[a]) * ecdf_slope(x, a, b)) + 1.0;
         if d > best && a <= l {
-            (best, left, right) = (d, segment, j);
+            best = d;
+            left = segment;
+            right = j;
         }
     }
     (best, left, right)
@@ -181,7 +193,8 @@ pub fn dip_p_value(dip: f64, sample_size: usize) -> f64 {
     if above == 0 || SIZES[above] <= sample_size {
         return row(above);
     }
-    let (small, large) = (SIZES[above - 1] as f64, SIZES[above] as f64);
+    let small = SIZES[above - 1] as f64;
+    let large = SIZES[above] as f64;
     let weight = libm::log(sample_size as f64 / small) / libm::log(large / small);
     row(above - 1) * (1.0 - weight) + row(above) * weight
 }

@@ -78,7 +78,8 @@ pub fn optimal_kmeans_1d(
         best = next;
         cuts.push(cut);
     }
-    let (mut end, mut out) = (n, Vec::with_capacity(k));
+    let mut end = n;
+    let mut out = Vec::with_capacity(k);
     for layer in (0..k).rev() {
         let begin = if layer == 0 { 0 } else { cuts[layer - 1][end] };
         out.push(KMeansCluster {
@@ -116,7 +117,8 @@ fn fill_dp_layer(
     for (c, before) in best.iter().enumerate().take(last + 1).skip(cut_range.0) {
         let cost = before + sums.range_sum_of_squares(c, j);
         if cost < next[j] {
-            (next[j], cut[j]) = (cost, c);
+            next[j] = cost;
+            cut[j] = c;
         }
     }
     let best_cut = cut[j];
@@ -137,8 +139,12 @@ impl WeightedPrefixSums {
     fn new(items: impl ExactSizeIterator<Item = (f64, f64)>) -> Self {
         let items: Vec<_> = items.collect();
         let shift = items[items.len() / 2].0;
-        let (mut w, mut x, mut xx) = (vec![0.0], vec![0.0], vec![0.0]);
-        let (mut a, mut b, mut c) = (0.0, 0.0, 0.0);
+        let mut w = vec![0.0];
+        let mut x = vec![0.0];
+        let mut xx = vec![0.0];
+        let mut a = 0.0;
+        let mut b = 0.0;
+        let mut c = 0.0;
         for (value, weight) in items {
             let d = value - shift;
             a += weight;
@@ -163,7 +169,8 @@ impl WeightedPrefixSums {
         if to <= from {
             return 0.0;
         }
-        let (w, x) = (self.range_weight(from, to), self.x[to] - self.x[from]);
+        let w = self.range_weight(from, to);
+        let x = self.x[to] - self.x[from];
         (self.xx[to] - self.xx[from] - x * x / w).max(0.0)
     }
 }
@@ -213,26 +220,27 @@ mod tests {
     }
 
     proptest! {
-        #[test]
-        fn matches_brute_force_optimum(x in prop::collection::vec(-50.0_f64..50.0, 3..14)) {
-            let inner = |c: &KMeansClustering| c.clusters.iter().map(|c| c.within_sum_of_squares).sum::<f64>();
-            let (two, three) = (optimal_kmeans_1d(&x, &[], 2).unwrap(), optimal_kmeans_1d(&x, &[], 3).unwrap());
-            let mut v = x;
-            v.sort_by(f64::total_cmp);
-            let ss = |s: &[f64]| {
-                let m = s.iter().sum::<f64>() / s.len() as f64;
-                s.iter().map(|a| (a - m) * (a - m)).sum::<f64>()
-            };
-            let n = v.len();
-            let best2 = (1..n).map(|i| ss(&v[..i]) + ss(&v[i..])).fold(f64::MAX, f64::min);
-            let best3 = (1..n - 1)
-                .flat_map(|i| (i + 1..n).map(move |j| (i, j)))
-                .map(|(i, j)| ss(&v[..i]) + ss(&v[i..j]) + ss(&v[j..]))
-                .fold(f64::MAX, f64::min);
-            prop_assert!((inner(&two) - best2).abs() < 1e-6 && (inner(&three) - best3).abs() < 1e-6);
-            prop_assert!(three.gvf >= two.gvf - 1e-9);
-            let members: usize = three.clusters.iter().map(|c| c.members.len()).sum();
-            prop_assert_eq!(members, n);
+            #[test]
+            fn matches_brute_force_optimum(x in prop::collection::vec(-50.0_f64..50.0, 3..14)) {
+                let inner = |c: &KMeansClustering| c.clusters.iter().map(|c| c.within_sum_of_squares).sum::<f64>();
+    let two = optimal_kmeans_1d(&x, &[], 2).unwrap();
+    let three = optimal_kmeans_1d(&x, &[], 3).unwrap();
+                let mut v = x;
+                v.sort_by(f64::total_cmp);
+                let ss = |s: &[f64]| {
+                    let m = s.iter().sum::<f64>() / s.len() as f64;
+                    s.iter().map(|a| (a - m) * (a - m)).sum::<f64>()
+                };
+                let n = v.len();
+                let best2 = (1..n).map(|i| ss(&v[..i]) + ss(&v[i..])).fold(f64::MAX, f64::min);
+                let best3 = (1..n - 1)
+                    .flat_map(|i| (i + 1..n).map(move |j| (i, j)))
+                    .map(|(i, j)| ss(&v[..i]) + ss(&v[i..j]) + ss(&v[j..]))
+                    .fold(f64::MAX, f64::min);
+                prop_assert!((inner(&two) - best2).abs() < 1e-6 && (inner(&three) - best3).abs() < 1e-6);
+                prop_assert!(three.gvf >= two.gvf - 1e-9);
+                let members: usize = three.clusters.iter().map(|c| c.members.len()).sum();
+                prop_assert_eq!(members, n);
+            }
         }
-    }
 }

@@ -51,7 +51,10 @@ pub fn label_effect(labelling: &LatenciesByLabel) -> Option<LabelEffect> {
     // The ln values are relative to the first one, for accuracy. `squares` is the total sum of
     // their squares.
     let mut shift = None;
-    let (mut n, mut sum, mut squares, mut between) = (0.0, 0.0, 0.0, 0.0);
+    let mut n = 0.0;
+    let mut sum = 0.0;
+    let mut squares = 0.0;
+    let mut between = 0.0;
     let mut groups = Vec::new();
     for (name, sample) in
         labelling.groups.iter().filter(|g| g.1.sample_count() >= MIN_GROUP_REQUESTS)

@@ -67,10 +67,8 @@ pub fn profile_latency_groups(
             Some((mean_of(DataAccessKind::Read)(e)?, mean_of(DataAccessKind::Write)(e)?))
         })
         .unzip();
-    let (pearson, spearman) = (
-        pearson_correlation(&reads, &writes),
-        pearson_correlation(&average_ranks(&reads), &average_ranks(&writes)),
-    );
+    let pearson = pearson_correlation(&reads, &writes);
+    let spearman = pearson_correlation(&average_ranks(&reads), &average_ranks(&writes));
     let findings = describe_group_differences(&ops, &latency_groups, spearman);
     Ok(LatencyGroupProfiles { ops, latency_groups, pearson, spearman, findings })
 }
@@ -192,8 +190,11 @@ pub fn pearson_correlation(x: &[f64], y: &[f64]) -> Option<f64> {
         return None;
     }
     let mean = |v: &[f64]| v.iter().sum::<f64>() / n as f64;
-    let (mx, my) = (mean(x), mean(y));
-    let (mut xy, mut xx, mut yy) = (0.0, 0.0, 0.0);
+    let mx = mean(x);
+    let my = mean(y);
+    let mut xy = 0.0;
+    let mut xx = 0.0;
+    let mut yy = 0.0;
     for (a, b) in x.iter().zip(y) {
         xy += (a - mx) * (b - my);
         xx += (a - mx) * (a - mx);

@@ -80,8 +80,8 @@ fn count_heterogeneity_false_positives(samples_per_client: usize) -> usize {
 
 #[test]
 fn heterogeneity_test_needs_about_thirty_responses_per_client() {
-    let (five, thirty) =
-        (count_heterogeneity_false_positives(5), count_heterogeneity_false_positives(30));
+    let five = count_heterogeneity_false_positives(5);
+    let thirty = count_heterogeneity_false_positives(30);
     assert!(five > 40 && thirty < 10, "{five} {thirty}");
 }
 
@@ -239,7 +239,8 @@ fn the_pipeline_finds_names_and_explains_pinned_readers() {
         )
         .unwrap()
     };
-    let (leader, follower) = (draw(1000, 85_500.0), draw(2000, 41_000.0));
+    let leader = draw(1000, 85_500.0);
+    let follower = draw(2000, 41_000.0);
     let both = BucketedSample::new([leader.buckets(), follower.buckets()].concat()).unwrap();
     let role = LatenciesByLabel {
         label: "role".to_owned(),

@@ -39,7 +39,8 @@ pub fn find_clearest_valley(
         return None;
     }
     let ln_at = |p: f64| sample.quantile(p).filter(|q| *q > 0.0).map(libm::log);
-    let (first, last) = (ln_at(0.005)?, ln_at(0.995)?);
+    let first = ln_at(0.005)?;
+    let last = ln_at(0.995)?;
     let iqr = ln_at(0.75)? - ln_at(0.25)?;
     // With a bin narrower than two ticks or one bucket, the clock's ticks would be visible.
     let bucket = sample.buckets().iter().find(|b| b.reported >= median).map_or(0.0, |b| b.width);
@@ -81,8 +82,10 @@ pub fn find_mode_bins(sample: &BucketedSample, edges: &[f64]) -> Vec<usize> {
 }
 
 fn mode_bins_of_counts(raw: &[f64]) -> Vec<usize> {
-    let (total, smooth) = (raw.iter().sum::<f64>(), smooth_counts(raw));
-    let (mut pending_ranges, mut found) = (vec![(0, raw.len())], Vec::new());
+    let total = raw.iter().sum::<f64>();
+    let smooth = smooth_counts(raw);
+    let mut pending_ranges = vec![(0, raw.len())];
+    let mut found = Vec::new();
     while let Some((from, to)) = pending_ranges.pop() {
         match best_scoring_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
             Some((_, valley_bin, _)) => {
@@ -111,12 +114,14 @@ fn best_scoring_valley(
     smooth: &[f64],
     min_samples_per_side: f64,
 ) -> Option<(f64, usize, f64)> {
-    let (bins, mass) = (raw.len(), raw.iter().sum::<f64>());
+    let bins = raw.len();
+    let mass = raw.iter().sum::<f64>();
     let mut right = vec![0.0; bins + 1];
     for i in (0..bins).rev() {
         right[i] = f64::max(right[i + 1], smooth[i]);
     }
-    let (mut left, mut before) = (*smooth.first()?, *raw.first()?);
+    let mut left = *smooth.first()?;
+    let mut before = *raw.first()?;
     let mut best: Option<(f64, usize, f64)> = None;
     for i in 1..bins.saturating_sub(1) {
         let after = mass - before - raw[i];
@@ -140,8 +145,10 @@ fn best_scoring_valley(
 fn bin_counts(buckets: &[Bucket], edges: &[f64], clock_resolution: f64) -> Vec<f64> {
     let mut out = vec![0.0; edges.len() - 1];
     for b in buckets {
-        let (width, middle) = (b.width.max(clock_resolution), b.low + b.width / 2.0);
-        let (low, high) = (middle - width / 2.0, middle + width / 2.0);
+        let width = b.width.max(clock_resolution);
+        let middle = b.low + b.width / 2.0;
+        let low = middle - width / 2.0;
+        let high = middle + width / 2.0;
         let mut bin = edges.partition_point(|e| *e <= low).saturating_sub(1);
         while bin < out.len() && edges[bin] <= high {
             let inside = high.min(edges[bin + 1]) - low.max(edges[bin]);
@@ -223,7 +230,9 @@ mod tests {
             let counts = (0..40).map(|bin| list.iter().map(|hill| hill(bin)).sum::<f64>().floor());
             mode_bins_of_counts(&counts.collect::<Vec<_>>())
         };
-        let (a, b, c) = (hill(6.0, 900.0), hill(18.0, 400.0), hill(32.0, 500.0));
+        let a = hill(6.0, 900.0);
+        let b = hill(18.0, 400.0);
+        let c = hill(32.0, 500.0);
         assert_eq!(hills_of(&[&a]), [6]);
         assert_eq!(hills_of(&[&a, &b, &c]), [6, 18, 32]);
         // Too few samples for a significant difference, and less than 5 %.

@@ -44,8 +44,9 @@ fn measured_and_proven_breach_seconds(
     rate: usize,
 ) -> [Option<u64>; 2] {
     let mut latencies = CorrelatedLatencies::new(seed, p95, correlation);
-    let (mut histogram, mut batches, mut above) =
-        (new_latency_histogram(), BatchedRatioEstimator::default(), 0_u64);
+    let mut histogram = new_latency_histogram();
+    let mut batches = BatchedRatioEstimator::default();
+    let mut above = 0_u64;
     let alpha = bonferroni_alpha_per_look(looks, 1);
     let mut value = None;
     let bound = (1..=looks).find(|look| {
@@ -112,8 +113,8 @@ fn a_run_beyond_its_limit_is_stopped_soon() {
     for (memory, within) in [(0.0, 30), (0.8, 60)] {
         let mut looks = stop_seconds_of_simulated_runs(60e3, memory);
         looks.sort_unstable();
-        let (stopped, median) =
-            (looks.len() as f64 / SIMULATED_RUNS as f64, looks[looks.len() / 2]);
+        let stopped = looks.len() as f64 / SIMULATED_RUNS as f64;
+        let median = looks[looks.len() / 2];
         println!("memory {memory}: {:.1}% stopped, median after {median} s", 100.0 * stopped);
         assert!(stopped >= 0.97 && median <= within, "{stopped}, {median}");
     }
@@ -153,7 +154,8 @@ fn stop_fraction_and_median_second(
     let mut looks: Vec<u64> = (0..SIMULATED_RUNS)
         .filter_map(|seed| {
             let mut stream = RandomStream::new(seed, "seconds", 0);
-            let (mut batches, mut sums) = (BatchedRatioEstimator::default(), [0.0; 2]);
+            let mut batches = BatchedRatioEstimator::default();
+            let mut sums = [0.0; 2];
             let alpha = bonferroni_alpha_per_look(LOOKS_PER_RUN, 1);
             (1..=LOOKS_PER_RUN).find(|_| {
                 sums.iter_mut()
@@ -202,9 +204,11 @@ fn stops_only_when_error_rate_exceeds_limit() {
 fn stops_only_when_rate_or_mean_is_past_limit() {
     let poisson_counts = |per_s: f64| {
         move |stream: &mut RandomStream| {
-            let (mut t, mut n) = (stream.exponential(1.0 / per_s), 0.0);
+            let mut t = stream.exponential(1.0 / per_s);
+            let mut n = 0.0;
             while t < 1.0 {
-                (t, n) = (t + stream.exponential(1.0 / per_s), n + 1.0);
+                t = t + stream.exponential(1.0 / per_s);
+                n = n + 1.0;
             }
             [n, 1.0]
         }
@@ -223,8 +227,9 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
     for (mean_us, most, least) in [(49.9e3, 0.01, 0.0), (60e3, 1.0, 0.99)] {
         let stopped = (0..SIMULATED_RUNS).filter(|seed| {
             let mut stream = RandomStream::new(*seed, "means", 0);
-            let (mut histogram, mut batches, mut sum) =
-                (new_latency_histogram(), BatchedRatioEstimator::default(), 0.0);
+            let mut histogram = new_latency_histogram();
+            let mut batches = BatchedRatioEstimator::default();
+            let mut sum = 0.0;
             (1..=LOOKS_PER_RUN).any(|_| {
                 for _ in 0..50 {
                     let us = stream.exponential(mean_us);
@@ -245,7 +250,8 @@ fn stops_only_when_rate_or_mean_is_past_limit() {
 
 #[test]
 fn bounds_contain_the_value_and_need_two_batches() {
-    let (mut histogram, mut batches) = (new_latency_histogram(), BatchedRatioEstimator::default());
+    let mut histogram = new_latency_histogram();
+    let mut batches = BatchedRatioEstimator::default();
     assert_eq!(proportion_bounds(&batches, 0.001), None);
     for i in 0..1_000_u64 {
         histogram.record(1 + (i * 7_919) % 1_000).unwrap();

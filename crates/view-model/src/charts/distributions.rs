@@ -31,8 +31,8 @@ pub fn comparison_histogram(
     };
     let grid_index = |edge_us: &f64| (edge_us.ln() / log_step).round() as i64;
     let indices = histograms.iter().flat_map(|(histogram, _)| &histogram.edges_us).map(grid_index);
-    let (first, last) =
-        (indices.clone().min().unwrap_or_default(), indices.max().unwrap_or_default());
+    let first = indices.clone().min().unwrap_or_default();
+    let last = indices.max().unwrap_or_default();
     let mut series = Vec::new();
     for style in distinct_styles(styles) {
         let repeats = Vec::from_iter(histograms.iter().filter(|(_, other)| *other == style));

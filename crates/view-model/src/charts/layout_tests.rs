@@ -128,7 +128,8 @@ fn panels_of(document: &Document) -> Vec<(&ChartPanel, usize)> {
 
 #[test]
 fn no_text_of_a_result_overlaps_or_is_cut_off() {
-    let (mut drawings, mut problems) = (0, Vec::new());
+    let mut drawings = 0;
+    let mut problems = Vec::new();
     for seed in 0..40 {
         let mut generator = Generator(RandomStream::new(seed, "layout", 0));
         let document = generator.document();

@@ -55,7 +55,8 @@ fn percentile_curve(
     color: ColorName,
     measured: &view::LatencyPercentileCurve,
 ) -> PercentileCurve {
-    let (mut ranks, mut values) = (Vec::new(), Vec::<f64>::new());
+    let mut ranks = Vec::new();
+    let mut values = Vec::<f64>::new();
     // The largest value has rank 1, which the axis does not reach, so it is drawn half a sample
     // before.
     let last = 1.0 - 0.5 / (measured.count.max(1) as f64);
@@ -160,7 +161,8 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
         bins,
     };
     let marks = TimelineMarks::from_run(run);
-    let (x, y) = (marks.time_axis(), ChartAxis::log("latency", AxisQuantity::Micros));
+    let x = marks.time_axis();
+    let y = ChartAxis::log("latency", AxisQuantity::Micros);
     let line = |(i, label, dash): (usize, &str, DashPattern)| {
         let point = |s: &PerSecondView| Some([f64::from(s.t_s) + 0.5, f64::from(s.cluster_us?[i])]);
         HeatmapLine {

@@ -60,7 +60,8 @@ fn values_by_side<'v>(sides: &Sides<ChangedSide>, values: &'v [String]) -> Optio
     let common = |values: &'v [String]| {
         values.first().filter(|first| values.iter().all(|other| other == *first))
     };
-    let (before, after) = (common(before)?, common(after)?);
+    let before = common(before)?;
+    let after = common(after)?;
     (before != after).then_some(Sides::new(before, after))
 }
 

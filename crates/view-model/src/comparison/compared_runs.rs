@@ -208,7 +208,8 @@ impl ComparedRuns {
     #[must_use]
     pub fn with_colors_of(mut self, styles: &[RunStyle]) -> ComparedRuns {
         for (run, style) in self.list.iter_mut().zip(styles) {
-            (run.style.color, run.style.line_style) = (style.color, style.line_style);
+            run.style.color = style.color;
+            run.style.line_style = style.line_style;
         }
         self
     }
@@ -419,7 +420,8 @@ mod tests {
         let styles: Vec<RunStyle> =
             (0..MAX_COMPARED_RUNS).map(RunStyle::default_for_index).collect();
         for (n, style) in styles.iter().enumerate() {
-            let (sign, color) = (style.legend_symbol(), style.color());
+            let sign = style.legend_symbol();
+            let color = style.color();
             assert!(
                 styles[..n]
                     .iter()

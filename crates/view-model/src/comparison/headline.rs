@@ -90,7 +90,8 @@ fn own_figures_answer(table: &GroupTable) -> Option<ComparisonAnswer> {
     let rates =
         successful.iter().filter_map(|group| Some((*group, cells[*group].metrics[rate].typical?)));
     let (group, value) = rates.max_by(|a, b| a.1.total_cmp(&b.1))?;
-    let (names, metric) = (&table.grouping.names, &table.metrics[rate]);
+    let names = &table.grouping.names;
+    let metric = &table.metrics[rate];
     let headline = Headline {
         text: format!(
             "{} has the highest {}: {}.",
@@ -182,7 +183,8 @@ fn peak_row(table: &GroupTable) -> usize {
 }
 
 fn sweep_headline(table: &GroupTable, group: usize, conclusion: Conclusion) -> Headline {
-    let (all_names, rows) = (&table.grouping.names, &table.grouping.rows);
+    let all_names = &table.grouping.names;
+    let rows = &table.grouping.rows;
     let names = Sides::new(all_names[0].as_str(), &all_names[group]);
     let place_of = |finding: &JudgedMetric| {
         row_of(table, group, finding)

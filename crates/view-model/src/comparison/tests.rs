@@ -159,10 +159,9 @@ fn any_names_and_choice_keep_each_run_once_and_never_pool_settings() {
             Vec::from_iter((0..count).map(|index| {
                 run(pick(&["1", "2", "8"]).parse().unwrap(), [1.0, 1.0, index as f64])
             }));
-        let (runs, [by, across]) = (
-            Vec::from_iter(&runs),
-            [(); 2].map(|()| pick(&["", "", "none", "all", "run", "clients", "file"]).into()),
-        );
+        let runs = Vec::from_iter(&runs);
+        let [by, across] =
+            [(); 2].map(|()| pick(&["", "", "none", "all", "run", "clients", "file"]).into());
         let pattern = String::from_iter(
             (0..3).map(|_| pick(&["", "", "{a}", "{repeat}", "*", "/", "é", "{"])),
         );
@@ -192,14 +191,16 @@ fn any_names_and_choice_keep_each_run_once_and_never_pool_settings() {
 fn sweep(seed: u64, noise: [f64; 5], factors: [f64; 5]) -> Vec<RunView> {
     let mut random = RandomStream::new(seed, "sweep", 0);
     Vec::from_iter((0..30).map(|index| {
-        let (row, factor) = (index % 5, if index < 15 { 1.0 } else { factors[index % 5] });
+        let row = index % 5;
+        let factor = if index < 15 { 1.0 } else { factors[index % 5] };
         let mut view = run(
             2 << row,
             [12.0 * factor, 40.0 * factor, 1e3 / factor]
                 .map(|value| random.lognormal(value, noise[row])),
         );
-        (view.file.id, view.file.plan.seed, view.file.labels.tags) =
-            (index.to_string(), index as u64, vec![format!("build=v{}", 1 + index / 15)]);
+        view.file.id = index.to_string();
+        view.file.plan.seed = index as u64;
+        view.file.labels.tags = vec![format!("build=v{}", 1 + index / 15)];
         view
     }))
 }
@@ -209,7 +210,8 @@ fn group(runs: &[RunView]) -> Grouping {
 }
 
 fn answer(grouping: &Grouping, runs: &[&RunView]) -> (Headline, Caveats) {
-    let (measure, names) = (Measure::Cluster, &grouping.run_names(runs));
+    let measure = Measure::Cluster;
+    let names = &grouping.run_names(runs);
     let table = &GroupTable::new(grouping, runs, measure, Percentile::P50, None);
     let input = HeadlineInput { table, runs, whole_runs: runs, names, measure };
     let mut caveats = list_caveats(input);

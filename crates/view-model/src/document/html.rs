@@ -228,7 +228,8 @@ pub fn render_table_rows(table: &DocumentTable, rows: &[Vec<TableCell>]) -> Mark
 fn render_cell(cell: &TableCell, header: &ColumnHeader, is_row_header: bool) -> Markup {
     let wrap = if cell.text.len() > CELL_WRAP_THRESHOLD { " wrap" } else { "" };
     let class = format!("{}{wrap} {}", column_css_class(header), cell.tone.css_name());
-    let (title, content) = (cell.tooltip.as_deref().map(UntrustedText), render_cell_content(cell));
+    let title = cell.tooltip.as_deref().map(UntrustedText);
+    let content = render_cell_content(cell);
     html! {
         @if is_row_header {
             th scope="row" class=(class) title=[title] { (content) }
@@ -313,7 +314,8 @@ fn render_bar_segments(bar: &LatencyBreakdownBar, max_us: f64) -> Markup {
     let percent = |value: f64| format!("{value:.2}%");
     let mut end = 0.0;
     let segments = bar.segments.iter().map(|segment| {
-        let (start, width) = (end, 100.0 * segment.mean_us / max_us);
+        let start = end;
+        let width = 100.0 * segment.mean_us / max_us;
         end += width;
         (segment, start, width)
     });

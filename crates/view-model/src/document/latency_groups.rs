@@ -73,7 +73,8 @@ fn evidence_blocks(name: &str, groups: &LatencyGroupsView) -> Vec<Block> {
     let mut blocks: Vec<Block> =
         groups.evidence.iter().map(|e| text_block(&e.description)).collect();
     blocks.extend(groups.rank_correlation.zip(groups.correlation).map(|(spearman, pearson)| {
-        let (spearman, pearson) = (format_fixed(spearman, 2), format_fixed(pearson, 2));
+let spearman = format_fixed(spearman, 2);
+let pearson = format_fixed(pearson, 2);
         text_block(format!("Correlation of the clients’ read and write means: {spearman} (Spearman), {pearson} (Pearson)."))
     }));
     let rows = groups.requests.iter().map(|r| {

@@ -254,8 +254,8 @@ mod tests {
         };
         let headline = |successes: &[u32]| {
             let second = |n: &u32| PerSecondView { successes: *n, ..PerSecondView::default() };
-            let (seconds, style) =
-                (&Vec::from_iter(successes.iter().map(second)), &RunStyle::default_for_index(0));
+            let seconds = &Vec::from_iter(successes.iter().map(second));
+            let style = &RunStyle::default_for_index(0);
             live_headline(LiveInput {
                 live,
                 previous: live,

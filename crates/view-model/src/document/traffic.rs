@@ -254,12 +254,13 @@ pub(super) fn live_traffic_block(
     previous: &LiveSnapshot,
     style: &RunStyle,
 ) -> Option<Block> {
-    let (run, none) = (&live.view, LiveSnapshot::default());
+    let run = &live.view;
+    let none = LiveSnapshot::default();
     let is_continued = previous.phase == live.phase
         && previous.view.total.issued <= run.total.issued
         && previous.elapsed_us < live.elapsed_us;
-    let (before, now_s) =
-        (&if is_continued { previous } else { &none }.view, live.elapsed_us as f64 / 1e6);
+    let before = &if is_continued { previous } else { &none }.view;
+    let now_s = live.elapsed_us as f64 / 1e6;
     let from_s = if is_continued {
         previous.elapsed_us as f64 / 1e6
     } else {

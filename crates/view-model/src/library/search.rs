@@ -117,7 +117,9 @@ fn searchable_text(card: &LibraryCard) -> String {
 
 /// Splits at spaces outside quotes, and removes the quotes.
 fn split_query_terms(text: &str) -> Vec<String> {
-    let (mut terms, mut term, mut quoted) = (Vec::new(), String::new(), false);
+    let mut terms = Vec::new();
+    let mut term = String::new();
+    let mut quoted = false;
     for c in text.chars().chain([' ']) {
         match c {
             '"' => quoted = !quoted,

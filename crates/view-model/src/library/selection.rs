@@ -96,7 +96,8 @@ mod tests {
 
     #[test]
     fn range_takes_state_of_clicked_run() {
-        let (visible_ids, mut selection) = (sample_ids(), LibrarySelection::default());
+        let visible_ids = sample_ids();
+        let mut selection = LibrarySelection::default();
         selection.toggle("d", true, &visible_ids);
         selection.toggle("b", true, &visible_ids);
         assert_eq!(joined_selected_ids(&selection), "bcd");
@@ -112,7 +113,8 @@ mod tests {
 
     #[test]
     fn selecting_visible_runs_leaves_hidden_runs_unchanged() {
-        let (visible_ids, mut selection) = (sample_ids(), LibrarySelection::default());
+        let visible_ids = sample_ids();
+        let mut selection = LibrarySelection::default();
         assert_eq!(selection.select_all_checkbox_state(&visible_ids), Some(false));
         selection.toggle("a", false, &visible_ids);
         assert_eq!(selection.select_all_checkbox_state(&visible_ids), None);

@@ -374,7 +374,8 @@ mod tests {
     fn card_for_day(day: usize, clients: usize) -> LibraryCard {
         let mut view = sample_run_view(&format!("r{day}"), 1.0 + day as f64 / 10.0);
         view.file.started_at = format!("2026-11-{:02}T10:00:00Z", day + 1);
-        (view.file.plan.name, view.file.plan.seed) = (day.to_string(), day as u64);
+        view.file.plan.name = day.to_string();
+        view.file.plan.seed = day as u64;
         view.file.plan.load.clients = clients as u32;
         let rate = Some(IntervalEstimate { value: 90.0, low: 80.0, high: 99.0 });
         view.intervals =

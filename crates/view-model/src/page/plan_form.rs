@@ -83,7 +83,8 @@ pub fn sort_problems_in_form_order(problems: &mut [ValidationProblem]) {
 
 /// The messages to show at a control.
 pub fn problem_messages_for_field(problems: &[ValidationProblem], field: &str) -> Vec<String> {
-    let (target, mut list) = (control_path_for_field(field), Vec::new());
+    let target = control_path_for_field(field);
+    let mut list = Vec::new();
     for problem in problems.iter().filter(|p| control_path_for_field(&p.field) == target) {
         let text = if problem.field == target {
             problem.message.clone()
@@ -175,7 +176,8 @@ pub fn apply_preset(draft: &PlanDraft, preset_name: &str) -> Option<PlanDraft> {
     new.trusted_origins.clone_from(&draft.trusted_origins);
     // A preset for a simulated cluster has its own protocol and parameters.
     if !new.is_simulated() {
-        (new.protocol, new.sim) = (draft.protocol.clone(), draft.sim.clone());
+        new.protocol = draft.protocol.clone();
+        new.sim = draft.sim.clone();
         new.custom.clone_from(&draft.custom);
         new.adapt_to_new_protocol();
         new.data.clone_from(&draft.data);

@@ -104,14 +104,16 @@ pub struct EnlargedView {
 
 fn parse_range(text: &str) -> Option<(u32, u32)> {
     let (from, to) = text.split_once('-')?;
-    let (from, to) = (from.parse().ok()?, to.parse().ok()?);
+    let from = from.parse().ok()?;
+    let to = to.parse().ok()?;
     (from < to).then_some((from, to))
 }
 
 impl Default for ResultViewState {
     fn default() -> ResultViewState {
         let selection = RunSelection::default();
-        let (tab, hidden) = (ResultTab::default(), BTreeMap::new());
+        let tab = ResultTab::default();
+        let hidden = BTreeMap::new();
         ResultViewState {
             tab,
             measure: Measure::Cluster,

@@ -81,7 +81,8 @@ pub fn progress_label(progress: &RemoteProgressSnapshot) -> String {
     if progress.phase == LiveRunPhase::Starting {
         return format!("{period}{phase}");
     }
-    let (elapsed, total) = (progress.elapsed.min(progress.total), progress.total);
+    let elapsed = progress.elapsed.min(progress.total);
+    let total = progress.total;
     format!(
         "{period}{phase}, {} of {}",
         format_stopwatch_time(elapsed.0),

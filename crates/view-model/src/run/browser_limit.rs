@@ -18,7 +18,8 @@ const LIGHTER_FRACTION: f64 = 0.25;
 const MAX_ERROR_SHARE: f64 = 0.2;
 
 pub fn with_default_browser_load(mut plan: Plan) -> Plan {
-    (plan.load.clients, plan.load.model) = (DEFAULT_CLIENTS, DEFAULT_MODEL);
+    plan.load.clients = DEFAULT_CLIENTS;
+    plan.load.model = DEFAULT_MODEL;
     plan
 }
 
@@ -73,7 +74,8 @@ pub fn lighter_plans(runs: &[&RunView]) -> Option<Vec<Plan>> {
             LoadModel::Closed { think, jitter } => {
                 // The jitter keeps the clients from sending in bursts.
                 let pause = Micros::from_millis((1_000.0 * f64::from(clients) / target).ceil());
-                (*think, *jitter) = (*think + pause, *jitter + Micros(pause.0 / 2));
+                *think = *think + pause;
+                *jitter = *jitter + Micros(pause.0 / 2);
             }
             LoadModel::Open { .. } if !plan.load.stages.is_empty() => return None,
             LoadModel::Open { rate_per_s, .. } => {

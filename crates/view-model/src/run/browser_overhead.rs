@@ -53,7 +53,8 @@ impl BrowserOverhead {
     ) -> bool {
         let StatColumn::Percentile(percentile) = column else { return false };
         let summary = row.latency(measure);
-        let (p, value) = (percentile.quantile(), summary.at_us[percentile]);
+        let p = percentile.quantile();
+        let value = summary.at_us[percentile];
         measure != Measure::Wait
             && percentile_visibility(p, summary.count) != PercentileVisibility::Hidden
             && value < OVERHEAD_MARK_FACTOR * self.p50_us

@@ -52,7 +52,8 @@ pub(crate) fn format_failed_rate(per_s: f64) -> String {
 
 /// The result in one sentence.
 pub fn capacity_headline(capacity: &CapacityResult) -> String {
-    let (limit, estimate) = (&capacity.limit, format_failed_rate(capacity.per_s));
+    let limit = &capacity.limit;
+    let estimate = format_failed_rate(capacity.per_s);
     let sustained =
         capacity.sustained_step().map(|step| format_sustained_rate(step.delivered_per_s()));
     match (capacity.found, sustained) {
@@ -282,11 +283,13 @@ mod tests {
         );
         capacity.bottleneck = Some(Bottleneck::Errors(RequestOutcome::RateLimited));
         assert_eq!(cause_of(&capacity), "Above that, requests fail first: rate limited.");
-        (capacity.found, capacity.interval_per_s, capacity.bottleneck) =
-            (CapacityFinding::AtLeast, None, Some(Bottleneck::Client));
+        capacity.found = CapacityFinding::AtLeast;
+        capacity.interval_per_s = None;
+        capacity.bottleneck = Some(Bottleneck::Client);
         assert!(capacity_headline(&capacity).contains("at least 1800 requests/s"));
         assert!(cause_of(&capacity).starts_with("Above that, the load generator was too slow"));
-        (capacity.found, capacity.per_s) = (CapacityFinding::Missed, 2.5);
+        capacity.found = CapacityFinding::Missed;
+        capacity.per_s = 2.5;
         capacity.steps =
             vec![CapacityStep { rate_per_s: 2.5, p50_us: 413_000, ..Default::default() }];
         assert_eq!(cause_of(&capacity), "A request takes 413 ms there (median).");

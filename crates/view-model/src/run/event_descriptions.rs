@@ -214,7 +214,8 @@ mod tests {
                 "95.0\u{202f}% of 2000 writes were issued to the leader itself."
             ]
         );
-        (l.writes, l.spans) = (0, Vec::new());
+        l.writes = 0;
+        l.spans = Vec::new();
         assert!(describe_leadership(&l).is_empty());
     }
 

@@ -237,7 +237,8 @@ mod tests {
             kinds: kinds.to_vec(),
             ..PerSecondView::default()
         };
-        let (network, timeout) = ((RequestOutcome::Network, 2), (RequestOutcome::Timeout, 1));
+        let network = (RequestOutcome::Network, 2);
+        let timeout = (RequestOutcome::Timeout, 1);
         run.seconds = vec![second(0, &[]), second(1, &[network, timeout]), second(2, &[])];
         let set = vec![second(0, &[]), second(1, &[timeout]), second(2, &[])];
         run.op_seconds = vec![OpSeries { op: "set".into(), seconds: set }];

@@ -26,7 +26,8 @@ pub(crate) fn describe_rolling_fault(run: &RunView) -> Option<Vec<String>> {
     let checks = &run.file.checks;
     let own =
         checks.iter().find(|check| check.kind == CheckKind::Fault && check.name == fault.text)?;
-    let (action, status) = (action_text(fault), overall_status(checks));
+    let action = action_text(fault);
+    let status = overall_status(checks);
     let verdict = match status {
         CheckStatus::Passed => "passed",
         CheckStatus::Inconclusive => "is inconclusive",

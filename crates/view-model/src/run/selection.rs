@@ -83,7 +83,8 @@ mod tests {
 
     #[test]
     fn label_names_each_filter() {
-        let (seconds, kind) = (Some((10, 20)), Some(OPERATION_KINDS[1].0));
+        let seconds = Some((10, 20));
+        let kind = Some(OPERATION_KINDS[1].0);
         let selection = RunSelection { seconds, kind, ops: Vec::new(), nodes: vec!["n1".into()] };
         assert_eq!(selection_label(&selection, 0), "writes · node n1 · 10–20 s");
     }

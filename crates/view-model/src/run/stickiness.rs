@@ -69,11 +69,9 @@ fn describe_place(run: &RunView, group: &LatencyGroup) -> String {
 pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<String> {
     let verb = if kind == OperationKind::Read { "read" } else { "write" };
     let describe = |(index, group): (usize, &LatencyGroup)| {
-        let (count, place, time) = (
-            group.clients.len(),
-            describe_place(run, group),
-            Micros(mean_of_kind_us(group, kind)? as u64),
-        );
+        let count = group.clients.len();
+        let place = describe_place(run, group);
+        let time = Micros(mean_of_kind_us(group, kind)? as u64);
         let all = if count == run.clients.len() && count > 1 { "all " } else { "" };
         Some(if index == 0 {
             format!(
@@ -94,7 +92,8 @@ pub fn describe_client_groups(run: &RunView, kind: OperationKind) -> Option<Stri
 
 /// Why the slowest clients are slow: their nodes' distance, a redirect, or the nodes themselves.
 pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
-    let (fast, slow) = (run.latency_groups.groups.first()?, run.latency_groups.groups.last()?);
+    let fast = run.latency_groups.groups.first()?;
+    let slow = run.latency_groups.groups.last()?;
     if describe_place(run, slow).is_empty() {
         return None;
     }
@@ -104,7 +103,8 @@ pub fn describe_cause(run: &RunView, kind: OperationKind) -> Option<String> {
         };
         group.nodes.iter().map(rtt).collect::<Option<Vec<_>>>()
     };
-    let (near, far) = (rtts(fast)?.into_iter().max()?, rtts(slow)?);
+    let near = rtts(fast)?.into_iter().max()?;
+    let far = rtts(slow)?;
     let gap_us = mean_of_kind_us(slow, kind)? - mean_of_kind_us(fast, kind)?;
     let far_count = far.iter().filter(|rtt| 2.0 * rtt.since(near).0 as f64 > gap_us).count();
     let is_leader = slow.role.as_deref() == Some("leader");

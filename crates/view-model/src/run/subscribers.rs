@@ -14,7 +14,8 @@ pub fn event_delivery_summary(run: &RunView) -> Option<(ColorTone, String)> {
     if run.file.source.is_some() || events.list.is_empty() || !publishes {
         return None;
     }
-    let (delivered, lost) = (events.total_delivered(), events.total_lost());
+    let delivered = events.total_delivered();
+    let lost = events.total_lost();
     let unconnected = events.list.iter().filter(|s| !s.has_connected()).count();
     let tone = if lost > 0 || delivered == 0 || unconnected > 0 {
         ColorTone::Warn
@@ -31,7 +32,8 @@ pub fn event_delivery_summary(run: &RunView) -> Option<(ColorTone, String)> {
 
 /// Received and lost events, and their latency; one sentence each.
 pub fn describe_event_delivery(v: &SubscriberResults) -> Vec<String> {
-    let (received, lost) = (v.total_delivered(), v.total_lost());
+    let received = v.total_delivered();
+    let lost = v.total_lost();
     let missed: u64 = v.list.iter().map(|s| s.missed).sum();
     let disconnected = v.list.iter().filter(|s| s.disconnects > 0).count();
     let without_events = v.list.iter().filter(|s| s.received == 0).count();

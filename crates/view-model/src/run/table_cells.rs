@@ -156,8 +156,9 @@ mod tests {
             );
             run
         };
-        let (real, sim, other) =
-            (sample_run_view("a", 1.0), simulated("three regions"), simulated("busy leader"));
+        let real = sample_run_view("a", 1.0);
+        let sim = simulated("three regions");
+        let other = simulated("busy leader");
         let both = build_run_comparison(&[&real, &sim], &[], Measure::Cluster);
         let (hidden, visible) = collapsed_and_visible_differences(&both);
         assert!(hidden.len() > 50 && visible.iter().any(|d| d.field == "cluster.dialect"));

@@ -73,7 +73,8 @@ fn describe_unusual_run(run: &RunView) -> Option<Vec<String>> {
 }
 
 fn verdict_on_speed(run: &RunView) -> RunVerdict {
-    let (shift, delay) = (LatencyShift::find(run), describe_client_delay(run));
+    let shift = LatencyShift::find(run);
+    let delay = describe_client_delay(run);
     let speed = describe_speed(run, shift, delay.as_deref());
     let failing_nodes = FailingNodes::find(run).map(describe_failing_nodes);
     if let Some(mut sentences) = describe_faults(run) {
@@ -357,7 +358,8 @@ mod tests {
         use fwit_analysis::run::view::{EventImpact, TimeRangeStats};
         let range_stats =
             |p50| Some(TimeRangeStats { cluster_us: Some([p50; 2]), ..TimeRangeStats::default() });
-        let (before, after) = (range_stats(406_000), range_stats(24_000));
+        let before = range_stats(406_000);
+        let after = range_stats(24_000);
         let mut run = run_with_distant_leader();
         run.event_impacts = vec![EventImpact {
             description: "pause n1".into(),
@@ -377,7 +379,8 @@ mod tests {
         };
         let mut run = run_with_distant_leader();
         let mut add = |label: &str, at_s, kind, recovery| {
-            let (label, until_s) = (label.to_string(), at_s);
+            let label = label.to_string();
+            let until_s = at_s;
             let kind = Some(kind);
             run.event_impacts.push(EventImpact {
                 description: label,

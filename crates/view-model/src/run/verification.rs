@@ -153,7 +153,9 @@ fn describe_checked_reads(v: &VerificationResult) -> Option<(VerificationSeverit
     let sum = |count_of: fn(&fwit_analysis::run::view::ReadVerification) -> u64| {
         v.reads.iter().map(count_of).sum::<u64>()
     };
-    let (checked, stale, foreign) = (sum(|r| r.checked), v.stale_read_count(), sum(|r| r.foreign));
+    let checked = sum(|r| r.checked);
+    let stale = v.stale_read_count();
+    let foreign = sum(|r| r.foreign);
     if checked + sum(|r| r.unchecked) == 0 {
         return None;
     }

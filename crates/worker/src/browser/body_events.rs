@@ -73,7 +73,8 @@ impl HttpBodyEventStream {
                 return HttpBodyEventStream { stream: None, _on_event: None, inbox };
             }
         };
-        let (shared_inbox, mut splitter) = (inbox.clone(), StreamSplitter::new(stream.kind));
+        let shared_inbox = inbox.clone();
+        let mut splitter = StreamSplitter::new(stream.kind);
         let poll = stream.kind == EventStreamKind::Poll;
         let on_event = Closure::<dyn FnMut(u8, String)>::new(move |kind: u8, text: String| {
             let now = Micros::from_millis(performance.now());
@@ -123,9 +124,11 @@ impl HttpBodyEventStream {
             }
         });
         let body = Some(stream.send.as_str()).filter(|send| !send.is_empty());
-        let (headers, post) = (headers.as_ref(), body.is_some());
+        let headers = headers.as_ref();
+        let post = body.is_some();
         let position = poll.then_some(stream.position_header.as_str());
-        let (last, callback) = (stream.last_event_id.as_str(), on_event.as_ref());
+        let last = stream.last_event_id.as_str();
+        let callback = on_event.as_ref();
         let js = BodyStream::new(url, post, headers, body, last, position, callback);
         HttpBodyEventStream { stream: Some(js), _on_event: Some(on_event), inbox }
     }

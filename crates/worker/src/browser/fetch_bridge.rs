@@ -174,12 +174,15 @@ impl FetchBridge {
                     response.redirect = extra.redirect().unwrap_or_default();
                     response.replaced_redirect = extra.replaced_redirect();
                     response.too_long = extra.too_long().unwrap_or_default();
-                    (response.max_age, response.leader) = (extra.max_age(), extra.leader());
-                    (response.leader_hint, response.id) = (extra.hint(), extra.id());
+                    response.max_age = extra.max_age();
+                    response.leader = extra.leader();
+                    response.leader_hint = extra.hint();
+                    response.id = extra.id();
                     response.captured_headers = extra.captured().unwrap_or_default();
-                    (response.text, response.final_url) = (extra.text(), extra.url());
-                    (response.served_by, response.retry_after) =
-                        (extra.served_by(), extra.retry_after());
+                    response.text = extra.text();
+                    response.final_url = extra.url();
+                    response.served_by = extra.served_by();
+                    response.retry_after = extra.retry_after();
                 }
                 let waker = RequestSlots::store_response(
                     &mut shared_slots.borrow_mut(),
@@ -286,7 +289,8 @@ impl RequestSlots {
         if let Some(entry) = self.list.get_mut(slot as usize) {
             // An aborted request may still get a response. The new generation makes it invalid.
             entry.generation = entry.generation.wrapping_add(1);
-            (entry.waker, entry.response) = (None, None);
+            entry.waker = None;
+            entry.response = None;
         }
         self.free.push(slot);
     }

@@ -77,7 +77,8 @@ impl ResourceTimingCollector {
             reports_transfer_size: !is_webkit,
             ..ResourceTimingState::default()
         }));
-        let (shared_state, list) = (state.clone(), performance.clone());
+        let shared_state = state.clone();
+        let list = performance.clone();
         let callback = Closure::<dyn FnMut(PerformanceObserverEntryList)>::new(
             move |entries: PerformanceObserverEntryList| {
                 let mut state = shared_state.borrow_mut();
@@ -162,8 +163,9 @@ impl ResourceTimingState {
                 ..NetworkTiming::default()
             });
         }
-        let (fetch, connect_start, connect_end) =
-            (entry.fetch_start(), entry.connect_start(), entry.connect_end());
+        let fetch = entry.fetch_start();
+        let connect_start = entry.connect_start();
+        let connect_end = entry.connect_end();
         let new_connection = connect_end > connect_start && connect_end > fetch;
         let connect = if new_connection {
             Micros::from_millis(connect_end - entry.domain_lookup_start())

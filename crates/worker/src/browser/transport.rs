@@ -60,7 +60,8 @@ impl FetchTransport {
     pub fn new(performance: Performance, cluster: &ClusterConfig) -> FetchTransport {
         let protocol = &*cluster.protocol;
         let parameter = protocol.cache_busting_parameter().map(ToString::to_string);
-        let (headers, bases) = (RefCell::default(), RefCell::default());
+        let headers = RefCell::default();
+        let bases = RefCell::default();
         let navigator = js_sys::Reflect::get(&js_sys::global(), &"navigator".into());
         let browser = navigator.and_then(|n| js_sys::Reflect::get(&n, &"userAgent".into()));
         let browser = browser.ok().and_then(|name| name.as_string()).unwrap_or_default();

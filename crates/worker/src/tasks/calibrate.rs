@@ -86,7 +86,8 @@ pub(super) async fn calibrate_browser(
     };
     let in_flight = ConcurrencyLimits::BROWSER.per_address;
     let send_concurrently = async |length: Micros| {
-        let (until, page) = (clock.now() + length, RefCell::new(new_latency_histogram()));
+        let until = clock.now() + length;
+        let page = RefCell::new(new_latency_histogram());
         join_all((0..in_flight).map(|_| send_until(until, &page))).await;
         page.into_inner()
     };
@@ -104,7 +105,8 @@ pub(super) async fn calibrate_browser(
     let page = send_concurrently(CONCURRENT_DURATION).await;
     let seconds = clock.now().since(start).as_secs();
     await_late_entries().await;
-    let (sequential, entries) = (sequential.into_inner(), entries.borrow());
+    let sequential = sequential.into_inner();
+    let entries = entries.borrow();
     if sequential.is_empty() || page.is_empty() || seconds < 0.5 {
         return Err("The page's own server stopped responding.".into());
     }

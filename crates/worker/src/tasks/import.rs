@@ -64,7 +64,8 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
 }
 
 pub(super) fn join_parts(files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, String> {
-    let (mut joiner, mut first_files) = (PartJoiner::default(), Vec::new());
+    let mut joiner = PartJoiner::default();
+    let mut first_files = Vec::new();
     for (index, json) in files.into_iter().enumerate() {
         let mut file = read_run_file(json.as_bytes()).map_err(|error| error.to_string())?;
         let Some(part) = file.part_of.take() else { continue };

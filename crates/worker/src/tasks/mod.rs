@@ -188,7 +188,8 @@ fn spawn_run(
     if running.borrow().as_ref().is_some_and(|run| !run.handle.stop.is_run_finished()) {
         return port.send_failure(vec![RunHandle::BUSY_MESSAGE.into()]);
     }
-    let (host, handle) = (BrowserHost::new(port), Rc::new(RunHandle::default()));
+    let host = BrowserHost::new(port);
+    let handle = Rc::new(RunHandle::default());
     running.replace(Some(CurrentRun {
         handle: handle.clone(),
         disturbances: host.disturbances.clone(),

@@ -159,7 +159,8 @@ impl RunComparisonQueue {
             .collect();
         let job = ComparisonIntervalsJob::new(runs, waiting.measure);
         drop(inner);
-        let (queue, port) = (self.clone(), port.clone());
+        let queue = self.clone();
+        let port = port.clone();
         wasm_bindgen_futures::spawn_local(async move {
             if let Some(intervals) = queue.compute_intervals_in_slices(&port, request_id, job).await
             {

@@ -49,7 +49,8 @@ impl RunLibrary {
         id: &str,
         edit: LibraryEdit,
     ) -> Result<(), LibraryEditError> {
-        let (mut is_missing, mut conflict) = (true, None);
+        let mut is_missing = true;
+        let mut conflict = None;
         let change = |before: &StoredRun| {
             is_missing = false;
             conflict = LibraryCard::from_json(&before.card)

@@ -62,7 +62,8 @@ impl LatencySampler {
                 median.mul_f64((sigma * self.sample_standard_normal()).exp()).min(max)
             }
             LatencyProfile::Stall { usual, after, length } => {
-                let (respond_at, end) = (since_first_request + usual, after + length);
+                let respond_at = since_first_request + usual;
+                let end = after + length;
                 if respond_at > after && since_first_request < end {
                     end - since_first_request
                 } else {
@@ -74,7 +75,8 @@ impl LatencySampler {
 
     /// A standard normal random number (Box-Muller transform).
     fn sample_standard_normal(&mut self) -> f64 {
-        let (u, v) = (self.rng.uniform_unit(), self.rng.uniform_unit());
+        let u = self.rng.uniform_unit();
+        let v = self.rng.uniform_unit();
         (-2.0 * (1.0 - u).ln()).sqrt() * (std::f64::consts::TAU * v).cos()
     }
 }

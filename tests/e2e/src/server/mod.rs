@@ -244,7 +244,8 @@ impl MockServer {
     /// Deletes all records and counts. The next request is the first one again.
     pub fn clear_records_and_counts(&self) {
         let mut log = self.state.lock_log();
-        (log.first_arrival, log.peak_in_flight) = (None, 0);
+        log.first_arrival = None;
+        log.peak_in_flight = 0;
         log.records.clear();
         *lock_ignoring_poison(&self.state.counts) = RequestCounters::default();
     }
@@ -268,7 +269,8 @@ async fn accept_connections(
     loop {
         // The connection may break before it is accepted. The server continues.
         let Ok((stream, _)) = listener.accept().await else { continue };
-        let (state, tls) = (state.clone(), tls.clone());
+        let state = state.clone();
+        let tls = tls.clone();
         tokio::spawn(async move {
             state.connections.fetch_add(1, Ordering::Relaxed);
             // Errors of a connection are ignored here, since they show in the browser's numbers.

@@ -64,7 +64,8 @@ impl RequestRecords {
     /// first request.
     pub fn mean_concurrency(&self, skip: Duration, length: Duration) -> f64 {
         let Some(first) = self.0.iter().map(|r| r.arrived).min() else { return 0.0 };
-        let (from, to) = (first + skip, first + skip + length);
+        let from = first + skip;
+        let to = first + skip + length;
         let inside = |r: &RequestRecord| {
             r.responded.min(to).saturating_sub(r.arrived.max(from)).as_secs_f64()
         };

@@ -83,7 +83,8 @@ pub fn visit_states(
     let mut walker = StateWalker::new(browser, visitor)?;
     for (name, visit_group) in STATE_GROUPS.into_iter().filter(|(name, _)| is_selected(name)) {
         let started = Instant::now();
-        (walker.group, walker.number_in_group) = (name, 0);
+        walker.group = name;
+        walker.number_in_group = 0;
         visit_group(&mut walker).with_context(|| format!("in the group `{name}`"))?;
         println!("{name}: {:.1} s", started.elapsed().as_secs_f64());
     }
@@ -182,7 +183,8 @@ impl<'a> StateWalker<'a> {
     fn call_visitor(&mut self, name: &str, is_dynamic: bool) -> Result<()> {
         self.number_in_group += 1;
         self.total_visited += 1;
-        let (group, number) = (self.group, self.number_in_group);
+        let group = self.group;
+        let number = self.number_in_group;
         let state =
             VisitedPageState { group, number, name, is_dynamic, replacements: &self.replacements };
         (self.visitor)(&self.browser, &state).with_context(|| format!("at `{group}/{name}`"))?;

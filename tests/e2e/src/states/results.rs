@@ -23,7 +23,8 @@ pub(super) fn non_sticky_run_json(walker: &mut StateWalker<'_>) -> Result<String
 /// The result of one run.
 pub(super) fn visit_run_result_states(walker: &mut StateWalker<'_>) -> Result<()> {
     walker.load_with_empty_storage("#/runs")?;
-    let (sticky_run, non_sticky_run) = (sticky_run_json(walker)?, non_sticky_run_json(walker)?);
+    let sticky_run = sticky_run_json(walker)?;
+    let non_sticky_run = non_sticky_run_json(walker)?;
     let outage = json!([{ "node": "leader-far", "at_s": 12, "back_s": 20 }]);
     let outage_changes = json!({
         "cluster": { "sim": null },

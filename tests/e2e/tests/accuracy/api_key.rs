@@ -49,7 +49,8 @@ impl KeyLeakFixture {
 
     fn elect_planned_node(&self) {
         self.node.update_behaviour(|behaviour| {
-            (behaviour.is_leader, behaviour.leader_url) = (Some(true), None);
+            behaviour.is_leader = Some(true);
+            behaviour.leader_url = None;
             behaviour.redirect = RedirectMode::Off;
         });
     }
@@ -114,7 +115,8 @@ fn start_experiment(browser: &Browser, experiment: &Value, options: &Value) {
 
 #[test]
 fn script_sends_key_to_unlisted_leader_only_if_origin_is_trusted() {
-    let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
+    let page = PageServer::serve().unwrap();
+    let fixture = KeyLeakFixture::start();
     let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
     fixture.elect_untrusted_server(true);
@@ -152,7 +154,8 @@ fn script_sends_key_to_unlisted_leader_only_if_origin_is_trusted() {
 
 /// Runs with a key. The untrusted server is elected during the run.
 fn run_with_untrusted_leader_elected(is_url_in_status: bool) -> (KeyLeakFixture, RunView) {
-    let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
+    let page = PageServer::serve().unwrap();
+    let fixture = KeyLeakFixture::start();
     let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
     let mut plan = fixture.plan_json();
@@ -191,7 +194,8 @@ fn untrusted_leader_elected_mid_run_never_gets_the_key() {
 
 #[test]
 fn page_asks_before_sending_key_to_untrusted_leader() {
-    let (page, fixture) = (PageServer::serve().unwrap(), KeyLeakFixture::start());
+    let page = PageServer::serve().unwrap();
+    let fixture = KeyLeakFixture::start();
     let browser = Browser::from_pool().unwrap();
     fixture.elect_untrusted_server(true);
     let plan = serialization::parse_plan(&fixture.plan_json().to_string()).unwrap();

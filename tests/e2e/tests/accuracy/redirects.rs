@@ -101,7 +101,8 @@ fn unfollowable_redirects_are_reported_as_not_leader() {
     ];
     for (is_leader, redirect, expected_text) in cases {
         server.update_behaviour(|behaviour| {
-            (behaviour.is_leader, behaviour.redirect) = (is_leader, redirect.clone());
+            behaviour.is_leader = is_leader;
+            behaviour.redirect = redirect.clone();
         });
         let view = run_small_load(&[&server]);
         let total = &view.total;
@@ -126,7 +127,8 @@ fn unfollowable_redirects_are_reported_as_not_leader() {
 
 #[test]
 fn redirect_without_cors_headers_is_a_network_error() {
-    let (server, other) = (server_with_latency_ms(2), server_with_latency_ms(2));
+    let server = server_with_latency_ms(2);
+    let other = server_with_latency_ms(2);
     let redirect = RedirectMode::ToWithoutCors(other.url("127.0.0.1"));
     server.update_behaviour(|behaviour| behaviour.redirect = redirect);
     let view = run_small_load(&[&server]);
@@ -136,7 +138,8 @@ fn redirect_without_cors_headers_is_a_network_error() {
 
 #[test]
 fn discovered_leader_keeps_its_base_path() {
-    let (leader, follower) = (server_with_latency_ms(2), server_with_latency_ms(1));
+    let leader = server_with_latency_ms(2);
+    let follower = server_with_latency_ms(1);
     let base = format!("{}/insi", leader.url("127.0.0.1"));
     leader.update_behaviour(|behaviour| behaviour.base_path = "/insi");
     follower.update_behaviour(|behaviour| {
@@ -158,14 +161,13 @@ fn discovered_leader_keeps_its_base_path() {
 /// see it.
 #[test]
 fn connection_check_reports_redirect_targets() {
-    let (page, browser) = (PageServer::serve().unwrap(), Browser::from_pool().unwrap());
+    let page = PageServer::serve().unwrap();
+    let browser = Browser::from_pool().unwrap();
     open_page(&browser, &page);
-    let (leader, seen, hidden, lost) = (
-        server_with_latency_ms(1),
-        server_with_latency_ms(1),
-        server_with_latency_ms(1),
-        server_with_latency_ms(1),
-    );
+    let leader = server_with_latency_ms(1);
+    let seen = server_with_latency_ms(1);
+    let hidden = server_with_latency_ms(1);
+    let lost = server_with_latency_ms(1);
     let url = leader.url("127.0.0.1");
     for (server, redirect) in [
         (&seen, RedirectMode::To(url.clone())),

@@ -145,7 +145,8 @@ fn a_wait_on_both_sides_bounds_the_throughput() {
         let mut run = having_waited(browser_run(0.0), 6.0);
         let wait_us = 1e3 * (cycle_ms - latency_ms - 50.0);
         run.total.parts = Some(LatencyBreakdown { wait_us, ..Default::default() });
-        (run.file.plan.load.clients, run.total.rate_per_s) = (25, 25e3 / cycle_ms);
+        run.file.plan.load.clients = 25;
+        run.total.rate_per_s = 25e3 / cycle_ms;
         run
     };
     let runs = Sides::new(run(285.0, 1_190.0), run(17.0, 72.0));

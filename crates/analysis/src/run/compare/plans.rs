@@ -89,7 +89,8 @@ pub(in crate::run) fn first_plan_difference(
         }
         fields
     };
-    let (a, b) = (fields(a), fields(b));
+    let a = fields(a);
+    let b = fields(b);
     let value = |fields: &[(String, String)], name: &str| {
         let found = fields.iter().find(|(n, _)| n == name);
         found.map_or_else(|| "nothing".to_string(), |(_, value)| value.clone())

@@ -14,7 +14,8 @@ fn find_metric<'a>(c: &'a RunComparison, op: Option<&str>, name: &str) -> &'a Me
 
 #[test]
 fn reports_changes_relative_to_the_first_run() {
-    let (a, b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    let a = sample_run_view("a", 1.0);
+    let b = sample_run_view("b", 0.5);
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     let throughput = find_metric(&c, None, "throughput");
     let change = throughput.changes[1].as_ref().unwrap();
@@ -38,7 +39,8 @@ fn reports_changes_relative_to_the_first_run() {
 
 #[test]
 fn percentile_changes_with_few_samples_are_neutral() {
-    let (a, b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    let a = sample_run_view("a", 1.0);
+    let b = sample_run_view("b", 0.5);
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     // With 2,000 samples, two are above the p99.9, which is too few to show it at all.
     assert_eq!(find_metric(&c, None, "p99.9").values, [None, None]);
@@ -52,7 +54,8 @@ fn percentile_changes_with_few_samples_are_neutral() {
 
 #[test]
 fn compared_percentiles_match_the_run_table() {
-    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 1.0));
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 1.0);
     b.total.cluster.at_us[Percentile::P50] = 4_400;
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     let p50 = find_metric(&c, None, "p50");
@@ -96,7 +99,8 @@ fn simulated_runs_have_no_clock_and_no_browser() {
 
 #[test]
 fn reports_share_changes_in_points_even_from_zero() {
-    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 1.0));
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 1.0);
     b.total.outcomes[RequestOutcome::Timeout.index()] = 20;
     let c = build_run_comparison(&[&a, &b], &[], Measure::Response);
     let errors = find_metric(&c, None, "errors").changes[1].clone().unwrap();
@@ -117,7 +121,8 @@ fn run_letters_continue_after_z() {
 
 #[test]
 fn run_with_more_errors_is_not_reported_as_better() {
-    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 0.5);
     b.total.outcomes[RequestOutcome::Timeout.index()] = 40;
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);
     for name in ["throughput", "p50", "p99"] {
@@ -141,7 +146,8 @@ fn run_with_more_errors_is_not_reported_as_better() {
 
 #[test]
 fn runs_with_different_clocks_are_compared_by_response_time() {
-    let (a, mut b) = (sample_run_view("a", 1.0), sample_run_view("b", 0.5));
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 0.5);
     assert_eq!(build_run_comparison(&[&a, &b], &[], Measure::Cluster).measure, Measure::Cluster);
     b.file.time_sources = TimeSourceCounts { wire: 1_900, page_clock: 100 };
     let c = build_run_comparison(&[&a, &b], &[], Measure::Cluster);

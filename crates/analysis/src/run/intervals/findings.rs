@@ -39,7 +39,8 @@ pub fn add_intervals_to_comparison(
     intervals: &ComparisonIntervals,
     control: Option<ControlRun>,
 ) {
-    let (runs, same) = (c.runs.len(), intervals.measure == c.measure);
+    let runs = c.runs.len();
+    let same = intervals.measure == c.measure;
     let control_index = control.as_ref().map(|control| control.run.unwrap_or(runs));
     for metric in &mut c.metrics {
         let Some(scope) = intervals.for_operation(metric.op.as_deref()) else { continue };

@@ -350,10 +350,12 @@ fn build_operation_intervals(
             .collect(),
     };
     let ratio = |i: usize| -> Option<RatioIntervalEstimates> {
-        let (a, b) = (done.first()?.as_ref()?, done.get(i)?.as_ref()?);
+        let a = done.first()?.as_ref()?;
+        let b = done.get(i)?.as_ref()?;
         let ratio_interval =
             |b: Option<SectionEstimate>, a: Option<SectionEstimate>, is_bucketed: bool| {
-                let (a, b) = (a?, b?);
+                let a = a?;
+                let b = b?;
                 let (value, ends) = b.ratio_to(&a, CONFIDENCE_LEVEL);
                 Some(widened_interval(
                     value,

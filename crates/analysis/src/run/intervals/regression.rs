@@ -264,7 +264,8 @@ fn change_from_baseline(
             estimate: estimate.ok_or_else(|| problem().unwrap_or_default()),
         })
     };
-    let (first, second) = (sections("The baseline", baseline)?, sections("The run", run)?);
+    let first = sections("The baseline", baseline)?;
+    let second = sections("The run", run)?;
     let resolution = match rule.metric {
         RuleMetric::Rate => 0.0,
         RuleMetric::Percentile(..) => {
@@ -324,7 +325,8 @@ fn displayed_ratio(
             }
         }
     };
-    let (first, second) = (value(baseline)?, value(run)?);
+    let first = value(baseline)?;
+    let second = value(run)?;
     (first > 0.0 && second > 0.0).then_some(second / first)
 }
 

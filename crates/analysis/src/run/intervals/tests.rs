@@ -128,8 +128,9 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
 
 #[test]
 fn adds_intervals_and_findings_to_a_comparison() {
-    let (a, mut b, mut again) =
-        (sample_run_view("a", 1.0), sample_run_view("b", 0.75), sample_run_view("again", 1.01));
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 0.75);
+    let mut again = sample_run_view("again", 1.01);
     b.file.plan.load.clients += 100;
     again.file.name = "the same again".into();
     let views = [&a, &b];
@@ -163,8 +164,9 @@ fn adds_intervals_and_findings_to_a_comparison() {
 
 #[test]
 fn compared_run_with_first_runs_settings_is_the_control() {
-    let (a, mut b, again) =
-        (sample_run_view("a", 1.0), sample_run_view("b", 0.75), sample_run_view("again", 1.0));
+    let a = sample_run_view("a", 1.0);
+    let mut b = sample_run_view("b", 0.75);
+    let again = sample_run_view("again", 1.0);
     b.file.plan.load.clients += 100;
     let c = build_run_comparison(&[&a, &b, &again], &[], Measure::Cluster);
     assert_eq!(c.control.map(|c| (c.run, c.id)), Some((Some(2), "again".into())));

@@ -176,7 +176,8 @@ fn node_names(group: &LatencyGroup) -> Vec<&str> {
 
 /// `reads 2.1 times faster (1.20 ms instead of 2.50)`.
 fn describe_relative_speed(verb: &str, mean: Option<f64>, other: Option<f64>) -> Option<String> {
-    let (mean, other) = (mean.filter(|v| *v > 0.0)?, other.filter(|v| *v > 0.0)?);
+    let mean = mean.filter(|v| *v > 0.0)?;
+    let other = other.filter(|v| *v > 0.0)?;
     let ratio = (other / mean).max(mean / other);
     if ratio < MIN_NOTABLE_RATIO {
         return Some(format!(

@@ -216,7 +216,8 @@ pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
         ..LatencyGroupsView::default()
     };
     if let Ok(p) = profile_latency_groups(&input.clients, &members) {
-        (out.correlation, out.rank_correlation) = (p.pearson, p.spearman);
+        out.correlation = p.pearson;
+        out.rank_correlation = p.spearman;
         out.ops = p.ops.iter().map(|o| o.0.clone()).collect();
         out.groups = groups_from_profile(&p, &input.roles);
     }
@@ -302,7 +303,8 @@ fn mean_with_common_mix_us(
     group: &GroupProfile,
     kind: DataAccessKind,
 ) -> Option<f64> {
-    let (mut weighted_sum_us, mut total_weight) = (0.0, 0.0);
+    let mut weighted_sum_us = 0.0;
+    let mut total_weight = 0.0;
     for (index, (op, pooled)) in profiles.ops.iter().zip(&group.ops).enumerate() {
         let counts =
             profiles.latency_groups.iter().map(|other| Some((*other.ops.get(index)?)?.count));

@@ -128,7 +128,8 @@ fn detects_bimodal_requests_within_one_client_group() {
         let v: Vec<f64> = (0..n).map(|_| s.lognormal(median, 0.1).round()).collect();
         BucketedSample::from_values(&v, 1.0).unwrap()
     };
-    let (near, far) = (draw(2_000, 1_200.0), draw(1_500, 2_500.0));
+    let near = draw(2_000, 1_200.0);
+    let far = draw(1_500, 2_500.0);
     let both = BucketedSample::new([near.buckets(), far.buckets()].concat());
     // The two histograms do not overlap here, so their buckets can simply be concatenated.
     let sample = both.unwrap();

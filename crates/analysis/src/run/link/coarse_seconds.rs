@@ -86,10 +86,8 @@ const COUNTERS: [Counter; 2] = [|op| &mut op.successes, |op| &mut op.errors];
 /// `t_s` with its distance from the one before. `None` if the seconds are not coarse enough.
 pub(super) fn gather_counts(run: &mut RunFile, selection: &RunSelection) -> Option<SecondTotals> {
     let edges = edges_s(run, selection);
-    let (is_coarse, seconds) = (
-        run.series.resolution().histogram_s >= MIN_SECONDS_TO_MERGE_COUNTS,
-        &mut run.series.seconds,
-    );
+    let is_coarse = run.series.resolution().histogram_s >= MIN_SECONDS_TO_MERGE_COUNTS;
+    let seconds = &mut run.series.seconds;
     (is_coarse && !seconds.is_empty()).then_some(())?;
     let totals = COUNTERS
         .map(|counter| seconds.iter().map(|s| *counter(&mut s.sum_over_operations())).collect());
@@ -113,7 +111,9 @@ pub(super) fn gather_counts(run: &mut RunFile, selection: &RunSelection) -> Opti
 /// Reverses [`gather_counts`] as far as possible. The totals of each second are exact, and so are
 /// the counts of each operation in the merged seconds together. `None` if the numbers don't match.
 pub(super) fn spread_counts(run: &mut RunFile, totals: &SecondTotals) -> Option<()> {
-    let (seconds, mut t_s, mut cells) = (&mut run.series.seconds, 0_u32, 0);
+    let seconds = &mut run.series.seconds;
+    let mut t_s = 0_u32;
+    let mut cells = 0;
     for second in seconds.iter_mut() {
         t_s = t_s.checked_add(second.t_s)?;
         second.t_s = t_s;
@@ -126,13 +126,15 @@ pub(super) fn spread_counts(run: &mut RunFile, totals: &SecondTotals) -> Option<
                 *pending.entry(name.clone()).or_default() += u64::from(std::mem::take(counter(op)));
             }
             cells += pending.len();
-            let (mut needed, mut available) = (u64::from(*total), pending.values().sum::<u64>());
+            let mut needed = u64::from(*total);
+            let mut available = pending.values().sum::<u64>();
             (needed <= available && cells <= MAX_SPREAD_CELLS).then_some(())?;
             for (name, count) in pending.iter_mut().filter(|(_, count)| **count > 0) {
                 // Rounding down never takes more than `count`, and the last one gets the rest.
                 let share =
                     (u128::from(needed) * u128::from(*count) / u128::from(available)) as u64;
-                (needed, available) = (needed - share, available - *count);
+                needed = needed - share;
+                available = available - *count;
                 *count -= share;
                 if share > 0 {
                     *counter(second.ops.entry(name.clone()).or_default()) =

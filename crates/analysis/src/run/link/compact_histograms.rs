@@ -101,7 +101,8 @@ fn count_per_cell(ends: &[u64], histogram: &Histogram<u64>) -> Vec<(usize, u64)>
 
 fn decode_histogram(ends: &[u64], cells: &[u64]) -> Option<Histogram<u64>> {
     let mut histogram = new_latency_histogram();
-    let (mut next, mut numbers) = (0_usize, cells.iter());
+    let mut next = 0_usize;
+    let mut numbers = cells.iter();
     while let Some(gap) = numbers.next() {
         let cell = next.checked_add(usize::try_from(gap / 2).ok()?)?;
         let count = if gap % 2 == 1 { 1 } else { *numbers.next()? };
@@ -128,7 +129,8 @@ fn record_evenly(histogram: &mut Histogram<u64>, first: u64, last: u64, count: u
         if until > done {
             histogram.record_n(value, until - done).ok()?;
         }
-        (value, done) = (end + 1, until);
+        value = end + 1;
+        done = until;
     }
     Some(())
 }
@@ -146,38 +148,39 @@ mod tests {
     }
 
     proptest! {
-        /// No sample is lost. Percentiles in a bucket with its own cell stay exact; others change
-        /// by at most a cell.
-        #[test]
-        fn kept_percentiles_are_exact(
-            a in proptest::collection::vec(0..60_000_000_u64, 1..300),
-            b in proptest::collection::vec(0..60_000_u64, 0..300),
-            p in 0.0..1.0_f64,
-        ) {
-            let both = [histogram_from_values(&a), histogram_from_values(&b)];
-            let exact = both[0].value_at_quantile(p);
-            let mut ends = CellBoundaries::new(20, both[0].max().max(both[1].max()));
-            ends.add_own_cell_for(exact);
-            let back = CompactHistograms::new(&ends, &both).to_histograms().unwrap();
-            prop_assert_eq!(back[0].value_at_quantile(p), exact);
-            for (before, after) in both.iter().zip(&back) {
-                prop_assert_eq!(before.len(), after.len());
-                let (before, after) = (before.value_at_quantile(0.5), after.value_at_quantile(0.5));
-                prop_assert!(before.abs_diff(after) as f64 <= 1.0 + before as f64 * 0.13, "{} {}", before, after);
+            /// No sample is lost. Percentiles in a bucket with its own cell stay exact; others change
+            /// by at most a cell.
+            #[test]
+            fn kept_percentiles_are_exact(
+                a in proptest::collection::vec(0..60_000_000_u64, 1..300),
+                b in proptest::collection::vec(0..60_000_u64, 0..300),
+                p in 0.0..1.0_f64,
+            ) {
+                let both = [histogram_from_values(&a), histogram_from_values(&b)];
+                let exact = both[0].value_at_quantile(p);
+                let mut ends = CellBoundaries::new(20, both[0].max().max(both[1].max()));
+                ends.add_own_cell_for(exact);
+                let back = CompactHistograms::new(&ends, &both).to_histograms().unwrap();
+                prop_assert_eq!(back[0].value_at_quantile(p), exact);
+                for (before, after) in both.iter().zip(&back) {
+                    prop_assert_eq!(before.len(), after.len());
+    let before = before.value_at_quantile(0.5);
+    let after = after.value_at_quantile(0.5);
+                    prop_assert!(before.abs_diff(after) as f64 <= 1.0 + before as f64 * 0.13, "{} {}", before, after);
+                }
             }
-        }
 
-        /// Invalid numbers in a link never cause a panic.
-        #[test]
-        fn any_numbers_are_histograms_or_none(
-            ends in proptest::collection::vec(0..u64::MAX, 0..9),
-            cells in proptest::collection::vec(any::<u64>(), 0..9),
-        ) {
-            let small = |list: &[u64], shift: u32| list.iter().map(|n| n >> shift).collect::<Vec<_>>();
-            for shift in [0, 30, 60] {
-                let histograms = vec![small(&cells, shift)];
-                let _ = CompactHistograms { ends: small(&ends, shift), histograms }.to_histograms();
+            /// Invalid numbers in a link never cause a panic.
+            #[test]
+            fn any_numbers_are_histograms_or_none(
+                ends in proptest::collection::vec(0..u64::MAX, 0..9),
+                cells in proptest::collection::vec(any::<u64>(), 0..9),
+            ) {
+                let small = |list: &[u64], shift: u32| list.iter().map(|n| n >> shift).collect::<Vec<_>>();
+                for shift in [0, 30, 60] {
+                    let histograms = vec![small(&cells, shift)];
+                    let _ = CompactHistograms { ends: small(&ends, shift), histograms }.to_histograms();
+                }
             }
         }
-    }
 }

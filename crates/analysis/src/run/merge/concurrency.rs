@@ -23,7 +23,8 @@ pub(super) struct ConcurrencySums {
 impl ConcurrencySums {
     pub(super) fn add_part(&mut self, part: &ConcurrencyStats, measured_s: f64) {
         let integrate = |mean: f64| to_thousandths(mean).saturating_mul(to_thousandths(measured_s));
-        let (in_flight, waiting) = (integrate(part.effective), integrate(part.waiting));
+        let in_flight = integrate(part.effective);
+        let waiting = integrate(part.waiting);
         let counted = in_flight.saturating_add(waiting) / 1_000;
         if let Some(ratio) = part.littles_law_ratio {
             self.recorded =

@@ -191,8 +191,8 @@ impl MergedEvents {
                 1 => first.cloned().unwrap_or_default(),
                 n => format!("{n} browsers"),
             };
-            let (at_s, until_s) =
-                (seconds_since(run_start_us, from), seconds_since(run_start_us, until));
+            let at_s = seconds_since(run_start_us, from);
+            let until_s = seconds_since(run_start_us, until);
             DisturbanceSpan {
                 at_s,
                 until_s,
@@ -218,7 +218,8 @@ fn intersect_ranges(a: &[TimeRangeUs], b: &[TimeRangeUs]) -> Vec<TimeRangeUs> {
     let (mut i, mut j) = (0, 0);
     let mut found = Vec::new();
     while let (Some(x), Some(y)) = (a.get(i), b.get(j)) {
-        let (from, until) = (x.0.max(y.0), x.1.min(y.1));
+        let from = x.0.max(y.0);
+        let until = x.1.min(y.1);
         if from < until {
             found.push((from, until));
         }

@@ -74,7 +74,8 @@ impl MergedErrorsAndViolations {
         let at = |us: u64| start_us.saturating_add_unsigned(us);
         for group in errors {
             let samples = group.samples.into_iter().map(|s| (at(s.at_us), part, s));
-            let (first, last) = (at(group.first_us), at(group.last_us));
+            let first = at(group.first_us);
+            let last = at(group.last_us);
             let more =
                 ErrorGroupSums { count: group.count, first, last, samples: samples.collect() };
             let key = (group.outcome, group.op, (group.node, group.last_node), group.text);
@@ -222,8 +223,8 @@ impl MergedErrorsAndViolations {
                     first_us: micros_since(run_start_us, group.first),
                     last_us: micros_since(run_start_us, group.last),
                     samples: Vec::from_iter(group.samples.into_iter().map(|(at, part, sample)| {
-                        let (at_us, client) =
-                            (micros_since(run_start_us, at), client(part, sample.client));
+                        let at_us = micros_since(run_start_us, at);
+                        let client = client(part, sample.client);
                         ErrorSample { at_us, client, ..sample }
                     })),
                 }

@@ -67,8 +67,8 @@ pub(super) fn add_sync_and_verification_hints(
     let noun = kind.noun();
     let max_of =
         |value_of: fn(&BrowserResult) -> f64| browsers.iter().map(value_of).fold(0.0, f64::max);
-    let (start_skew_s, clock_uncertainty_s) =
-        (max_of(|b| b.started_s), max_of(|b| b.clock_within_s));
+    let start_skew_s = max_of(|b| b.started_s);
+    let clock_uncertainty_s = max_of(|b| b.clock_within_s);
     if start_skew_s > MAX_UNREPORTED_SKEW_S {
         health.add_hint(WarningKind::BrowserStartSkew, format!(
             "The {noun}s began up to {start_skew_s:.1} s apart: in the first and the last seconds the load \

@@ -94,7 +94,8 @@ impl MergedNode {
         }
         file.addresses.sort_unstable();
         if self.leads_rank.is_none_or(|known| rank > known) {
-            (self.leads_rank, file.leads) = (Some(rank), more.leads);
+            self.leads_rank = Some(rank);
+            file.leads = more.leads;
         }
         if more.http_version != HttpVersion::Unknown.label() {
             self.http_versions.insert(more.http_version.clone());

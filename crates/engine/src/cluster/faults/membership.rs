@@ -16,7 +16,8 @@ const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     /// The names of the nodes whose membership neither their status nor an operation shows.
     pub(super) async fn find_unjoined_nodes(&self) -> Vec<String> {
-        let (run, nodes) = (self.run, 0..self.run.plan.cluster.nodes.len() as u16);
+        let run = self.run;
+        let nodes = 0..self.run.plan.cluster.nodes.len() as u16;
         let fetch_status = async |node| match run.protocol.supports_leader_discovery() {
             true => with_timeout(&run.clock, STATUS_TIMEOUT, run.fetch_node_status(node)).await?,
             false => None,
@@ -44,7 +45,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Sends an operation to a node, which may have no clients. A write must be one of the mix.
     async fn completes_operation(&self, node: u16) -> bool {
-        let (run, operations) = (self.run, self.run.protocol.operations());
+        let run = self.run;
+        let operations = self.run.protocol.operations();
         let candidates = operations.iter().enumerate().filter(|(op, operation)| {
             let is_read = operation.kind == OperationKind::Read;
             let needs_no_item = matches!(

@@ -288,7 +288,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let number = self.state.next_id.get();
         self.state.next_id.set(number + 1);
         if can_undo {
-            let (fault, rule_text) = (fault.clone(), rule_text.to_owned());
+            let fault = fault.clone();
+            let rule_text = rule_text.to_owned();
             let open = ActiveFault {
                 id: number,
                 timeline_index: index,

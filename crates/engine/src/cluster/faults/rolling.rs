@@ -128,7 +128,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Adds what was observed since the step began.
     fn measure_step(&self, node: u16, step: RollingStep) -> RollingStep {
-        let (seen, now) = (self.state.rolling.borrow(), self.run.clock.now());
+        let seen = self.state.rolling.borrow();
+        let now = self.run.clock.now();
         let Some(seen) = seen.as_ref() else { return step };
         let downtimes = (0..).zip(&seen.nodes).map(|(index, state)| {
             (index, state.downtime + now.since(state.down_since.unwrap_or(now)))

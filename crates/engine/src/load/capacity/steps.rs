@@ -133,8 +133,10 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             nodes: vec![LatencyTotals::default(); recorder.node_tallies().len()],
             ..StepMeasurements::default()
         };
-        let (mut times, mut late, mut ended, mut successes) =
-            (SparseHistogram::default(), 0.0, 0.0, 0.0);
+        let mut times = SparseHistogram::default();
+        let mut late = 0.0;
+        let mut ended = 0.0;
+        let mut successes = 0.0;
         for second in recorder.second_tallies().iter().take(to as usize).skip(from as usize) {
             for (i, op) in second.ops.iter().enumerate() {
                 let limited = search.limit.op.as_ref().is_none_or(|op| ops[i].name == *op);

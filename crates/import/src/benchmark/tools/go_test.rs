@@ -30,7 +30,9 @@ fn list_results<'a>(lines: &Lines<'a>) -> Vec<[&'a str; 3]> {
         r"(?:.*? )?\d+ ([\d.]+ ns/op.*)",
     ]
     .map(Pattern::new);
-    let (mut package, mut name, mut results) = ("", "", Vec::new());
+    let mut package = "";
+    let mut name = "";
+    let mut results = Vec::new();
     for line in &lines.all {
         package = package_line.groups(line).map_or(package, |found| found[0]);
         name = name_line.groups(line).map_or(name, |found| found[0]);
@@ -66,7 +68,8 @@ fn read_go_test(lines: &Lines<'_>) -> Result<ToolRun, String> {
             // With `-count`, a benchmark has several lines.
             match sums.iter_mut().find(|(sum, ..)| sum.number == found.number) {
                 Some((sum, _, count)) => {
-                    (sum.value, *count) = (sum.value + found.value, *count + 1.0);
+                    sum.value = sum.value + found.value;
+                    *count = *count + 1.0;
                 }
                 None => sums.push((found, has_direction, 1.0)),
             }
@@ -82,7 +85,8 @@ fn read_go_test(lines: &Lines<'_>) -> Result<ToolRun, String> {
 
 /// A column, and whether its direction is known. `MB/s` follows from the time, so it is left out.
 fn parse_column(benchmark: &str, value: &str, unit: &str) -> Option<(MetricValue, bool)> {
-    let (value, name) = (parse_decimal(value)?, format!("{benchmark} {unit}"));
+    let value = parse_decimal(value)?;
+    let name = format!("{benchmark} {unit}");
     let time =
         unit.split(['/', '-']).find_map(time_unit_us).filter(|_| per_second_factor(unit).is_none());
     let mut found = match (unit, time, per_second_factor(unit)) {

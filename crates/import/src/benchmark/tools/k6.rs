@@ -79,7 +79,8 @@ fn read_metrics<'a>(
     metrics: &mut K6MetricMap,
     sources: &mut BTreeMap<String, &'a Line>,
 ) {
-    let (pattern, mut parent) = (Pattern::new(r"(?:([✓✗]) )?(?:(\w+)|\{ (.*) \})\.+: (.*)"), "");
+    let pattern = Pattern::new(r"(?:([✓✗]) )?(?:(\w+)|\{ (.*) \})\.+: (.*)");
+    let mut parent = "";
     let fields = lines.read_fields(|line| {
         let [mark, name, own_tag, text] = pattern.groups(line)?[..] else { return None };
         parent = if name.is_empty() { parent } else { name };
@@ -102,8 +103,9 @@ fn read_metrics<'a>(
 }
 
 fn read_thresholds(lines: &Lines<'_>, metrics: &mut K6MetricMap) {
-    let (pattern, mut parent, mut tag) =
-        (Pattern::new(r"(\w+(?:\{.*\})?)$|(\{.*\})$|([✓✗]) '(.*)' ?(.*)"), "", "");
+    let pattern = Pattern::new(r"(\w+(?:\{.*\})?)$|(\{.*\})$|([✓✗]) '(.*)' ?(.*)");
+    let mut parent = "";
+    let mut tag = "";
     for found in lines.all.iter().filter_map(|line| pattern.groups(line)) {
         match found[..] {
             [name, "", "", "", _] => (parent, tag) = (name, ""),
@@ -122,8 +124,9 @@ fn read_thresholds(lines: &Lines<'_>, metrics: &mut K6MetricMap) {
 }
 
 fn read_k6(lines: &Lines<'_>) -> ToolRun {
-    let (mut metrics, mut sources, mut scenarios) =
-        (K6MetricMap::new(), BTreeMap::new(), Vec::new());
+    let mut metrics = K6MetricMap::new();
+    let mut sources = BTreeMap::new();
+    let mut scenarios = Vec::new();
     // The legacy summary has its groups first, and they have no metrics.
     let has_sections = lines.has("█ (TOTAL RESULTS|SCENARIO:)");
     let (totals, sections) = lines.sections(if has_sections { "█ |↳ GROUP:" } else { "" });

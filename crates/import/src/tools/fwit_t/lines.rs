@@ -153,7 +153,8 @@ fn parse_start_line(rest: &str) -> OutputLine<'_> {
 fn find_command_line(line: &str) -> Option<&str> {
     let mut rest = line;
     while let Some(at) = rest.find("fwit-t") {
-        let (before, here) = (rest.get(..at)?, rest.get(at..)?);
+        let before = rest.get(..at)?;
+        let here = rest.get(at..)?;
         let after = here.get("fwit-t".len()..)?;
         let flag = |text: &str| {
             let letters = text.trim_start_matches('-');

@@ -140,7 +140,8 @@ impl OutputParser {
                     self.enter_section_or_start_run(OutputSection::Subscribers);
                 }
                 if let Some(subscriber) = self.run.subscriber_entry(id) {
-                    (subscriber.0, subscriber.1) = (client.to_string(), Some(events.min(MAX_SUM)));
+                    subscriber.0 = client.to_string();
+                    subscriber.1 = Some(events.min(MAX_SUM));
                 }
             }
             OutputLine::SubscriberExited(id, reason) => {

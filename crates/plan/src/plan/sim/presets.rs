@@ -83,7 +83,8 @@ pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
     };
     match name {
         "three regions" => {
-            let (read, write) = (lognormal(1.0, 0.4), lognormal(3.0, 0.4));
+            let read = lognormal(1.0, 0.4);
+            let write = lognormal(3.0, 0.4);
             Some(SimCluster {
                 nodes: vec![
                     node("leader-far", delay(80.0, 4.0), read, write),

@@ -90,7 +90,8 @@ fn value_lines(
         _ => new_axis("requests", AxisQuantity::PerSecond),
     };
     let mut chart = empty_chart(explorer, explorer.title, y_axis)?;
-    let (mut styles, mut dashed) = (Vec::new(), Vec::new());
+    let mut styles = Vec::new();
+    let mut dashed = Vec::new();
     for (side, values) in explorer.sides.iter().zip(&samples.sides) {
         let lines: Vec<(String, Arc<[f64]>)> = match &side.client_medians {
             Some([fast, slow]) => vec![

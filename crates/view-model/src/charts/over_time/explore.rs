@@ -29,7 +29,8 @@ impl TimeCharts<'_> {
         for (kind, name) in kinds {
             let mut side = self.latency_side(&self.runs, name, Some(*kind))?;
             if *kind == OperationKind::Write {
-                (side.color, side.is_dashed) = (run.style.second_tone(), true);
+                side.color = run.style.second_tone();
+                side.is_dashed = true;
             }
             sides.push(side);
         }

@@ -204,7 +204,8 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
 
 /// `None` unless each group is one run of a series, with a start time of its own.
 fn groups_of_dated_series(compared: &Compared) -> Option<Vec<usize>> {
-    let (grouping, runs) = (compared.grouping(), compared.input.whole_runs);
+    let grouping = compared.grouping();
+    let runs = compared.input.whole_runs;
     let order = find_series(grouping, runs)?;
     let start_of = |run: usize| &runs[run].file.started_at;
     let is_dated = order

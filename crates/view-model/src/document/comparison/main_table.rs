@@ -230,7 +230,8 @@ impl<'a> PairColumns<'a> {
     /// column. Clear gains come last.
     fn severity(&self, operation: &str) -> (bool, i8, f64) {
         let figures = &self.compared.figures;
-        let (scope, group) = (Scope::Operation(operation.into()), figures.styles.len() - 1);
+        let scope = Scope::Operation(operation.into());
+        let group = figures.styles.len() - 1;
         let has_outcome = |judged: &JudgedMetric, outcome| judged.verdict.outcome() == outcome;
         let errors = Metric::new(error_metric().statistic, scope.clone());
         let has_more_errors = figures
@@ -270,7 +271,8 @@ impl<'a> PairColumns<'a> {
         ranked.sort_by(|a, b| b.0.partial_cmp(&a.0).unwrap_or(std::cmp::Ordering::Equal));
         let mut rows = Vec::new();
         for (_, name) in ranked {
-            let (scope, labels) = (Scope::Operation(name.clone()), &self.compared.labels);
+            let scope = Scope::Operation(name.clone());
+            let labels = &self.compared.labels;
             let Some(flow) = flows.iter().find(|flow| flow.name == *name) else {
                 rows.push(self.row(TableCell::endpoint(name, labels), &scope));
                 continue;

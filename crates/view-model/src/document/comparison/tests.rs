@@ -40,7 +40,8 @@ fn compare_at(
     let whole: Vec<RunView> = files.iter().map(build_run_view).collect();
     let part = ComparedPart::new(files.iter(), selection.clone(), OperationAliases::new());
     let parts: Vec<RunView> = files.iter().map(|file| part.extract_from(file).1).collect();
-    let (whole_runs, runs) = (&Vec::from_iter(&whole), &Vec::from_iter(&parts));
+    let whole_runs = &Vec::from_iter(&whole);
+    let runs = &Vec::from_iter(&parts);
     let names = distinguishing_names(whole_runs);
     let styles = &RunStyle::for_names(&names);
     let comparison = &build_run_comparison(runs, &names, Measure::Cluster);

@@ -77,8 +77,8 @@ pub fn run_document(run: &RunView, filters: RunFilters) -> Document {
 pub fn first_screen_document(run: &RunView, filters: RunFilters) -> Document {
     let shown = ShownRun::new(run, filters);
     let mut sentences = answer_sentences(&shown).into_iter();
-    let (text, reason) =
-        (sentences.next().unwrap_or_default(), sentences.next().unwrap_or_default());
+    let text = sentences.next().unwrap_or_default();
+    let reason = sentences.next().unwrap_or_default();
     let mut caveats = status::list_caveats(run);
     let other_problems = sentences.filter(|sentence| run.headlines.contains(sentence));
     caveats.add(Cause::OtherProblems, other_problems.reduce(|line, next| line + " " + &next));

@@ -26,7 +26,8 @@ const RATE_RATIO_TOLERANCE: f64 = 0.2;
 fn hidden_tab_and_blocked_main_thread_do_not_affect_the_load() {
     let page = PageServer::serve().unwrap();
     let fixed = MockServerOptions::with_latency(LatencyProfile::Fixed(Duration::from_millis(60)));
-    let (server, control) = (MockServer::start(fixed).unwrap(), MockServer::start(fixed).unwrap());
+    let server = MockServer::start(fixed).unwrap();
+    let control = MockServer::start(fixed).unwrap();
     // Do not share the browser, because this test opens tabs.
     let browser = Browser::start().unwrap();
     open_page(&browser, &page);

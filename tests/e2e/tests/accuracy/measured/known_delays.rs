@@ -229,7 +229,8 @@ fn directions_and_bounds_agree_with_the_configured_delays() {
     let selection = std::env::var("FWIT_DELAY_CASES").unwrap_or("2..6".into());
     let (first, end) = selection.split_once("..").unwrap();
     let folder = std::env::var_os("FWIT_KEEP_RUNS").map(PathBuf::from);
-    let (browser, page) = (Browser::from_pool().unwrap(), PageServer::serve().unwrap());
+    let browser = Browser::from_pool().unwrap();
+    let page = PageServer::serve().unwrap();
     let mut all = Vec::new();
     for number in first.parse().unwrap()..end.parse().unwrap() {
         let case = Case::generate(number);

@@ -62,7 +62,8 @@ fn bimodal_latency_is_preserved_and_excludes_connection_wait() {
     let slow_fraction =
         |values: &[f64]| values.iter().filter(|v| **v > 50.0).count() as f64 / values.len() as f64;
     let side = |side: &ServiceTimeSamples| {
-        let (seen, server) = (slow_fraction(&side.client_ms), slow_fraction(&side.server_ms));
+        let seen = slow_fraction(&side.client_ms);
+        let server = slow_fraction(&side.server_ms);
         println!("{seen:.3} are slow, by the server {server:.3}");
         assert!((seen - server).abs() < 0.03 && (server - 0.3).abs() < 0.06, "{seen}, {server}");
         // The medians of the fast and of the slow requests.
@@ -73,7 +74,8 @@ fn bimodal_latency_is_preserved_and_excludes_connection_wait() {
                 / percentile(&side.server_ms, 1.0 - server / 2.0),
         ]
     };
-    let (engine, bare) = (side(&comparison.engine), side(&comparison.reference));
+    let engine = side(&comparison.engine);
+    let bare = side(&comparison.reference);
     for ((engine, bare), middle) in engine.into_iter().zip(bare).zip([0.35, 0.85]) {
         println!("engine {engine:.3} times the server's, loop {bare:.3} times");
         assert!(

@@ -59,10 +59,12 @@ fn server_stall_delays_every_request_due_during_it() {
         - percentile(&expected_ms(Measure::Service), 0.95);
     let browser_delay_ms = browser_delay_ms.clamp(0.0, MAX_BROWSER_DELAY_MS);
     for measure in Measure::ALL {
-        let (ours, theirs) = (total.latency(measure), expected_ms(measure));
+        let ours = total.latency(measure);
+        let theirs = expected_ms(measure);
         for column in [Percentile::P90, Percentile::P95, Percentile::P99] {
             let p = column.quantile();
-            let (ours, theirs) = (ours.at_us[column] as f64 / 1e3, percentile(&theirs, p));
+            let ours = ours.at_us[column] as f64 / 1e3;
+            let theirs = percentile(&theirs, p);
             println!(
                 "{}, p{}: {ours:.1} ms, by the server's books {theirs:.1} ms",
                 measure.name(),

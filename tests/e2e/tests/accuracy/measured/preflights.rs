@@ -43,7 +43,8 @@ fn measure_preflights(max_age: Option<u32>, seconds: u32, changes: Value) -> Pre
     start_run_with_options(&browser, &plan, &json!({ "apiKey": "planted-key" }));
     let (_, _, view) = wait_for_run(&browser);
     assert_eq!(view.total.errors(), 0, "{:?}", view.file.errors);
-    let (counts, records) = (server.request_counts(), server.request_records());
+    let counts = server.request_counts();
+    let records = server.request_records();
     let begin = records.0.iter().map(|r| r.arrived).min().unwrap();
     let inside = |at: Duration| {
         let at = at.saturating_sub(begin).as_secs_f64();

@@ -56,7 +56,8 @@ fn compare_redirects_with_reference_loop(
     options: &Value,
     rounds: usize,
 ) -> RedirectingMockCluster {
-    let (page, cluster) = (PageServer::serve().unwrap(), RedirectingMockCluster::start());
+    let page = PageServer::serve().unwrap();
+    let cluster = RedirectingMockCluster::start();
     open_page(browser, &page);
     let loop_config = ReferenceLoopConfig {
         base_urls: vec![cluster.leader.url("127.0.0.1")],
@@ -68,7 +69,9 @@ fn compare_redirects_with_reference_loop(
         body: r#"{"key":"stress-key-1","value":"ABCDEFGHIJKLMNOPQR"}"#.into(),
         post_share: 1.0,
     };
-    let (mut logs, mut engine, mut bare) = (Vec::new(), Vec::new(), Vec::new());
+    let mut logs = Vec::new();
+    let mut engine = Vec::new();
+    let mut bare = Vec::new();
     for round in 0..rounds {
         // The engine and the loop take turns in going first.
         for is_engine in [round % 2 == 0, round % 2 == 1] {
@@ -115,7 +118,8 @@ fn compare_redirects_with_reference_loop(
         }
     }
     let differences: Vec<f64> = logs.iter().zip(&bare).map(|(e, b)| e - b.0).collect();
-    let (ratio, error) = (mean(&differences).exp(), standard_error(&differences));
+    let ratio = mean(&differences).exp();
+    let error = standard_error(&differences);
     println!("service p50 at the leader, engine over loop: {ratio:.3} ± {error:.3}");
     assert!((ratio - 1.0).abs() <= 0.05 + 2.0 * error, "{ratio}");
     assert_client_overhead_comparable(&[engine, bare.iter().map(|b| b.1).collect()]);

@@ -51,8 +51,8 @@ fn mean_ratio([sticky, other]: &[RunView; 2]) -> f64 {
 }
 
 fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
-    let (cluster, page) =
-        (RedirectingMockCluster::with_follower_latency(follower_ms), PageServer::serve().unwrap());
+    let cluster = RedirectingMockCluster::with_follower_latency(follower_ms);
+    let page = PageServer::serve().unwrap();
     let servers = cluster.servers();
     let browser = Browser::from_pool().unwrap();
     for (route, clients) in cases.iter().copied() {
@@ -89,7 +89,8 @@ fn compare_with_native_run(follower_ms: u64, cases: &[(Route, u32)]) {
         let mean = vec![Metric::new(Statistic::Mean, Scope::All)];
         let table =
             GroupTable::with_metrics(&grouping, &runs.each_ref(), Measure::Cluster, mean, None);
-        let (ratio, verdict) = (mean_ratio(&runs), table.cells[0][1].judgement.metrics[0].verdict);
+        let ratio = mean_ratio(&runs);
+        let verdict = table.cells[0][1].judgement.metrics[0].verdict;
         let result = format!(
             "{route:?}, {clients} clients, followers {follower_ms} ms: page {ratio:.2}, native {native:.2}, {verdict:?}"
         );
