@@ -1,7 +1,13 @@
-//! Lays out and draws the axes around a plot: label margins, grid, and labels. The last label has the unit.
-//! Also draws the cursor and the selection.
+//! Lays out and draws the axes around a plot: label margins, grid, and labels. The last label has
+//! the unit.
 
-use super::color::{ColorName, Fill};
+mod overlay;
+mod rows;
+
+pub use overlay::{cursor_line, draw_crosshair, draw_label_badge, draw_selection};
+pub use rows::{RowLayout, layout_rows, row_data_center_and_height};
+
+use super::color::ColorName;
 use super::number::{AxisQuantity, format_time_range};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
 use super::scene::{
@@ -117,9 +123,8 @@ const BOTTOM_MARGIN_PX: f64 = 24.0;
 pub(crate) const CAPTION_HEIGHT_PX: f64 = 16.0;
 const RIGHT_MARGIN_PX: f64 = 6.0;
 const LABEL_GAP_PX: f64 = 8.0;
-/// Left edge of a plot whose row names are above the rows. If names are beside the plot, it begins
-/// further right.
-const STACKED_LEFT_MARGIN_PX: f64 = 8.0;
+/// How far a marker on the edge of a plot may extend beyond it.
+const MARKER_OVERHANG_PX: f64 = 6.0;
 
 /// Creates a scene item for one line of small text.
 pub fn text_item(
@@ -285,170 +290,13 @@ fn draw_grid_lines(items: &mut Vec<SceneItem>, ends: Vec<[PixelPoint; 2]>) {
     }
 }
 
-/// The layout of a chart with named rows above one value axis.
-#[derive(Clone, Debug, PartialEq)]
-pub struct RowLayout {
-    /// The plot area and its scales. `y` counts rows downwards: row `i` is between `i` and `i + 1`.
-    pub frame: PlotFrame,
-    /// The scene items for the axis, the grid and the row names.
-    pub items: Vec<SceneItem>,
-    /// Position of the data within a row: 0.5, or lower if the name is above it.
-    pub middle: f64,
-    /// Height available for the data of a row, in pixels.
-    pub data_height: f64,
-    /// Whether names are above their rows.
-    pub stacked: bool,
-}
-
-/// For a frame from [`layout_rows`]: the position of the data within a row (0 is the top, 1 the
-/// bottom), and the height available for it, in pixels.
-pub fn row_data_center_and_height(frame: &PlotFrame) -> (f64, f64) {
-    let pitch = (frame.plot.h / frame.y.domain()[1].max(1.0)).max(1.0);
-    let over = if frame.plot.x <= STACKED_LEFT_MARGIN_PX { 15.0f64.min(pitch * 0.6) } else { 0.0 };
-    (0.5 + over / pitch / 2.0, (pitch - over).max(1.0))
-}
-
-/// Lays out named rows. The names are beside the plot if they fit and `allow_names_beside` is set,
-/// otherwise above each row. `right_margin` is the width to leave free on the right.
-pub fn layout_rows(
-    size: ChartSize,
-    x: &ChartAxis,
-    x_domain: [f64; 2],
-    names: &[&str],
-    right_margin: f64,
-    allow_names_beside: bool,
-    measure: MeasureText<'_>,
-) -> RowLayout {
-    let widest = names.iter().map(|n| measure(n, TextSize::Normal)).fold(0.0, f64::max);
-    let stacked = !allow_names_beside || widest + 16.0 > size.width * 0.3;
-    let left = if stacked { STACKED_LEFT_MARGIN_PX } else { (widest + 14.0).ceil() };
-    let bottom = (size.height - x.bottom_margin_px()).max(TOP_MARGIN_PX + 1.0);
-    let plot = Rect::new(
-        left,
-        TOP_MARGIN_PX,
-        (size.width - left - RIGHT_MARGIN_PX - right_margin).max(1.0),
-        bottom - TOP_MARGIN_PX,
-    );
-    let n = names.len().max(1) as f64;
-    let frame = PlotFrame {
-        plot,
-        x: AxisScale::new(x.kind, x_domain, [plot.x, plot.right()]),
-        y: AxisScale::new(ScaleKind::Linear, [0.0, n], [plot.y, plot.bottom()]),
-    };
-    let pitch = plot.h / n;
-    let (middle, available_px) = row_data_center_and_height(&frame);
-    let mut items = Vec::new();
-    let ticks = draw_x_axis(&frame, x, size, 0.0, measure, &mut items);
-    let upright = |px| [PixelPoint::new(px, plot.y), PixelPoint::new(px, plot.bottom())];
-    draw_grid_lines(&mut items, ticks.into_iter().map(upright).collect());
-    let lines = (1..names.len())
-        .map(|i| frame.y.to_px(i as f64))
-        .map(|y| {
-            [
-                PixelPoint::new(if stacked { plot.x } else { 0.0 }, y),
-                PixelPoint::new(plot.right() + right_margin, y),
-            ]
-        })
-        .collect();
-    draw_grid_lines(&mut items, lines);
-    for (i, name) in names.iter().enumerate() {
-        let available_px = if stacked { plot.w } else { left - 10.0 };
-        let y = frame.y.to_px(i as f64) + if stacked { 2.0 } else { pitch / 2.0 };
-        let at = PixelPoint::new(if stacked { plot.x + 2.0 } else { left - 8.0 }, y);
-        let (anchor, baseline) = if stacked {
-            (TextAnchor::Start, TextBaseline::Top)
-        } else {
-            (TextAnchor::End, TextBaseline::Middle)
-        };
-        let text = truncate_to_width(name, TextSize::Normal, available_px, measure);
-        items.push(SceneItem::Text(TextLabel {
-            position: at,
-            text,
-            anchor,
-            baseline,
-            size: TextSize::Normal,
-            color: ColorName::Text,
-        }));
-    }
-    RowLayout { frame, items, middle, data_height: available_px, stacked }
-}
-
 /// The area in which a chart's data may be drawn: the plot, and a margin for markers on its edge.
 /// At the left and right there is no margin if the chart is zoomed.
 pub fn data_clip_rect(frame: &PlotFrame, view: &Viewport) -> Rect {
-    let (plot, over) = (frame.plot, 6.0);
+    let plot = frame.plot;
+    let over = MARKER_OVERHANG_PX;
     let side = if view.x_range.is_some() { 0.0 } else { over };
     Rect::new(plot.x - side, plot.y - over, plot.w + 2.0 * side, plot.h + 2.0 * over)
-}
-
-/// Draws the selection as a band over the plot.
-pub fn draw_selection(view: &Viewport, frame: &PlotFrame, items: &mut Vec<SceneItem>) {
-    let Some(s) = view.selection else { return };
-    let [a, b] = s.sorted_range().map(|v| frame.x.to_px(v).clamp(frame.plot.x, frame.plot.right()));
-    let plot = frame.plot;
-    let rect = Rect::from_corners(a, plot.y, b, plot.bottom());
-    items.push(SceneItem::Rects {
-        rects: vec![rect],
-        fill: Fill::translucent(ColorName::Muted, 0.18),
-    });
-    let edge = |x| [PixelPoint::new(x, plot.y), PixelPoint::new(x, plot.bottom())];
-    items.push(SceneItem::Segments {
-        ends: vec![edge(a), edge(b)],
-        stroke: Stroke::hairline(ColorName::Muted),
-    });
-}
-
-/// Draws a vertical line at the cursor, and labels its position on the x axis.
-pub fn draw_crosshair(
-    view: &Viewport,
-    frame: &PlotFrame,
-    position_label: &str,
-    size: ChartSize,
-    measure: MeasureText<'_>,
-    items: &mut Vec<SceneItem>,
-) {
-    let Some(c) = view.cursor else { return };
-    if !frame.x.contains(c.x) {
-        return;
-    }
-    items.extend(cursor_line(frame, c.x));
-    let position = PixelPoint::new(frame.x.to_px(c.x), frame.plot.bottom() + 2.0);
-    draw_label_badge(position, position_label, size, measure, items);
-}
-
-/// A vertical line at this value, if it is visible.
-pub fn cursor_line(frame: &PlotFrame, value: f64) -> Option<SceneItem> {
-    let ends =
-        [frame.plot.y, frame.plot.bottom()].map(|y| PixelPoint::new(frame.x.to_px(value), y));
-    let stroke = Stroke::hairline(ColorName::Muted);
-    frame.x.contains(value).then(|| SceneItem::Segments { ends: vec![ends], stroke })
-}
-
-/// Draws a small label with a background. Its top centre is at `position`, unless it has to be
-/// moved to stay inside the chart.
-pub fn draw_label_badge(
-    position: PixelPoint,
-    label: &str,
-    size: ChartSize,
-    measure: MeasureText<'_>,
-    items: &mut Vec<SceneItem>,
-) {
-    let label = truncate_to_width(label, TextSize::Small, size.width - 8.0, measure);
-    if label.is_empty() {
-        return;
-    }
-    let w = measure(&label, TextSize::Small) + 8.0;
-    let x = (position.x - w / 2.0).min(size.width - w).max(0.0);
-    let rect = Rect::new(x, position.y, w, 17.0);
-    items.push(SceneItem::Rects { rects: vec![rect], fill: Fill::solid(ColorName::Muted) });
-    let middle = PixelPoint::new(x + w / 2.0, position.y + 8.5);
-    items.push(text_item(
-        middle,
-        label,
-        TextAnchor::Middle,
-        TextBaseline::Middle,
-        ColorName::Surface,
-    ));
 }
 
 /// Approximate bounds of a label in pixels: left, top, right, bottom. For the tests of all charts.

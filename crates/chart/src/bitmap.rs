@@ -3,45 +3,58 @@
 use super::color::ColorPalette;
 use super::scene::Raster;
 
+const FILE_HEADER_BYTES: u32 = 14;
+/// The size of a BITMAPV4HEADER.
+const INFO_HEADER_BYTES: u32 = 108;
+const PIXEL_DATA_OFFSET: u32 = FILE_HEADER_BYTES + INFO_HEADER_BYTES;
+/// Uncompressed, with a mask for each channel.
+const BI_BITFIELDS: u32 = 3;
+/// 72 pixels per inch.
+const PIXELS_PER_METRE: u32 = 2835;
+/// Red, green, blue and alpha.
+const CHANNEL_MASKS: [u32; 4] = [0x00ff_0000, 0x0000_ff00, 0x0000_00ff, 0xff00_0000];
+const SRGB_COLOR_SPACE: u32 = u32::from_be_bytes(*b"sRGB");
+
 /// The raster as a bitmap file (BITMAPV4HEADER, 32 bits with alpha). `None` if it is empty, or if
 /// its levels do not match its size.
 pub(crate) fn encode_bmp(raster: &Raster, palette: &ColorPalette) -> Option<Vec<u8>> {
-    let w = u32::try_from(raster.width).ok()?;
-    let h = u32::try_from(raster.height).ok()?;
-    if w == 0 || h == 0 || raster.levels.len() != raster.width * raster.height {
+    let width = u32::try_from(raster.width).ok()?;
+    let height = u32::try_from(raster.height).ok()?;
+    if width == 0 || height == 0 || raster.levels.len() != raster.width * raster.height {
         return None;
     }
-    let header_len = 14 + 108;
-    let pixel_bytes = w.checked_mul(h)?.checked_mul(4)?;
-    let mut out = Vec::with_capacity((header_len + pixel_bytes) as usize);
+    let pixel_bytes = width.checked_mul(height)?.checked_mul(4)?;
+    let file_bytes = PIXEL_DATA_OFFSET + pixel_bytes;
+
+    let mut out = Vec::with_capacity(file_bytes as usize);
     out.extend_from_slice(b"BM");
-    for v in [header_len + pixel_bytes, 0, header_len, 108, w, h] {
-        out.extend_from_slice(&v.to_le_bytes());
-    }
+    let reserved = 0;
+    append_fields(&mut out, &[file_bytes, reserved, PIXEL_DATA_OFFSET]);
+
+    append_fields(&mut out, &[INFO_HEADER_BYTES, width, height]);
+    // One plane and 32 bits per pixel, as 16-bit fields.
     out.extend_from_slice(&[1, 0, 32, 0]);
-    // Compression (BI_BITFIELDS), image size, resolution, colour counts; the red, green, blue and
-    // alpha masks; "sRGB".
-    for v in [
-        3,
-        pixel_bytes,
-        2835,
-        2835,
-        0,
-        0,
-        0x00ff_0000,
-        0x0000_ff00,
-        0x0000_00ff,
-        0xff00_0000,
-        0x7352_4742,
-    ] {
-        out.extend_from_slice(&v.to_le_bytes());
-    }
-    out.resize(header_len as usize, 0);
+    append_fields(&mut out, &[BI_BITFIELDS, pixel_bytes, PIXELS_PER_METRE, PIXELS_PER_METRE]);
+    // There is no colour table, so both of its counts are zero.
+    append_fields(&mut out, &[0, 0]);
+    append_fields(&mut out, &CHANNEL_MASKS);
+    append_fields(&mut out, &[SRGB_COLOR_SPACE]);
+    // The remaining fields are ignored for sRGB.
+    out.resize(PIXEL_DATA_OFFSET as usize, 0);
+
+    // The bottom row comes first.
     for row in raster.levels.chunks_exact(raster.width).rev() {
         for &level in row {
-            let c = palette.ramp().color(level);
-            out.extend_from_slice(&[c.b, c.g, c.r, if level == 0 { 0 } else { 255 }]);
+            let color = palette.ramp().color(level);
+            let alpha = if level == 0 { 0 } else { 255 };
+            out.extend_from_slice(&[color.b, color.g, color.r, alpha]);
         }
     }
     Some(out)
+}
+
+fn append_fields(out: &mut Vec<u8>, fields: &[u32]) {
+    for field in fields {
+        out.extend_from_slice(&field.to_le_bytes());
+    }
 }

@@ -77,8 +77,16 @@ struct PixelColumn {
     has_gap: bool,
     first: PixelPoint,
     last: PixelPoint,
-    min: (u32, PixelPoint),
-    max: (u32, PixelPoint),
+    min: Extreme,
+    max: Extreme,
+}
+
+/// The point of a column with the smallest or the largest y.
+#[derive(Clone, Copy)]
+struct Extreme {
+    /// Its position among the points of the column, from 0.
+    index: u32,
+    point: PixelPoint,
 }
 
 impl PixelColumn {
@@ -88,24 +96,25 @@ impl PixelColumn {
         has_gap: false,
         first: PixelPoint::BREAK,
         last: PixelPoint::BREAK,
-        min: (0, PixelPoint::BREAK),
-        max: (0, PixelPoint::BREAK),
+        min: Extreme { index: 0, point: PixelPoint::BREAK },
+        max: Extreme { index: 0, point: PixelPoint::BREAK },
     };
 
-    fn add_point(&mut self, p: PixelPoint) {
+    fn add_point(&mut self, point: PixelPoint) {
+        let candidate = Extreme { index: self.count, point };
         if self.count == 0 {
-            self.first = p;
-            self.min = (0, p);
-            self.max = (0, p);
+            self.first = point;
+            self.min = candidate;
+            self.max = candidate;
         } else {
-            if p.y < self.min.1.y {
-                self.min = (self.count, p);
+            if point.y < self.min.point.y {
+                self.min = candidate;
             }
-            if p.y > self.max.1.y {
-                self.max = (self.count, p);
+            if point.y > self.max.point.y {
+                self.max = candidate;
             }
         }
-        self.last = p;
+        self.last = point;
         self.count += 1;
     }
 
@@ -114,12 +123,15 @@ impl PixelColumn {
             return;
         }
         out.push(self.first);
-        let (a, b) =
-            if self.min.0 <= self.max.0 { (self.min, self.max) } else { (self.max, self.min) };
+        let extremes = if self.min.index <= self.max.index {
+            [self.min, self.max]
+        } else {
+            [self.max, self.min]
+        };
         let last = self.count - 1;
-        for (i, p) in [a, b] {
-            if i != 0 && i != last && out.last() != Some(&p) {
-                out.push(p);
+        for Extreme { index, point } in extremes {
+            if index != 0 && index != last && out.last() != Some(&point) {
+                out.push(point);
             }
         }
         if last > 0 {

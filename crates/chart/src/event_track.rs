@@ -123,7 +123,7 @@ fn draw_lane(
         items.push(SceneItem::Rects { rects: vec![*bar], fill });
         let next_start = bars.get(index + 1).map_or(area.right(), |(_, next)| next.x);
         let width = measure(&event.label, TextSize::Small);
-        let (left, room) = label_place(*bar, [taken_until, next_start], width);
+        let LabelPlace { left, room } = label_place(*bar, [taken_until, next_start], width);
         taken_until = taken_until.max(bar.right());
         if event.label.is_empty() || room < width.min(MIN_LABEL_WIDTH_PX) {
             continue;
@@ -136,18 +136,28 @@ fn draw_lane(
     items.extend(labels);
 }
 
-/// The left end of a bar's label and its room, between the ends of the `free` part of the lane.
-/// It is inside the bar if it fits, and otherwise after or before it, or else cut off.
-fn label_place(bar: Rect, [free_from, free_to]: [f64; 2], width: f64) -> (f64, f64) {
+/// A possible place for a label, in pixels.
+#[derive(Clone, Copy)]
+struct LabelPlace {
+    left: f64,
+    /// The available width.
+    room: f64,
+}
+
+/// Places a bar's label between the ends of the free part of the lane. It is inside the bar if it
+/// fits, and otherwise after or before it, or else cut off.
+fn label_place(bar: Rect, [free_from, free_to]: [f64; 2], width: f64) -> LabelPlace {
+    let between = |left: f64, right: f64| LabelPlace { left, room: right - left - 2.0 };
     let start = bar.x.max(free_from) + LABEL_PADDING_PX;
-    let inside = (start, bar.right().min(free_to) - start - 2.0);
-    let after_start = bar.right().max(free_from) + LABEL_PADDING_PX;
-    let after = (after_start, free_to - after_start - 2.0);
+    let inside = between(start, bar.right().min(free_to));
+    let after = between(bar.right().max(free_from) + LABEL_PADDING_PX, free_to);
+    let across = between(start, free_to);
     let room_before = bar.x - free_from - 2.0 * LABEL_PADDING_PX;
-    let before = (bar.x - LABEL_PADDING_PX - width.min(room_before), room_before);
-    let across = (start, free_to - start - 2.0);
-    let fitting = [inside, after, across, before].into_iter().find(|(_, room)| *room >= width);
-    fitting.unwrap_or(if before.1 > across.1 { before } else { across })
+    let before =
+        LabelPlace { left: bar.x - LABEL_PADDING_PX - width.min(room_before), room: room_before };
+
+    let fitting = [inside, after, across, before].into_iter().find(|place| place.room >= width);
+    fitting.unwrap_or(if before.room > across.room { before } else { across })
 }
 
 fn colors_of(event: &HighlightedRange) -> (Fill, ColorName) {

@@ -1,18 +1,23 @@
 //! The heat map of latencies over time: a logarithmic latency axis, and counts as colours.
 
+mod drawing;
+
 use super::annotations::TimeAnnotations;
-use super::axis::{self, ChartAxis, PlotMargins};
-use super::color::{ColorName, Fill};
+use super::axis::{self, ChartAxis};
+use super::color::ColorName;
 use super::event_track::EventTrack;
 use super::figure::{Chart, ChartError, ChartTable, DrawnChart, check_length};
 use super::number::AxisQuantity;
 use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{
-    ChartSize, DashPattern, MeasureText, PixelPoint, Raster, Rect, Scene, SceneItem, Stroke,
-    TextAnchor, TextBaseline, TextSize,
-};
+use super::scene::{ChartSize, DashPattern, MeasureText, Scene};
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+
+/// The colour of lines: the only series colour that is not similar to one in the ramp.
+const LINE_COLOR: ColorName = ColorName::Series(1);
+
+/// Keeps a value on the edge of a cell from being rounded into the previous cell.
+const CELL_EDGE_TOLERANCE: f64 = 1e-9;
 
 /// The grid of a heatmap: columns of equal duration, and logarithmic bins.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -31,7 +36,54 @@ pub struct HeatmapGrid {
     pub bins: usize,
 }
 
+/// A place in the grid.
+#[derive(Clone, Copy)]
+struct GridCell {
+    column: usize,
+    /// `None` for the whole column.
+    bin: Option<usize>,
+}
+
 impl HeatmapGrid {
+    fn validate(&self) -> Result<(), ChartError> {
+        let positive = [
+            ("column length", self.step),
+            ("lowest bin", self.lowest),
+            ("bin ratio", self.ratio - 1.0),
+        ];
+        for (subject, value) in positive {
+            if !(value > 0.0 && value.is_finite()) {
+                return Err(ChartError::InvalidValue {
+                    subject: subject.into(),
+                    needed: "above zero and finite",
+                    value,
+                });
+            }
+        }
+        if !self.start.is_finite() {
+            return Err(ChartError::InvalidValue {
+                subject: "start".into(),
+                needed: "finite",
+                value: self.start,
+            });
+        }
+        Ok(())
+    }
+
+    /// The cell nearest to the cursor. It has a bin if the cursor has a vertical position.
+    fn cell_at(&self, cursor: ChartCursor) -> Option<GridCell> {
+        if self.columns == 0 || self.bins == 0 || cursor.x.is_nan() {
+            return None;
+        }
+        let index = |position: f64, count: usize| {
+            ((position + CELL_EDGE_TOLERANCE).floor().max(0.0) as usize).min(count - 1)
+        };
+        let column = index((cursor.x - self.start) / self.step, self.columns);
+        let bin =
+            cursor.y.map(|y| index(libm::log(y / self.lowest) / libm::log(self.ratio), self.bins));
+        Some(GridCell { column, bin })
+    }
+
     fn bin_lower_edge(&self, bin: usize) -> f64 {
         self.lowest * self.ratio.powf(bin as f64)
     }
@@ -64,9 +116,6 @@ pub struct HeatmapLine {
     pub points: Vec<[f64; 2]>,
 }
 
-/// The colour of lines: the only series colour that is not similar to one in the ramp.
-const LINE_COLOR: ColorName = ColorName::Series(1);
-
 impl Heatmap {
     /// A chart of `counts`, column by column, each starting with the lowest bin.
     ///
@@ -80,43 +129,19 @@ impl Heatmap {
         counts: Vec<u32>,
     ) -> Result<Self, ChartError> {
         check_length("counts", counts.len(), grid.columns.saturating_mul(grid.bins))?;
-        let positive = [
-            ("column length", grid.step),
-            ("lowest bin", grid.lowest),
-            ("bin ratio", grid.ratio - 1.0),
-        ];
-        for (subject, value) in positive {
-            if !(value > 0.0 && value.is_finite()) {
-                return Err(ChartError::InvalidValue {
-                    subject: subject.into(),
-                    needed: "above zero and finite",
-                    value,
-                });
-            }
-        }
-        if !grid.start.is_finite() {
-            return Err(ChartError::InvalidValue {
-                subject: "start".into(),
-                needed: "finite",
-                value: grid.start,
-            });
-        }
+        grid.validate()?;
         let max_count = counts.iter().copied().max().unwrap_or(0);
         let occupied_bins = occupied_bin_range(&counts, grid.bins);
-        let y_axis = ChartAxis { kind: ScaleKind::Log, ..y };
-        let title = title.to_owned();
-        let annotations = TimeAnnotations::default();
-        let lines = Vec::new();
         Ok(Self {
-            title,
+            title: title.to_owned(),
             x_axis: x,
-            y_axis,
+            y_axis: ChartAxis { kind: ScaleKind::Log, ..y },
             grid,
             counts,
             max_count,
             occupied_bins,
-            annotations,
-            lines,
+            annotations: TimeAnnotations::default(),
+            lines: Vec::new(),
         })
     }
 
@@ -141,76 +166,8 @@ impl Heatmap {
         self
     }
 
-    /// The lines, interrupted at gaps of more than two columns.
-    fn line_items(&self, frame: &PlotFrame) -> Vec<SceneItem> {
-        let mut items = Vec::new();
-        for line in &self.lines {
-            let near = |a: &[f64; 2], b: &[f64; 2]| b[0] - a[0] <= 2.0 * self.grid.step;
-            for segment in line.points.chunk_by(near) {
-                let project =
-                    |[x, y]: &[f64; 2]| PixelPoint::new(frame.x.to_px(*x), frame.y.to_px(*y));
-                let points: Vec<PixelPoint> = segment.iter().map(project).collect();
-                // A light border keeps the line visible on dark cells.
-                let edge = Stroke::solid(ColorName::Surface, 4.0).with_alpha(0.7);
-                items.push(SceneItem::Path { points: points.clone(), stroke: edge });
-                let stroke = Stroke::solid(LINE_COLOR, 2.0).with_dash(line.dash);
-                items.push(SceneItem::Path { points, stroke });
-            }
-        }
-        items
-    }
-
     fn column_counts(&self, column: usize) -> &[u32] {
         self.counts.get(column * self.grid.bins..(column + 1) * self.grid.bins).unwrap_or_default()
-    }
-
-    /// Returns the function that maps a count to a colour level. It is logarithmic, so that one
-    /// request among thousands is visible.
-    fn count_to_color_level_fn(&self) -> impl Fn(u32) -> u8 + use<> {
-        let log_max = libm::log1p(f64::from(self.max_count)).max(f64::MIN_POSITIVE);
-        let level = move |c: u32| {
-            if c == 0 {
-                0
-            } else {
-                1 + (254.0 * libm::log1p(f64::from(c)) / log_max).round().min(254.0) as u8
-            }
-        };
-        let table: Vec<u8> = (0..=self.max_count.min(4095)).map(level).collect();
-        move |c| table.get(c as usize).copied().unwrap_or_else(|| level(c))
-    }
-
-    /// The raster of the columns `from..to`, at most `width` wide. If columns share a pixel, it
-    /// shows the largest count.
-    fn rasterize_columns(&self, from: usize, to: usize, width: usize) -> Raster {
-        let [low, high] = self.occupied_bins.unwrap_or([0, 0]);
-        let columns = to - from;
-        let bins = high + 1 - low;
-        let width = columns.min(width.max(1));
-        let mut levels = vec![0u8; width * bins];
-        let level = self.count_to_color_level_fn();
-        for i in 0..columns {
-            let x = i * width / columns;
-            for (row, count) in self.column_counts(from + i)[low..=high].iter().enumerate() {
-                let cell = &mut levels[(bins - 1 - row) * width + x];
-                *cell = (*cell).max(level(*count));
-            }
-        }
-        Raster { width, height: bins, levels }
-    }
-
-    /// The column under the cursor, and the bin if the cursor has a vertical position.
-    fn cell_at_cursor(&self, cursor: ChartCursor) -> Option<(usize, Option<usize>)> {
-        let g = &self.grid;
-        if g.columns == 0 || g.bins == 0 || cursor.x.is_nan() {
-            return None;
-        }
-        let column =
-            (((cursor.x - g.start) / g.step + 1e-9).floor().max(0.0) as usize).min(g.columns - 1);
-        let bin = cursor.y.map(|y| {
-            let b = (libm::log(y / g.lowest) / libm::log(g.ratio) + 1e-9).floor().max(0.0) as usize;
-            b.min(g.bins - 1)
-        });
-        Some((column, bin))
     }
 
     fn format_bin_range(&self, bin: usize) -> String {
@@ -220,35 +177,6 @@ impl Heatmap {
             q.format_value(self.grid.bin_lower_edge(bin)),
             q.format_value(self.grid.bin_lower_edge(bin + 1))
         )
-    }
-
-    /// Draws the colour scale at the top right, above the plot.
-    fn draw_color_scale(
-        &self,
-        size: ChartSize,
-        measure: MeasureText<'_>,
-        items: &mut Vec<SceneItem>,
-    ) {
-        if self.max_count == 0 || size.width < 260.0 {
-            return;
-        }
-        let max_label = AxisQuantity::Count.format_value(f64::from(self.max_count));
-        let right = size.width - 14.0;
-        let w = measure(&max_label, TextSize::Small);
-        let put = |x, s: &str| {
-            axis::text_item(
-                PixelPoint::new(x, 3.0),
-                s.to_owned(),
-                TextAnchor::End,
-                TextBaseline::Top,
-                ColorName::Muted,
-            )
-        };
-        items.push(put(right, &max_label));
-        let rect = Rect::new(right - w - 6.0 - 80.0, 4.0, 80.0, 9.0);
-        let levels: Vec<u8> = (1..=80u32).map(|i| (i * 255 / 80).max(1) as u8).collect();
-        items.push(SceneItem::Image { rect, raster: Raster { width: 80, height: 1, levels } });
-        items.push(put(rect.x - 6.0, if size.width < 420.0 { "1" } else { "requests: 1" }));
     }
 }
 
@@ -267,8 +195,9 @@ fn occupied_bin_range(counts: &[u32], bins: usize) -> Option<[usize; 2]> {
 
 impl CursorNavigation for Heatmap {
     fn x_domain(&self) -> [f64; 2] {
-        let g = &self.grid;
-        AxisScale::new(self.x_axis.kind, [g.start, g.column_start(g.columns)], [0.0, 1.0]).domain()
+        let grid = &self.grid;
+        AxisScale::new(self.x_axis.kind, [grid.start, grid.column_start(grid.columns)], [0.0, 1.0])
+            .domain()
     }
 
     fn step_cursor(
@@ -277,20 +206,21 @@ impl CursorNavigation for Heatmap {
         frame: &PlotFrame,
         step: CursorStep,
     ) -> Option<ChartCursor> {
-        let g = &self.grid;
+        let grid = &self.grid;
         let [low, high] = self.occupied_bins?;
         let [from, to] = frame.x.domain();
-        let first = self.cell_at_cursor(ChartCursor { x: from, y: None })?.0;
-        let last = self.cell_at_cursor(ChartCursor { x: to - g.step * 1e-6, y: None })?.0;
-        let current = view.cursor.and_then(|c| self.cell_at_cursor(c));
-        let (column, bin) = current.unwrap_or((first, None));
+        let first = self.grid.cell_at(ChartCursor { x: from, y: None })?.column;
+        // The end of the domain belongs to the next column.
+        let last = self.grid.cell_at(ChartCursor { x: to - grid.step * 1e-6, y: None })?.column;
+        let current = view.cursor.and_then(|c| self.grid.cell_at(c));
+        let GridCell { column, bin } = current.unwrap_or(GridCell { column: first, bin: None });
         let fullest =
             |c: usize| (low..=high).max_by_key(|b| self.column_counts(c)[*b]).unwrap_or(low);
         let column = match step {
             CursorStep::First => first,
             CursorStep::Last => last,
             CursorStep::Previous if current.is_some() => column.saturating_sub(1),
-            CursorStep::Next if current.is_some() => (column + 1).min(g.columns - 1),
+            CursorStep::Next if current.is_some() => (column + 1).min(grid.columns - 1),
             _ => column,
         };
         let bin = match (step, bin) {
@@ -299,8 +229,8 @@ impl CursorNavigation for Heatmap {
             (_, Some(b)) => b,
             (_, None) => fullest(column),
         };
-        let y = g.lowest * g.ratio.powf(bin as f64 + 0.5);
-        Some(ChartCursor { x: g.column_start(column) + g.step / 2.0, y: Some(y) })
+        let y = grid.lowest * grid.ratio.powf(bin as f64 + 0.5);
+        Some(ChartCursor { x: grid.column_start(column) + grid.step / 2.0, y: Some(y) })
     }
 }
 
@@ -346,50 +276,7 @@ impl Chart for Heatmap {
     }
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let g = &self.grid;
-        let [low, high] = self.occupied_bins.unwrap_or([0, g.bins.saturating_sub(1)]);
-        let y_domain = [g.bin_lower_edge(low), g.bin_lower_edge(high + 1)];
-        let track = EventTrack::new(&self.annotations);
-        let margins = PlotMargins {
-            min_left: track.name_width(measure),
-            track: track.height(),
-            ..PlotMargins::default()
-        };
-        let (frame, axis_items) = axis::layout_xy_axes(
-            size,
-            &self.x_axis,
-            view.visible_domain(self.x_domain()),
-            &self.y_axis,
-            y_domain,
-            margins,
-            measure,
-        );
-        let mut scene = Scene::new(size);
-        scene.items = axis_items;
-        self.draw_color_scale(size, measure, &mut scene.items);
-        let [from, to] = frame.x.domain();
-        let from = (((from - g.start) / g.step).floor().max(0.0) as usize).min(g.columns);
-        let to = (((to - g.start) / g.step).ceil().max(0.0) as usize).min(g.columns);
-        if self.occupied_bins.is_some() && from < to {
-            let [top, bottom] =
-                [g.bin_lower_edge(high + 1), g.bin_lower_edge(low)].map(|v| frame.y.to_px(v));
-            let rect = Rect::from_corners(
-                frame.x.to_px(g.column_start(from)),
-                top,
-                frame.x.to_px(g.column_start(to)),
-                bottom,
-            );
-            let raster = self.rasterize_columns(from, to, frame.plot.w.round() as usize);
-            scene.items.push(SceneItem::Clip {
-                rect: frame.plot,
-                items: vec![SceneItem::Image { rect, raster }],
-            });
-            scene.items.push(SceneItem::Clip { rect: frame.plot, items: self.line_items(&frame) });
-        }
-        let items = self.annotations.draw_highlights(&frame, true);
-        scene.items.push(SceneItem::Clip { rect: frame.plot, items });
-        scene.items.extend(track.draw(&frame, measure));
-        DrawnChart { scene, frame }
+        self.draw_chart(view, size, measure)
     }
 
     fn draw_overlay(
@@ -401,36 +288,14 @@ impl Chart for Heatmap {
     ) -> Scene {
         let mut scene = Scene::new(size);
         axis::draw_selection(view, frame, &mut scene.items);
-        let Some((column, bin)) = view.cursor.and_then(|c| self.cell_at_cursor(c)) else {
-            return scene;
-        };
-        scene.items.extend(view.cursor.and_then(|cursor| axis::cursor_line(frame, cursor.x)));
-        if let Some(bin) = bin {
-            let (x, y) = (&frame.x, &frame.y);
-            let rect = Rect::from_corners(
-                x.to_px(self.grid.column_start(column)),
-                y.to_px(self.grid.bin_lower_edge(bin + 1)),
-                x.to_px(self.grid.column_start(column + 1)),
-                y.to_px(self.grid.bin_lower_edge(bin)),
-            );
-            let cell = SceneItem::Rects {
-                rects: vec![rect],
-                fill: Fill::translucent(ColorName::Muted, 0.5),
-            };
-            let py = y.to_px(self.grid.bin_lower_edge(bin) * self.grid.ratio.sqrt());
-            let ends =
-                vec![[PixelPoint::new(frame.plot.x, py), PixelPoint::new(frame.plot.right(), py)]];
-            let stroke = Stroke::hairline(ColorName::Muted);
-            scene.items.push(SceneItem::Clip {
-                rect: frame.plot,
-                items: vec![cell, SceneItem::Segments { ends, stroke }],
-            });
+        if let Some(cursor) = view.cursor {
+            scene.items.extend(self.cursor_items(cursor, frame));
         }
         scene
     }
 
     fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some((column, bin)) = view.cursor.and_then(|c| self.cell_at_cursor(c)) else {
+        let Some(GridCell { column, bin }) = view.cursor.and_then(|c| self.grid.cell_at(c)) else {
             return CursorReadout::default();
         };
         let count = |v: u64| AxisQuantity::Count.format_value(v as f64);

@@ -1,6 +1,8 @@
 //! The distribution of values: logarithmic bins as bars or outlines. Several distributions can be
 //! overlaid, and modes can be marked.
 
+use std::ops::Range;
+
 use super::axis::{self, ChartAxis, PlotMargins};
 use super::color::{ColorName, Fill};
 use super::figure::{
@@ -14,6 +16,9 @@ use super::scene::{
     TextBaseline, TextSize,
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
+
+/// Wider bars are separated by a gap of one pixel.
+const MAX_TOUCHING_BAR_WIDTH_PX: f64 = 5.0;
 
 /// One distribution.
 #[derive(Clone, Debug, PartialEq)]
@@ -127,11 +132,93 @@ impl HistogramChart {
     }
 
     /// The bins that overlap the domain.
-    fn bins_in_domain(&self, [lo, hi]: [f64; 2]) -> std::ops::Range<usize> {
+    fn bins_in_domain(&self, [lo, hi]: [f64; 2]) -> Range<usize> {
         let bins = self.bin_centers.len();
         let from = self.edges.partition_point(|e| *e <= lo).saturating_sub(1).min(bins);
         let to = self.edges.partition_point(|e| *e < hi).min(bins);
         from..to.max(from)
+    }
+
+    /// The highest of these bins in the visible series; 1 if they are all empty.
+    fn highest_bar(&self, view: &Viewport, bins: &Range<usize>) -> f64 {
+        let mut highest = 0.0;
+        for (_, series) in self.visible_series(view) {
+            let values = self.bar_values(series);
+            highest = values[bins.clone()].iter().copied().fold(highest, f64::max);
+        }
+        if highest > 0.0 { highest } else { 1.0 }
+    }
+
+    fn bar_rects(
+        &self,
+        series: &HistogramSeries,
+        bins: Range<usize>,
+        frame: &PlotFrame,
+    ) -> Vec<Rect> {
+        let values = self.bar_values(series);
+        let base = frame.y.to_px(0.0);
+        let bar = |bin: usize| {
+            let left = frame.x.to_px(self.edges[bin]);
+            let right = frame.x.to_px(self.edges[bin + 1]);
+            let gap = if right - left > MAX_TOUCHING_BAR_WIDTH_PX { 1.0 } else { 0.0 };
+            Rect::from_corners(left, frame.y.to_px(values[bin]), right - gap, base)
+        };
+        bins.map(bar).collect()
+    }
+
+    /// A line along the tops of the bars. It begins and ends on the x axis.
+    fn outline(
+        &self,
+        series: &HistogramSeries,
+        bins: Range<usize>,
+        frame: &PlotFrame,
+    ) -> Vec<PixelPoint> {
+        let values = self.bar_values(series);
+        let on_axis =
+            |edge: usize| frame.to_pixel_point(self.edges.get(edge).copied().unwrap_or(1.0), 0.0);
+        let mut points = Vec::with_capacity(bins.len() * 2 + 2);
+        points.push(on_axis(bins.start));
+        for bin in bins.clone() {
+            points.push(frame.to_pixel_point(self.edges[bin], values[bin]));
+            points.push(frame.to_pixel_point(self.edges[bin + 1], values[bin]));
+        }
+        points.push(on_axis(bins.end));
+        points
+    }
+
+    /// A single distribution has bars. Several have outlines, so that none hides another.
+    fn distribution_items(
+        &self,
+        view: &Viewport,
+        bins: &Range<usize>,
+        frame: &PlotFrame,
+    ) -> Vec<SceneItem> {
+        let mut items = Vec::new();
+        for (index, series) in self.visible_series(view) {
+            if self.series.len() == 1 {
+                let rects = self.bar_rects(series, bins.clone(), frame);
+                items.push(SceneItem::Rects { rects, fill: Fill::translucent(series.color, 0.85) });
+                continue;
+            }
+            let points = self.outline(series, bins.clone(), frame);
+            let fill = Fill::translucent(series.color, 0.16);
+            let stroke = Stroke::solid(series.color, 1.5).with_dash(DashPattern::for_series(index));
+            items.push(SceneItem::Area { points: points.clone(), fill });
+            items.push(SceneItem::Path { points, stroke });
+        }
+        items
+    }
+
+    /// A count, or a fraction with its count: `12.5 % (40)`.
+    fn format_bar(&self, series: &HistogramSeries, bin: usize) -> String {
+        let count = AxisQuantity::Count.format_value(series.counts[bin] as f64);
+        match self.height {
+            BarHeightMode::Count => count,
+            BarHeightMode::Fraction => {
+                let fraction = AxisQuantity::Fraction.format_value(self.bar_value(series, bin));
+                format!("{fraction} ({count})")
+            }
+        }
     }
 
     /// A line at each mark, with its name above the plot.
@@ -238,10 +325,7 @@ impl Chart for HistogramChart {
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let x_domain = view.visible_domain(self.x_domain());
         let bins = self.bins_in_domain(x_domain);
-        let tables: Vec<(usize, &HistogramSeries, Vec<f64>)> =
-            self.visible_series(view).map(|(i, s)| (i, s, self.bar_values(s))).collect();
-        let max_value = tables.iter().flat_map(|t| &t.2[bins.clone()]).copied().fold(0.0, f64::max);
-        let max_value = if max_value > 0.0 { max_value } else { 1.0 };
+        let max_value = self.highest_bar(view, &bins);
         let caption = if self.marks.is_empty() { 0.0 } else { axis::CAPTION_HEIGHT_PX };
         let margins = PlotMargins { caption, ..PlotMargins::default() };
         let height = axis::plot_height(size, &self.x_axis, &self.y_axis, margins);
@@ -255,36 +339,7 @@ impl Chart for HistogramChart {
             margins,
             measure,
         );
-        let is_single_series = self.series.len() == 1;
-        let mut data = Vec::new();
-        for (i, s, values) in &tables {
-            let base = frame.y.to_px(0.0);
-            let mut outline = Vec::with_capacity(bins.len() * 2 + 2);
-            outline.push(PixelPoint::new(
-                frame.x.to_px(self.edges.get(bins.start).copied().unwrap_or(1.0)),
-                base,
-            ));
-            let mut bars = Vec::with_capacity(bins.len());
-            for b in bins.clone() {
-                let x0 = frame.x.to_px(self.edges[b]);
-                let x1 = frame.x.to_px(self.edges[b + 1]);
-                let y = frame.y.to_px(values[b]);
-                outline.extend([PixelPoint::new(x0, y), PixelPoint::new(x1, y)]);
-                let gap = if x1 - x0 > 5.0 { 1.0 } else { 0.0 };
-                bars.push(Rect::from_corners(x0, y, x1 - gap, base));
-            }
-            outline.push(PixelPoint::new(outline.last().map_or(0.0, |p| p.x), base));
-            if is_single_series {
-                data.push(SceneItem::Rects { rects: bars, fill: Fill::translucent(s.color, 0.85) });
-            } else {
-                data.push(SceneItem::Area {
-                    points: outline.clone(),
-                    fill: Fill::translucent(s.color, 0.16),
-                });
-                let stroke = Stroke::solid(s.color, 1.5).with_dash(DashPattern::for_series(*i));
-                data.push(SceneItem::Path { points: outline, stroke });
-            }
-        }
+        let data = self.distribution_items(view, &bins, &frame);
 
         let mut scene = Scene::new(size);
         scene.items = axis_items;
@@ -294,35 +349,19 @@ impl Chart for HistogramChart {
     }
 
     fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let (Some(c), Some(last)) = (view.cursor, self.bin_centers.len().checked_sub(1)) else {
+        let (Some(cursor), Some(last)) = (view.cursor, self.bin_centers.len().checked_sub(1))
+        else {
             return CursorReadout::default();
         };
-        let i = self.edges.partition_point(|e| *e <= c.x).saturating_sub(1).min(last);
-        let q = self.x_axis.quantity;
-        let values = self
-            .visible_series(view)
-            .map(|(n, s)| {
-                let count = AxisQuantity::Count.format_value(s.counts[i] as f64);
-                let value = match self.height {
-                    BarHeightMode::Count => count,
-                    BarHeightMode::Fraction => {
-                        format!(
-                            "{} ({count})",
-                            AxisQuantity::Fraction.format_value(self.bar_value(s, i))
-                        )
-                    }
-                };
-                ReadoutValue { series: Some(n), label: s.label.clone(), value }
-            })
-            .collect();
-        CursorReadout {
-            position_label: format!(
-                "{} to {}",
-                q.format_value(self.edges[i]),
-                q.format_value(self.edges[i + 1])
-            ),
-            values,
-        }
+        let bin = self.edges.partition_point(|edge| *edge <= cursor.x).saturating_sub(1).min(last);
+        let values = self.visible_series(view).map(|(index, series)| ReadoutValue {
+            series: Some(index),
+            label: series.label.clone(),
+            value: self.format_bar(series, bin),
+        });
+        let from = self.x_axis.quantity.format_value(self.edges[bin]);
+        let to = self.x_axis.quantity.format_value(self.edges[bin + 1]);
+        CursorReadout { position_label: format!("{from} to {to}"), values: values.collect() }
     }
 
     fn data_table(&self) -> ChartTable<'_> {

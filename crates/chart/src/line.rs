@@ -1,29 +1,28 @@
 //! A line chart of values over time: several series, confidence bands, and annotated time ranges
 //! such as faults and the warm-up.
 
+mod curves;
 mod drawing;
 
 use std::sync::Arc;
 
+pub use curves::{Curve, CurvePoint};
+
 use super::annotations::TimeAnnotations;
 use super::axis::{self, ChartAxis, PlotMargins};
-use super::color::{ColorName, Fill};
+use super::color::ColorName;
 use super::decimate;
 use super::event_track::EventTrack;
 use super::figure::{
     Chart, ChartError, ChartTable, DrawnChart, check_ascending, check_length, step_cursor_through,
 };
-use super::line_decorations::{NeutralBand, isolated_points, spaced_marker_positions};
+use super::line_decorations::NeutralBand;
 use super::number::format_change;
 use super::readout::{CursorReadout, LegendEntry, LegendSymbol, ReadoutValue};
 use super::scale::{AxisScale, PlotFrame, ScaleKind};
-use super::scene::{
-    ChartSize, DashPattern, MarkerShape, MeasureText, PixelPoint, Scene, SceneItem,
-};
+use super::scene::{ChartSize, DashPattern, MarkerShape, MeasureText, Scene};
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
-/// With at most this many points that stand for separate runs, each gets a marker.
-const MAX_POINTS_WITH_MARKERS: usize = 30;
 /// More lines get a legend.
 const MAX_LABELLED_LINES: usize = 4;
 
@@ -45,25 +44,6 @@ pub struct LineSeries {
     pub y: Arc<[f64]>,
     /// Lower and upper bound of the confidence interval of each value, NaN if there is none.
     pub band: Option<[Arc<[f64]>; 2]>,
-}
-
-/// A series of [`LineChart::from_curves`].
-#[derive(Clone, Debug)]
-pub struct Curve {
-    pub label: String,
-    pub color: ColorName,
-    pub is_dashed: bool,
-    pub points: Vec<CurvePoint>,
-}
-
-#[derive(Clone, Debug)]
-pub struct CurvePoint {
-    pub x: f64,
-    pub y: f64,
-    /// The ends of its error bar.
-    pub range: Option<[f64; 2]>,
-    /// Names its position at the cursor.
-    pub label: String,
 }
 
 /// A chart of values over time.
@@ -146,50 +126,6 @@ impl LineChart {
         }
         self.series.push(series);
         Ok(self)
-    }
-
-    /// A chart whose series each have their own positions, which are connected in the given order.
-    pub fn from_curves(
-        title: &str,
-        x_axis: ChartAxis,
-        y_axis: ChartAxis,
-        curves: Vec<Curve>,
-    ) -> Result<Self, ChartError> {
-        let mut x =
-            Vec::from_iter(curves.iter().flat_map(|curve| &curve.points).map(|point| point.x));
-        x.sort_unstable_by(f64::total_cmp);
-        x.dedup();
-        let mut chart = LineChart::new(title, x_axis, y_axis, x.as_slice().into())?
-            .with_y_from_zero(true)
-            .with_error_bars();
-        chart.x_labels = vec![String::new(); x.len()];
-        for Curve { label, color, is_dashed, points } in curves {
-            let mut columns = [(); 3].map(|()| vec![f64::NAN; x.len()]);
-            let mut path = Vec::new();
-            for point in points {
-                let index = x.partition_point(|x| *x < point.x);
-                let [low, high] = point.range.unwrap_or([f64::NAN; 2]);
-                columns
-                    .iter_mut()
-                    .zip([point.y, low, high])
-                    .for_each(|(column, value)| column[index] = value);
-                chart.x_labels[index] = point.label;
-                path.push(index);
-            }
-            let [y, low, high] = columns.map(Arc::<[f64]>::from);
-            chart.secondary_series.extend(is_dashed.then_some(chart.series.len()));
-            chart.series.push(LineSeries {
-                label,
-                color,
-                y,
-                band: low.iter().any(|value| value.is_finite()).then_some([low, high]),
-            });
-            chart.paths.push(path);
-        }
-        if chart.x_axis.kind == ScaleKind::Linear && chart.x_axis.ticks.is_empty() {
-            chart.x_start = Some(0.0);
-        }
-        Ok(chart)
     }
 
     /// Adds a series with the next colour. Values may be missing.
@@ -293,29 +229,6 @@ impl LineChart {
         self.series.iter().enumerate().filter(|(_, series)| !series.label.is_empty())
     }
 
-    fn marker_positions(
-        &self,
-        series: usize,
-        points: &[PixelPoint],
-        frame: &PlotFrame,
-    ) -> Vec<PixelPoint> {
-        let mut drawable = points.iter().copied().filter(|point| point.is_drawable());
-        let is_of_runs = !self.x_labels.is_empty() && points.len() <= MAX_POINTS_WITH_MARKERS;
-        if self.series[series].label.is_empty() {
-            return Vec::new();
-        }
-        if is_of_runs || self.scattered_series.contains(&series) {
-            return drawable.collect();
-        }
-        let mut marked = isolated_points(points);
-        if !self.has_direct_labels() {
-            marked.extend(spaced_marker_positions(points, frame, series));
-        } else {
-            marked.extend(drawable.next_back());
-        }
-        marked
-    }
-
     fn dash_pattern(&self, series: usize) -> DashPattern {
         if self.secondary_series.contains(&series) {
             DashPattern::Dashed
@@ -349,6 +262,17 @@ impl LineChart {
         self.x_labels.get(n).cloned().unwrap_or_else(|| self.x_axis.format_value(self.x[n]))
     }
 
+    /// The n-th value of a series, and its confidence interval if it has one.
+    fn format_with_interval(&self, series: &LineSeries, n: usize) -> String {
+        let text = |value| self.y_axis.quantity.format_value(value);
+        match &series.band {
+            Some([low, high]) if low[n].is_finite() && high[n].is_finite() => {
+                format!("{} ({} to {})", text(series.y[n]), text(low[n]), text(high[n]))
+            }
+            _ => text(series.y[n]),
+        }
+    }
+
     /// The end of the time that the n-th value represents.
     fn period_end(&self, n: usize) -> f64 {
         let step = || n.checked_sub(1).map_or(1.0, |before| self.x[n] - self.x[before]);
@@ -365,25 +289,6 @@ impl LineChart {
                 .copied()
                 .unwrap_or(self.series[series].color.series_index_or(series)),
         )
-    }
-
-    /// The line of a series, interrupted at the breaks.
-    fn series_points(&self, s: &LineSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
-        let mut points = Vec::with_capacity((frame.plot.w as usize * 4).min(s.y.len()) + 2);
-        let ends = self.breaks.iter().copied().chain([self.x.len()]);
-        let mut from = 0;
-        for to in ends {
-            let x = self.x.get(from..to);
-            let y = s.y.get(from..to);
-            if let (Some(x), Some(y)) = (x, y) {
-                if !points.is_empty() {
-                    points.push(PixelPoint::BREAK);
-                }
-                decimate::decimate_line(x, y, &frame.x, &frame.y, &mut points);
-            }
-            from = to;
-        }
-        points
     }
 
     fn visible_series<'a>(
@@ -414,23 +319,13 @@ impl LineChart {
 
 impl CursorNavigation for LineChart {
     fn x_domain(&self) -> [f64; 2] {
-        match (self.x.first(), self.x.last()) {
-            (Some(a), Some(b)) => {
-                let end = self.x_end.unwrap_or(*b).max(*b);
-                AxisScale::new(
-                    self.x_axis.kind,
-                    [self.x_start.unwrap_or(*a).min(*a), end],
-                    [0.0, 1.0],
-                )
-                .domain()
+        let domain = match (self.x.first(), self.x.last()) {
+            (Some(&first), Some(&last)) => {
+                [self.x_start.unwrap_or(first).min(first), self.x_end.unwrap_or(last).max(last)]
             }
-            _ => AxisScale::new(
-                self.x_axis.kind,
-                [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
-                [0.0, 1.0],
-            )
-            .domain(),
-        }
+            _ => [self.x_start.unwrap_or(0.0), self.x_end.unwrap_or(1.0)],
+        };
+        AxisScale::new(self.x_axis.kind, domain, [0.0, 1.0]).domain()
     }
 
     fn step_cursor(
@@ -443,9 +338,11 @@ impl CursorNavigation for LineChart {
     }
 
     fn extend_to_period_end(&self, [from, to]: [f64; 2]) -> [f64; 2] {
-        let next = self.x.partition_point(|x| *x <= to);
-        let until = self.x_end.zip(next.checked_sub(1)).map(|(end, n)| self.period_end(n).min(end));
-        [from, until.unwrap_or(to)]
+        let last_included = self.x.partition_point(|x| *x <= to).checked_sub(1);
+        match (last_included, self.x_end) {
+            (Some(index), Some(end)) => [from, self.period_end(index).min(end)],
+            _ => [from, to],
+        }
     }
 }
 
@@ -529,22 +426,7 @@ impl Chart for LineChart {
             return scene;
         };
         scene.items.extend(axis::cursor_line(frame, self.x[i]));
-        if frame.x.contains(self.x[i]) {
-            for (n, s) in self.visible_series(view) {
-                let p = frame.to_pixel_point(self.x[i], s.y[i]);
-                if p.is_drawable() && frame.plot.contains(p) {
-                    let points = vec![p];
-                    let fill = Fill::solid(s.color);
-                    scene.items.push(SceneItem::Markers {
-                        points,
-                        shape: self.marker_shape(n),
-                        radius: 4.5,
-                        fill,
-                        hollow: false,
-                    });
-                }
-            }
-        }
+        scene.items.extend(self.cursor_markers(view, i, frame));
         scene
     }
 
@@ -552,24 +434,18 @@ impl Chart for LineChart {
         let Some(i) = view.cursor.and_then(|c| decimate::nearest_index(&self.x, c.x)) else {
             return CursorReadout::default();
         };
-        let value = |s: &LineSeries| match &s.band {
-            Some([low, high]) if low[i].is_finite() && high[i].is_finite() => {
-                let q = self.y_axis.quantity;
-                format!(
-                    "{} ({} to {})",
-                    q.format_value(s.y[i]),
-                    q.format_value(low[i]),
-                    q.format_value(high[i])
-                )
-            }
-            _ => self.y_axis.quantity.format_value(s.y[i]),
-        };
         let mut values: Vec<ReadoutValue> = self
             .visible_series(view)
             .filter(|(_, s)| !s.label.is_empty() && (self.paths.is_empty() || s.y[i].is_finite()))
-            .map(|(n, s)| ReadoutValue { series: Some(n), label: s.label.clone(), value: value(s) })
+            .map(|(n, s)| ReadoutValue {
+                series: Some(n),
+                label: s.label.clone(),
+                value: self.format_with_interval(s, i),
+            })
             .collect();
-        if let ([before, after], true) = (&self.series[..], self.shows_change) {
+        if self.shows_change
+            && let [before, after] = &self.series[..]
+        {
             let value = format_change(before.y[i], after.y[i]);
             values.push(ReadoutValue { series: None, label: "change".into(), value });
         }

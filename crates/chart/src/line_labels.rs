@@ -73,6 +73,32 @@ pub(super) fn draw_line_names(
     margin: f64,
     measure: MeasureText<'_>,
 ) -> Vec<SceneItem> {
+    let mut items = Vec::new();
+    let names = place_names(lines, plot, margin - GAP_PX, measure);
+    for PlacedName { top, rows, color } in names.into_iter().filter(|name| name.top >= 0.0) {
+        for (index, text) in rows.into_iter().enumerate() {
+            let y = top + ROW_HEIGHT_PX * (index as f64 + 0.5);
+            items.push(SceneItem::Text(TextLabel {
+                position: PixelPoint::new(plot.right() + GAP_PX, y),
+                text,
+                anchor: TextAnchor::Start,
+                baseline: TextBaseline::Middle,
+                size: TextSize::Strong,
+                color,
+            }));
+        }
+    }
+    items
+}
+
+/// The names from top to bottom, without overlaps. If there are too many, the first ones are above
+/// the chart.
+fn place_names(
+    lines: &[DrawnLine],
+    plot: Rect,
+    max_width: f64,
+    measure: MeasureText<'_>,
+) -> Vec<PlacedName> {
     let may_wrap = 2.0 * ROW_HEIGHT_PX * lines.len() as f64 <= plot.h + ROW_HEIGHT_PX;
     let mut ends = Vec::from_iter(
         lines
@@ -80,11 +106,12 @@ pub(super) fn draw_line_names(
             .filter(|line| !line.label.is_empty())
             .filter_map(|line| Some((line.end_y(plot)?, line))),
     );
-    ends.sort_by(|a, b| a.0.total_cmp(&b.0));
-    let max_width = margin - GAP_PX;
+    ends.sort_by(|(a, _), (b, _)| a.total_cmp(b));
     let all_rows = Vec::from_iter(
         lines.iter().flat_map(|line| wrap(&line.label, max_width, may_wrap, measure)),
     );
+
+    // Each name is at the end of its line, or else below the previous name.
     let mut names = Vec::new();
     let mut free_from = plot.y - ROW_HEIGHT_PX / 2.0;
     for (end_y, line) in ends {
@@ -103,24 +130,12 @@ pub(super) fn draw_line_names(
         free_from = name.top + name.height();
         names.push(name);
     }
+
+    // Names that were pushed below the plot move back up, and push the others.
     let mut free_until = plot.bottom() + ROW_HEIGHT_PX / 2.0;
     for name in names.iter_mut().rev() {
         name.top = name.top.min(free_until - name.height());
         free_until = name.top;
     }
-    let mut items = Vec::new();
-    for PlacedName { top, rows, color } in names.into_iter().filter(|name| name.top >= 0.0) {
-        for (index, text) in rows.into_iter().enumerate() {
-            let y = top + ROW_HEIGHT_PX * (index as f64 + 0.5);
-            items.push(SceneItem::Text(TextLabel {
-                position: PixelPoint::new(plot.right() + GAP_PX, y),
-                text,
-                anchor: TextAnchor::Start,
-                baseline: TextBaseline::Middle,
-                size: TextSize::Strong,
-                color,
-            }));
-        }
-    }
-    items
+    names
 }

@@ -28,6 +28,12 @@ pub enum AxisQuantity {
 }
 
 const MINUS: char = '\u{2212}';
+const HOUR_S: f64 = 3600.0;
+const DAY_S: f64 = 86_400.0;
+/// A date axis that is longer has years in its labels.
+const MAX_SPAN_WITHOUT_YEAR_S: f64 = 300.0 * DAY_S;
+/// Keeps a tick such as 999.999… from missing the next larger unit through a rounding error.
+const ROUNDING_ALLOWANCE: f64 = 1.0 + 1e-9;
 
 /// Formats `v` with this number of decimals and a Unicode minus sign, never as "−0". From five
 /// digits on, thousands are separated by a narrow space, as in tables.
@@ -97,7 +103,7 @@ fn format_minutes_and_seconds(seconds: f64, decimals: usize, show_hours: bool) -
     let secs = (total / unit).floor();
     let part = remainder(total, unit);
     let sign = if seconds < 0.0 && total > 0.0 { "\u{2212}" } else { "" };
-    let h = (secs / 3600.0).floor();
+    let h = (secs / HOUR_S).floor();
     let m = (secs / 60.0).floor();
     let s = remainder(secs, 60.0);
     let mut out = if show_hours {
@@ -116,7 +122,7 @@ pub fn format_run_time(seconds: f64) -> String {
     if seconds < 59.995 {
         format!("{seconds:.2} s")
     } else {
-        format_minutes_and_seconds(seconds, 2, seconds >= 3600.0)
+        format_minutes_and_seconds(seconds, 2, seconds >= HOUR_S)
     }
 }
 
@@ -126,7 +132,8 @@ pub fn format_change(before: f64, after: f64) -> String {
     let percent = (100.0 * (ratio - 1.0)).round();
     match ratio {
         _ if !ratio.is_finite() => "–".into(),
-        3.0.. => format!("{}×", format_fixed(ratio, usize::from(ratio < 10.0))),
+        10.0.. => format!("{}×", format_fixed(ratio, 0)),
+        3.0.. => format!("{}×", format_fixed(ratio, 1)),
         _ if percent > 0.0 => format!("+{percent} %"),
         _ => format!("{} %", format_fixed(percent, 0)),
     }
@@ -136,10 +143,10 @@ pub fn format_change(before: f64, after: f64) -> String {
 pub fn format_time_range([from, to]: [f64; 2]) -> String {
     let separator = if from < 0.0 { " to " } else { "–" };
     if to > 120.0 {
-        let ends = [from, to].map(|end| format_minutes_and_seconds(end, 0, to >= 3600.0));
+        let ends = [from, to].map(|end| format_minutes_and_seconds(end, 0, to >= HOUR_S));
         return ends.join(separator);
     }
-    let number = |end: f64| format_fixed(end, usize::from(end.fract() != 0.0));
+    let number = |end: f64| format_fixed(end, if end.fract() == 0.0 { 0 } else { 1 });
     format!("{}{separator}{} s", number(from), number(to))
 }
 
@@ -243,12 +250,14 @@ impl TickFormat {
             AxisQuantity::Fraction | AxisQuantity::Change => (n.divisor, n.unit) = (0.01, "%"),
             AxisQuantity::Rank => (n.divisor, n.suffix) = (0.01, "%"),
             AxisQuantity::Elapsed if max_abs > 60.0 => {
-                n.style = LabelStyle::Clock { hours: max_abs >= 3600.0 };
+                n.style = LabelStyle::Clock { hours: max_abs >= HOUR_S };
             }
             AxisQuantity::Elapsed => n.unit = "s",
             AxisQuantity::Date => {
-                n.style =
-                    LabelStyle::Date { time: step < 86_400.0, year: high - low > 300.0 * 86_400.0 };
+                n.style = LabelStyle::Date {
+                    time: step < DAY_S,
+                    year: high - low > MAX_SPAN_WITHOUT_YEAR_S,
+                };
             }
             AxisQuantity::Count | AxisQuantity::Plain => {}
         }
@@ -300,11 +309,11 @@ fn format_with_own_unit(quantity: AxisQuantity, v: f64) -> String {
     };
     match quantity {
         AxisQuantity::Micros => {
-            let (div, unit) = latency_divisor_and_unit(v * (1.0 + 1e-9));
+            let (div, unit) = latency_divisor_and_unit(v * ROUNDING_ALLOWANCE);
             format!("{} {unit}", short(v / div))
         }
         AxisQuantity::PerSecond | AxisQuantity::Count | AxisQuantity::Plain => {
-            let (div, unit) = si_divisor_and_prefix(v * (1.0 + 1e-9));
+            let (div, unit) = si_divisor_and_prefix(v * ROUNDING_ALLOWANCE);
             let per = if quantity == AxisQuantity::PerSecond { "/s" } else { "" };
             format!("{}{unit}{per}", short(v / div))
         }

@@ -15,6 +15,9 @@ use super::scene::{
 };
 use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 
+/// Ranks that differ by less are equal, apart from rounding errors.
+const RANK_TOLERANCE: f64 = 1e-12;
+
 /// One curve: values at ascending percentile ranks.
 #[derive(Clone, Debug)]
 pub struct PercentileCurve {
@@ -29,6 +32,51 @@ pub struct PercentileCurve {
     /// The last rank with enough samples above it. The curve is grey beyond it. See
     /// [`max_reliable_rank`].
     pub max_reliable_rank: f64,
+}
+
+impl PercentileCurve {
+    fn validate(&self) -> Result<(), ChartError> {
+        check_ascending(&self.label, &self.ranks)?;
+        check_length(&self.label, self.values.len(), self.ranks.len())?;
+        for edge in self.band.iter().flatten() {
+            check_length(&format!("{} (band)", self.label), edge.len(), self.ranks.len())?;
+        }
+        for &value in self.ranks.first().into_iter().chain(self.ranks.last()) {
+            if !(0.0..1.0).contains(&value) {
+                let subject = format!("{} (rank)", self.label);
+                let needed = "from 0 to below 1";
+                return Err(ChartError::InvalidValue { subject, needed, value });
+            }
+        }
+        Ok(())
+    }
+
+    /// The area between the bounds of the confidence intervals.
+    fn band_item(&self, frame: &PlotFrame) -> Option<SceneItem> {
+        let [low, high] = self.band.as_ref()?;
+        let mut points = Vec::new();
+        let mut lower_edge = Vec::new();
+        decimate::decimate_line(&self.ranks, high, &frame.x, &frame.y, &mut points);
+        decimate::decimate_line(&self.ranks, low, &frame.x, &frame.y, &mut lower_edge);
+        points.extend(lower_edge.iter().rev());
+        points.retain(|point| point.is_drawable());
+        Some(SceneItem::Area { points, fill: Fill::translucent(self.color, 0.16) })
+    }
+
+    /// The value at a rank, and its confidence interval if it has one.
+    fn format_at_rank(&self, rank: f64, quantity: AxisQuantity) -> String {
+        let Some(i) = index_at_rank(self, rank) else { return "–".to_owned() };
+        let text = |value| quantity.format_value(value);
+        // Tables mark uncertain values with the same symbol.
+        let mark = if self.ranks[i] > self.max_reliable_rank { "≈" } else { "" };
+        let value = text(self.values[i]);
+        match &self.band {
+            Some([low, high]) if low[i].is_finite() && high[i].is_finite() => {
+                format!("{mark}{value} ({} to {})", text(low[i]), text(high[i]))
+            }
+            _ => format!("{mark}{value}"),
+        }
+    }
 }
 
 /// The highest rank with at least `min_samples_above` of the `n` samples above it.
@@ -67,19 +115,8 @@ impl PercentileChart {
         y_axis: ChartAxis,
         curves: Vec<PercentileCurve>,
     ) -> Result<Self, ChartError> {
-        for c in &curves {
-            check_ascending(&c.label, &c.ranks)?;
-            check_length(&c.label, c.values.len(), c.ranks.len())?;
-            for edge in c.band.iter().flatten() {
-                check_length(&format!("{} (band)", c.label), edge.len(), c.ranks.len())?;
-            }
-            for end in c.ranks.first().iter().chain(c.ranks.last().iter()) {
-                if !(0.0..1.0).contains(*end) {
-                    let subject = format!("{} (rank)", c.label);
-                    let needed = "from 0 to below 1";
-                    return Err(ChartError::InvalidValue { subject, needed, value: **end });
-                }
-            }
+        for curve in &curves {
+            curve.validate()?;
         }
         let mut ranks: Vec<f64> = curves.iter().flat_map(|c| c.ranks.iter().copied()).collect();
         ranks.sort_by(f64::total_cmp);
@@ -135,9 +172,30 @@ impl PercentileChart {
             .nice_domain(AxisScale::new(self.y_axis.kind, [lo, hi], [1.0, 0.0]).domain(), height)
     }
 
+    fn draw_curve(&self, index: usize, frame: &PlotFrame, items: &mut Vec<SceneItem>) {
+        let curve = &self.curves[index];
+        let style = self.style_index(index);
+        let [reliable, uncertain] = Self::split_at_reliable_rank(curve, frame);
+
+        let dotted =
+            Stroke::solid(curve.color, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
+        items.push(SceneItem::Path { points: uncertain, stroke: dotted });
+        if index < self.style_indices.len() {
+            items.push(SceneItem::Markers {
+                points: spaced_marker_positions(&reliable, frame, index),
+                shape: MarkerShape::for_series(style),
+                radius: 3.5,
+                fill: Fill::solid(curve.color),
+                hollow: false,
+            });
+        }
+        let stroke = Stroke::solid(curve.color, 2.0).with_dash(DashPattern::for_series(style));
+        items.push(SceneItem::Path { points: reliable, stroke });
+    }
+
     /// The line of a curve, split at the last reliable rank into a normal and a grey part.
     fn split_at_reliable_rank(c: &PercentileCurve, frame: &PlotFrame) -> [Vec<PixelPoint>; 2] {
-        let split = c.ranks.partition_point(|p| *p <= c.max_reliable_rank + 1e-12);
+        let split = c.ranks.partition_point(|p| *p <= c.max_reliable_rank + RANK_TOLERANCE);
         let mut solid = Vec::new();
         let mut grey = Vec::new();
         decimate::decimate_line(
@@ -163,13 +221,23 @@ impl PercentileChart {
 
 /// The index of the value for rank `p`: that of the nearest rank at or above it, as in a histogram.
 fn index_at_rank(c: &PercentileCurve, p: f64) -> Option<usize> {
-    let i = c.ranks.partition_point(|r| *r < p - 1e-12);
+    let i = c.ranks.partition_point(|r| *r < p - RANK_TOLERANCE);
     (i < c.ranks.len()).then_some(i)
+}
+
+/// The number of digits depends on the position on the axis: one more for each nine. A rank is
+/// never rounded up to 100 %.
+fn format_cursor_rank(rank: f64) -> String {
+    let nines = (-(1.0 - rank).log10()).max(0.0).floor() as usize;
+    let percent_decimals = nines + 1;
+    let scale = 10f64.powi(percent_decimals as i32 + 2);
+    let rounded = (rank * scale).round() / scale;
+    AxisQuantity::Rank.format_value(rounded.min(rank.max(0.999_999)))
 }
 
 impl CursorNavigation for PercentileChart {
     fn x_domain(&self) -> [f64; 2] {
-        let first = self.ranks.first().filter(|rank| **rank >= 0.5).map_or(0.0, |_| 0.5);
+        let first = if self.ranks.first().is_some_and(|rank| *rank >= 0.5) { 0.5 } else { 0.0 };
         let last = self.ranks.last().copied().unwrap_or(0.99);
         AxisScale::new(ScaleKind::Percentile, [first, last], [0.0, 1.0]).domain()
     }
@@ -251,35 +319,14 @@ impl Chart for PercentileChart {
             margins,
             measure,
         );
-        let mut data = Vec::new();
-        for (_, c) in self.visible_curves(view) {
-            if let Some([low, high]) = &c.band {
-                let mut points = Vec::new();
-                let mut under = Vec::new();
-                decimate::decimate_line(&c.ranks, high, &frame.x, &frame.y, &mut points);
-                decimate::decimate_line(&c.ranks, low, &frame.x, &frame.y, &mut under);
-                points.extend(under.iter().rev());
-                points.retain(|p| p.is_drawable());
-                data.push(SceneItem::Area { points, fill: Fill::translucent(c.color, 0.16) });
-            }
+
+        let mut data = Vec::from_iter(
+            self.visible_curves(view).filter_map(|(_, curve)| curve.band_item(&frame)),
+        );
+        for (index, _) in self.visible_curves(view) {
+            self.draw_curve(index, &frame, &mut data);
         }
-        for (i, c) in self.visible_curves(view) {
-            let [solid, uncertain] = Self::split_at_reliable_rank(c, &frame);
-            let stroke =
-                Stroke::solid(c.color, 1.25).with_dash(DashPattern::Dotted).with_alpha(0.6);
-            data.push(SceneItem::Path { points: uncertain, stroke });
-            if self.style_indices.get(i).is_some() {
-                let points = spaced_marker_positions(&solid, &frame, i);
-                let shape = MarkerShape::for_series(self.style_index(i));
-                let fill = Fill::solid(c.color);
-                data.push(SceneItem::Markers { points, shape, radius: 3.5, fill, hollow: false });
-            }
-            data.push(SceneItem::Path {
-                points: solid,
-                stroke: Stroke::solid(c.color, 2.0)
-                    .with_dash(DashPattern::for_series(self.style_index(i))),
-            });
-        }
+
         let mut scene = Scene::new(size);
         scene.items = axis_items;
         scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });
@@ -320,37 +367,15 @@ impl Chart for PercentileChart {
     }
 
     fn readout(&self, view: &Viewport, _: &PlotFrame) -> CursorReadout {
-        let Some(p) = view.cursor.map(|c| c.x) else { return CursorReadout::default() };
-        let q = self.y_axis.quantity;
-        let values = self
-            .visible_curves(view)
-            .map(|(n, c)| {
-                let value = index_at_rank(c, p).map_or("–".to_owned(), |i| {
-                    // Tables mark uncertain values with the same symbol.
-                    let uncertainty_note =
-                        if c.ranks[i] > c.max_reliable_rank { "≈" } else { "" };
-                    match &c.band {
-                        Some([l, h]) if l[i].is_finite() && h[i].is_finite() => {
-                            format!(
-                                "{uncertainty_note}{} ({} to {})",
-                                q.format_value(c.values[i]),
-                                q.format_value(l[i]),
-                                q.format_value(h[i])
-                            )
-                        }
-                        _ => format!("{uncertainty_note}{}", q.format_value(c.values[i])),
-                    }
-                });
-                ReadoutValue { series: Some(n), label: c.label.clone(), value }
-            })
-            .collect();
-        // The number of digits depends on the position on the axis: one more for each nine.
-        let digits = (-(1.0 - p).log10()).max(0.0).floor() as usize + 1;
-        let rounded = (p * 10f64.powi(digits as i32 + 2)).round() / 10f64.powi(digits as i32 + 2);
-        CursorReadout {
-            position_label: AxisQuantity::Rank.format_value(rounded.min(p.max(0.999_999))),
-            values,
-        }
+        let Some(ChartCursor { x: rank, .. }) = view.cursor else {
+            return CursorReadout::default();
+        };
+        let values = self.visible_curves(view).map(|(index, curve)| ReadoutValue {
+            series: Some(index),
+            label: curve.label.clone(),
+            value: curve.format_at_rank(rank, self.y_axis.quantity),
+        });
+        CursorReadout { position_label: format_cursor_rank(rank), values: values.collect() }
     }
 
     fn data_table(&self) -> ChartTable<'_> {

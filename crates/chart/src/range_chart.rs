@@ -65,7 +65,9 @@ impl RangeChart {
     }
 
     fn extent_of(&self, periods: &std::ops::Range<usize>) -> [f64; 2] {
-        [self.periods[periods.start][0], self.periods[periods.end - 1][1]]
+        let [start, _] = self.periods[periods.start];
+        let [_, end] = self.periods[periods.end - 1];
+        [start, end]
     }
 
     /// The selected periods, or else the visible ones.
@@ -124,6 +126,22 @@ impl RangeChart {
     }
 }
 
+fn is_side_by_side(size: ChartSize) -> bool {
+    size.width >= MIN_SIDE_BY_SIDE_WIDTH_PX
+}
+
+/// The panel's plot is beside or below the lines, and aligned with their plot.
+fn panel_plot(size: ChartSize, lines_size: ChartSize, lines_plot: Rect) -> Rect {
+    let right = size.width - 1.0;
+    if is_side_by_side(size) {
+        let left = lines_size.width + PANEL_GAP_PX;
+        Rect::from_corners(left, lines_plot.y, right, lines_plot.bottom())
+    } else {
+        let top = lines_size.height + STRIP_HEIGHT_PX + 12.0;
+        Rect::from_corners(lines_plot.x, top, right, size.height - 24.0)
+    }
+}
+
 impl CursorNavigation for RangeChart {
     fn x_domain(&self) -> [f64; 2] {
         self.lines.x_domain()
@@ -165,8 +183,7 @@ impl Chart for RangeChart {
     }
 
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let is_side_by_side = size.width >= MIN_SIDE_BY_SIDE_WIDTH_PX;
-        let lines_size = if is_side_by_side {
+        let lines_size = if is_side_by_side(size) {
             ChartSize::new(size.width * (1.0 - PANEL_WIDTH_SHARE) - PANEL_GAP_PX, size.height)
         } else {
             let panel_height = PANEL_HEIGHT_SHARE * (size.height - self.extra_height());
@@ -180,6 +197,7 @@ impl Chart for RangeChart {
         let DrawnChart { scene, frame } =
             self.lines.draw_within(view, lines_size, margins, measure);
         let mut scene = Scene { items: scene.items, ..Scene::new(size) };
+
         if !self.y_caption.is_empty() {
             let at = PixelPoint::new(frame.plot.x - 8.0, 0.0);
             let caption = self.y_caption.into();
@@ -191,22 +209,16 @@ impl Chart for RangeChart {
                 ColorName::Muted,
             ));
         }
-        scene.items.extend(
-            view.range.into_iter().flat_map(|range| self.draw_range(range, &frame, measure)),
-        );
+        if let Some(range) = view.range {
+            scene.items.extend(self.draw_range(range, &frame, measure));
+        }
         let Some(periods) = self.shown_periods(view) else { return DrawnChart { scene, frame } };
-        let plot = if is_side_by_side {
-            let left = lines_size.width + PANEL_GAP_PX;
-            Rect::from_corners(left, frame.plot.y, size.width - 1.0, frame.plot.bottom())
-        } else {
-            let top = lines_size.height + STRIP_HEIGHT_PX + 12.0;
-            Rect::from_corners(frame.plot.x, top, size.width - 1.0, size.height - 24.0)
-        };
+
         let layout = PanelLayout {
-            plot,
+            plot: panel_plot(size, lines_size, frame.plot),
             y_axis: self.lines.axes().1,
             y_domain: frame.y.domain(),
-            has_y_labels: !is_side_by_side,
+            has_y_labels: !is_side_by_side(size),
             subtitle: self.format_range(self.extent_of(&periods)),
         };
         scene.items.extend(self.details.panel(periods).draw(&layout, measure));

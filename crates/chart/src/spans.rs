@@ -14,6 +14,14 @@ use super::viewport::{ChartCursor, CursorNavigation, CursorStep, Viewport};
 use crate::truncation;
 
 const SPAN_HEIGHT_PX: f64 = 22.0;
+/// Keeps the shortest spans visible.
+const MIN_SPAN_WIDTH_PX: f64 = 3.0;
+/// A span without an end extends this far beyond the plot, so that it looks open.
+const OPEN_END_OVERHANG_PX: f64 = 8.0;
+/// Between a label and the edge of its span.
+const LABEL_GAP_PX: f64 = 4.0;
+/// In a narrower chart, the names are above the rows.
+const MIN_WIDTH_FOR_NAMES_BESIDE_PX: f64 = 480.0;
 
 /// A span of time.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,6 +35,50 @@ pub struct SpanChartBar {
     /// A short label, drawn in or beside the span.
     pub text: String,
     pub color: ColorName,
+}
+
+impl SpanChartBar {
+    /// The fill and the outline. Without an end, the outline is dashed, and open on the right.
+    fn box_items(&self, rect: Rect) -> [SceneItem; 2] {
+        let horizontal = |y| [PixelPoint::new(rect.x, y), PixelPoint::new(rect.right(), y)];
+        let vertical = |x| [PixelPoint::new(x, rect.y), PixelPoint::new(x, rect.bottom())];
+        let mut ends = vec![horizontal(rect.y), horizontal(rect.bottom()), vertical(rect.x)];
+        if self.to.is_some() {
+            ends.push(vertical(rect.right()));
+        }
+        let dash = if self.to.is_some() { DashPattern::Solid } else { DashPattern::Dashed };
+        [
+            SceneItem::Rects { rects: vec![rect], fill: Fill::translucent(self.color, 0.3) },
+            SceneItem::Segments { ends, stroke: Stroke::solid(self.color, 1.5).with_dash(dash) },
+        ]
+    }
+
+    /// The label is inside the span if it fits, or else after or before it. `None` if that place is
+    /// outside the plot.
+    fn label_item(
+        &self,
+        [left, right]: [f64; 2],
+        y: f64,
+        plot: Rect,
+        measure: MeasureText<'_>,
+    ) -> Option<SceneItem> {
+        let visible_left = left.max(plot.x);
+        let visible_right = right.min(plot.right());
+        let needed_width = measure(&self.text, TextSize::Small) + 2.0 * LABEL_GAP_PX;
+        let (x, anchor) = if needed_width <= visible_right - visible_left {
+            ((visible_left + visible_right) / 2.0, TextAnchor::Middle)
+        } else if right + needed_width <= plot.right() {
+            (right + LABEL_GAP_PX, TextAnchor::Start)
+        } else {
+            (left - LABEL_GAP_PX, TextAnchor::End)
+        };
+        if !(plot.x..=plot.right()).contains(&x) {
+            return None;
+        }
+        let text = truncation::truncate_to_width(&self.text, TextSize::Small, plot.w, measure);
+        let at = PixelPoint::new(x, y);
+        Some(axis::text_item(at, text, anchor, TextBaseline::Middle, ColorName::Text))
+    }
 }
 
 /// A timeline with rows of spans.
@@ -125,10 +177,8 @@ impl CursorNavigation for TimelineChart {
             (CursorStep::Next | CursorStep::Down, Some(i)) => (i + 1).min(last),
         };
         let span = &self.spans[i];
-        Some(ChartCursor {
-            x: span.from,
-            y: Some(span.row as f64 + axis::row_data_center_and_height(frame).0),
-        })
+        let (middle, _) = axis::row_data_center_and_height(frame);
+        Some(ChartCursor { x: span.from, y: Some(span.row as f64 + middle) })
     }
 }
 
@@ -154,7 +204,7 @@ impl Chart for TimelineChart {
     fn draw(&self, view: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
         let names: Vec<&str> = self.rows.iter().map(String::as_str).collect();
         let domain = view.visible_domain(self.x_domain());
-        let beside = size.width >= 480.0;
+        let beside = size.width >= MIN_WIDTH_FOR_NAMES_BESIDE_PX;
         let rows = axis::layout_rows(size, &self.axis, domain, &names, 0.0, beside, measure);
         let (frame, plot) = (rows.frame, rows.frame.plot);
         let span_height = SPAN_HEIGHT_PX.min(rows.data_height * 0.8);
@@ -163,49 +213,13 @@ impl Chart for TimelineChart {
         for span in &self.spans {
             let y = frame.y.to_px(span.row as f64 + rows.middle);
             let from = frame.x.to_px(span.from);
-            // A span without an end is open at the edge of the plot.
-            let to = span.to.map_or(plot.right() + 8.0, |to| frame.x.to_px(to)).max(from + 3.0);
+            let to = span.to.map_or(plot.right() + OPEN_END_OVERHANG_PX, |to| frame.x.to_px(to));
+            let to = to.max(from + MIN_SPAN_WIDTH_PX);
             let rect = Rect::from_corners(from, y - span_height / 2.0, to, y + span_height / 2.0);
-            data.push(SceneItem::Rects {
-                rects: vec![rect],
-                fill: Fill::translucent(span.color, 0.3),
-            });
-            let corner = |x: f64, y: f64| PixelPoint::new(x, y);
-            let mut ends = vec![
-                [corner(rect.x, rect.y), corner(rect.right(), rect.y)],
-                [corner(rect.x, rect.bottom()), corner(rect.right(), rect.bottom())],
-                [corner(rect.x, rect.y), corner(rect.x, rect.bottom())],
-            ];
-            if span.to.is_some() {
-                ends.push([corner(rect.right(), rect.y), corner(rect.right(), rect.bottom())]);
-            }
-            let dash = if span.to.is_some() { DashPattern::Solid } else { DashPattern::Dashed };
-            data.push(SceneItem::Segments {
-                ends,
-                stroke: Stroke::solid(span.color, 1.5).with_dash(dash),
-            });
-            let visible_width = to.min(plot.right()) - from.max(plot.x);
-            let label_width = measure(&span.text, TextSize::Small) + 8.0;
-            let (x, anchor) = if label_width <= visible_width {
-                ((from.max(plot.x) + to.min(plot.right())) / 2.0, TextAnchor::Middle)
-            } else if to + label_width <= plot.right() {
-                (to + 4.0, TextAnchor::Start)
-            } else {
-                (from - 4.0, TextAnchor::End)
-            };
-            let label = truncation::truncate_to_width(&span.text, TextSize::Small, plot.w, measure);
-            let inside = (plot.x..=plot.right()).contains(&x);
-            if inside {
-                let at = PixelPoint::new(x, y);
-                texts.push(axis::text_item(
-                    at,
-                    label,
-                    anchor,
-                    TextBaseline::Middle,
-                    ColorName::Text,
-                ));
-            }
+            data.extend(span.box_items(rect));
+            texts.extend(span.label_item([from, to], y, plot, measure));
         }
+
         let mut scene = Scene::new(size);
         scene.items = rows.items;
         scene.items.push(SceneItem::Clip { rect: axis::data_clip_rect(&frame, view), items: data });

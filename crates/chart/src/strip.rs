@@ -52,6 +52,16 @@ pub struct StripChart {
     strips: Vec<StripRow>,
 }
 
+/// A client's mean in one row.
+#[derive(Clone, Copy)]
+struct ClientValue {
+    client: usize,
+    value: f64,
+}
+
+/// Decides how finely the ends of the axis are rounded. It is fixed, so that the domain does not
+/// change with the chart's size.
+const NOMINAL_AXIS_LENGTH_PX: f64 = 300.0;
 /// Largest distance between the pointer and the centre of a dot that selects it, pixels.
 const HIT_RADIUS_PX: f64 = 14.0;
 
@@ -125,24 +135,58 @@ impl StripChart {
             .iter()
             .enumerate()
             .filter(|(_, p)| p.is_drawable())
-            .min_by(|a, b| distance(a.1).total_cmp(&distance(b.1)))?;
+            .min_by(|(_, a), (_, b)| distance(a).total_cmp(&distance(b)))?;
         (distance(p) <= HIT_RADIUS_PX).then_some(DotAtCursor { strip: row, client })
     }
 
     /// The clients in a row with their values, in ascending order.
-    fn clients_sorted_by_value(&self, row: usize, view: &Viewport) -> Vec<(usize, f64)> {
+    fn clients_sorted_by_value(&self, row: usize, view: &Viewport) -> Vec<ClientValue> {
         let Some(strip) = self.strips.get(row) else { return Vec::new() };
-        let mut out: Vec<(usize, f64)> = strip
-            .means
-            .iter()
-            .copied()
-            .enumerate()
-            .filter(|(i, v)| {
-                self.is_plottable(*v) && view.is_series_visible(self.clients[*i].group)
-            })
-            .collect();
-        out.sort_by(|a, b| a.1.total_cmp(&b.1));
-        out
+        let mut visible = Vec::new();
+        for (client, &value) in strip.means.iter().enumerate() {
+            if self.is_plottable(value) && view.is_series_visible(self.clients[client].group) {
+                visible.push(ClientValue { client, value });
+            }
+        }
+        visible.sort_by(|a, b| a.value.total_cmp(&b.value));
+        visible
+    }
+
+    /// Draws a ring around the client's dot in every row, and labels the dot under the cursor.
+    fn highlight_client(
+        &self,
+        hit: DotAtCursor,
+        view: &Viewport,
+        frame: &PlotFrame,
+        size: ChartSize,
+        measure: MeasureText<'_>,
+    ) -> Vec<SceneItem> {
+        let client = &self.clients[hit.client];
+        let mut items = Vec::new();
+        for (row, strip) in self.strips.iter().enumerate() {
+            let (dots, radius) = self.layout_dots(row, view, frame);
+            let Some(&dot) = dots.get(hit.client) else { continue };
+            if !(dot.is_drawable() && frame.plot.contains(dot)) {
+                continue;
+            }
+            let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
+            items.push(SceneItem::Markers {
+                points: vec![dot],
+                shape: MarkerShape::for_series(client.group),
+                radius: radius + 2.5,
+                fill: Fill::solid(color),
+                hollow: true,
+            });
+            if row == hit.strip {
+                let value = self.x_axis.quantity.format_value(strip.means[hit.client]);
+                let text = format!("{} {value}", client.label);
+                let is_near_bottom = dot.y + 30.0 > size.height;
+                let top = if is_near_bottom { dot.y - radius - 22.0 } else { dot.y + radius + 5.0 };
+                let position = PixelPoint::new(dot.x, top);
+                axis::draw_label_badge(position, &text, size, measure, &mut items);
+            }
+        }
+        items
     }
 }
 
@@ -156,9 +200,10 @@ impl CursorNavigation for StripChart {
         let (lo, hi) =
             all.fold((f64::INFINITY, f64::NEG_INFINITY), |(a, b), v| (a.min(v), b.max(v)));
         let d = if lo <= hi { [lo, hi] } else { [1.0, 10.0] };
-        let d = self
-            .x_axis
-            .nice_domain(AxisScale::new(self.x_axis.kind, d, [0.0, 1.0]).domain(), 300.0);
+        let d = self.x_axis.nice_domain(
+            AxisScale::new(self.x_axis.kind, d, [0.0, 1.0]).domain(),
+            NOMINAL_AXIS_LENGTH_PX,
+        );
         AxisScale::new(self.x_axis.kind, d, [0.0, 1.0]).domain()
     }
 
@@ -178,8 +223,8 @@ impl CursorNavigation for StripChart {
         };
         let sorted = self.clients_sorted_by_value(row, view);
         let last = sorted.len().checked_sub(1)?;
-        let at =
-            hit.and_then(|h| sorted.iter().position(|(e, _)| *e == h.client && row == h.strip));
+        let at = hit
+            .and_then(|h| sorted.iter().position(|dot| dot.client == h.client && row == h.strip));
         let i = match (step, at) {
             (CursorStep::Last, _) => last,
             (CursorStep::First, _) => 0,
@@ -187,12 +232,12 @@ impl CursorNavigation for StripChart {
             (CursorStep::Next, Some(i)) => (i + 1).min(last),
             // In another row, goes to the dot with the nearest value.
             (_, _) => {
-                let x = view.cursor.map_or(sorted[0].1, |c| c.x);
-                (0..=last)
-                    .min_by(|a, b| (sorted[*a].1 - x).abs().total_cmp(&(sorted[*b].1 - x).abs()))?
+                let x = view.cursor.map_or(sorted[0].value, |cursor| cursor.x);
+                let distance = |index: &usize| (sorted[*index].value - x).abs();
+                (0..=last).min_by(|a, b| distance(a).total_cmp(&distance(b)))?
             }
         };
-        let (client, x) = sorted[i];
+        let ClientValue { client, value: x } = sorted[i];
         let (dots, _) = self.layout_dots(row, view, frame);
         let p = dots.get(client)?;
         Some(ChartCursor { x, y: Some(frame.y.to_value(p.y)) })
@@ -211,10 +256,10 @@ impl Chart for StripChart {
         for (row, s) in self.strips.iter().enumerate() {
             let v = self.clients_sorted_by_value(row, &Viewport::default());
             let (Some(first), Some(last)) = (v.first(), v.last()) else { continue };
-            let middle = v[v.len() / 2].1;
-            let lo = q.format_value(first.1);
+            let middle = v[v.len() / 2].value;
+            let lo = q.format_value(first.value);
             let mid = q.format_value(middle);
-            let hi = q.format_value(last.1);
+            let hi = q.format_value(last.value);
             out += &format!(" {}: {lo} to {hi}, middle {mid}.", s.label);
         }
         out
@@ -277,51 +322,11 @@ impl Chart for StripChart {
     ) -> Scene {
         let mut scene = Scene::new(size);
         axis::draw_selection(view, frame, &mut scene.items);
-        let Some(hit) = self.dot_at_cursor(view, frame) else {
-            if let Some(c) = view.cursor {
-                axis::draw_crosshair(
-                    view,
-                    frame,
-                    &self.x_axis.quantity.format_value(c.x),
-                    size,
-                    measure,
-                    &mut scene.items,
-                );
-            }
-            return scene;
-        };
-        // Marks the same client in every row.
-        for row in 0..self.strips.len() {
-            let (dots, radius) = self.layout_dots(row, view, frame);
-            let Some(p) =
-                dots.get(hit.client).filter(|p| p.is_drawable() && frame.plot.contains(**p))
-            else {
-                continue;
-            };
-            let group = self.clients[hit.client].group;
-            let color = if row == hit.strip { ColorName::Text } else { ColorName::Muted };
-            let points = vec![*p];
-            let shape = MarkerShape::for_series(group);
-            scene.items.push(SceneItem::Markers {
-                points,
-                shape,
-                radius: radius + 2.5,
-                fill: Fill::solid(color),
-                hollow: true,
-            });
-            if row == hit.strip {
-                let v = self.x_axis.quantity.format_value(self.strips[row].means[hit.client]);
-                let text = format!("{} {v}", self.clients[hit.client].label);
-                let y =
-                    if p.y + 30.0 > size.height { p.y - radius - 22.0 } else { p.y + radius + 5.0 };
-                axis::draw_label_badge(
-                    PixelPoint::new(p.x, y),
-                    &text,
-                    size,
-                    measure,
-                    &mut scene.items,
-                );
-            }
+        if let Some(hit) = self.dot_at_cursor(view, frame) {
+            scene.items.extend(self.highlight_client(hit, view, frame, size, measure));
+        } else if let Some(cursor) = view.cursor {
+            let label = self.x_axis.quantity.format_value(cursor.x);
+            axis::draw_crosshair(view, frame, &label, size, measure, &mut scene.items);
         }
         scene
     }

@@ -148,17 +148,7 @@ impl SvgWriter<'_> {
                 self.write_stroked_path(&d, *stroke, false);
             }
             SceneItem::Segments { ends, stroke } => {
-                let mut d = String::new();
-                for [a, b] in ends.iter().filter(|[a, b]| a.is_drawable() && b.is_drawable()) {
-                    let _ = write!(
-                        d,
-                        "M{} {}L{} {}",
-                        format_coord(a.x),
-                        format_coord(a.y),
-                        format_coord(b.x),
-                        format_coord(b.y)
-                    );
-                }
+                let d = segments_path_data(ends);
                 let axis_aligned = ends.iter().all(|[a, b]| a.x == b.x || a.y == b.y);
                 self.write_stroked_path(&d, *stroke, axis_aligned);
             }
@@ -177,22 +167,18 @@ impl SvgWriter<'_> {
             SceneItem::Markers { points, shape, radius, fill, hollow } => {
                 self.write_markers(points, *shape, *radius, *fill, *hollow);
             }
-            SceneItem::Clip { rect, items } => {
-                self.clip_count += 1;
-                let x = format_coord(rect.x);
-                let y = format_coord(rect.y);
-                let w = format_coord(rect.w);
-                let h = format_coord(rect.h);
-                let id = format!("clip-{}-{}", self.id, self.clip_count);
-                self.push_str(&format!(
-                    "<clipPath id=\"{id}\"><rect x=\"{x}\" y=\"{y}\" width=\"{w}\" \
-                     height=\"{h}\"/></clipPath>\n\
-                     <g clip-path=\"url(#{id})\">\n"
-                ));
-                self.write_items(items);
-                self.push_str("</g>\n");
-            }
+            SceneItem::Clip { rect, items } => self.write_clipped(*rect, items),
         }
+    }
+
+    fn write_clipped(&mut self, rect: Rect, items: &[SceneItem]) {
+        self.clip_count += 1;
+        let id = format!("clip-{}-{}", self.id, self.clip_count);
+        let bounds = bounds_attributes(rect);
+        self.push_str(&format!("<clipPath id=\"{id}\"><rect {bounds}/></clipPath>\n"));
+        self.push_str(&format!("<g clip-path=\"url(#{id})\">\n"));
+        self.write_items(items);
+        self.push_str("</g>\n");
     }
 
     fn write_stroked_path(&mut self, d: &str, stroke: Stroke, crisp: bool) {
@@ -239,15 +225,10 @@ impl SvgWriter<'_> {
         }
     }
 
-    fn write_rect(&mut self, r: Rect, fill: &str, alpha: f64) {
-        let x = format_coord(r.x);
-        let y = format_coord(r.y);
-        let w = format_coord(r.w);
-        let h = format_coord(r.h);
-        let o = opacity_attribute(alpha);
-        self.push_str(&format!(
-            "<rect x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\" fill=\"{fill}\"{o}/>\n"
-        ));
+    fn write_rect(&mut self, rect: Rect, fill: &str, alpha: f64) {
+        let bounds = bounds_attributes(rect);
+        let opacity = opacity_attribute(alpha);
+        self.push_str(&format!("<rect {bounds} fill=\"{fill}\"{opacity}/>\n"));
     }
 
     fn write_text(&mut self, l: &TextLabel) {
@@ -323,12 +304,9 @@ impl SvgWriter<'_> {
     ) {
         let Some(bytes) = encode_bmp(raster, palette) else { return };
         let data = base64::engine::general_purpose::STANDARD.encode(bytes);
-        let x = format_coord(rect.x);
-        let y = format_coord(rect.y);
-        let w = format_coord(rect.w);
-        let h = format_coord(rect.h);
+        let bounds = bounds_attributes(rect);
         self.push_str(&format!(
-            "<image{class} x=\"{x}\" y=\"{y}\" width=\"{w}\" height=\"{h}\" \
+            "<image{class} {bounds} \
              preserveAspectRatio=\"none\" style=\"image-rendering:pixelated\" \
              href=\"data:image/bmp;base64,{data}\"/>\n"
         ));
@@ -355,6 +333,11 @@ impl SvgWriter<'_> {
     }
 }
 
+fn bounds_attributes(rect: Rect) -> String {
+    let [x, y, width, height] = [rect.x, rect.y, rect.w, rect.h].map(format_coord);
+    format!("x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\"")
+}
+
 fn opacity_attribute(alpha: f64) -> String {
     if alpha < 1.0 {
         format!(" opacity=\"{}\"", format_coord(alpha.max(0.0)))
@@ -378,6 +361,15 @@ fn path_data(points: &[PixelPoint], close: bool) -> String {
         if close {
             d.push('Z');
         }
+    }
+    d
+}
+
+fn segments_path_data(ends: &[[PixelPoint; 2]]) -> String {
+    let mut d = String::new();
+    for [from, to] in ends.iter().filter(|[from, to]| from.is_drawable() && to.is_drawable()) {
+        let _ = write!(d, "M{} {}", format_coord(from.x), format_coord(from.y));
+        let _ = write!(d, "L{} {}", format_coord(to.x), format_coord(to.y));
     }
     d
 }

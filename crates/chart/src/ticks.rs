@@ -38,6 +38,10 @@ pub enum AxisOrientation {
 const HORIZONTAL_LABEL_GAP_PX: f64 = 10.0;
 const VERTICAL_LABEL_GAP_PX: f64 = 6.0;
 const TEXT_HEIGHT_PX: f64 = 12.0;
+/// A horizontal axis is divided into steps of at least about this length.
+const MIN_HORIZONTAL_STEP_PX: f64 = 48.0;
+/// The relative difference below which two values are equal, apart from rounding errors.
+const TOLERANCE: f64 = 1e-9;
 const TIME_STEPS_S: [f64; 20] = [
     1.0, 2.0, 5.0, 10.0, 15.0, 30.0, 60.0, 120.0, 300.0, 600.0, 900.0, 1800.0, 3600.0, 7200.0,
     10_800.0, 21_600.0, 43_200.0, 86_400.0, 172_800.0, 604_800.0,
@@ -51,7 +55,7 @@ pub fn nice_step(quantity: AxisQuantity, raw: f64) -> f64 {
     }
     if matches!(quantity, AxisQuantity::Elapsed | AxisQuantity::Date)
         && raw > 0.5
-        && let Some(s) = TIME_STEPS_S.into_iter().find(|s| *s >= raw * (1.0 - 1e-9))
+        && let Some(s) = TIME_STEPS_S.into_iter().find(|s| *s >= raw * (1.0 - TOLERANCE))
     {
         return s;
     }
@@ -63,7 +67,7 @@ pub fn nice_step(quantity: AxisQuantity, raw: f64) -> f64 {
     [1.0, 2.0, 5.0, 10.0]
         .map(|m| m * p)
         .into_iter()
-        .find(|s| *s >= raw * (1.0 - 1e-9))
+        .find(|s| *s >= raw * (1.0 - TOLERANCE))
         .unwrap_or(10.0 * p)
 }
 
@@ -88,7 +92,7 @@ pub fn vertical_step_count(height: f64) -> f64 {
 pub fn nice_linear_domain(quantity: AxisQuantity, [lo, hi]: [f64; 2], step_count: f64) -> [f64; 2] {
     let widened = |[lo, hi]: [f64; 2]| {
         let step = nice_step(quantity, (hi - lo) / step_count.max(1.0));
-        [(lo / step + 1e-9).floor() * step, (hi / step - 1e-9).ceil() * step]
+        [(lo / step + TOLERANCE).floor() * step, (hi / step - TOLERANCE).ceil() * step]
     };
     // Widening both ends may add a step, so that the ticks need the next larger one.
     widened(widened([lo, hi]))
@@ -103,9 +107,9 @@ pub fn nice_log_domain([lo, hi]: [f64; 2]) -> [f64; 2] {
         let p = 10f64.powf(v.log10().floor());
         let steps = [1.0, 2.0, 5.0, 10.0].map(|m| m * p);
         if up {
-            steps.into_iter().find(|s| *s >= v * (1.0 - 1e-9)).unwrap_or(v)
+            steps.into_iter().find(|s| *s >= v * (1.0 - TOLERANCE)).unwrap_or(v)
         } else {
-            steps.into_iter().rev().find(|s| *s <= v * (1.0 + 1e-9)).unwrap_or(v)
+            steps.into_iter().rev().find(|s| *s <= v * (1.0 + TOLERANCE)).unwrap_or(v)
         }
     };
     [near(lo, false), near(hi, true)]
@@ -119,7 +123,7 @@ fn log_tick_values([lo, hi]: [f64; 2], factors: &[f64], decade_stride: i32) -> V
     (a..=b)
         .filter(|k| k.rem_euclid(decade_stride) == 0)
         .flat_map(|k| factors.iter().map(move |f| f * 10f64.powi(k)))
-        .filter(|v| *v >= lo * (1.0 - 1e-9) && *v <= hi * (1.0 + 1e-9))
+        .filter(|v| *v >= lo * (1.0 - TOLERANCE) && *v <= hi * (1.0 + TOLERANCE))
         .collect()
 }
 
@@ -146,35 +150,56 @@ fn percentile_tick_values([lo, hi]: [f64; 2], coarse: i32) -> Vec<f64> {
     all
 }
 
-/// Sets of values to try, finest first, each with its step (0 if it varies).
+/// The values of a possible set of ticks.
+struct TickSet {
+    values: Vec<f64>,
+    /// The distance between neighbours; 0 if it varies.
+    step: f64,
+}
+
+/// The sets to try, finest first.
 fn candidate_tick_sets(
     scale: &AxisScale,
     quantity: AxisQuantity,
     max_ticks: usize,
-) -> Vec<(Vec<f64>, f64)> {
-    let d = scale.domain();
-    let mut out: Vec<(Vec<f64>, f64)> = Vec::new();
+) -> Vec<TickSet> {
+    let mut sets = uneven_tick_sets(scale);
+    // For less than a decade, or less than a nine, the steps of a linear axis are better.
+    if sets.first().is_none_or(|finest| finest.values.len() < 3) {
+        sets = even_tick_sets(scale.domain(), quantity, max_ticks);
+    }
+    sets.retain(|set| !set.values.is_empty());
+    sets
+}
+
+/// Decades or nines, finest first. A linear scale has none.
+fn uneven_tick_sets(scale: &AxisScale) -> Vec<TickSet> {
+    let domain = scale.domain();
+    let mut lists = Vec::new();
     match scale.kind() {
         ScaleKind::Log => {
-            out.push((log_tick_values(d, &[1.0, 2.0, 5.0], 1), 0.0));
-            out.push((log_tick_values(d, &[1.0, 3.0], 1), 0.0));
-            out.extend([1, 2, 3, 4, 6].map(|every| (log_tick_values(d, &[1.0], every), 0.0)));
+            lists.push(log_tick_values(domain, &[1.0, 2.0, 5.0], 1));
+            lists.push(log_tick_values(domain, &[1.0, 3.0], 1));
+            lists.extend([1, 2, 3, 4, 6].map(|stride| log_tick_values(domain, &[1.0], stride)));
         }
-        ScaleKind::Percentile => out.extend((0..5).map(|c| (percentile_tick_values(d, c), 0.0))),
+        ScaleKind::Percentile => {
+            lists.extend((0..5).map(|coarse| percentile_tick_values(domain, coarse)));
+        }
         ScaleKind::Linear => {}
     }
-    // For less than a decade, or less than a nine, the steps of a linear axis are better.
-    if out.first().is_none_or(|(v, _)| v.len() < 3) {
-        out.clear();
-        for n in (1..=max_ticks.max(1)).rev() {
-            let s = nice_step(quantity, (d[1] - d[0]) / n as f64);
-            if out.last().is_none_or(|(_, last)| (last - s).abs() > s * 1e-9) {
-                out.push((multiples_in_domain(d, s), s));
-            }
+    lists.into_iter().map(|values| TickSet { values, step: 0.0 }).collect()
+}
+
+/// Multiples of round steps, finest first.
+fn even_tick_sets([low, high]: [f64; 2], quantity: AxisQuantity, max_ticks: usize) -> Vec<TickSet> {
+    let mut sets: Vec<TickSet> = Vec::new();
+    for step_count in (1..=max_ticks.max(1)).rev() {
+        let step = nice_step(quantity, (high - low) / step_count as f64);
+        if sets.last().is_none_or(|last| (last.step - step).abs() > step * TOLERANCE) {
+            sets.push(TickSet { values: multiples_in_domain([low, high], step), step });
         }
     }
-    out.retain(|(v, _)| !v.is_empty());
-    out
+    sets
 }
 
 struct TickLayout {
@@ -226,12 +251,14 @@ pub fn fit_ticks(
     measure: MeasureText<'_>,
 ) -> AxisTicks {
     let max_ticks = match orientation {
-        AxisOrientation::Horizontal(_) => (scale.length_px() / 48.0).floor().clamp(1.0, 12.0),
+        AxisOrientation::Horizontal(_) => {
+            (scale.length_px() / MIN_HORIZONTAL_STEP_PX).floor().clamp(1.0, 12.0)
+        }
         AxisOrientation::Vertical(_) => vertical_step_count(scale.length_px()),
     } as usize;
     let mut ticks = AxisTicks { major: Vec::new(), unit: "" };
     let found = candidate_tick_sets(scale, quantity, max_ticks);
-    for (i, (values, step)) in found.iter().enumerate() {
+    for (i, TickSet { values, step }) in found.iter().enumerate() {
         // Percentile axes with even steps cover a small range, so they use the format of linear
         // axes.
         let even = *step > 0.0 && scale.kind() == ScaleKind::Percentile;
@@ -275,6 +302,19 @@ pub fn fit_given_ticks(
     fits.then(|| AxisTicks { major, unit: notation.unit() })
 }
 
+struct MeasuredTick {
+    tick: Tick,
+    /// Half the width of its label, px.
+    half_width: f64,
+}
+
+impl MeasuredTick {
+    fn has_room_before(&self, next: &MeasuredTick) -> bool {
+        let distance = next.tick.label_px - self.tick.label_px;
+        distance >= self.half_width + next.half_width + HORIZONTAL_LABEL_GAP_PX
+    }
+}
+
 /// Every n-th of these named values, counted from the last, so that their labels don't touch.
 pub fn fit_named_ticks(
     scale: &AxisScale,
@@ -296,7 +336,7 @@ pub fn fit_named_ticks(
         let half_width = measure(&label, TextSize::Small) / 2.0;
         let px = scale.to_px(*value);
         let label_px = px.min(chart_width - half_width).max(half_width);
-        (Tick { value: *value, px, label, label_px }, half_width)
+        MeasuredTick { tick: Tick { value: *value, px, label, label_px }, half_width }
     };
     let visible =
         Vec::from_iter(values.iter().zip(names).filter(|(value, _)| scale.contains(**value)));
@@ -304,12 +344,8 @@ pub fn fit_named_ticks(
     for stride in least_stride.max(1)..=visible.len() {
         let mut ticks = Vec::from_iter(visible.iter().copied().rev().step_by(stride).map(tick));
         ticks.reverse();
-        let has_room = |pair: &[(Tick, f64)]| {
-            let distance = pair[1].0.label_px - pair[0].0.label_px;
-            distance >= pair[0].1 + pair[1].1 + HORIZONTAL_LABEL_GAP_PX
-        };
-        if ticks.windows(2).all(has_room) {
-            return ticks.into_iter().map(|(tick, _)| tick).collect();
+        if ticks.windows(2).all(|pair| pair[0].has_room_before(&pair[1])) {
+            return ticks.into_iter().map(|measured| measured.tick).collect();
         }
     }
     Vec::new()

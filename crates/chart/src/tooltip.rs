@@ -33,20 +33,25 @@ impl Tooltip {
 
     /// The same values for screen readers: `sticky p50 455 ms, p99 540 ms`.
     pub fn to_readout(&self) -> CursorReadout {
-        let value = |row: &TooltipRow| {
-            let names = self.columns.iter().filter(|_| row.cells.len() == self.columns.len());
-            let names =
-                names.map(|name| format!("{name} ")).chain(std::iter::repeat(String::new()));
-            let cells = names.zip(&row.cells).map(|(name, (text, _))| name + text);
-            ReadoutValue {
-                series: None,
-                label: row.label.clone(),
-                value: Vec::from_iter(cells).join(", "),
+        let values = self.rows.iter().map(|row| ReadoutValue {
+            series: None,
+            label: row.label.clone(),
+            value: self.join_cells(row),
+        });
+        CursorReadout { position_label: self.heading.clone(), values: values.collect() }
+    }
+
+    /// If the row has a cell for each column, each text follows the name of its column.
+    fn join_cells(&self, row: &TooltipRow) -> String {
+        let has_all_columns = row.cells.len() == self.columns.len();
+        let mut texts = Vec::new();
+        for (column, (text, _)) in row.cells.iter().enumerate() {
+            if has_all_columns {
+                texts.push(format!("{} {text}", self.columns[column]));
+            } else {
+                texts.push(text.clone());
             }
-        };
-        CursorReadout {
-            position_label: self.heading.clone(),
-            values: self.rows.iter().map(value).collect(),
         }
+        texts.join(", ")
     }
 }

@@ -21,6 +21,8 @@ const MIN_DETAILED_WIDTH_PX: f64 = 640.0;
 const MAX_CLIENT_DOTS: usize = 18;
 const DOTS_PER_ROW: usize = 6;
 const DOT_PITCH_PX: f64 = 11.0;
+/// The number of straight segments that approximate a band's curved edge.
+const BAND_SEGMENTS: i32 = 24;
 const NODE_RADIUS_PX: f64 = 14.0;
 
 /// Rates are per second.
@@ -76,6 +78,14 @@ fn stack(widths: &[f64], size: ChartSize) -> Vec<f64> {
     widths.iter().map(top).collect()
 }
 
+/// For each node, the y at which its bands begin in the two columns.
+struct BandTops {
+    /// In the column of the nodes that are contacted first.
+    first: Vec<f64>,
+    /// In the column of the nodes at which requests end.
+    last: Vec<f64>,
+}
+
 /// The items of a diagram, and where its columns are.
 struct Drawing<'a> {
     scene: Scene,
@@ -87,12 +97,27 @@ struct Drawing<'a> {
     right: f64,
 }
 
-impl Drawing<'_> {
+impl<'a> Drawing<'a> {
+    fn new(size: ChartSize, measure: MeasureText<'a>) -> Self {
+        let is_detailed = size.width >= MIN_DETAILED_WIDTH_PX;
+        // The margins hold the labels of the clients and of the servers.
+        let (left, right_margin) = if is_detailed { (160.0, 240.0) } else { (68.0, 170.0) };
+        let right = size.width - right_margin;
+        let fork = f64::midpoint(left, right);
+        Drawing { scene: Scene::new(size), measure, is_detailed, left, fork, right }
+    }
+
+    fn add_headings(&mut self, last_heading: &str) {
+        let (size, color) = (TextSize::Normal, ColorName::Muted);
+        self.add_text([self.fork, 8.0], TextAnchor::Middle, "Contacted first", size, color);
+        self.add_text([self.right + 16.0, 8.0], TextAnchor::Start, last_heading, size, color);
+    }
+
     /// From one upper corner to the other, in a smooth step.
     fn add_band(&mut self, from: PixelPoint, to: PixelPoint, width: f64, color: ColorName) {
         let edge = |offset: f64| {
-            (0..=24).map(move |step| {
-                let t = f64::from(step) / 24.0;
+            (0..=BAND_SEGMENTS).map(move |step| {
+                let t = f64::from(step) / f64::from(BAND_SEGMENTS);
                 let eased = t * t * (3.0 - 2.0 * t);
                 PixelPoint::new(
                     from.x + t * (to.x - from.x),
@@ -224,6 +249,62 @@ impl TrafficChart {
         self.nodes.iter().map(|node| node.last_rate).sum::<f64>().max(f64::MIN_POSITIVE)
     }
 
+    fn band_width(&self, rate: f64) -> f64 {
+        (MAX_BANDS_PX - ROW_GAP_PX) * rate / self.total_rate()
+    }
+
+    /// Bands leave and arrive in the order of the nodes, so that they cross as little as possible.
+    fn draw_bands(&self, tops: &BandTops, drawing: &mut Drawing<'_>) {
+        // What a node redirects is divided among the others in proportion to their inflow.
+        let all_inflow: f64 = self.nodes.iter().map(TrafficNode::inflow).sum();
+        let redirected = |from: &TrafficNode, to: &TrafficNode| {
+            if all_inflow > 0.0 { from.outflow() * to.inflow() / all_inflow } else { 0.0 }
+        };
+
+        let mut arrivals = tops.last.clone();
+        for (row, node) in self.nodes.iter().enumerate() {
+            let mut departure = PixelPoint::new(drawing.fork, tops.first[row]);
+            let clients = PixelPoint::new(drawing.left, departure.y);
+            drawing.add_band(clients, departure, self.band_width(node.first_rate), self.color);
+
+            for (target_row, target) in self.nodes.iter().enumerate() {
+                let (rate, color, prefix) = if target_row == row {
+                    (node.first_rate.min(node.last_rate), self.color, "")
+                } else {
+                    (redirected(node, target), ColorName::Muted, "redirected ")
+                };
+                let width = self.band_width(rate);
+                let arrival = PixelPoint::new(drawing.right, arrivals[target_row]);
+                drawing.add_band(departure, arrival, width, color);
+                drawing.add_rate(arrival.y, width, &format!("{prefix}{}", format_rate(rate)));
+                departure.y += width;
+                arrivals[target_row] += width;
+            }
+        }
+    }
+
+    /// Draws each node's bar in both columns, its clients and its labels.
+    fn draw_nodes(&self, tops: &BandTops, drawing: &mut Drawing<'_>) {
+        for (row, node) in self.nodes.iter().enumerate() {
+            let first_height = self.band_width(node.first_rate);
+            let last_height = self.band_width(node.last_rate).max(1.0);
+            let first = Rect::new(drawing.fork - 1.5, tops.first[row], 3.0, first_height);
+            let last = Rect::new(drawing.right, tops.last[row], 7.0, last_height);
+            let fill = Fill::solid(self.color);
+            drawing.scene.items.push(SceneItem::Rects { rects: vec![first, last], fill });
+
+            let middle = first.y + first.h / 2.0;
+            drawing.add_clients(node.clients, middle, self.color);
+            if drawing.is_detailed && node.first_rate > 0.0 {
+                let at = [drawing.left + 10.0, middle];
+                let rate = format_rate(node.first_rate);
+                drawing.add_text(at, TextAnchor::Start, &rate, TextSize::Normal, ColorName::Text);
+            }
+            drawing.add_name_plate(&node.name, middle, self.color);
+            drawing.add_server(node, &self.format_share(node), last.y + last.h / 2.0);
+        }
+    }
+
     fn format_share(&self, node: &TrafficNode) -> String {
         format!("{:.0}\u{202f}%", 100.0 * node.last_rate / self.total_rate())
     }
@@ -253,86 +334,16 @@ impl Chart for TrafficChart {
     }
 
     fn draw(&self, _: &Viewport, size: ChartSize, measure: MeasureText<'_>) -> DrawnChart {
-        let is_detailed = size.width >= MIN_DETAILED_WIDTH_PX;
-        let (left, right) =
-            if is_detailed { (160.0, size.width - 240.0) } else { (68.0, size.width - 170.0) };
-        let fork = f64::midpoint(left, right);
-        let mut drawing =
-            Drawing { scene: Scene::new(size), measure, is_detailed, left, fork, right };
-        let px = |rate: f64| (MAX_BANDS_PX - ROW_GAP_PX) * rate / self.total_rate();
-        let first_tops =
-            stack(&Vec::from_iter(self.nodes.iter().map(|node| px(node.first_rate))), size);
-        let last_tops =
-            stack(&Vec::from_iter(self.nodes.iter().map(|node| px(node.last_rate))), size);
-        let all_inflow: f64 = self.nodes.iter().map(TrafficNode::inflow).sum();
-        let redirected = |from: &TrafficNode, to: &TrafficNode| {
-            if all_inflow > 0.0 { from.outflow() * to.inflow() / all_inflow } else { 0.0 }
-        };
+        let first_widths =
+            Vec::from_iter(self.nodes.iter().map(|node| self.band_width(node.first_rate)));
+        let last_widths =
+            Vec::from_iter(self.nodes.iter().map(|node| self.band_width(node.last_rate)));
+        let tops = BandTops { first: stack(&first_widths, size), last: stack(&last_widths, size) };
 
-        // Bands leave and arrive in the order of the nodes, so that they cross as little as possible.
-        let mut arrivals = last_tops.clone();
-        for (row, node) in self.nodes.iter().enumerate() {
-            let mut departure = first_tops[row];
-            let width = px(node.first_rate);
-            drawing.add_band(
-                PixelPoint::new(left, departure),
-                PixelPoint::new(fork, departure),
-                width,
-                self.color,
-            );
-            for (target_row, (target, arrival)) in self.nodes.iter().zip(&mut arrivals).enumerate()
-            {
-                let (rate, color, label) = match target_row == row {
-                    true => (node.first_rate.min(node.last_rate), self.color, ""),
-                    false => (redirected(node, target), ColorName::Muted, "redirected "),
-                };
-                drawing.add_band(
-                    PixelPoint::new(fork, departure),
-                    PixelPoint::new(right, *arrival),
-                    px(rate),
-                    color,
-                );
-                drawing.add_rate(*arrival, px(rate), &format!("{label}{}", format_rate(rate)));
-                departure += px(rate);
-                *arrival += px(rate);
-            }
-        }
-        for (row, node) in self.nodes.iter().enumerate() {
-            let first = Rect::new(fork - 1.5, first_tops[row], 3.0, px(node.first_rate));
-            let last = Rect::new(right, last_tops[row], 7.0, px(node.last_rate).max(1.0));
-            drawing
-                .scene
-                .items
-                .push(SceneItem::Rects { rects: vec![first, last], fill: Fill::solid(self.color) });
-            let middle = first.y + first.h / 2.0;
-            drawing.add_clients(node.clients, middle, self.color);
-            if is_detailed && node.first_rate > 0.0 {
-                let rate = format_rate(node.first_rate);
-                drawing.add_text(
-                    [left + 10.0, middle],
-                    TextAnchor::Start,
-                    &rate,
-                    TextSize::Normal,
-                    ColorName::Text,
-                );
-            }
-            drawing.add_name_plate(&node.name, middle, self.color);
-            drawing.add_server(node, &self.format_share(node), last.y + last.h / 2.0);
-        }
-        drawing.add_text(
-            [fork, 8.0],
-            TextAnchor::Middle,
-            "Contacted first",
-            TextSize::Normal,
-            ColorName::Muted,
-        );
-        drawing.add_text(
-            [right + 16.0, 8.0],
-            TextAnchor::Start,
-            self.last_heading,
-            TextSize::Normal,
-            ColorName::Muted,
-        );
+        let mut drawing = Drawing::new(size, measure);
+        self.draw_bands(&tops, &mut drawing);
+        self.draw_nodes(&tops, &mut drawing);
+        drawing.add_headings(self.last_heading);
         DrawnChart::without_plot(drawing.scene)
     }
 

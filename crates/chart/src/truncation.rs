@@ -58,13 +58,23 @@ pub fn truncate_distinctly<'a>(
     let short = truncate(text);
     let is_lookalike = |other: &&str| short != text && *other != text && truncate(other) == short;
     let Some(other) = others.into_iter().find(is_lookalike) else { return short };
-    let pairs = text.char_indices().zip(other.chars());
-    let common = pairs.take_while(|((_, own), other)| own == other);
-    let separators = common.filter(|(_, c)| c.is_ascii() && !c.is_alphanumeric());
-    match separators.last() {
-        Some(((at, _), _)) => {
-            truncate_to_width(&format!("…{}", &text[at + 1..]), size, max_width, measure)
-        }
+    match first_differing_word(text, other) {
+        Some(start) => truncate_to_width(&format!("…{}", &text[start..]), size, max_width, measure),
         None => truncate_to_width(text, size, max_width, measure),
     }
+}
+
+/// The byte offset of the word in which `text` begins to differ from `other`. `None` if that is the
+/// first word.
+fn first_differing_word(text: &str, other: &str) -> Option<usize> {
+    let mut word_start = None;
+    for ((offset, own_char), other_char) in text.char_indices().zip(other.chars()) {
+        if own_char != other_char {
+            break;
+        }
+        if own_char.is_ascii() && !own_char.is_alphanumeric() {
+            word_start = Some(offset + 1);
+        }
+    }
+    word_start
 }

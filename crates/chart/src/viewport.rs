@@ -31,6 +31,10 @@ impl RangeSelection {
     pub fn sorted_range(self) -> [f64; 2] {
         [self.anchor.min(self.head), self.anchor.max(self.head)]
     }
+
+    fn length_px(self, frame: &PlotFrame) -> f64 {
+        (frame.x.to_px(self.anchor) - frame.x.to_px(self.head)).abs()
+    }
 }
 
 /// The state of a chart's view.
@@ -53,6 +57,21 @@ pub struct Viewport {
 impl Viewport {
     pub fn is_series_visible(&self, series_index: usize) -> bool {
         !self.hidden_series.contains(&series_index)
+    }
+
+    fn toggle_series(&mut self, series: usize) {
+        match self.hidden_series.binary_search(&series) {
+            Ok(index) => {
+                self.hidden_series.remove(index);
+            }
+            Err(index) => self.hidden_series.insert(index, series),
+        }
+    }
+
+    /// Hides all other series, or shows them again if exactly those are hidden.
+    fn toggle_solo(&mut self, series: usize, series_count: usize) {
+        let others: Vec<usize> = (0..series_count).filter(|other| *other != series).collect();
+        self.hidden_series = if self.hidden_series == others { Vec::new() } else { others };
     }
 
     /// The part of `full_domain` that is shown.
@@ -199,8 +218,10 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
     match input {
         ChartInput::PointerMove(p) => {
             next.cursor = cursor_at_point(frame, p, view.dragging);
-            if let (true, Some(s)) = (view.dragging, &mut next.selection) {
-                s.head = frame.x.to_clamped_value(p.x);
+            if view.dragging
+                && let Some(selection) = &mut next.selection
+            {
+                selection.head = frame.x.to_clamped_value(p.x);
             }
         }
         ChartInput::PointerDown(p) if frame.plot.contains(p) => {
@@ -211,10 +232,12 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
         }
         ChartInput::PointerDown(_) => {}
         ChartInput::PointerUp(p) => {
-            if let (true, Some(s)) = (view.dragging, view.selection) {
-                let s = RangeSelection { head: frame.x.to_clamped_value(p.x), ..s };
-                if (frame.x.to_px(s.anchor) - frame.x.to_px(s.head)).abs() >= MIN_DRAG_PX {
-                    next.x_range = clamp_zoom_range(chart, frame, s.sorted_range());
+            if view.dragging
+                && let Some(begun) = view.selection
+            {
+                let selection = RangeSelection { head: frame.x.to_clamped_value(p.x), ..begun };
+                if selection.length_px(frame) >= MIN_DRAG_PX {
+                    next.x_range = clamp_zoom_range(chart, frame, selection.sorted_range());
                 }
                 next.selection = None;
             }
@@ -233,16 +256,8 @@ pub fn apply_input<C: CursorNavigation + ?Sized>(
             next.dragging = false;
         }
         ChartInput::Key(key, shift) => handle_key(&mut next, key, shift, frame, chart),
-        ChartInput::ToggleSeries(n) => match next.hidden_series.binary_search(&n) {
-            Ok(index) => {
-                next.hidden_series.remove(index);
-            }
-            Err(index) => next.hidden_series.insert(index, n),
-        },
-        ChartInput::SoloSeries(n, count) => {
-            let others: Vec<usize> = (0..count).filter(|i| *i != n).collect();
-            next.hidden_series = if view.hidden_series == others { Vec::new() } else { others };
-        }
+        ChartInput::ToggleSeries(series) => next.toggle_series(series),
+        ChartInput::SoloSeries(series, count) => next.toggle_solo(series, count),
         ChartInput::Zoom(x) => {
             next.x_range = x.and_then(|span| clamp_zoom_range(chart, frame, span));
         }
@@ -267,8 +282,7 @@ fn apply_range_input<C: CursorNavigation + ?Sized>(
             let selection =
                 RangeSelection { head: frame.x.to_clamped_value(p.x), ..view.selection? };
             let has_ended = matches!(input, ChartInput::PointerUp(_));
-            let length_px = (frame.x.to_px(selection.anchor) - frame.x.to_px(selection.head)).abs();
-            if length_px >= MIN_DRAG_PX {
+            if selection.length_px(frame) >= MIN_DRAG_PX {
                 next.range = chart.snap_range(selection.sorted_range());
             } else if has_ended {
                 // A click beside the range clears it.
@@ -276,7 +290,7 @@ fn apply_range_input<C: CursorNavigation + ?Sized>(
                     view.range.filter(|[from, to]| (*from..=*to).contains(&selection.head));
             }
             next.cursor = cursor_at_point(frame, p, true);
-            next.selection = (!has_ended).then_some(selection);
+            next.selection = if has_ended { None } else { Some(selection) };
             next.dragging = !has_ended;
         }
         ChartInput::Key(ChartKeyboardKey::Enter | ChartKeyboardKey::Plus, _) => {

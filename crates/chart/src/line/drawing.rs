@@ -3,9 +3,12 @@
 use super::{Level, LineChart, LineSeries};
 use crate::axis::{self, CAPTION_HEIGHT_PX, PlotMargins};
 use crate::color::{ColorName, Fill};
+use crate::decimate;
 use crate::event_track::EventTrack;
 use crate::figure::{Chart, DrawnChart};
-use crate::line_decorations::{band_outline, error_bar_segments};
+use crate::line_decorations::{
+    band_outline, error_bar_segments, isolated_points, spaced_marker_positions,
+};
 use crate::line_labels::{DrawnLine, draw_line_names, margin_for_names};
 use crate::scale::{PlotFrame, ScaleKind};
 use crate::scene::{
@@ -15,6 +18,8 @@ use crate::scene::{
 use crate::truncation;
 use crate::viewport::{CursorNavigation, Viewport};
 
+/// With at most this many points that stand for separate runs, each gets a marker.
+const MAX_POINTS_WITH_MARKERS: usize = 30;
 /// With more points than this, lines are one device pixel wide.
 const HAIRLINE_POINT_THRESHOLD: usize = 3000;
 
@@ -111,6 +116,75 @@ impl LineChart {
             }
             None => self.series_points(series, frame),
         }
+    }
+
+    fn marker_positions(
+        &self,
+        series: usize,
+        points: &[PixelPoint],
+        frame: &PlotFrame,
+    ) -> Vec<PixelPoint> {
+        let mut drawable = points.iter().copied().filter(|point| point.is_drawable());
+        let is_of_runs = !self.x_labels.is_empty() && points.len() <= MAX_POINTS_WITH_MARKERS;
+        if self.series[series].label.is_empty() {
+            return Vec::new();
+        }
+        if is_of_runs || self.scattered_series.contains(&series) {
+            return drawable.collect();
+        }
+        let mut marked = isolated_points(points);
+        if !self.has_direct_labels() {
+            marked.extend(spaced_marker_positions(points, frame, series));
+        } else {
+            marked.extend(drawable.next_back());
+        }
+        marked
+    }
+
+    /// The line of a series, interrupted at the breaks.
+    fn series_points(&self, s: &LineSeries, frame: &PlotFrame) -> Vec<PixelPoint> {
+        let mut points = Vec::with_capacity((frame.plot.w as usize * 4).min(s.y.len()) + 2);
+        let ends = self.breaks.iter().copied().chain([self.x.len()]);
+        let mut from = 0;
+        for to in ends {
+            let x = self.x.get(from..to);
+            let y = s.y.get(from..to);
+            if let (Some(x), Some(y)) = (x, y) {
+                if !points.is_empty() {
+                    points.push(PixelPoint::BREAK);
+                }
+                decimate::decimate_line(x, y, &frame.x, &frame.y, &mut points);
+            }
+            from = to;
+        }
+        points
+    }
+
+    /// A marker on each visible series, at the position with this index.
+    pub(super) fn cursor_markers(
+        &self,
+        view: &Viewport,
+        position: usize,
+        frame: &PlotFrame,
+    ) -> Vec<SceneItem> {
+        let x = self.x[position];
+        if !frame.x.contains(x) {
+            return Vec::new();
+        }
+        let mut items = Vec::new();
+        for (index, series) in self.visible_series(view) {
+            let point = frame.to_pixel_point(x, series.y[position]);
+            if point.is_drawable() && frame.plot.contains(point) {
+                items.push(SceneItem::Markers {
+                    points: vec![point],
+                    shape: self.marker_shape(index),
+                    radius: 4.5,
+                    fill: Fill::solid(series.color),
+                    hollow: false,
+                });
+            }
+        }
+        items
     }
 
     /// `lines` are those of the visible series.

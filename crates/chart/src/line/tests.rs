@@ -2,8 +2,7 @@
 
 use super::*;
 use crate::number::AxisQuantity;
-use crate::scene::StrokeWidth;
-use crate::scene::estimate_text_width;
+use crate::scene::{SceneItem, StrokeWidth, estimate_text_width};
 
 fn three_series_chart(n: usize) -> LineChart {
     let x: Arc<[f64]> = (0..n).map(|i| i as f64).collect();
