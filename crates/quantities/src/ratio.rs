@@ -87,15 +87,24 @@ pub fn format_percentage_points(difference: f64) -> String {
 
 fn format_percent_change(ratio: f64) -> String {
     let percent = (ratio - 1.0) * 100.0;
-    // Near −100 %, a decimal distinguishes a hundredth from a thousandth.
-    let digits = usize::from(percent.abs() < 9.95 || (ratio > 0.0 && ratio < 0.02));
-    let digits =
-        if ratio > 0.0 && ratio < 0.001 { -ratio.log10().floor() as usize - 2 } else { digits };
+    let digits = percent_decimals(ratio, percent);
     let size = format!("{:.digits$}", percent.abs());
     if is_formatted_zero(&size) {
         return "0 %".into();
     }
     format!("{}{size} %", if percent < 0.0 { "−" } else { "+" })
+}
+
+/// Changes below 10 % have one decimal. So do changes near −100 %, and the nearest have as many as
+/// it takes to distinguish a thousandth from a ten-thousandth.
+fn percent_decimals(ratio: f64, percent: f64) -> usize {
+    if ratio > 0.0 && ratio < 0.001 {
+        -ratio.log10().floor() as usize - 2
+    } else if percent.abs() < 9.95 || (ratio > 0.0 && ratio < 0.02) {
+        1
+    } else {
+        0
+    }
 }
 
 fn is_formatted_zero(number: &str) -> bool {

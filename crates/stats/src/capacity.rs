@@ -25,6 +25,10 @@ const JACKKNIFE_WINDOW: f64 = 0.25;
 /// Half-width of the confidence interval in standard errors. It is more than the usual 2.0, because
 /// the slope is estimated from few steps. Determined by simulating queues of known capacity.
 const CRITICAL_VALUE: f64 = 3.0;
+/// Steps of the bisection for the capacity. Each halves the error.
+const BISECTION_STEPS: u32 = 30;
+/// A steeper curve is preferred only if its deviance is below this fraction of the best so far.
+const REQUIRED_DEVIANCE_RATIO: f64 = 0.999;
 
 /// The result of one step of load at a constant rate.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -43,6 +47,38 @@ pub struct CapacityInterval {
     pub low: f64,
     pub best: f64,
     pub high: f64,
+}
+
+/// The fraction of late requests as a logistic function of the rate's logarithm.
+#[derive(Clone, Copy)]
+struct LatenessCurve {
+    /// The logit of the allowed fraction.
+    allowed_logit: f64,
+    /// The logarithm of the rate at which the curve has the allowed fraction.
+    log_capacity: f64,
+    /// In logits per log rate.
+    slope: f64,
+}
+
+impl LatenessCurve {
+    fn late_fraction(self, rate: f64) -> f64 {
+        let logit = self.allowed_logit + self.slope * (libm::log(rate) - self.log_capacity);
+        1.0 / (1.0 + libm::exp(-logit.clamp(-30.0, 30.0)))
+    }
+
+    /// How many more requests of the step were late than the curve predicts.
+    fn surplus(self, step: &RateStepResult) -> f64 {
+        let fitted = self.late_fraction(step.rate).min(MAX_LATE_FRACTION);
+        step.requests * (step.late_fraction.min(MAX_LATE_FRACTION) - fitted)
+    }
+
+    /// Half the binomial deviance of the step from the curve.
+    fn deviance(self, step: &RateStepResult) -> f64 {
+        let fitted = self.late_fraction(step.rate).clamp(1e-6, MAX_LATE_FRACTION);
+        let observed = step.late_fraction.min(MAX_LATE_FRACTION);
+        let term = |a: f64, b: f64| if a > 0.0 { a * libm::log(a / b) } else { 0.0 };
+        step.requests * (term(observed, fitted) + term(1.0 - observed, 1.0 - fitted))
+    }
 }
 
 /// Chooses the rates of a capacity search within two bounds, and estimates the capacity from the
@@ -144,7 +180,7 @@ impl CapacityEstimator {
                 Some(libm::sqrt(passed * failed))
             }
             _ => {
-                let (best, slope) = self.fit_log_capacity_and_slope(None);
+                let LatenessCurve { log_capacity: best, slope, .. } = self.fit_curve(None);
                 let offset = (PROBE_OFFSET_LOGITS / slope).clamp(0.003, 0.1);
                 let offset = if self.steps.len().is_multiple_of(2) { offset } else { -offset };
                 Some(libm::exp(best + offset).clamp(self.min_rate, self.max_rate))
@@ -157,20 +193,13 @@ impl CapacityEstimator {
     /// step.
     pub fn estimate(&self, undetectable_overload: f64) -> Option<CapacityInterval> {
         let (Some(passed), Some(failed)) = self.passing_and_failing_rates() else { return None };
-        let (best, _) = self.fit_log_capacity_and_slope(None);
-        let near = |s: &&RateStepResult| (libm::log(s.rate) - best).abs() < JACKKNIFE_WINDOW;
-        let n = self.steps.iter().filter(near).count() as f64;
-        let without = |(i, _)| self.fit_log_capacity_and_slope(Some(i)).0;
-        let leave_one_out = self.steps.iter().enumerate().filter(|(_, s)| near(s)).map(without);
-        let leave_one_out: Vec<f64> = leave_one_out.collect();
-        let mean = leave_one_out.iter().sum::<f64>() / n.max(1.0);
-        let squares =
-            leave_one_out.iter().map(|other| (other - mean) * (other - mean)).sum::<f64>();
-        let half_width = CRITICAL_VALUE * libm::sqrt((n - 1.0).max(0.0) / n.max(1.0) * squares);
+        let best = self.fit_curve(None).log_capacity;
+        let half_width = CRITICAL_VALUE * self.jackknife_standard_error(best);
         let [mut low, mut high] = [best - half_width, best + half_width].map(libm::exp);
-        if !self.steps.iter().any(|step| step.rate >= failed && self.is_within_limit(step))
-            || libm::log(failed / passed) > BRACKET_TOLERANCE
-        {
+
+        let results_overlap =
+            self.steps.iter().any(|step| step.rate >= failed && self.is_within_limit(step));
+        if !results_overlap || libm::log(failed / passed) > BRACKET_TOLERANCE {
             // There was no step between the two rates, so the capacity can be anywhere in the gap.
             low = low.min(passed);
             high = high.max(failed);
@@ -182,42 +211,54 @@ impl CapacityEstimator {
         })
     }
 
-    /// Fits the curve, optionally leaving out one step. Returns the logarithm of the rate at which
-    /// the fraction of late requests equals the allowed one, and the slope.
-    fn fit_log_capacity_and_slope(&self, excluded_step: Option<usize>) -> (f64, f64) {
-        let offset = libm::log(self.allowed_late_fraction / (1.0 - self.allowed_late_fraction));
-        let steps = || self.steps.iter().enumerate().filter(|(i, _)| Some(*i) != excluded_step);
-        let late_fraction = |step: &RateStepResult, capacity: f64, slope: f64| {
-            let logit = offset + slope * (libm::log(step.rate) - capacity);
-            1.0 / (1.0 + libm::exp(-logit.clamp(-30.0, 30.0)))
-        };
-        let mut best = (f64::INFINITY, 0.0, CANDIDATE_SLOPES[0]);
-        for slope in CANDIDATE_SLOPES {
-            let mut low = libm::log(self.min_rate / RAMP_DOWN_FACTOR);
-            let mut high = libm::log(self.max_rate * RAMP_UP_FACTOR);
-            for _ in 0..30 {
-                let middle = f64::midpoint(low, high);
-                let surplus: f64 = steps()
-                    .map(|(_, s)| {
-                        let fitted = late_fraction(s, middle, slope).min(MAX_LATE_FRACTION);
-                        s.requests * (s.late_fraction.min(MAX_LATE_FRACTION) - fitted)
-                    })
-                    .sum();
-                *if surplus > 0.0 { &mut high } else { &mut low } = middle;
-            }
-            let capacity = f64::midpoint(low, high);
-            let deviance = |(_, s): (usize, &RateStepResult)| {
-                let fitted = late_fraction(s, capacity, slope).clamp(1e-6, MAX_LATE_FRACTION);
-                let observed = s.late_fraction.min(MAX_LATE_FRACTION);
-                let part = |a: f64, b: f64| if a > 0.0 { a * libm::log(a / b) } else { 0.0 };
-                s.requests * (part(observed, fitted) + part(1.0 - observed, 1.0 - fitted))
-            };
-            let deviance: f64 = steps().map(deviance).sum();
-            if deviance < best.0 * 0.999 {
-                best = (deviance, capacity, slope);
+    /// The standard error of `log_capacity`, from fits that each leave out one step near it.
+    fn jackknife_standard_error(&self, log_capacity: f64) -> f64 {
+        let mut estimates = Vec::new();
+        for (index, step) in self.steps.iter().enumerate() {
+            if (libm::log(step.rate) - log_capacity).abs() < JACKKNIFE_WINDOW {
+                estimates.push(self.fit_curve(Some(index)).log_capacity);
             }
         }
-        (best.1, best.2)
+        let n = estimates.len() as f64;
+        let mean = estimates.iter().sum::<f64>() / n.max(1.0);
+        let squares: f64 = estimates.iter().map(|other| (other - mean) * (other - mean)).sum();
+        libm::sqrt((n - 1.0).max(0.0) / n.max(1.0) * squares)
+    }
+
+    /// The curve with the least deviance, optionally leaving out one step.
+    fn fit_curve(&self, excluded_step: Option<usize>) -> LatenessCurve {
+        let mut steps = self.steps.clone();
+        if let Some(index) = excluded_step {
+            steps.remove(index);
+        }
+        let allowed = self.allowed_late_fraction;
+        let allowed_logit = libm::log(allowed / (1.0 - allowed));
+
+        let mut best =
+            LatenessCurve { allowed_logit, log_capacity: 0.0, slope: CANDIDATE_SLOPES[0] };
+        let mut least_deviance = f64::INFINITY;
+        for slope in CANDIDATE_SLOPES {
+            let curve = self.shift_to_match(LatenessCurve { slope, ..best }, &steps);
+            let deviance: f64 = steps.iter().map(|step| curve.deviance(step)).sum();
+            if deviance < least_deviance * REQUIRED_DEVIANCE_RATIO {
+                least_deviance = deviance;
+                best = curve;
+            }
+        }
+        best
+    }
+
+    /// Sets the curve's capacity so that it predicts as many late requests as the steps had.
+    fn shift_to_match(&self, curve: LatenessCurve, steps: &[RateStepResult]) -> LatenessCurve {
+        let mut low = libm::log(self.min_rate / RAMP_DOWN_FACTOR);
+        let mut high = libm::log(self.max_rate * RAMP_UP_FACTOR);
+        for _ in 0..BISECTION_STEPS {
+            let middle = f64::midpoint(low, high);
+            let shifted = LatenessCurve { log_capacity: middle, ..curve };
+            let surplus: f64 = steps.iter().map(|step| shifted.surplus(step)).sum();
+            if surplus > 0.0 { high = middle } else { low = middle }
+        }
+        LatenessCurve { log_capacity: f64::midpoint(low, high), ..curve }
     }
 }
 

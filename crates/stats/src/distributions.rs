@@ -167,19 +167,31 @@ pub fn chi2_upper_tail(x: f64, df: f64) -> f64 {
     }
     let front = exp(a * log(y) - y - lgamma(a));
     if y < a + 1.0 {
-        let mut term = 1.0 / a;
-        let mut sum = 1.0 / a;
-        let mut n = a;
-        for _ in 0..100_000 {
-            n += 1.0;
-            term *= y / n;
-            sum += term;
-            if term < sum * 1e-16 {
-                break;
-            }
-        }
-        return (1.0 - front * sum).clamp(0.0, 1.0);
+        (1.0 - front * lower_gamma_series(a, y)).clamp(0.0, 1.0)
+    } else {
+        (front * upper_gamma_continued_fraction(a, y)).clamp(0.0, 1.0)
     }
+}
+
+/// The lower incomplete gamma function divided by y^a exp(-y). It converges fast for y < a + 1.
+fn lower_gamma_series(a: f64, y: f64) -> f64 {
+    let mut term = 1.0 / a;
+    let mut sum = 1.0 / a;
+    let mut n = a;
+    for _ in 0..100_000 {
+        n += 1.0;
+        term *= y / n;
+        sum += term;
+        if term < sum * 1e-16 {
+            break;
+        }
+    }
+    sum
+}
+
+/// The upper incomplete gamma function divided by y^a exp(-y), by Lentz's method. It converges fast
+/// for y >= a + 1.
+fn upper_gamma_continued_fraction(a: f64, y: f64) -> f64 {
     let mut b = y + 1.0 - a;
     let mut c = 1e300;
     let mut d = 1.0 / b;
@@ -196,7 +208,7 @@ pub fn chi2_upper_tail(x: f64, df: f64) -> f64 {
             break;
         }
     }
-    (front * h).clamp(0.0, 1.0)
+    h
 }
 
 fn evaluate_rational_function(r: f64, numerator: &[f64; 8], denominator: &[f64; 8]) -> f64 {

@@ -87,61 +87,73 @@ pub fn evaluate_metric_family(
     design: InferenceDesign,
 ) -> Result<Vec<MetricTests>, StatsError> {
     let ratios: Vec<&[f64]> = family.iter().map(|(_, c)| c.log_ratios.as_slice()).collect();
-    let margins: Vec<f64> = family.iter().map(|(margin, _)| *margin).collect();
     let with_margins: Vec<(&[f64], f64)> =
-        ratios.iter().copied().zip(margins.iter().copied()).collect();
-    let times = design.comparisons.max(1) as f64;
-    let p = test.adjusted_p_values(&ratios)?;
-    let p_equivalence = test.adjusted_equivalence_p_values(&with_margins)?;
+        family.iter().map(|(margin, c)| (c.log_ratios.as_slice(), *margin)).collect();
+    let p_values = test.adjusted_p_values(&ratios)?;
+    let equivalence_p_values = test.adjusted_equivalence_p_values(&with_margins)?;
+    let comparisons = design.comparisons.max(1);
+    let correct_for_comparisons = |p: f64| (p * comparisons as f64).min(1.0);
     let threshold = log_e_threshold(family.len(), design.comparisons);
-    let mut list = Vec::with_capacity(family.len());
-    for (i, (_, comparison)) in family.iter().enumerate() {
+
+    let mut results = Vec::with_capacity(family.len());
+    for (index, &(margin, comparison)) in family.iter().enumerate() {
         // The corrected p is never smaller than the metric's own, so that the test can't
         // contradict the interval.
-        let p = (p[i] * times).min(1.0).max(comparison.p);
-        let p_equivalence = (p_equivalence[i] * times).min(1.0);
-        let log_e = design
-            .random_order
-            .then(|| e_process::log_e_values_for_difference(&comparison.log_ratios, margins[i]))
-            .transpose()?
-            .map(|path| e_process::max_log_e_value(&path));
-        let (is_different, is_equivalent, interval) = if design.is_sequential {
-            let is_equivalent =
-                e_process::log_e_values_for_equivalence(&comparison.log_ratios, margins[i])?;
-            let interval = e_process::anytime_valid_interval(
-                &comparison.log_ratios,
-                margins[i],
-                SIGNIFICANCE_LEVEL,
-            )?;
-            let enough = |log: f64| design.random_order && log >= threshold;
-            let interval = interval.filter(|_| design.random_order);
-            (
-                log_e.is_some_and(enough),
-                enough(e_process::max_log_e_value(&is_equivalent)),
-                interval,
-            )
+        let p = correct_for_comparisons(p_values[index]).max(comparison.p);
+        let p_equivalence = correct_for_comparisons(equivalence_p_values[index]);
+        let log_e = if design.random_order {
+            let path = e_process::log_e_values_for_difference(&comparison.log_ratios, margin)?;
+            Some(e_process::max_log_e_value(&path))
         } else {
-            (p <= SIGNIFICANCE_LEVEL, p_equivalence <= SIGNIFICANCE_LEVEL, comparison.ci95)
+            None
         };
-        let advice = advise_sample_size(
-            margins[i],
-            comparison,
-            family.len() * design.comparisons.max(1),
-            design.min_pairs,
-        );
-        list.push(MetricTests {
+        let Decision { is_different, is_equivalent, interval } = if design.is_sequential {
+            decide_by_e_values(&comparison.log_ratios, margin, log_e, threshold)?
+        } else {
+            Decision {
+                is_different: p <= SIGNIFICANCE_LEVEL,
+                is_equivalent: p_equivalence <= SIGNIFICANCE_LEVEL,
+                interval: comparison.ci95,
+            }
+        };
+        let tests = family.len() * comparisons;
+        results.push(MetricTests {
             is_different,
             is_equivalent,
-            is_beyond_margin: interval
-                .is_some_and(|ends| ends.low > margins[i] || ends.high < -margins[i]),
+            is_beyond_margin: interval.is_some_and(|ends| ends.low > margin || ends.high < -margin),
             p,
             p_equivalence,
             log_e,
             interval,
-            sample_size_advice: advice,
+            sample_size_advice: advise_sample_size(margin, comparison, tests, design.min_pairs),
         });
     }
-    Ok(list)
+    Ok(results)
+}
+
+/// What one metric's data show, and the confidence interval of the same method.
+#[derive(Default)]
+struct Decision {
+    is_different: bool,
+    is_equivalent: bool,
+    interval: Option<LogRatioInterval>,
+}
+
+/// `log_e` is the evidence for a difference. It is `None` if the orders were not random, and
+/// nothing is shown then.
+fn decide_by_e_values(
+    log_ratios: &[f64],
+    margin: f64,
+    log_e: Option<f64>,
+    threshold: f64,
+) -> Result<Decision, StatsError> {
+    let equivalence_path = e_process::log_e_values_for_equivalence(log_ratios, margin)?;
+    let Some(log_e) = log_e else { return Ok(Decision::default()) };
+    Ok(Decision {
+        is_different: log_e >= threshold,
+        is_equivalent: e_process::max_log_e_value(&equivalence_path) >= threshold,
+        interval: e_process::anytime_valid_interval(log_ratios, margin, SIGNIFICANCE_LEVEL)?,
+    })
 }
 
 /// Advice to add more pairs than this is not shown.

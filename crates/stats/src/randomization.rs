@@ -120,52 +120,28 @@ impl RandomizationTest {
     /// either order has fewer than two pairs, only the actual order is used, so no difference can
     /// be shown.
     pub fn new(actual_orders: &[PairOrder], seed: u64) -> RandomizationTest {
-        let n = actual_orders.len();
         let orders: Vec<f64> =
             actual_orders.iter().map(|o| if *o == PairOrder::Ab { 1.0 } else { -1.0 }).collect();
-        let ab = actual_orders.iter().filter(|o| **o == PairOrder::Ab).count();
-        let by_orders = n >= MIN_PAIRS_FOR_ORDER_PERMUTATION;
-        let mut out = RandomizationTest {
-            orders: orders.clone(),
-            permutes_orders: by_orders,
-            weight_rows: Vec::new(),
-        };
-        if !by_orders {
-            out.weight_rows.push(vec![1.0 / n.max(1) as f64; n]);
-            if ab.min(n - ab) >= MIN_PAIRS_PER_ORDER {
-                out.weight_rows.extend((1..1_u32 << n).map(|flips| {
-                    (0..n)
-                        .map(|i| if flips >> i & 1 == 1 { -1.0 } else { 1.0 } / n as f64)
-                        .collect()
-                }));
-            }
-            return out;
-        }
-        let weights = |orders: &[f64]| -> Vec<f64> {
-            let side = |o: f64| if o > 0.0 { ab } else { n - ab };
-            orders.iter().map(|o| o / (2.0 * side(*o).max(1) as f64)).collect()
-        };
-        out.weight_rows.push(weights(&orders));
-        if ab.min(n - ab) < MIN_PAIRS_PER_ORDER {
-            return out;
-        }
-        if n <= MAX_PAIRS_FOR_EXACT_TEST {
-            for chosen in (0_u32..1 << n).filter(|c| c.count_ones() as usize == ab) {
-                let other: Vec<f64> =
-                    (0..n).map(|i| if chosen >> i & 1 == 1 { 1.0 } else { -1.0 }).collect();
-                if other != orders {
-                    out.weight_rows.push(weights(&other));
-                }
+        let pairs = orders.len();
+        let a_first = actual_orders.iter().filter(|o| **o == PairOrder::Ab).count();
+        let has_both_orders = a_first.min(pairs - a_first) >= MIN_PAIRS_PER_ORDER;
+        let permutes_orders = pairs >= MIN_PAIRS_FOR_ORDER_PERMUTATION;
+
+        let mut weight_rows = Vec::new();
+        if permutes_orders {
+            weight_rows.push(order_weights(&orders, a_first));
+            if has_both_orders {
+                let others = other_orders(&orders, a_first, seed).into_iter();
+                weight_rows.extend(others.map(|other| order_weights(&other, a_first)));
             }
         } else {
-            let mut stream = RandomStream::new(seed, "redraws", 0);
-            let mut other = orders;
-            for _ in 0..RANDOM_ORDER_COUNT {
-                stream.shuffle(&mut other);
-                out.weight_rows.push(weights(&other));
+            weight_rows.push(sign_flip_weights(pairs, 0));
+            if has_both_orders {
+                weight_rows
+                    .extend((1..1_u32 << pairs).map(|flips| sign_flip_weights(pairs, flips)));
             }
         }
-        out
+        RandomizationTest { orders, permutes_orders, weight_rows }
     }
 
     /// The number of pairs that ran A first, and of those that ran B first.
@@ -261,14 +237,20 @@ impl RandomizationTest {
         let tail_level = (1.0 - level) / 2.0 + 1e-9;
         let (low, high) = min_max(log_ratios);
         let far = 2.0 * (high - low) + 1e-9;
-        let rejects = |shift: f64, tail: usize| {
-            self.one_sided_p_values(log_ratios, shift)[tail] <= tail_level
+        let is_too_low = |shift: f64| {
+            let [above, _] = self.one_sided_p_values(log_ratios, shift);
+            above <= tail_level
         };
-        if !rejects(low - far, 0) || !rejects(high + far, 1) {
+        let is_too_high = |shift: f64| {
+            let [_, below] = self.one_sided_p_values(log_ratios, shift);
+            below <= tail_level
+        };
+        if !is_too_low(low - far) || !is_too_high(high + far) {
             return None;
         }
-        let low = bisect_consistently_with_zero(low - far, estimate, |shift| rejects(shift, 0));
-        let high = bisect_consistently_with_zero(estimate, high + far, |shift| !rejects(shift, 1));
+
+        let low = bisect_consistently_with_zero(low - far, estimate, is_too_low);
+        let high = bisect_consistently_with_zero(estimate, high + far, |shift| !is_too_high(shift));
         let order_count = self.weight_rows.len() as f64;
         let coverage = 1.0 - 2.0 * (tail_level * order_count).floor() / order_count;
         Some(LogRatioInterval { low, high, coverage })
@@ -376,6 +358,41 @@ impl RandomizationTest {
     }
 }
 
+/// The weights of a mean in which each pair whose bit is set in `flips` has the opposite sign.
+fn sign_flip_weights(pairs: usize, flips: u32) -> Vec<f64> {
+    let sign = |pair: usize| if flips >> pair & 1 == 1 { -1.0 } else { 1.0 };
+    (0..pairs).map(|pair| sign(pair) / pairs as f64).collect()
+}
+
+/// The weights of half the difference between the mean of the AB pairs and that of the BA pairs.
+fn order_weights(orders: &[f64], a_first: usize) -> Vec<f64> {
+    let pairs_in_order = |order: f64| if order > 0.0 { a_first } else { orders.len() - a_first };
+    orders.iter().map(|order| order / (2.0 * pairs_in_order(*order).max(1) as f64)).collect()
+}
+
+/// All other orders with as many AB pairs as the actual one, or random ones if there are too many.
+fn other_orders(actual: &[f64], a_first: usize, seed: u64) -> Vec<Vec<f64>> {
+    let pairs = actual.len();
+    let mut others = Vec::new();
+    if pairs <= MAX_PAIRS_FOR_EXACT_TEST {
+        for bits in (0_u32..1 << pairs).filter(|bits| bits.count_ones() as usize == a_first) {
+            let other: Vec<f64> =
+                (0..pairs).map(|pair| if bits >> pair & 1 == 1 { 1.0 } else { -1.0 }).collect();
+            if other != actual {
+                others.push(other);
+            }
+        }
+    } else {
+        let mut stream = RandomStream::new(seed, "redraws", 0);
+        let mut shuffled = actual.to_vec();
+        for _ in 0..RANDOM_ORDER_COUNT {
+            stream.shuffle(&mut shuffled);
+            others.push(shuffled.clone());
+        }
+    }
+    others
+}
+
 /// Clamps values to [`HUBER_K`] robust standard deviations around `center`.
 fn winsorize(values: &mut [f64], center: f64) {
     let distances: Vec<f64> = values.iter().map(|v| (v - center).abs()).collect();
@@ -404,10 +421,17 @@ fn bisect_boundary(mut low: f64, mut high: f64, condition: impl Fn(f64) -> bool)
 /// Because of winsorizing, a test may reject 0 and accept a difference just beyond it.
 fn bisect_consistently_with_zero(low: f64, high: f64, condition: impl Fn(f64) -> bool) -> f64 {
     let found = bisect_boundary(low, high, &condition);
-    match (low < 0.0 && 0.0 < high).then(|| condition(0.0)) {
-        Some(true) if found < 0.0 => bisect_boundary(0.0, high, condition),
-        Some(false) if found > 0.0 => bisect_boundary(low, 0.0, condition),
-        _ => found,
+    let includes_zero = low < 0.0 && 0.0 < high;
+    if !includes_zero {
+        return found;
+    }
+    let holds_at_zero = condition(0.0);
+    if holds_at_zero && found < 0.0 {
+        bisect_boundary(0.0, high, condition)
+    } else if !holds_at_zero && found > 0.0 {
+        bisect_boundary(low, 0.0, condition)
+    } else {
+        found
     }
 }
 

@@ -42,11 +42,13 @@ fn variance_of(values: &[f64]) -> f64 {
 /// Beyond it, repeats differ by a quarter or more, and far more than in most groups.
 fn max_typical_variance(groups: &[&[f64]]) -> f64 {
     const MAX_RATIO_TO_MEDIAN: f64 = 16.0;
+    /// A standard deviation of the logarithms up to this is never called disturbed.
+    const ALWAYS_TYPICAL_SD: f64 = 0.125;
     let repeated = groups.iter().filter(|values| values.len() > 1);
     let mut variances = Vec::from_iter(repeated.map(|values| variance_of(values)));
     variances.sort_by(f64::total_cmp);
     let median = variances.get(variances.len() / 2).copied().unwrap_or_default();
-    f64::max(MAX_RATIO_TO_MEDIAN * median, 0.125 * 0.125)
+    f64::max(MAX_RATIO_TO_MEDIAN * median, ALWAYS_TYPICAL_SD * ALWAYS_TYPICAL_SD)
 }
 
 /// For each group, whether it stays out of the pooled variance.
@@ -86,12 +88,11 @@ impl PooledVariance {
         if baseline.len().min(other.len()) < MIN_REPEATS_FOR_INTERVAL {
             return None;
         }
-        let (error, df) = match baseline.len() == other.len() {
-            true => self.pooled_error(baseline, other),
-            false => {
-                let groups = Sides::new(baseline, other);
-                welch_error(groups.map(variance_of), groups.map(<[f64]>::len))
-            }
+        let (error, df) = if baseline.len() == other.len() {
+            self.pooled_error(baseline, other)
+        } else {
+            let groups = Sides::new(baseline, other);
+            welch_error(groups.map(variance_of), groups.map(<[f64]>::len))
         };
         let change = libm::log(geometric_mean(other)? / geometric_mean(baseline)?);
         let margin = t_quantile(0.975, df) * error;
@@ -104,8 +105,10 @@ impl PooledVariance {
     /// The standard error of the difference of two groups of equal size, and its degrees of freedom.
     fn pooled_error(self, baseline: &[f64], other: &[f64]) -> (f64, f64) {
         let own = PooledVariance::of_groups([baseline, other]);
-        let df = if own.variance() > 2.0 * self.variance() { own } else { self }.degrees_of_freedom;
-        ((self.variance().max(own.variance()) * 2.0 / baseline.len() as f64).sqrt(), df)
+        let is_much_noisier = own.variance() > 2.0 * self.variance();
+        let df = if is_much_noisier { own.degrees_of_freedom } else { self.degrees_of_freedom };
+        let variance = self.variance().max(own.variance());
+        ((variance * 2.0 / baseline.len() as f64).sqrt(), df)
     }
 }
 
@@ -125,7 +128,7 @@ pub fn test_difference(baseline: &[f64], other: &[f64]) -> Option<f64> {
     }
     let [(mean_a, variance_a), (mean_b, variance_b)] = [baseline, other].map(mean_and_variance);
     if variance_a + variance_b == 0.0 {
-        return Some(f64::from(mean_a == mean_b));
+        return Some(if mean_a == mean_b { 1.0 } else { 0.0 });
     }
     let (error, welch_df) =
         welch_error(Sides::new(variance_a, variance_b), Sides::new(baseline.len(), other.len()));

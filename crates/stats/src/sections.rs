@@ -154,22 +154,28 @@ impl RunEstimates {
             seconds.iter().filter_map(|s| s.interpolated_quantile(0.5)).collect();
         let rates = autocorrelation_correction(&rates);
         let medians = autocorrelation_correction(&medians);
-        let parts = merge_into_sections(seconds);
+
+        let sections = merge_into_sections(seconds);
         let mut whole = SparseHistogram::default();
-        parts.iter().for_each(|(_, part)| whole.merge(part));
+        for section in &sections {
+            whole.merge(&section.latencies);
+        }
         let count = whole.count();
         let rate = rates.factor.and_then(|factor| {
-            let list: Vec<f64> = parts.iter().map(section_rate).collect();
-            SectionEstimate::new(section_rate(&(seconds.len(), whole.clone())), &list, factor)
+            let section_rates: Vec<f64> = sections.iter().map(Section::rate).collect();
+            SectionEstimate::new(count as f64 / seconds.len() as f64, &section_rates, factor)
         });
+
         let min_section_count =
-            parts.iter().map(|(_, part)| part.count()).min().unwrap_or_default();
+            sections.iter().map(|section| section.latencies.count()).min().unwrap_or_default();
         let estimate_percentile = |p: &f64| {
             if percentile_visibility(*p, min_section_count) == PercentileVisibility::Hidden {
                 return None;
             }
-            let list: Vec<f64> =
-                parts.iter().filter_map(|(_, s)| s.interpolated_quantile(*p)).collect();
+            let list: Vec<f64> = sections
+                .iter()
+                .filter_map(|section| section.latencies.interpolated_quantile(*p))
+                .collect();
             SectionEstimate::new(whole.interpolated_quantile(*p)?, &list, medians.factor?)
         };
         Some(Self {
@@ -182,19 +188,36 @@ impl RunEstimates {
     }
 }
 
-/// The sections of a run, each with its number of seconds.
-fn merge_into_sections(seconds: &[SparseHistogram]) -> Vec<(usize, SparseHistogram)> {
-    let part = |range: Range<usize>| {
-        let mut sum = SparseHistogram::default();
-        seconds[range.clone()].iter().for_each(|second| sum.merge(second));
-        (range.len(), sum)
-    };
-    section_ranges(seconds.len()).map(part).collect()
+/// Consecutive seconds of a run.
+struct Section {
+    seconds: usize,
+    latencies: SparseHistogram,
 }
 
-/// Successful requests per second in a section.
-fn section_rate((seconds, cells): &(usize, SparseHistogram)) -> f64 {
-    cells.count() as f64 / *seconds as f64
+impl Section {
+    /// Successful requests per second.
+    fn rate(&self) -> f64 {
+        self.latencies.count() as f64 / self.seconds as f64
+    }
+
+    /// `None` if there are too few samples for it.
+    fn percentile(&self, p: f64) -> Option<f64> {
+        if percentile_visibility(p, self.latencies.count()) == PercentileVisibility::Hidden {
+            return None;
+        }
+        self.latencies.interpolated_quantile(p)
+    }
+}
+
+fn merge_into_sections(seconds: &[SparseHistogram]) -> Vec<Section> {
+    let merge = |range: Range<usize>| {
+        let mut section = Section { seconds: range.len(), latencies: SparseHistogram::default() };
+        for second in &seconds[range] {
+            section.latencies.merge(second);
+        }
+        section
+    };
+    section_ranges(seconds.len()).map(merge).collect()
 }
 
 /// The value of each section of a run: a percentile or, without one, successful requests per
@@ -206,12 +229,14 @@ pub fn section_percentiles_or_rates(
     if seconds.len() + 1 < MIN_SECONDS_FOR_INTERVAL {
         return None;
     }
-    let value = |part: &(usize, SparseHistogram)| match percentile {
-        None => Some(section_rate(part)),
-        Some(p) if percentile_visibility(p, part.1.count()) == PercentileVisibility::Hidden => None,
-        Some(p) => part.1.interpolated_quantile(p),
+    let positive_value = |section: &Section| {
+        let value = match percentile {
+            None => section.rate(),
+            Some(p) => section.percentile(p)?,
+        };
+        (value > 0.0).then_some(value)
     };
-    merge_into_sections(seconds).iter().map(value).map(|value| value.filter(|v| *v > 0.0)).collect()
+    merge_into_sections(seconds).iter().map(positive_value).collect()
 }
 
 fn log_t_interval(value: f64, log_standard_error: f64, df: f64, level: f64) -> [f64; 2] {

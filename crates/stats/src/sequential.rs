@@ -40,73 +40,106 @@ pub struct ConfidenceBounds {
     pub high: f64,
 }
 
+/// The numerator and the denominator of a ratio.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+struct RatioSums {
+    numerator: f64,
+    denominator: f64,
+}
+
+impl RatioSums {
+    fn total(batches: &[RatioSums]) -> RatioSums {
+        RatioSums {
+            numerator: batches.iter().map(|batch| batch.numerator).sum(),
+            denominator: batches.iter().map(|batch| batch.denominator).sum(),
+        }
+    }
+}
+
+struct RatioEstimate {
+    ratio: f64,
+    variance: f64,
+    /// Degrees of freedom of the variance.
+    df: f64,
+}
+
 /// The increases of a ratio's numerator and denominator from one look to the next.
 #[derive(Clone, Debug)]
 pub struct BatchedRatioEstimator {
-    list: Vec<[f64; 2]>,
-    /// Both sums at the last look.
-    last_sums: [f64; 2],
-    /// Number of looks per batch, and number of looks in the last batch so far.
-    looks: (usize, usize),
+    list: Vec<RatioSums>,
+    /// The cumulative sums at the last look.
+    last_sums: RatioSums,
+    looks_per_batch: usize,
+    looks_in_last_batch: usize,
 }
 
 impl Default for BatchedRatioEstimator {
     fn default() -> BatchedRatioEstimator {
-        BatchedRatioEstimator { list: Vec::new(), last_sums: [0.0; 2], looks: (1, 1) }
+        BatchedRatioEstimator {
+            list: Vec::new(),
+            last_sums: RatioSums::default(),
+            looks_per_batch: 1,
+            looks_in_last_batch: 1,
+        }
     }
 }
 
 impl BatchedRatioEstimator {
     /// Sets the initial values of the sums. Only increases from there are counted.
     pub fn set_initial_sums(&mut self, numerator: f64, denominator: f64) {
-        self.last_sums = [numerator, denominator];
+        self.last_sums = RatioSums { numerator, denominator };
     }
 
     /// Records a look, with the current cumulative sums.
     pub fn record_cumulative_sums(&mut self, numerator: f64, denominator: f64) {
-        let new = [numerator - self.last_sums[0], denominator - self.last_sums[1]];
+        let increase = RatioSums {
+            numerator: numerator - self.last_sums.numerator,
+            denominator: denominator - self.last_sums.denominator,
+        };
         // A batch needs a denominator above 0. Without one, this increase becomes part of the next
         // look.
-        if new[1] <= 0.0 {
+        if increase.denominator <= 0.0 {
             return;
         }
-        self.last_sums = [numerator, denominator];
+        self.last_sums = RatioSums { numerator, denominator };
         match self.list.last_mut() {
-            Some(last) if self.looks.1 < self.looks.0 => {
-                last.iter_mut().zip(new).for_each(|(sum, new)| *sum += new);
-                self.looks.1 += 1;
+            Some(last) if self.looks_in_last_batch < self.looks_per_batch => {
+                last.numerator += increase.numerator;
+                last.denominator += increase.denominator;
+                self.looks_in_last_batch += 1;
             }
-            _ => {
-                // All batches are complete here, so merged pairs have equal numbers of looks too.
-                if self.list.len() == MAX_BATCHES {
-                    let sum = |pair: &[[f64; 2]]| [0, 1].map(|i| pair.iter().map(|b| b[i]).sum());
-                    self.list = self.list.chunks(2).map(sum).collect();
-                    self.looks.0 *= 2;
-                }
-                self.list.push(new);
-                self.looks.1 = 1;
-            }
+            _ => self.begin_batch(increase),
         }
     }
 
-    fn sums(&self) -> [f64; 2] {
-        [0, 1].map(|i| self.list.iter().map(|b| b[i]).sum())
+    fn begin_batch(&mut self, first_look: RatioSums) {
+        // All batches are complete here, so merged pairs have equal numbers of looks too.
+        if self.list.len() == MAX_BATCHES {
+            self.list = self.list.chunks(2).map(RatioSums::total).collect();
+            self.looks_per_batch *= 2;
+        }
+        self.list.push(first_look);
+        self.looks_in_last_batch = 1;
     }
 
-    /// The ratio, the variance of its estimate, and the degrees of freedom of that variance; `None`
-    /// if there are fewer than two batches.
-    fn ratio_variance_and_df(&self) -> Option<(f64, f64, f64)> {
-        let k = self.list.len() as f64;
-        let [numerator, denominator] = self.sums();
+    fn sums(&self) -> RatioSums {
+        RatioSums::total(&self.list)
+    }
+
+    /// `None` if there are fewer than two batches.
+    fn estimate(&self) -> Option<RatioEstimate> {
         if self.list.len() < 2 {
             return None;
         }
+        let k = self.list.len() as f64;
+        let RatioSums { numerator, denominator } = self.sums();
         let ratio = numerator / denominator;
-        let residuals: Vec<f64> = self.list.iter().map(|b| b[0] - ratio * b[1]).collect();
+        let residuals: Vec<f64> =
+            self.list.iter().map(|batch| batch.numerator - ratio * batch.denominator).collect();
         let squares: f64 = residuals.iter().map(|d| d * d).sum();
         let effective = effective_sample_size(&residuals).unwrap_or(k).clamp(1.0, k);
         let variance = k / (k - 1.0) * squares / (denominator * denominator) * k / effective;
-        Some((ratio, variance, (effective - 1.0).max(1.0)))
+        Some(RatioEstimate { ratio, variance, df: (effective - 1.0).max(1.0) })
     }
 }
 
@@ -116,8 +149,8 @@ fn proportion_and_effective_size(
     batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<(f64, f64)> {
-    let (share, variance, df) = batches.ratio_variance_and_df()?;
-    let [_, n] = batches.sums();
+    let RatioEstimate { ratio: share, variance, df } = batches.estimate()?;
+    let n = batches.sums().denominator;
     let independent = share * (1.0 - share) / n;
     let design_effect = if independent > 0.0 { (variance / independent).max(1.0) } else { 1.0 };
     let small_sample_factor = normal_quantile(alpha) / t_quantile(alpha, df);
@@ -149,7 +182,8 @@ pub fn quantile_bounds(
     batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<ConfidenceBounds> {
-    let n = proportion_and_effective_size(batches, alpha)?.1.floor();
+    let (_, effective_size) = proportion_and_effective_size(batches, alpha)?;
+    let n = effective_size.floor();
     let whole = n as u64;
     let share = |rank: u64| rank as f64 / n * histogram.len() as f64;
     // The value of rank r is above the quantile with probability P(B <= r - 1).
@@ -172,17 +206,17 @@ pub fn mean_bounds(
     batches: &BatchedRatioEstimator,
     alpha: f64,
 ) -> Option<ConfidenceBounds> {
-    let (mean, variance, df) = batches.ratio_variance_and_df()?;
+    let RatioEstimate { ratio: mean, variance, df } = batches.estimate()?;
     let sd = histogram.stdev();
-    let independent = sd * sd / batches.sums()[1];
+    let independent = sd * sd / batches.sums().denominator;
     Some(t_bounds(mean, variance.max(independent), alpha, df))
 }
 
 /// Bounds of a rate, 1/s. The batches count successful requests and seconds. The variance is at
 /// least that of Poisson arrivals. `None` if there are fewer than two batches.
 pub fn rate_bounds(batches: &BatchedRatioEstimator, alpha: f64) -> Option<ConfidenceBounds> {
-    let (rate, variance, df) = batches.ratio_variance_and_df()?;
-    let [successes, seconds] = batches.sums();
+    let RatioEstimate { ratio: rate, variance, df } = batches.estimate()?;
+    let RatioSums { numerator: successes, denominator: seconds } = batches.sums();
     let poisson_variance = (successes + 1.0) / (seconds * seconds);
     Some(t_bounds(rate, variance.max(poisson_variance), alpha, df))
 }

@@ -44,51 +44,64 @@ pub fn log_ratios_by_percentile(
     seed: u64,
 ) -> Result<Vec<PercentileLogRatio>, StatsError> {
     let mut points = Vec::with_capacity(SHIFT_PERCENTILES.len());
-    let mut raw = Vec::with_capacity(SHIFT_PERCENTILES.len());
     for p in SHIFT_PERCENTILES {
-        let mut d = Vec::with_capacity(pairs.len());
-        for (index, (a, b)) in pairs.iter().enumerate() {
-            if percentile_visibility(p, a.sample_count().min(b.sample_count()))
-                == PercentileVisibility::Hidden
-            {
-                continue;
-            }
-            let (Some(qa), Some(qb)) = (a.interpolated_quantile(p), b.interpolated_quantile(p))
-            else {
-                continue;
-            };
-            if let Some(value) = [qa, qb].into_iter().find(|v| *v <= 0.0) {
-                return Err(StatsError::InvalidValue {
-                    subject: "shift function",
-                    index,
-                    value,
-                    expected: "positive",
-                });
-            }
-            d.push(libm::log(qb) - libm::log(qa));
+        points.push(summarize_log_ratios(p, &log_ratios_at(p, pairs)?, seed)?);
+    }
+    let unadjusted: Vec<f64> = points.iter().map(|point| point.p_adjusted).collect();
+    for (point, adjusted) in points.iter_mut().zip(hochberg_adjust(&unadjusted)?) {
+        point.p_adjusted = adjusted;
+    }
+    Ok(points)
+}
+
+/// ln(B / A) of the `p`-quantiles, for each pair in which both periods have enough samples.
+fn log_ratios_at(
+    p: f64,
+    pairs: &[(BucketedSample, BucketedSample)],
+) -> Result<Vec<f64>, StatsError> {
+    let mut log_ratios = Vec::with_capacity(pairs.len());
+    for (index, (a, b)) in pairs.iter().enumerate() {
+        let samples = a.sample_count().min(b.sample_count());
+        if percentile_visibility(p, samples) == PercentileVisibility::Hidden {
+            continue;
         }
-        let mut point = PercentileLogRatio {
+        let (Some(qa), Some(qb)) = (a.interpolated_quantile(p), b.interpolated_quantile(p)) else {
+            continue;
+        };
+        if let Some(value) = [qa, qb].into_iter().find(|v| *v <= 0.0) {
+            let subject = "shift function";
+            return Err(StatsError::InvalidValue { subject, index, value, expected: "positive" });
+        }
+        log_ratios.push(libm::log(qb) - libm::log(qa));
+    }
+    Ok(log_ratios)
+}
+
+/// The result for one percentile. Its p-value is not yet adjusted for the others.
+fn summarize_log_ratios(
+    p: f64,
+    log_ratios: &[f64],
+    seed: u64,
+) -> Result<PercentileLogRatio, StatsError> {
+    if log_ratios.is_empty() {
+        return Ok(PercentileLogRatio {
             p,
-            pairs: d.len(),
+            pairs: 0,
             estimate: None,
             ci95: None,
             simultaneous: None,
             p_adjusted: f64::NAN,
-        };
-        if !d.is_empty() {
-            let level = 1.0 - 0.05 / SHIFT_PERCENTILES.len() as f64;
-            point.simultaneous = hodges_lehmann_interval(&d, level)?;
-            point.estimate = Some(hodges_lehmann_estimate(&d)?);
-            point.ci95 = hodges_lehmann_interval(&d, 0.95)?;
-            point.p_adjusted = sign_flip_p_value(&d, seed)?;
-        }
-        raw.push(point.p_adjusted);
-        points.push(point);
+        });
     }
-    for (point, p) in points.iter_mut().zip(hochberg_adjust(&raw)?) {
-        point.p_adjusted = p;
-    }
-    Ok(points)
+    let bonferroni_level = 1.0 - 0.05 / SHIFT_PERCENTILES.len() as f64;
+    Ok(PercentileLogRatio {
+        p,
+        pairs: log_ratios.len(),
+        simultaneous: hodges_lehmann_interval(log_ratios, bonferroni_level)?,
+        estimate: Some(hodges_lehmann_estimate(log_ratios)?),
+        ci95: hodges_lehmann_interval(log_ratios, 0.95)?,
+        p_adjusted: sign_flip_p_value(log_ratios, seed)?,
+    })
 }
 
 #[cfg(test)]

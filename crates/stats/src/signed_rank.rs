@@ -1,5 +1,5 @@
-//! Wilcoxon's signed-rank distribution: exact up to 50 pairs , and the
-//! normal approximation for more.
+//! Wilcoxon's signed-rank distribution: exact up to 50 pairs, and the normal approximation for
+//! more.
 //!
 //! Sources: Wilcoxon, Biometrics Bulletin 1, 1945; the counts by the recurrence over subsets of
 //! ranks (Hollander, Wolfe and Chicken, *Nonparametric Statistical Methods*, 3.1); intervals from

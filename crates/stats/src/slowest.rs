@@ -40,13 +40,52 @@ fn sample_latency(sample: &RequestSample) -> Micros {
     }
 }
 
+/// Matches a request with its latency parts, which are reported separately.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct RequestIdentity {
+    client: u32,
+    issued: Micros,
+}
+
+impl RequestIdentity {
+    fn new(sample: &RequestSample) -> RequestIdentity {
+        RequestIdentity { client: sample.client, issued: sample.issued }
+    }
+}
+
+/// The slowest requests of one operation, in no particular order.
+#[derive(Clone, Debug, Default)]
+struct SlowestRequests {
+    records: Vec<SlowRequestRecord>,
+    /// The shortest latency among the records once the list is full; zero until then.
+    cutoff: Micros,
+}
+
+impl SlowestRequests {
+    /// If the list is full, the record replaces the fastest one.
+    fn insert(&mut self, record: SlowRequestRecord) {
+        let records = &mut self.records;
+        if records.len() >= SLOWEST_PER_OPERATION
+            && let Some(fastest) =
+                (0..records.len()).min_by_key(|index| sample_latency(&records[*index].sample))
+        {
+            records.swap_remove(fastest);
+        }
+        records.push(record);
+        if records.len() >= SLOWEST_PER_OPERATION {
+            let latencies = records.iter().map(|slow| sample_latency(&slow.sample));
+            self.cutoff = latencies.min().unwrap_or_default();
+        }
+    }
+}
+
 /// The slowest requests so far.
 #[derive(Clone, Debug, Default)]
 pub struct SlowestPerOperationTracker {
-    /// For each operation, the shortest latency in the list once the list is full, and the list.
-    ops: Vec<(Micros, Vec<SlowRequestRecord>)>,
-    /// The last request with known parts: its client, its time of issue, and the parts.
-    last_timed: Option<(u32, Micros, LatencyBreakdown)>,
+    /// Indexed by operation.
+    ops: Vec<SlowestRequests>,
+    /// The last request whose parts became known.
+    last_timed: Option<(RequestIdentity, LatencyBreakdown)>,
 }
 
 impl SlowestPerOperationTracker {
@@ -55,7 +94,7 @@ impl SlowestPerOperationTracker {
     pub fn should_retain(&self, sample: &RequestSample) -> bool {
         self.ops
             .get(usize::from(sample.op))
-            .is_none_or(|(cutoff, _)| sample_latency(sample) > *cutoff)
+            .is_none_or(|slowest| sample_latency(sample) > slowest.cutoff)
     }
 
     /// Retains a request.
@@ -64,44 +103,34 @@ impl SlowestPerOperationTracker {
         if self.ops.len() <= op {
             self.ops.resize_with(op + 1, Default::default);
         }
-        let timed = self.last_timed.filter(|(client, issued, _)| {
-            (*client, *issued) == (sample.client, sample.issued) && sample.outcome.is_success()
-        });
+        let request = RequestIdentity::new(&sample);
+        let parts = match self.last_timed {
+            Some((timed, parts)) if timed == request && sample.outcome.is_success() => Some(parts),
+            _ => None,
+        };
         let truncate = |text: &str| text[..text.floor_char_boundary(MAX_TEXT_BYTES)].to_string();
-        let parts = timed.map(|(_, _, parts)| parts);
-        let (cutoff, list) = &mut self.ops[op];
-        if list.len() >= SLOWEST_PER_OPERATION
-            && let Some(index) =
-                (0..list.len()).min_by_key(|index| sample_latency(&list[*index].sample))
-        {
-            list.swap_remove(index);
-        }
-        list.push(SlowRequestRecord { sample, parts, key: truncate(key), id: id.map(truncate) });
-        if list.len() >= SLOWEST_PER_OPERATION {
-            *cutoff =
-                list.iter().map(|slow| sample_latency(&slow.sample)).min().unwrap_or_default();
-        }
+        let record = SlowRequestRecord { sample, parts, key: truncate(key), id: id.map(truncate) };
+        self.ops[op].insert(record);
     }
 
     /// Records the latency parts of a request. They can arrive before or after
     /// [`SlowestPerOperationTracker::add`].
     pub fn record_latency_breakdown(&mut self, sample: &RequestSample, parts: LatencyBreakdown) {
-        self.last_timed = Some((sample.client, sample.issued, parts));
-        let Some((cutoff, list)) = self.ops.get_mut(usize::from(sample.op)) else { return };
-        if sample_latency(sample) < *cutoff {
+        let request = RequestIdentity::new(sample);
+        self.last_timed = Some((request, parts));
+        let Some(slowest) = self.ops.get_mut(usize::from(sample.op)) else { return };
+        if sample_latency(sample) < slowest.cutoff {
             return;
         }
-        let same = |s: &&mut SlowRequestRecord| {
-            (s.sample.client, s.sample.issued) == (sample.client, sample.issued)
-        };
-        if let Some(slow) = list.iter_mut().find(same) {
+        let mut records = slowest.records.iter_mut();
+        if let Some(slow) = records.find(|slow| RequestIdentity::new(&slow.sample) == request) {
             slow.parts = Some(parts);
         }
     }
 
     /// All retained requests by operation, the slowest first.
     pub fn sorted_by_operation_slowest_first(&self) -> Vec<&SlowRequestRecord> {
-        let mut all: Vec<&SlowRequestRecord> = self.ops.iter().flat_map(|(_, list)| list).collect();
+        let mut all = Vec::from_iter(self.ops.iter().flat_map(|slowest| &slowest.records));
         all.sort_by_key(|slow| {
             (slow.sample.op, std::cmp::Reverse(slow.latency()), slow.sample.issued)
         });

@@ -16,6 +16,8 @@ pub const MIN_SERIES_LENGTH: usize = 6;
 const MIN_STEP: f64 = 0.03;
 /// A value is an outlier if it is this many standard deviations above, or below, both neighbours.
 const OUTLIER_DEVIATIONS: f64 = 6.0;
+/// Several steps are chosen from more combinations than one, so their test is this much stricter.
+const SEVERAL_STEPS_CORRECTION: usize = 20;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Step {
@@ -40,12 +42,24 @@ pub fn find_steps(values: &[f64]) -> Vec<Step> {
     while let Some(weakest) = weakest_insignificant_edge(&sums, &edges) {
         edges.remove(weakest);
     }
-    let step = |edge: &[usize]| Step {
-        index: edge[1],
-        before: libm::exp(sums.mean(edge[0], edge[1])),
-        after: libm::exp(sums.mean(edge[1], edge[2])),
+    let step = |levels: AdjacentLevels| Step {
+        index: levels.edge,
+        before: libm::exp(sums.mean(levels.start, levels.edge)),
+        after: libm::exp(sums.mean(levels.edge, levels.end)),
     };
-    edges.windows(3).map(step).collect()
+    adjacent_levels(&edges).map(step).collect()
+}
+
+/// The levels `start..edge` and `edge..end`.
+#[derive(Clone, Copy)]
+struct AdjacentLevels {
+    start: usize,
+    edge: usize,
+    end: usize,
+}
+
+fn adjacent_levels(edges: &[usize]) -> impl Iterator<Item = AdjacentLevels> {
+    edges.windows(3).map(|three| AdjacentLevels { start: three[0], edge: three[1], end: three[2] })
 }
 
 /// The standard deviation, from the median difference between neighbours, which steps hardly
@@ -76,28 +90,32 @@ fn flatten_outliers(logs: &mut [f64], limit: f64) {
 }
 
 /// For each length, the sum of the first values and of their squares.
-struct PrefixSums(Vec<[f64; 2]>);
+struct PrefixSums {
+    values: Vec<f64>,
+    squares: Vec<f64>,
+}
 
 impl PrefixSums {
     fn new(values: &[f64]) -> PrefixSums {
-        let sums = values.iter().scan([0.0; 2], |sum, value| {
-            *sum = [sum[0] + value, sum[1] + value * value];
-            Some(*sum)
-        });
-        PrefixSums([[0.0; 2]].into_iter().chain(sums).collect())
+        let mut sums = PrefixSums { values: vec![0.0], squares: vec![0.0] };
+        for (index, value) in values.iter().enumerate() {
+            sums.values.push(sums.values[index] + value);
+            sums.squares.push(sums.squares[index] + value * value);
+        }
+        sums
     }
 
     fn len(&self) -> usize {
-        self.0.len() - 1
+        self.values.len() - 1
     }
 
     fn mean(&self, from: usize, to: usize) -> f64 {
-        (self.0[to][0] - self.0[from][0]) / (to - from) as f64
+        (self.values[to] - self.values[from]) / (to - from) as f64
     }
 
     fn squared_error(&self, from: usize, to: usize) -> f64 {
         let mean = self.mean(from, to);
-        (self.0[to][1] - self.0[from][1] - mean * mean * (to - from) as f64).max(0.0)
+        (self.squares[to] - self.squares[from] - mean * mean * (to - from) as f64).max(0.0)
     }
 }
 
@@ -105,18 +123,25 @@ impl PrefixSums {
 /// for each level.
 fn optimal_partition(sums: &PrefixSums, penalty: f64) -> Vec<usize> {
     // For each length: the lowest cost, and where its last level starts.
-    let mut best = vec![(f64::INFINITY, 0); sums.len() + 1];
-    best[0].0 = 0.0;
+    let mut lowest_cost = vec![f64::INFINITY; sums.len() + 1];
+    let mut last_level_start = vec![0; sums.len() + 1];
+    lowest_cost[0] = 0.0;
     for to in MIN_LEVEL_LENGTH..=sums.len() {
         for from in 0..=to - MIN_LEVEL_LENGTH {
-            let cost = best[from].0 + sums.squared_error(from, to) + penalty;
-            if cost < best[to].0 {
-                best[to] = (cost, from);
+            let cost = lowest_cost[from] + sums.squared_error(from, to) + penalty;
+            if cost < lowest_cost[to] {
+                lowest_cost[to] = cost;
+                last_level_start[to] = from;
             }
         }
     }
-    let previous = |edge: &usize| (*edge > 0).then(|| best[*edge].1);
-    let mut edges: Vec<usize> = std::iter::successors(Some(sums.len()), previous).collect();
+
+    let mut edge = sums.len();
+    let mut edges = vec![edge];
+    while edge > 0 {
+        edge = last_level_start[edge];
+        edges.push(edge);
+    }
     edges.reverse();
     edges
 }
@@ -127,16 +152,21 @@ fn weakest_insignificant_edge(sums: &PrefixSums, edges: &[usize]) -> Option<usiz
     let degrees_of_freedom = (sums.len() + 1 - edges.len()) as f64;
     let error: f64 = edges.windows(2).map(|level| sums.squared_error(level[0], level[1])).sum();
     let variance = (error / degrees_of_freedom).max(1e-12);
-    // Several steps were chosen from more combinations than one.
-    let limit =
-        FALSE_ALARM_PROBABILITY / (sums.len() * if edges.len() > 3 { 20 } else { 1 }) as f64;
-    let insignificant = (1..).zip(edges.windows(3)).filter_map(|(index, edge)| {
-        let size = (sums.mean(edge[1], edge[2]) - sums.mean(edge[0], edge[1])).abs();
-        let weight = 1.0 / (edge[1] - edge[0]) as f64 + 1.0 / (edge[2] - edge[1]) as f64;
+    let step_count = edges.len() - 2;
+    let correction = if step_count > 1 { SEVERAL_STEPS_CORRECTION } else { 1 };
+    let max_p = FALSE_ALARM_PROBABILITY / (sums.len() * correction) as f64;
+
+    let mut insignificant = Vec::new();
+    for (step, AdjacentLevels { start, edge, end }) in adjacent_levels(edges).enumerate() {
+        let size = (sums.mean(edge, end) - sums.mean(start, edge)).abs();
+        let weight = 1.0 / (edge - start) as f64 + 1.0 / (end - edge) as f64;
         let t = size / libm::sqrt(variance * weight);
-        (size < MIN_STEP || 2.0 * t_cdf(-t, degrees_of_freedom) > limit).then_some((t, index))
-    });
-    insignificant.min_by(|a, b| a.0.total_cmp(&b.0)).map(|(_, index)| index)
+        if size < MIN_STEP || 2.0 * t_cdf(-t, degrees_of_freedom) > max_p {
+            insignificant.push((step + 1, t));
+        }
+    }
+    let (index, _) = insignificant.into_iter().min_by(|(_, a), (_, b)| a.total_cmp(b))?;
+    Some(index)
 }
 
 #[cfg(test)]

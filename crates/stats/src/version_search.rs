@@ -98,7 +98,8 @@ pub struct VersionBisection {
     /// The first version known to have the change.
     first_changed: usize,
     /// The same two, among the versions whose result is proven.
-    proven: (usize, usize),
+    last_proven_unchanged: usize,
+    first_proven_changed: usize,
     /// Versions that can't be tested.
     skipped: BTreeSet<usize>,
 }
@@ -109,7 +110,8 @@ impl VersionBisection {
         VersionBisection {
             last_unchanged: 0,
             first_changed: last,
-            proven: (0, last),
+            last_proven_unchanged: 0,
+            first_proven_changed: last,
             skipped: BTreeSet::new(),
         }
     }
@@ -129,9 +131,10 @@ impl VersionBisection {
 
     /// Records whether a version has the change.
     pub fn record_result(&mut self, version: usize, result: VersionTestResult) {
-        let (end, proven_end) = match result.has_change {
-            true => (&mut self.first_changed, &mut self.proven.1),
-            false => (&mut self.last_unchanged, &mut self.proven.0),
+        let (end, proven_end) = if result.has_change {
+            (&mut self.first_changed, &mut self.first_proven_changed)
+        } else {
+            (&mut self.last_unchanged, &mut self.last_proven_unchanged)
         };
         *end = version;
         if result.is_proven {
@@ -152,7 +155,7 @@ impl VersionBisection {
     /// The versions after the last one proven to lack the change, up to the first one proven to
     /// have it.
     pub fn proven_range(&self) -> RangeInclusive<usize> {
-        self.proven.0 + 1..=self.proven.1
+        self.last_proven_unchanged + 1..=self.first_proven_changed
     }
 }
 

@@ -36,40 +36,53 @@ pub struct WarmupTruncation {
 /// If there are fewer than 20 values (4 batches), or one is not finite.
 pub fn mser5_truncation(x: &[f64]) -> Result<WarmupTruncation, StatsError> {
     require_enough_finite_values("MSER-5 warm-up check", x, 4 * MSER_BATCH_SIZE)?;
-    let b: Vec<f64> = x
+    let batch_means: Vec<f64> = x
         .chunks_exact(MSER_BATCH_SIZE)
-        .map(|c| c.iter().sum::<f64>() / MSER_BATCH_SIZE as f64)
+        .map(|batch| batch.iter().sum::<f64>() / MSER_BATCH_SIZE as f64)
         .collect();
-    let k = b.len();
-    let last = k / 2;
-    // Goes backwards and updates mean and squared deviations (Welford), so that the total time is
-    // linear.
-    let mut mean = 0.0;
-    let mut squares = 0.0;
-    let mut n = 0.0;
-    let mut candidates = vec![(0.0, 0.0); k];
-    for d in (0..k).rev() {
-        n += 1.0;
-        let delta = b[d] - mean;
-        mean += delta / n;
-        squares += delta * (b[d] - mean);
-        candidates[d] = (squares / (n * n), mean);
-    }
+    let remainders = summarize_remainders(&batch_means);
+
+    let max_dropped = batch_means.len() / 2;
     let mut best = 0;
-    for d in 1..=last {
-        if candidates[d].0 < candidates[best].0 {
-            best = d;
+    for (dropped, remainder) in remainders.iter().enumerate().take(max_dropped + 1) {
+        if remainder.statistic < remainders[best].statistic {
+            best = dropped;
         }
     }
     Ok(WarmupTruncation {
-        batches: k,
+        batches: batch_means.len(),
         drop_batches: best,
         drop_values: best * MSER_BATCH_SIZE,
-        statistic: candidates[best].0,
-        statistic_at_0: candidates[0].0,
-        mean_after: candidates[best].1,
-        is_steady: best < last,
+        statistic: remainders[best].statistic,
+        statistic_at_0: remainders[0].statistic,
+        mean_after: remainders[best].mean,
+        is_steady: best < max_dropped,
     })
+}
+
+/// The batches that remain if some are dropped at the start.
+struct Remainder {
+    mean: f64,
+    /// The squared standard error of the mean.
+    statistic: f64,
+}
+
+/// The remainder for each number of dropped batches, from 0. Goes backwards and updates mean and
+/// squared deviations (Welford), so that the total time is linear.
+fn summarize_remainders(batch_means: &[f64]) -> Vec<Remainder> {
+    let mut remainders = Vec::with_capacity(batch_means.len());
+    let mut mean = 0.0_f64;
+    let mut squares = 0.0_f64;
+    let mut n = 0.0_f64;
+    for &value in batch_means.iter().rev() {
+        n += 1.0;
+        let delta = value - mean;
+        mean += delta / n;
+        squares += delta * (value - mean);
+        remainders.push(Remainder { mean, statistic: squares / (n * n) });
+    }
+    remainders.reverse();
+    remainders
 }
 
 #[cfg(test)]

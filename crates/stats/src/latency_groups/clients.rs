@@ -159,53 +159,78 @@ pub struct ClientClustering {
     pub dip_p: f64,
 }
 
+/// The least goodness of variance fit. Two clusters of a uniform sample already reach 0.75.
 const MIN_GVF_TWO_GROUPS: f64 = 0.90;
 const MIN_GVF_THREE_GROUPS: f64 = 0.95;
+/// A third group always improves the fit, so it must leave at most this fraction of the variation
+/// that two groups leave.
+const MAX_THREE_TO_TWO_RESIDUAL_RATIO: f64 = 0.2;
+/// Below this p, the dip test confirms two groups despite a poor fit.
+const DIP_SIGNIFICANCE_LEVEL: f64 = 0.01;
+/// The least ratio of the geometric means of neighbouring groups.
 const MIN_GROUP_RATIO: f64 = 1.25;
 
 /// Finds groups by the clients' means. Clients with `None` are in no group.
 pub fn cluster_clients(
     means: &[Option<PooledMeanLatency>],
 ) -> Result<ClientClustering, StatsError> {
-    let valid: Vec<(usize, PooledMeanLatency)> = means
-        .iter()
-        .enumerate()
-        .filter_map(|(i, m)| m.filter(|m| m.mean_us.is_finite() && m.mean_us > 0.0).map(|m| (i, m)))
-        .collect();
-    let ln: Vec<f64> = valid.iter().map(|(_, m)| libm::log(m.mean_us)).collect();
+    let mut valid_clients = Vec::new();
+    let mut valid_means = Vec::new();
+    for (client, mean) in means.iter().enumerate() {
+        if let Some(mean) = mean.filter(|mean| mean.mean_us.is_finite() && mean.mean_us > 0.0) {
+            valid_clients.push(client);
+            valid_means.push(mean);
+        }
+    }
+    let ln: Vec<f64> = valid_means.iter().map(|mean| libm::log(mean.mean_us)).collect();
     require_enough_finite_values("groups among clients", &ln, 2)?;
-    // The noise test also uses ln means, whose error is the relative error.
-    let errors: Option<Vec<f64>> = valid
-        .iter()
-        .map(|(_, m)| m.sd_us.filter(|s| *s > 0.0).map(|s| s / (m.count as f64).sqrt() / m.mean_us))
-        .collect();
+
+    let errors: Option<Vec<f64>> = valid_means.iter().map(standard_error_of_ln_mean).collect();
     let heterogeneity = errors.and_then(|e| heterogeneity_test(&ln, &e).ok());
     let two = optimal_kmeans_1d(&ln, &[], 2)?;
     let three = optimal_kmeans_1d(&ln, &[], 3)?;
     let dip_p = dip_test(&ln)?.p;
-    let differ = heterogeneity.is_none_or(|h| h.is_significant_and_large());
-    let within_sum_of_squares =
-        |c: &KMeansClustering| c.clusters.iter().map(|c| c.within_sum_of_squares).sum::<f64>();
-    let chosen = if !differ {
-        None
-    } else if three.gvf >= MIN_GVF_THREE_GROUPS
-        && are_well_separated(&three, ln.len())
-        && within_sum_of_squares(&three) <= 0.2 * within_sum_of_squares(&two)
-    {
-        Some(&three)
-    } else if (two.gvf >= MIN_GVF_TWO_GROUPS || dip_p < 0.01) && are_well_separated(&two, ln.len())
-    {
-        Some(&two)
-    } else {
-        None
-    };
-    let latency_groups = match chosen {
-        Some(c) => {
-            c.clusters.iter().map(|c| c.members.iter().map(|&m| valid[m].0).collect()).collect()
-        }
-        None => vec![valid.iter().map(|h| h.0).collect()],
+
+    let clients_differ = heterogeneity.is_none_or(|test| test.is_significant_and_large());
+    let chosen =
+        if clients_differ { choose_clustering(&two, &three, dip_p, ln.len()) } else { None };
+    let latency_groups: Vec<Vec<usize>> = match chosen {
+        Some(clustering) => clustering
+            .clusters
+            .iter()
+            .map(|cluster| cluster.members.iter().map(|&member| valid_clients[member]).collect())
+            .collect(),
+        None => vec![valid_clients],
     };
     Ok(ClientClustering { latency_groups, heterogeneity, gvf2: two.gvf, gvf3: three.gvf, dip_p })
+}
+
+/// It equals the relative error of the mean. `None` without a positive standard deviation.
+fn standard_error_of_ln_mean(mean: &PooledMeanLatency) -> Option<f64> {
+    let sd_us = mean.sd_us.filter(|sd_us| *sd_us > 0.0)?;
+    Some(sd_us / (mean.count as f64).sqrt() / mean.mean_us)
+}
+
+/// Three groups, or else two, if the evidence for them is sufficient.
+fn choose_clustering<'a>(
+    two: &'a KMeansClustering,
+    three: &'a KMeansClustering,
+    dip_p: f64,
+    client_count: usize,
+) -> Option<&'a KMeansClustering> {
+    let residual = |clustering: &KMeansClustering| {
+        clustering.clusters.iter().map(|cluster| cluster.within_sum_of_squares).sum::<f64>()
+    };
+    let three_fit = three.gvf >= MIN_GVF_THREE_GROUPS
+        && residual(three) <= MAX_THREE_TO_TWO_RESIDUAL_RATIO * residual(two);
+    let two_fit = two.gvf >= MIN_GVF_TWO_GROUPS || dip_p < DIP_SIGNIFICANCE_LEVEL;
+    if three_fit && are_well_separated(three, client_count) {
+        Some(three)
+    } else if two_fit && are_well_separated(two, client_count) {
+        Some(two)
+    } else {
+        None
+    }
 }
 
 /// Whether every group has at least 3 clients and 5 % of them, and neighbours differ by a factor of

@@ -60,9 +60,9 @@ pub fn dip_statistic_of_sorted(x: &[f64]) -> DipStatistic {
     let mut minorant = Vec::new();
     let mut majorant = Vec::new();
     loop {
-        compute_hull_corners(x, low, high, true, &mut minorant);
-        compute_hull_corners(x, low, high, false, &mut majorant);
-        let (distance, left, right) = max_hull_distance(x, &minorant, &majorant);
+        compute_hull_corners(x, low, high, Hull::ConvexMinorant, &mut minorant);
+        compute_hull_corners(x, low, high, Hull::ConcaveMajorant, &mut majorant);
+        let HullGap { distance, left, right } = max_hull_distance(x, &minorant, &majorant);
         if distance < dip {
             break;
         }
@@ -96,21 +96,26 @@ fn ecdf_slope(x: &[f64], from: usize, to: usize) -> f64 {
     if run > 0.0 { (to - from) as f64 / run } else { 0.0 }
 }
 
-/// Indices of the corners of the greatest convex minorant (or the least concave majorant) of the
-/// points (x[i], i), `low..=high`.
-fn compute_hull_corners(
-    x: &[f64],
-    low: usize,
-    high: usize,
-    convex: bool,
-    corners: &mut Vec<usize>,
-) {
+#[derive(Clone, Copy)]
+enum Hull {
+    /// The greatest convex function below the points.
+    ConvexMinorant,
+    /// The least concave function above them.
+    ConcaveMajorant,
+}
+
+/// Indices of the corners of a hull of the points (x[i], i), `low..=high`.
+fn compute_hull_corners(x: &[f64], low: usize, high: usize, hull: Hull, corners: &mut Vec<usize>) {
     corners.clear();
     for i in low..=high {
         while let [.., a, b] = corners[..] {
             // Is b on the wrong side of (or on) the line from a to i?
             let turn = (b - a) as f64 * (x[i] - x[a]) - (i - a) as f64 * (x[b] - x[a]);
-            if (convex && turn >= 0.0) || (!convex && turn <= 0.0) {
+            let is_inside = match hull {
+                Hull::ConvexMinorant => turn >= 0.0,
+                Hull::ConcaveMajorant => turn <= 0.0,
+            };
+            if is_inside {
                 corners.pop();
             } else {
                 break;
@@ -120,15 +125,22 @@ fn compute_hull_corners(
     }
 }
 
-/// The largest distance between the hulls, measured at the corners of both. Also the corners
-/// (indices in the two lists) that limit the new modal interval there.
-fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64, usize, usize) {
+/// A distance between the hulls, and the corners that limit the new modal interval there.
+struct HullGap {
+    distance: f64,
+    /// An index into the minorant's corners.
+    left: usize,
+    /// An index into the majorant's corners.
+    right: usize,
+}
+
+/// The largest distance between the hulls, measured at the corners of both.
+fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> HullGap {
     if minorant.len() == 2 && majorant.len() == 2 {
-        return (1.0, 0, majorant.len() - 1);
+        return HullGap { distance: 1.0, left: 0, right: majorant.len() - 1 };
     }
-    let mut best = 0.0;
-    let mut left = 0;
-    let mut right = majorant.len() - 1;
+    let mut widest = HullGap { distance: 0.0, left: 0, right: majorant.len() - 1 };
+
     // At a corner of the minorant, use the majorant's segment above it. Its right end is the right
     // limit.
     let mut segment = 0;
@@ -139,12 +151,11 @@ fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64,
         let a = majorant[segment];
         let b = majorant[segment + 1];
         let d = a as f64 + (x[g] - x[a]) * ecdf_slope(x, a, b) - g as f64 + 1.0;
-        if d > best && b >= g {
-            best = d;
-            left = i;
-            right = segment + 1;
+        if d > widest.distance && b >= g {
+            widest = HullGap { distance: d, left: i, right: segment + 1 };
         }
     }
+
     // At a corner of the majorant, use the minorant's segment below it. Its left end is the left
     // limit.
     let mut segment = 0;
@@ -155,13 +166,11 @@ fn max_hull_distance(x: &[f64], minorant: &[usize], majorant: &[usize]) -> (f64,
         let a = minorant[segment];
         let b = minorant[segment + 1];
         let d = l as f64 - (a as f64 + (x[l] - x[a]) * ecdf_slope(x, a, b)) + 1.0;
-        if d > best && a <= l {
-            best = d;
-            left = segment;
-            right = j;
+        if d > widest.distance && a <= l {
+            widest = HullGap { distance: d, left: segment, right: j };
         }
     }
-    (best, left, right)
+    widest
 }
 
 /// The p-value from the table. The interpolation is linear in sqrt(n) * dip within a row, and
@@ -173,22 +182,7 @@ pub fn dip_p_value(dip: f64, sample_size: usize) -> f64 {
         return f64::NAN;
     }
     let scaled = dip * (sample_size as f64).sqrt();
-    let row = |r: usize| {
-        let root = (SIZES[r] as f64).sqrt();
-        let critical_value = |c: usize| f64::from(TABLE[r][c]) * 1e-6 * root;
-        let last = LEVELS.len() - 1;
-        if scaled <= critical_value(0) {
-            return 1.0;
-        }
-        match (1..=last).find(|&c| scaled < critical_value(c)) {
-            None => 1.0 - LEVELS[last],
-            Some(c) => {
-                let weight =
-                    (scaled - critical_value(c - 1)) / (critical_value(c) - critical_value(c - 1));
-                1.0 - LEVELS[c - 1] - weight * (LEVELS[c] - LEVELS[c - 1])
-            }
-        }
-    };
+    let row = |row: usize| p_value_in_row(scaled, row);
     let above = SIZES.iter().position(|&s| s >= sample_size).unwrap_or(SIZES.len() - 1);
     if above == 0 || SIZES[above] <= sample_size {
         return row(above);
@@ -197,4 +191,22 @@ pub fn dip_p_value(dip: f64, sample_size: usize) -> f64 {
     let large = SIZES[above] as f64;
     let weight = libm::log(sample_size as f64 / small) / libm::log(large / small);
     row(above - 1) * (1.0 - weight) + row(above) * weight
+}
+
+/// The p-value of `scaled_dip`, which is sqrt(n) * dip, for the sample size of one row of the table.
+fn p_value_in_row(scaled_dip: f64, row: usize) -> f64 {
+    let root = (SIZES[row] as f64).sqrt();
+    // The table is in millionths.
+    let critical_value = |column: usize| f64::from(TABLE[row][column]) * 1e-6 * root;
+    if scaled_dip <= critical_value(0) {
+        return 1.0;
+    }
+    let last = LEVELS.len() - 1;
+    let Some(above) = (1..=last).find(|&column| scaled_dip < critical_value(column)) else {
+        return 1.0 - LEVELS[last];
+    };
+    let below = above - 1;
+    let weight =
+        (scaled_dip - critical_value(below)) / (critical_value(above) - critical_value(below));
+    1.0 - LEVELS[below] - weight * (LEVELS[above] - LEVELS[below])
 }

@@ -4,7 +4,15 @@
 //! Programming", The R Journal 3(2), 2011; each layer is computed by divide and conquer, because
 //! the cuts are monotone, in O(k n log n).
 
+use std::ops::{Range, RangeInclusive};
+
 use super::super::error::{StatsError, require_enough_finite_values, require_in_range};
+
+/// Names the method in errors.
+const SUBJECT: &str = "one-dimensional clusters";
+/// These bound the time and the memory, which grow with their product.
+const MAX_CLUSTERS: f64 = 16.0;
+const MAX_VALUES: f64 = 200_000.0;
 
 /// One cluster: consecutive sorted values.
 #[derive(Debug, Clone, PartialEq)]
@@ -39,91 +47,113 @@ pub fn optimal_kmeans_1d(
     weights: &[f64],
     k: usize,
 ) -> Result<KMeansClustering, StatsError> {
-    let subject = "one-dimensional clusters";
-    require_enough_finite_values(subject, values, 1)?;
-    require_in_range("the number of clusters", k as f64, 1.0, 16.0)?;
-    require_in_range("the number of values to cluster", values.len() as f64, 1.0, 200_000.0)?;
+    validate_inputs(values, weights, k)?;
+    let weight = |i: usize| weights.get(i).copied().unwrap_or(1.0);
+    let mut order: Vec<usize> = (0..values.len()).filter(|&i| weight(i) > 0.0).collect();
+    if order.is_empty() {
+        return Err(StatsError::TooFewValues { subject: SUBJECT, needed: 1, found: 0 });
+    }
+    order.sort_by(|a, b| values[*a].total_cmp(&values[*b]));
+    let n = order.len();
+    let sums = WeightedPrefixSums::new(order.iter().map(|&i| (values[i], weight(i))));
+    let distinct = 1 + order.windows(2).filter(|w| values[w[0]] < values[w[1]]).count();
+
+    let cluster = |range: Range<usize>| KMeansCluster {
+        centre: sums.range_mean(range.start, range.end),
+        weight: sums.range_weight(range.start, range.end),
+        within_sum_of_squares: sums.range_sum_of_squares(range.start, range.end),
+        members: order[range].to_vec(),
+    };
+    let clusters =
+        Vec::from_iter(optimal_ranges(&sums, n, k.min(distinct)).into_iter().map(cluster));
+
+    let total = sums.range_sum_of_squares(0, n);
+    let within: f64 = clusters.iter().map(|cluster| cluster.within_sum_of_squares).sum();
+    let gvf = if total > 0.0 { (1.0 - within / total).max(0.0) } else { 0.0 };
+    Ok(KMeansClustering { clusters, gvf })
+}
+
+fn validate_inputs(values: &[f64], weights: &[f64], k: usize) -> Result<(), StatsError> {
+    require_enough_finite_values(SUBJECT, values, 1)?;
+    require_in_range("the number of clusters", k as f64, 1.0, MAX_CLUSTERS)?;
+    require_in_range("the number of values to cluster", values.len() as f64, 1.0, MAX_VALUES)?;
     if !weights.is_empty() && weights.len() != values.len() {
         return Err(StatsError::LengthMismatch {
-            subject,
+            subject: SUBJECT,
             left: values.len(),
             right: weights.len(),
         });
     }
     if let Some(index) = weights.iter().position(|w| !(w.is_finite() && *w >= 0.0)) {
         return Err(StatsError::InvalidValue {
-            subject,
+            subject: SUBJECT,
             index,
             value: weights[index],
             expected: "a weight of 0 or more",
         });
     }
-    let weight = |i: usize| weights.get(i).copied().unwrap_or(1.0);
-    let mut order: Vec<usize> = (0..values.len()).filter(|&i| weight(i) > 0.0).collect();
-    if order.is_empty() {
-        return Err(StatsError::TooFewValues { subject, needed: 1, found: 0 });
-    }
-    order.sort_by(|a, b| values[*a].total_cmp(&values[*b]));
-    let n = order.len();
-    let sums = WeightedPrefixSums::new(order.iter().map(|&i| (values[i], weight(i))));
-    let distinct = 1 + order.windows(2).filter(|w| values[w[0]] < values[w[1]]).count();
-    let k = k.min(distinct);
-    // best[j]: least sum of squares of the first j values in the clusters so far; cuts per layer.
-    let mut best: Vec<f64> = (0..=n).map(|j| sums.range_sum_of_squares(0, j)).collect();
-    let mut cuts = Vec::new();
-    for layer in 1..k {
-        let mut next = vec![f64::INFINITY; n + 1];
-        let mut cut = vec![layer; n + 1];
-        fill_dp_layer(&best, &sums, &mut next, &mut cut, (layer + 1, n), (layer, n - 1));
-        best = next;
-        cuts.push(cut);
-    }
-    let mut end = n;
-    let mut out = Vec::with_capacity(k);
-    for layer in (0..k).rev() {
-        let begin = if layer == 0 { 0 } else { cuts[layer - 1][end] };
-        out.push(KMeansCluster {
-            members: order[begin..end].to_vec(),
-            centre: sums.range_mean(begin, end),
-            weight: sums.range_weight(begin, end),
-            within_sum_of_squares: sums.range_sum_of_squares(begin, end),
-        });
-        end = begin;
-    }
-    out.reverse();
-    let total = sums.range_sum_of_squares(0, n);
-    let inner: f64 = out.iter().map(|c| c.within_sum_of_squares).sum();
-    Ok(KMeansClustering {
-        clusters: out,
-        gvf: if total > 0.0 { (1.0 - inner / total).max(0.0) } else { 0.0 },
-    })
+    Ok(())
 }
 
-/// Fills `next[j]` and `cut[j]` for j in `end_range`. The best cuts are in `cut_range`, and
-/// increase with j.
-fn fill_dp_layer(
-    best: &[f64],
-    sums: &WeightedPrefixSums,
-    next: &mut [f64],
-    cut: &mut [usize],
-    end_range: (usize, usize),
-    cut_range: (usize, usize),
-) {
-    if end_range.0 > end_range.1 {
-        return;
+/// Divides the `n` sorted values into the `k` ascending ranges with the least sum of squares.
+fn optimal_ranges(sums: &WeightedPrefixSums, n: usize, k: usize) -> Vec<Range<usize>> {
+    let mut costs: Vec<f64> = (0..=n).map(|end| sums.range_sum_of_squares(0, end)).collect();
+    let mut cuts_by_layer = Vec::new();
+    for earlier_clusters in 1..k {
+        let mut layer =
+            Layer { costs: vec![f64::INFINITY; n + 1], cuts: vec![earlier_clusters; n + 1] };
+        layer.fill(&costs, sums, earlier_clusters + 1..=n, earlier_clusters..=n - 1);
+        costs = layer.costs;
+        cuts_by_layer.push(layer.cuts);
     }
-    let j = usize::midpoint(end_range.0, end_range.1);
-    let last = cut_range.1.min(j - 1);
-    for (c, before) in best.iter().enumerate().take(last + 1).skip(cut_range.0) {
-        let cost = before + sums.range_sum_of_squares(c, j);
-        if cost < next[j] {
-            next[j] = cost;
-            cut[j] = c;
+
+    let mut ranges = Vec::with_capacity(k);
+    let mut end = n;
+    for cuts in cuts_by_layer.iter().rev() {
+        ranges.push(cuts[end]..end);
+        end = cuts[end];
+    }
+    ranges.push(0..end);
+    ranges.reverse();
+    ranges
+}
+
+/// The best divisions into one number of clusters. Index `j` is for the first `j` values.
+struct Layer {
+    /// The least sum of squares.
+    costs: Vec<f64>,
+    /// Where the last cluster begins.
+    cuts: Vec<usize>,
+}
+
+impl Layer {
+    /// Fills the entries for `ends`, from the costs with one cluster less. Their best cuts are in
+    /// `possible_cuts`, and increase with the end.
+    fn fill(
+        &mut self,
+        previous_costs: &[f64],
+        sums: &WeightedPrefixSums,
+        ends: RangeInclusive<usize>,
+        possible_cuts: RangeInclusive<usize>,
+    ) {
+        let (first_end, last_end) = ends.into_inner();
+        let (first_cut, last_cut) = possible_cuts.into_inner();
+        if first_end > last_end {
+            return;
         }
+        let end = usize::midpoint(first_end, last_end);
+        let cut_limit = last_cut.min(end - 1) + 1;
+        for (cut, before) in previous_costs.iter().enumerate().take(cut_limit).skip(first_cut) {
+            let cost = before + sums.range_sum_of_squares(cut, end);
+            if cost < self.costs[end] {
+                self.costs[end] = cost;
+                self.cuts[end] = cut;
+            }
+        }
+        let best_cut = self.cuts[end];
+        self.fill(previous_costs, sums, first_end..=end - 1, first_cut..=best_cut);
+        self.fill(previous_costs, sums, end + 1..=last_end, best_cut..=last_cut);
     }
-    let best_cut = cut[j];
-    fill_dp_layer(best, sums, next, cut, (end_range.0, j - 1), (cut_range.0, best_cut));
-    fill_dp_layer(best, sums, next, cut, (j + 1, end_range.1), (best_cut, cut_range.1));
 }
 
 /// Prefix sums of weight, weight * x and weight * x^2, with x relative to the middle value (for
@@ -138,21 +168,15 @@ struct WeightedPrefixSums {
 impl WeightedPrefixSums {
     fn new(items: impl ExactSizeIterator<Item = (f64, f64)>) -> Self {
         let items: Vec<_> = items.collect();
-        let shift = items[items.len() / 2].0;
-        let mut w = vec![0.0];
-        let mut x = vec![0.0];
-        let mut xx = vec![0.0];
-        let mut a = 0.0;
-        let mut b = 0.0;
-        let mut c = 0.0;
-        for (value, weight) in items {
-            let d = value - shift;
-            a += weight;
-            b += weight * d;
-            c += weight * d * d;
-            w.push(a);
-            x.push(b);
-            xx.push(c);
+        let (shift, _) = items[items.len() / 2];
+        let mut w: Vec<f64> = vec![0.0];
+        let mut x: Vec<f64> = vec![0.0];
+        let mut xx: Vec<f64> = vec![0.0];
+        for (i, (value, weight)) in items.into_iter().enumerate() {
+            let offset = value - shift;
+            w.push(w[i] + weight);
+            x.push(x[i] + weight * offset);
+            xx.push(xx[i] + weight * offset * offset);
         }
         Self { w, x, xx, shift }
     }

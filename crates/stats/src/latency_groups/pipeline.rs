@@ -21,6 +21,9 @@ pub const MIN_REQUESTS_FOR_MODES: u64 = 500;
 pub const MAX_DIP_SAMPLE_SIZE: usize = 5000;
 /// If the smaller group is a lower fraction than this, the dip test is too weak to confirm it.
 const MIN_MINORITY_FOR_DIP_TEST: f64 = 0.30;
+/// The dip test confirms a valley if its p is below this.
+const DIP_SIGNIFICANCE_LEVEL: f64 = 0.01;
+const US_PER_MS: f64 = 1000.0;
 
 /// Two modes of a request histogram.
 #[derive(Debug, Clone, PartialEq)]
@@ -55,7 +58,7 @@ pub fn find_bimodal_split(
             .collect::<Vec<_>>()
     };
     let dip = if minority >= MIN_MINORITY_FOR_DIP_TEST { dip_test(&ln()).ok() } else { None };
-    if dip.is_some_and(|d| d.p >= 0.01) {
+    if dip.is_some_and(|d| d.p >= DIP_SIGNIFICANCE_LEVEL) {
         return None;
     }
     let medians = (
@@ -101,29 +104,44 @@ pub fn find_latency_groups(
         .as_ref()
         .map(|f| profile_latency_groups(clients, &f.latency_groups))
         .transpose()?;
+
     let mut findings = Vec::new();
-    if let Some(l) = label.as_ref().filter(|l| l.eta_squared >= MIN_ETA_SQUARED) {
-        let groups: Vec<String> =
-            l.groups.iter().map(|g| format!("{} p50 {:.2} ms", g.name, g.p50 / 1000.0)).collect();
-        findings.push(format!(
-            "The groups are the {}s: it explains {:.0} % of the variation ({}).",
-            l.label,
-            l.eta_squared * 100.0,
-            groups.join(", ")
-        ));
+    if let Some(effect) = &label
+        && effect.eta_squared >= MIN_ETA_SQUARED
+    {
+        findings.push(describe_label_effect(effect));
     }
-    if let Some(r) = &requests {
-        findings.push(format!(
-            "The requests fall into two groups: {:.0} % around {:.2} ms and {:.0} % around {:.2} \
-             ms.",
-            r.valley.fraction_below * 100.0,
-            r.medians.0 / 1000.0,
-            (1.0 - r.valley.fraction_below) * 100.0,
-            r.medians.1 / 1000.0
-        ));
+    if let Some(split) = &requests {
+        findings.push(describe_split(split));
     }
-    if let Some(p) = profile.as_ref().filter(|p| p.latency_groups.len() > 1) {
-        findings.extend(p.findings.iter().cloned());
+    if let Some(profile) = &profile
+        && profile.latency_groups.len() > 1
+    {
+        findings.extend(profile.findings.iter().cloned());
     }
     Ok(LatencyGroupReport { label, requests, clients: clustering, profile, findings })
+}
+
+fn describe_label_effect(effect: &LabelEffect) -> String {
+    let groups = effect
+        .groups
+        .iter()
+        .map(|group| format!("{} p50 {:.2} ms", group.name, group.p50 / US_PER_MS));
+    format!(
+        "The groups are the {}s: it explains {:.0} % of the variation ({}).",
+        effect.label,
+        effect.eta_squared * 100.0,
+        Vec::from_iter(groups).join(", ")
+    )
+}
+
+fn describe_split(split: &BimodalLatencySplit) -> String {
+    let (fast_median_us, slow_median_us) = split.medians;
+    format!(
+        "The requests fall into two groups: {:.0} % around {:.2} ms and {:.0} % around {:.2} ms.",
+        split.valley.fraction_below * 100.0,
+        fast_median_us / US_PER_MS,
+        (1.0 - split.valley.fraction_below) * 100.0,
+        slow_median_us / US_PER_MS
+    )
 }

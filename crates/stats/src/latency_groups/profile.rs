@@ -7,6 +7,8 @@ use super::clients::{ClientMeanLatencies, DataAccessKind, PooledMeanLatency};
 
 /// Groups whose means differ by less than this fraction count as equally fast.
 const MIN_REPORTED_DIFFERENCE: f64 = 0.10;
+/// A weaker rank correlation of reads and writes, of either sign, is not mentioned.
+const MIN_REPORTED_CORRELATION: f64 = 0.5;
 
 #[derive(Debug, Clone, PartialEq)]
 pub struct GroupProfile {
@@ -81,11 +83,13 @@ fn profile_one_group(
     let mut nodes: Vec<(String, usize)> = Vec::new();
     for node in members.iter().filter_map(|&i| clients[i].node.as_ref()) {
         match nodes.iter_mut().find(|(name, _)| name == node) {
-            Some(found) => found.1 += 1,
+            Some((_, count)) => *count += 1,
             None => nodes.push((node.clone(), 1)),
         }
     }
-    nodes.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(&b.0)));
+    nodes.sort_by(|(name_a, count_a), (name_b, count_b)| {
+        count_b.cmp(count_a).then(name_a.cmp(name_b))
+    });
     // All requests of the group together, as if a single client had sent them.
     let all = ClientMeanLatencies {
         name: String::new(),
@@ -99,62 +103,100 @@ fn profile_one_group(
     }
 }
 
+/// The mean latencies of one operation in the first group and in another one.
+struct OperationMeans<'a> {
+    name: &'a str,
+    first_us: f64,
+    other_us: f64,
+}
+
+/// The operations at which the first group is clearly faster, or slower, than another one.
+#[derive(Default)]
+struct GroupDifferences<'a> {
+    faster: Vec<OperationMeans<'a>>,
+    slower: Vec<OperationMeans<'a>>,
+}
+
+impl<'a> GroupDifferences<'a> {
+    fn find(
+        ops: &'a [(String, DataAccessKind)],
+        first: &GroupProfile,
+        other: &GroupProfile,
+    ) -> Self {
+        let is_clearly_below = |a: f64, b: f64| a < b * (1.0 - MIN_REPORTED_DIFFERENCE);
+        let mut differences = Self::default();
+        for (index, (name, _)) in ops.iter().enumerate() {
+            let (Some(first), Some(other)) = (first.ops[index], other.ops[index]) else { continue };
+            let means = OperationMeans { name, first_us: first.mean_us, other_us: other.mean_us };
+            if is_clearly_below(means.first_us, means.other_us) {
+                differences.faster.push(means);
+            } else if is_clearly_below(means.other_us, means.first_us) {
+                differences.slower.push(means);
+            }
+        }
+        differences
+    }
+
+    fn describe(&self) -> String {
+        let faster = list_operations(&self.faster);
+        let slower = list_operations(&self.slower);
+        match (self.faster.as_slice(), self.slower.as_slice()) {
+            ([], []) => "within 10 % of each other at every operation".to_owned(),
+            (_, []) => format!("faster at {faster}"),
+            ([], _) => format!("slower at {slower}"),
+            _ => format!("faster at {faster}, but slower at {slower}"),
+        }
+    }
+}
+
+/// "get (1.20 ms against 14.0 ms), set (…)".
+fn list_operations(operations: &[OperationMeans<'_>]) -> String {
+    let texts = operations.iter().map(|means| {
+        let first = format_us_as_ms(means.first_us);
+        let other = format_us_as_ms(means.other_us);
+        format!("{} ({first} against {other})", means.name)
+    });
+    Vec::from_iter(texts).join(", ")
+}
+
+/// One sentence for each group after the first, and one for a strong correlation.
 fn describe_group_differences(
     ops: &[(String, DataAccessKind)],
     latency_groups: &[GroupProfile],
     spearman: Option<f64>,
 ) -> Vec<String> {
-    let mut out = Vec::new();
-    if let [first, others @ ..] = latency_groups {
-        for (i, other) in others.iter().enumerate() {
-            let mut faster_and_slower: [Vec<String>; 2] = [Vec::new(), Vec::new()];
-            for ((name, _), pair) in ops.iter().zip(first.ops.iter().zip(&other.ops)) {
-                let (Some(a), Some(b)) = pair else { continue };
-                let text = format!(
-                    "{name} ({} against {})",
-                    format_us_as_ms(a.mean_us),
-                    format_us_as_ms(b.mean_us)
-                );
-                if a.mean_us < b.mean_us * (1.0 - MIN_REPORTED_DIFFERENCE) {
-                    faster_and_slower[0].push(text);
-                } else if b.mean_us < a.mean_us * (1.0 - MIN_REPORTED_DIFFERENCE) {
-                    faster_and_slower[1].push(text);
-                }
-            }
-            let differences: Vec<String> = ["faster", "slower"]
-                .iter()
-                .zip(&faster_and_slower)
-                .filter(|(_, w)| !w.is_empty())
-                .map(|(word, w)| format!("{word} at {}", w.join(", ")))
-                .collect();
-            let differences = if differences.is_empty() {
-                "within 10 % of each other at every operation".to_owned()
-            } else {
-                differences.join(", but ")
-            };
-            out.push(format!(
-                "Latency group 1 ({}) against group {} ({}): {differences}.",
-                describe_group_members(first),
-                i + 2,
-                describe_group_members(other)
-            ));
-        }
+    let [first, _, ..] = latency_groups else { return Vec::new() };
+    let mut sentences = Vec::new();
+    for (index, other) in latency_groups.iter().enumerate().skip(1) {
+        sentences.push(format!(
+            "Latency group 1 ({}) against group {} ({}): {}.",
+            describe_group_members(first),
+            index + 1,
+            describe_group_members(other),
+            GroupDifferences::find(ops, first, other).describe()
+        ));
     }
-    if let (Some(r), true) = (spearman, latency_groups.len() > 1) {
-        if r <= -0.5 {
-            out.push(format!(
-                "Clients that read fast write slowly (rank correlation \u{2212}{:.2}): as when \
-                 each node serves reads itself and forwards writes to the leader.",
-                r.abs()
-            ));
-        } else if r >= 0.5 {
-            out.push(format!(
-                "Clients that read fast also write fast (rank correlation {r:.2}): \
-                              as when a whole node is near or idle."
-            ));
-        }
+    if let Some(correlation) = spearman
+        && correlation.abs() >= MIN_REPORTED_CORRELATION
+    {
+        sentences.push(describe_read_write_correlation(correlation));
     }
-    out
+    sentences
+}
+
+fn describe_read_write_correlation(correlation: f64) -> String {
+    let size = correlation.abs();
+    if correlation < 0.0 {
+        format!(
+            "Clients that read fast write slowly (rank correlation \u{2212}{size:.2}): as when \
+             each node serves reads itself and forwards writes to the leader."
+        )
+    } else {
+        format!(
+            "Clients that read fast also write fast (rank correlation {size:.2}): as when a whole \
+             node is near or idle."
+        )
+    }
 }
 
 /// "12 clients, all on n1", "38 clients: 20 on n2, 18 on n3".

@@ -22,9 +22,21 @@ pub struct HistogramValley {
 }
 
 pub const MIN_VALLEY_SAMPLES: u64 = 30;
+/// The least fraction of all samples on each side of a valley.
 const MIN_SIDE_FRACTION: f64 = 0.05;
 const MAX_VALLEY_TO_MODE_RATIO: f64 = 0.5;
+/// In standard deviations of Poisson counts.
 const MIN_VALLEY_SCORE: f64 = 4.0;
+const MIN_BINS: f64 = 8.0;
+const MAX_BINS: f64 = 400.0;
+
+/// A bin that is a valley. See [`HistogramValley`] for its depth and score.
+#[derive(Clone, Copy)]
+struct ValleyBin {
+    bin: usize,
+    depth: f64,
+    score: f64,
+}
 
 /// The clearest valley of a sample of positive values, or `None` when there is none (or too few
 /// samples). `clock_resolution` is the clock's step in the unit of the sample (0 when it is finer
@@ -33,6 +45,22 @@ pub fn find_clearest_valley(
     sample: &BucketedSample,
     clock_resolution: f64,
 ) -> Option<HistogramValley> {
+    let edges = logarithmic_bin_edges(sample, clock_resolution)?;
+    let bins = edges.len() - 1;
+    let raw = bin_counts(sample.buckets(), &edges, clock_resolution);
+    let smooth = smooth_counts(&raw);
+    let ValleyBin { bin: valley_bin, depth, score } =
+        best_scoring_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
+    // The boundary is the middle of the valley's lowest bins.
+    let floor = smooth[valley_bin];
+    let end = (valley_bin..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(valley_bin);
+    let boundary = (edges[valley_bin] * edges[end + 1]).sqrt();
+    Some(HistogramValley { boundary, fraction_below: sample.cdf(boundary), depth, score })
+}
+
+/// Bins for the middle 99 % of the sample, half as wide as by Freedman and Diaconis' rule. `None` if
+/// the sample is too small, does not vary, or is not positive.
+fn logarithmic_bin_edges(sample: &BucketedSample, clock_resolution: f64) -> Option<Vec<f64>> {
     let n = sample.sample_count();
     let median = sample.quantile(0.5)?;
     if n < MIN_VALLEY_SAMPLES || !(median.is_finite() && median > 0.0) {
@@ -42,6 +70,7 @@ pub fn find_clearest_valley(
     let first = ln_at(0.005)?;
     let last = ln_at(0.995)?;
     let iqr = ln_at(0.75)? - ln_at(0.25)?;
+
     // With a bin narrower than two ticks or one bucket, the clock's ticks would be visible.
     let bucket = sample.buckets().iter().find(|b| b.reported >= median).map_or(0.0, |b| b.width);
     let coarse = bucket.max(clock_resolution);
@@ -49,19 +78,14 @@ pub fn find_clearest_valley(
     if !(last > first && width.is_finite()) {
         return None;
     }
-    let bins =
-        if width > 0.0 { ((last - first) / width).ceil().clamp(8.0, 400.0) as usize } else { 400 };
+    let bins = if width > 0.0 {
+        ((last - first) / width).ceil().clamp(MIN_BINS, MAX_BINS)
+    } else {
+        MAX_BINS
+    };
+    let bins = bins as usize;
     let edge = |i: usize| libm::exp(first + (last - first) * i as f64 / bins as f64);
-    let edges: Vec<f64> = (0..=bins).map(edge).collect();
-    let raw = bin_counts(sample.buckets(), &edges, clock_resolution);
-    let smooth = smooth_counts(&raw);
-    let (score, valley_bin, depth) =
-        best_scoring_valley(&raw, &smooth, MIN_SIDE_FRACTION * raw.iter().sum::<f64>())?;
-    // The boundary is the middle of the valley's lowest bins.
-    let floor = smooth[valley_bin];
-    let end = (valley_bin..bins).take_while(|&j| smooth[j] <= floor).last().unwrap_or(valley_bin);
-    let boundary = (edges[valley_bin] * edges[end + 1]).sqrt();
-    Some(HistogramValley { boundary, fraction_below: sample.cdf(boundary), depth, score })
+    Some((0..=bins).map(edge).collect())
 }
 
 /// The modes of a sample, as indices of bins that have equal widths in the logarithm. Each is the
@@ -88,7 +112,7 @@ fn mode_bins_of_counts(raw: &[f64]) -> Vec<usize> {
     let mut found = Vec::new();
     while let Some((from, to)) = pending_ranges.pop() {
         match best_scoring_valley(&raw[from..to], &smooth[from..to], MIN_SIDE_FRACTION * total) {
-            Some((_, valley_bin, _)) => {
+            Some(ValleyBin { bin: valley_bin, .. }) => {
                 pending_ranges.extend([(from, from + valley_bin), (from + valley_bin, to)]);
             }
             None => found.extend((from..to).max_by(|a, b| raw[*a].total_cmp(&raw[*b]))),
@@ -107,22 +131,22 @@ fn smooth_counts(raw: &[f64]) -> Vec<f64> {
     (0..raw.len()).map(average).collect()
 }
 
-/// The clearest valley with at least `min_samples_per_side` samples on each side: its score, its
-/// bin and its depth.
+/// The clearest valley with at least `min_samples_per_side` samples on each side.
 fn best_scoring_valley(
     raw: &[f64],
     smooth: &[f64],
     min_samples_per_side: f64,
-) -> Option<(f64, usize, f64)> {
+) -> Option<ValleyBin> {
     let bins = raw.len();
     let mass = raw.iter().sum::<f64>();
+    // For each bin, the highest count from it on. `left` is the highest before the current bin.
     let mut right = vec![0.0; bins + 1];
     for i in (0..bins).rev() {
         right[i] = f64::max(right[i + 1], smooth[i]);
     }
     let mut left = *smooth.first()?;
     let mut before = *raw.first()?;
-    let mut best: Option<(f64, usize, f64)> = None;
+    let mut best: Option<ValleyBin> = None;
     for i in 1..bins.saturating_sub(1) {
         let after = mass - before - raw[i];
         let lower_mode = left.min(right[i + 1]);
@@ -131,8 +155,8 @@ fn best_scoring_valley(
             && smooth[i] < MAX_VALLEY_TO_MODE_RATIO * lower_mode
         {
             let score = 2.0 * core::f64::consts::SQRT_2 * (lower_mode.sqrt() - smooth[i].sqrt());
-            if score >= MIN_VALLEY_SCORE && best.is_none_or(|b| score > b.0) {
-                best = Some((score, i, smooth[i] / lower_mode));
+            if score >= MIN_VALLEY_SCORE && best.is_none_or(|best| score > best.score) {
+                best = Some(ValleyBin { bin: i, depth: smooth[i] / lower_mode, score });
             }
         }
         left = left.max(smooth[i]);
