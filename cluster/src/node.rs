@@ -1,5 +1,8 @@
 //! One node: its store, consensus, leader and limits. `serve` opens its ports.
 
+mod catch_up;
+mod leadership_transfer;
+
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -16,7 +19,7 @@ use crate::metrics::NodeMetrics;
 use crate::raft::batch::CommandSubmitter;
 use crate::raft::leader::{LeadershipView, spawn_leadership_watcher};
 use crate::raft::log::LogStore;
-use crate::raft::network::{ELECT_PATH, PeerNetwork, READ_INDEX_PATH};
+use crate::raft::network::PeerNetwork;
 use crate::raft::state_machine::{PublishedEvent, StateMachine};
 use crate::raft::{NodeId, Raft};
 use crate::secret::PeerSecret;
@@ -26,10 +29,9 @@ use crate::shape::{PreciseTimer, SingleServerQueue, TrafficGate};
 /// dead leader is replaced after the longest timeout (its lease) plus one election timeout: 1 to
 /// 1.2 s.
 const HEARTBEAT_INTERVAL_MS: u64 = 250;
-const ELECTION_TIMEOUT_RANGE_MS: (u64, u64) = (400, 600);
-/// How long a node waits until it has applied what the leader has committed. After that, it asks
-/// again or refuses the read.
-const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(2);
+const MIN_ELECTION_TIMEOUT_MS: u64 = 400;
+const MAX_ELECTION_TIMEOUT_MS: u64 = 600;
+const INSTALL_SNAPSHOT_TIMEOUT_MS: u64 = 2000;
 /// A snapshot is made when a restart would have to replay more than this.
 const MAX_REPLAY_BYTES: usize = 64 << 20;
 const MAX_REPLAY_ENTRIES: u64 = 20_000;
@@ -37,6 +39,9 @@ const MAX_REPLAY_ENTRIES: u64 = 20_000;
 const RETAINED_LOG_ENTRIES: u64 = 32;
 /// Idle connections to other nodes are closed after this time, before those nodes would close them.
 const PEER_IDLE_TIMEOUT: Duration = Duration::from_secs(10);
+const PEER_CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+/// Each forwarded request in flight needs its own connection.
+const MAX_IDLE_CONNECTIONS_PER_PEER: usize = 256;
 
 /// A running node; clones are handles to the same one.
 #[derive(Debug, Clone)]
@@ -123,42 +128,14 @@ impl ClusterNode {
         let log = LogStore::open(&log_path)
             .with_context(|| format!("cannot open {}", log_path.display()))?;
         let (machine, events) = StateMachine::open(&folder)?;
+
         let timer = PreciseTimer::start()?;
-        let addresses =
-            cluster.node_ids().map(|id| cluster.peer_address(id)).collect::<anyhow::Result<_>>()?;
-        let peers = PeerNetwork {
-            client: reqwest::Client::builder()
-                .no_proxy()
-                .redirect(reqwest::redirect::Policy::none())
-                .default_headers(secret.auth_headers())
-                .pool_max_idle_per_host(256)
-                .pool_idle_timeout(PEER_IDLE_TIMEOUT)
-                .connect_timeout(Duration::from_millis(500))
-                .build()?,
-            hop_delay: duration_from_millis(cluster.hop_ms),
-            timer: timer.clone(),
-            pause_gate: TrafficGate::default(),
-            replication_gate: TrafficGate::default(),
-            addresses,
-        };
-        let raft = Raft::new(
-            flags.id,
-            Arc::new(build_raft_config(&cluster)?),
-            peers.clone(),
-            log,
-            machine.clone(),
-        )
-        .await?;
+        let peers = build_peer_network(&cluster, &secret, &timer)?;
+        let config = Arc::new(build_raft_config(&cluster)?);
+        let raft = Raft::new(flags.id, config, peers.clone(), log, machine.clone()).await?;
         let metrics = NodeMetrics::default();
-        let leader = {
-            let peers = peers.clone();
-            let metrics = metrics.clone();
-            spawn_leadership_watcher(
-                &raft,
-                move |id| peers.peer_address(id),
-                move |view| metrics.record_leader_change(view),
-            )
-        };
+        let leader = watch_leadership(&raft, peers.clone(), metrics.clone());
+
         Ok(Self(Arc::new(NodeInner {
             id: flags.id,
             name_header: HeaderValue::try_from(&name)?,
@@ -239,117 +216,6 @@ impl ClusterNode {
         self.peers.pause_gate.set_closed(paused);
     }
 
-    /// Transfers the leadership. Returns when another node leads.
-    ///
-    /// openraft 0.9 has no leadership transfer (Ongaro's thesis, 3.10). So this node refuses new
-    /// writes, and waits until all earlier ones are applied. Then it sends no entries until its
-    /// lease at the followers is over, and asks the most up-to-date follower to start an election.
-    pub async fn transfer_leadership(&self) {
-        let _undo = LeadershipTransferGuard::begin(self);
-        let mut metrics = self.raft.metrics();
-        // An error means that the node is stopping.
-        let _ = metrics.wait_for(|m| m.last_applied.map(|id| id.index) == m.last_log_index).await;
-        self.peers.replication_gate.set_closed(true);
-        tokio::time::sleep(Duration::from_millis(self.raft.config().election_timeout_max + 20))
-            .await;
-        let mut leader = self.leader.clone();
-        loop {
-            let followers = {
-                let metrics = self.raft.metrics();
-                let metrics = metrics.borrow();
-                let mut known: Vec<_> = metrics
-                    .replication
-                    .iter()
-                    .flatten()
-                    .filter(|(id, _)| **id != self.id)
-                    .map(|(id, matched)| (matched.map(|id| id.index), *id))
-                    .collect();
-                known.sort_unstable();
-                known
-            };
-            let transferred = async {
-                for (_, follower) in followers.into_iter().rev() {
-                    let url = format!("http://{}{}", self.peers.peer_address(follower), ELECT_PATH);
-                    let sent = self
-                        .peers
-                        .client
-                        .post(url)
-                        .timeout(Duration::from_millis(500))
-                        .send()
-                        .await;
-                    if sent.is_ok() {
-                        break;
-                    }
-                }
-                let wait = leader.wait_for(|view| view.leader.is_some_and(|id| id != self.id));
-                tokio::time::timeout(
-                    Duration::from_millis(self.raft.config().election_timeout_min),
-                    wait,
-                )
-                .await
-                .is_ok()
-            };
-            if transferred.await {
-                return;
-            }
-        }
-    }
-
-    /// Repeats until this node has applied everything that the leader had committed.
-    async fn catch_up_with_leader(&self) {
-        let mut leader = self.leader.clone();
-        loop {
-            let Ok(view) =
-                leader.wait_for(|view| view.reachable_leader().is_some()).await.map(|view| *view)
-            else {
-                return;
-            };
-            let Some(id) = view.reachable_leader() else { continue };
-            if self.wait_for_leader_commits(id).await {
-                self.caught_up.store(true, Ordering::Release);
-                return;
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    }
-
-    /// Waits until this node has applied everything that the leader had committed at the time of
-    /// the call. Returns `false` if that takes longer than 2 s, or no leader responds.
-    pub async fn wait_until_up_to_date(&self) -> bool {
-        let leader = self.leader.borrow().reachable_leader();
-        match leader {
-            Some(leader) => self.wait_for_leader_commits(leader).await,
-            None => false,
-        }
-    }
-
-    async fn wait_for_leader_commits(&self, leader: NodeId) -> bool {
-        let applied = async {
-            let index = self.fetch_read_index(leader).await?;
-            self.raft.wait(None).applied_index_at_least(Some(index), "newest").await.ok()
-        };
-        matches!(tokio::time::timeout(CATCH_UP_TIMEOUT, applied).await, Ok(Some(_)))
-    }
-
-    async fn fetch_read_index(&self, leader: NodeId) -> Option<u64> {
-        if leader == self.id {
-            // openraft lets a restarted leader continue in its term. It then only knows that the
-            // entries up to the first one of that term are committed. The whole log may be, so wait
-            // for all of it.
-            let possibly_committed = if self.is_caught_up() {
-                None
-            } else {
-                self.raft.metrics().borrow().last_log_index
-            };
-            let (read, _) = self.raft.get_read_log_id().await.ok()?;
-            return Some(read.map_or(0, |id| id.index).max(possibly_committed.unwrap_or(0)));
-        }
-        let url = format!("http://{}{}", self.peers.peer_address(leader), READ_INDEX_PATH);
-        let response =
-            self.peers.client.get(url).timeout(Duration::from_secs(2)).send().await.ok()?;
-        response.error_for_status().ok()?.text().await.ok()?.parse().ok()
-    }
-
     async fn run_snapshot_loop(&self) {
         let mut ticker = tokio::time::interval(Duration::from_secs(1));
         loop {
@@ -363,21 +229,40 @@ impl ClusterNode {
     }
 }
 
-/// A leadership transfer in progress. Dropping it resumes normal operation.
-struct LeadershipTransferGuard<'a>(&'a ClusterNode);
-
-impl<'a> LeadershipTransferGuard<'a> {
-    fn begin(node: &'a ClusterNode) -> Self {
-        node.transferring_leadership.store(true, Ordering::Release);
-        Self(node)
-    }
+fn build_peer_network(
+    cluster: &ClusterFlags,
+    secret: &PeerSecret,
+    timer: &PreciseTimer,
+) -> anyhow::Result<PeerNetwork> {
+    let addresses =
+        cluster.node_ids().map(|id| cluster.peer_address(id)).collect::<anyhow::Result<_>>()?;
+    Ok(PeerNetwork {
+        client: reqwest::Client::builder()
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::none())
+            .default_headers(secret.auth_headers())
+            .pool_max_idle_per_host(MAX_IDLE_CONNECTIONS_PER_PEER)
+            .pool_idle_timeout(PEER_IDLE_TIMEOUT)
+            .connect_timeout(PEER_CONNECT_TIMEOUT)
+            .build()?,
+        hop_delay: duration_from_millis(cluster.hop_ms),
+        timer: timer.clone(),
+        pause_gate: TrafficGate::default(),
+        replication_gate: TrafficGate::default(),
+        addresses,
+    })
 }
 
-impl Drop for LeadershipTransferGuard<'_> {
-    fn drop(&mut self) {
-        self.0.peers.replication_gate.set_closed(false);
-        self.0.transferring_leadership.store(false, Ordering::Release);
-    }
+fn watch_leadership(
+    raft: &Raft,
+    peers: PeerNetwork,
+    metrics: NodeMetrics,
+) -> watch::Receiver<LeadershipView> {
+    spawn_leadership_watcher(
+        raft,
+        move |id| peers.peer_address(id),
+        move |view| metrics.record_leader_change(view),
+    )
 }
 
 fn build_raft_config(cluster: &ClusterFlags) -> anyhow::Result<Config> {
@@ -391,9 +276,9 @@ fn build_raft_config(cluster: &ClusterFlags) -> anyhow::Result<Config> {
     let config = Config {
         cluster_name: "fwit".to_owned(),
         heartbeat_interval: HEARTBEAT_INTERVAL_MS + hops,
-        election_timeout_min: ELECTION_TIMEOUT_RANGE_MS.0 + 2 * hops,
-        election_timeout_max: ELECTION_TIMEOUT_RANGE_MS.1 + 2 * hops,
-        install_snapshot_timeout: 2000 + hops,
+        election_timeout_min: MIN_ELECTION_TIMEOUT_MS + 2 * hops,
+        election_timeout_max: MAX_ELECTION_TIMEOUT_MS + 2 * hops,
+        install_snapshot_timeout: INSTALL_SNAPSHOT_TIMEOUT_MS + hops,
         snapshot_policy: SnapshotPolicy::Never,
         max_in_snapshot_log_to_keep: RETAINED_LOG_ENTRIES,
         ..Config::default()

@@ -15,7 +15,35 @@ use tokio::sync::{oneshot, watch};
 /// before a deadline.
 const BUSY_WAIT_DURATION: Duration = Duration::from_micros(60);
 
-type WaiterHeap = BinaryHeap<Reverse<TimerWaiter>>;
+/// Without waiters, the thread checks this often whether the timer has been dropped.
+const IDLE_SLEEP: Duration = Duration::from_millis(500);
+
+#[derive(Debug, Default)]
+struct TimerWaiters {
+    last_ticket: u64,
+    /// The earliest deadline is on top.
+    heap: BinaryHeap<Reverse<TimerWaiter>>,
+}
+
+impl TimerWaiters {
+    fn push(&mut self, due: Instant, wake: oneshot::Sender<()>) {
+        self.last_ticket += 1;
+        self.heap.push(Reverse(TimerWaiter { due, ticket: self.last_ticket, wake }));
+    }
+
+    fn next_deadline(&self) -> Option<Instant> {
+        self.heap.peek().map(|Reverse(waiter)| waiter.due)
+    }
+
+    fn wake_due(&mut self, now: Instant) {
+        while self.next_deadline().is_some_and(|due| due <= now) {
+            if let Some(Reverse(waiter)) = self.heap.pop() {
+                // Sending fails if the waiter has given up.
+                let _ = waiter.wake.send(());
+            }
+        }
+    }
+}
 
 #[derive(Debug)]
 struct TimerWaiter {
@@ -50,7 +78,7 @@ pub struct PreciseTimer {
 
 #[derive(Debug, Default)]
 struct TimerWaitQueue {
-    waiting: Mutex<(u64, WaiterHeap)>,
+    waiting: Mutex<TimerWaiters>,
     changed: Condvar,
 }
 
@@ -79,12 +107,7 @@ impl PreciseTimer {
             return;
         }
         let (wake, woken) = oneshot::channel();
-        {
-            let mut waiting = self.shared.waiting.lock().unwrap_or_else(PoisonError::into_inner);
-            waiting.0 += 1;
-            let ticket = waiting.0;
-            waiting.1.push(Reverse(TimerWaiter { due, ticket, wake }));
-        }
+        self.shared.waiting.lock().unwrap_or_else(PoisonError::into_inner).push(due, wake);
         self.shared.changed.notify_one();
         // The thread lives as long as `self.shared`, so it always wakes this waiter.
         let _ = woken.await;
@@ -93,25 +116,20 @@ impl PreciseTimer {
 
 impl TimerWaitQueue {
     /// Wakes all waiters that are due. Then sleeps until the next deadline or a new waiter, or for
-    /// half a second if nobody waits.
+    /// [`IDLE_SLEEP`] if nobody waits.
     fn wake_due_waiters_and_sleep(&self) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         let now = Instant::now();
-        while waiting.1.peek().is_some_and(|Reverse(wait)| wait.due <= now) {
-            if let Some(Reverse(wait)) = waiting.1.pop() {
-                // Sending fails if the waiter has given up.
-                let _ = wait.wake.send(());
-            }
-        }
-        let next = waiting.1.peek().map(|Reverse(wait)| wait.due.saturating_duration_since(now));
+        waiting.wake_due(now);
+        let next = waiting.next_deadline().map(|due| due.saturating_duration_since(now));
         match next {
             Some(remaining) if remaining <= BUSY_WAIT_DURATION => {
                 drop(waiting);
                 std::hint::spin_loop();
             }
             remaining => {
-                let sleep = remaining
-                    .map_or(Duration::from_millis(500), |remaining| remaining - BUSY_WAIT_DURATION);
+                let sleep =
+                    remaining.map_or(IDLE_SLEEP, |remaining| remaining - BUSY_WAIT_DURATION);
                 drop(self.changed.wait_timeout(waiting, sleep));
             }
         }

@@ -35,6 +35,14 @@ pub struct StartedNode {
     pub pid: u32,
 }
 
+struct NodeProcess {
+    id: NodeId,
+    child: Child,
+    /// The node stops when this is dropped. It is kept separately, because waiting for a child
+    /// closes the child's standard input.
+    stdin: Option<ChildStdin>,
+}
+
 /// Runs a cluster until `stop` completes. Each node is this executable, run with the `node`
 /// command. `on_ready` is called when the nodes have a leader.
 ///
@@ -49,47 +57,47 @@ pub async fn run_cluster(
     flags.cluster.validate()?;
     ensure_ports_free(&flags.cluster)?;
     tokio::pin!(stop);
-    let temporary = match flags.data {
-        None => Some(tempfile::Builder::new().prefix("fwit-cluster-").tempdir()?),
-        Some(_) => None,
-    };
-    let data = match (&flags.data, &temporary) {
-        (Some(data), _) => data.as_path(),
-        (None, Some(folder)) => folder.path(),
-        (None, None) => anyhow::bail!("no data folder"),
+    let temporary;
+    let data = match &flags.data {
+        Some(data) => data.as_path(),
+        None => {
+            temporary = tempfile::Builder::new().prefix("fwit-cluster-").tempdir()?;
+            temporary.path()
+        }
     };
     let mut nodes = Vec::new();
-    let mut pipes = Vec::new();
     for id in flags.cluster.node_ids() {
-        let mut child = spawn_node_process(&flags.cluster, id, data)?;
-        // Kept separately, because waiting for a child closes its standard input.
-        pipes.push(child.stdin.take());
-        nodes.push((id, child));
+        nodes.push(spawn_node_process(&flags.cluster, id, data)?);
     }
+
     let started = tokio::select! {
         started = wait_for_leader(&flags.cluster, &mut nodes) => started.map(Some),
         () = &mut stop => Ok(None),
     };
-    let result = match started {
-        Ok(Some(pings)) => {
-            let started = |((id, child), ping): (&(NodeId, Child), &PingResponse)| StartedNode {
-                name: format!("n{id}"),
-                url: flags.cluster.public_url(*id),
-                role: ping.role.clone(),
-                pid: child.id().unwrap_or(0),
-            };
-            let all: Vec<StartedNode> = nodes.iter().zip(&pings).map(started).collect();
-            on_ready(&all)?;
-            tokio::select! {
-                () = supervise_nodes(&flags, data, &mut nodes, &mut pipes) => Ok(()),
-                () = &mut stop => Ok(()),
-            }
+    if let Ok(Some(pings)) = &started {
+        on_ready(&describe_nodes(&flags.cluster, &nodes, pings))?;
+        tokio::select! {
+            () = supervise_nodes(&flags, data, &mut nodes) => {}
+            () = &mut stop => {}
         }
-        Ok(None) => Ok(()),
-        Err(error) => Err(error),
-    };
-    stop_all_nodes(nodes, pipes).await;
-    result
+    }
+    stop_all_nodes(nodes).await;
+    started.map(drop)
+}
+
+/// `pings` has one response for each node.
+fn describe_nodes(
+    cluster: &ClusterFlags,
+    nodes: &[NodeProcess],
+    pings: &[PingResponse],
+) -> Vec<StartedNode> {
+    let described = nodes.iter().zip(pings).map(|(node, ping)| StartedNode {
+        name: format!("n{}", node.id),
+        url: cluster.public_url(node.id),
+        role: ping.role.clone(),
+        pid: node.child.id().unwrap_or(0),
+    });
+    described.collect()
 }
 
 /// Checks before the start that all ports are free.
@@ -116,7 +124,7 @@ fn spawn_node_process(
     cluster: &ClusterFlags,
     id: NodeId,
     data_folder: &Path,
-) -> anyhow::Result<Child> {
+) -> anyhow::Result<NodeProcess> {
     let mut command = Command::new(std::env::current_exe()?);
     command
         .arg("node")
@@ -132,18 +140,20 @@ fn spawn_node_process(
         Some(key) => command.env(API_KEY_ENV, key),
         None => command.env_remove(API_KEY_ENV),
     };
-    command.spawn().with_context(|| format!("cannot start n{id}"))
+    let mut child = command.spawn().with_context(|| format!("cannot start n{id}"))?;
+    let stdin = child.stdin.take();
+    Ok(NodeProcess { id, child, stdin })
 }
 
 /// Waits until all nodes agree on a leader, and have caught up with it.
 async fn wait_for_leader(
     cluster: &ClusterFlags,
-    nodes: &mut [(NodeId, Child)],
+    nodes: &mut [NodeProcess],
 ) -> anyhow::Result<Vec<PingResponse>> {
     let client = control::build_http_client()?;
     let deadline = tokio::time::Instant::now() + STARTUP_TIMEOUT;
     loop {
-        for (id, child) in nodes.iter_mut() {
+        for NodeProcess { id, child, .. } in nodes.iter_mut() {
             if let Some(status) = child.try_wait()? {
                 anyhow::bail!("n{id} stopped while starting ({status})");
             }
@@ -184,39 +194,39 @@ pub fn print_started_nodes(nodes: &[StartedNode]) -> anyhow::Result<()> {
 }
 
 /// Reports nodes that end, and restarts them if `--restart-s` is set, for as long as it is polled.
-async fn supervise_nodes(
-    flags: &UpFlags,
-    data_folder: &Path,
-    nodes: &mut [(NodeId, Child)],
-    pipes: &mut [Option<ChildStdin>],
-) {
-    let supervisors = nodes.iter_mut().zip(pipes).map(|((id, child), pipe)| async move {
-        loop {
-            match child.wait().await {
-                Ok(status) => eprintln!("fwit-cluster: n{id} ended ({status})"),
-                Err(error) => return eprintln!("fwit-cluster: n{id}: {error}"),
-            }
-            let Some(seconds) = flags.restart_s else {
-                return eprintln!("fwit-cluster: `fwit-cluster node --id {id} ...` restarts it");
-            };
-            tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
-            match spawn_node_process(&flags.cluster, *id, data_folder) {
-                Ok(mut restarted) => {
-                    *pipe = restarted.stdin.take();
-                    *child = restarted;
-                    eprintln!("fwit-cluster: n{id} is restarting");
-                }
-                Err(error) => return eprintln!("fwit-cluster: n{id}: {error:#}"),
-            }
-        }
-    });
+async fn supervise_nodes(flags: &UpFlags, data_folder: &Path, nodes: &mut [NodeProcess]) {
+    let supervisors = nodes.iter_mut().map(|node| supervise_node(flags, data_folder, node));
     futures_util::future::join_all(supervisors).await;
     std::future::pending::<()>().await;
 }
 
-async fn stop_all_nodes(mut nodes: Vec<(NodeId, Child)>, pipes: Vec<Option<ChildStdin>>) {
-    drop(pipes);
-    for (id, child) in &mut nodes {
+/// Returns when the node has ended and is not restarted.
+async fn supervise_node(flags: &UpFlags, data_folder: &Path, node: &mut NodeProcess) {
+    let id = node.id;
+    loop {
+        match node.child.wait().await {
+            Ok(status) => eprintln!("fwit-cluster: n{id} ended ({status})"),
+            Err(error) => return eprintln!("fwit-cluster: n{id}: {error}"),
+        }
+        let Some(seconds) = flags.restart_s else {
+            return eprintln!("fwit-cluster: `fwit-cluster node --id {id} ...` restarts it");
+        };
+        tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
+        match spawn_node_process(&flags.cluster, id, data_folder) {
+            Ok(restarted) => {
+                *node = restarted;
+                eprintln!("fwit-cluster: n{id} is restarting");
+            }
+            Err(error) => return eprintln!("fwit-cluster: n{id}: {error:#}"),
+        }
+    }
+}
+
+async fn stop_all_nodes(mut nodes: Vec<NodeProcess>) {
+    for node in &mut nodes {
+        drop(node.stdin.take());
+    }
+    for NodeProcess { id, child, .. } in &mut nodes {
         if tokio::time::timeout(SHUTDOWN_TIMEOUT, child.wait()).await.is_err() {
             eprintln!("fwit-cluster: n{id} did not stop; killed");
             // It may have ended in the meantime.

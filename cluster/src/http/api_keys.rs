@@ -2,19 +2,17 @@
 //! of their own. They are replicated as values that no API key can address.
 
 use std::num::NonZeroU32;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::Response;
-use governor::clock::{Clock as _, DefaultClock};
-use governor::{Quota, RateLimiter};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::key_rate_limiters::KeyRateLimiters;
+use super::key_rate_limiters::{KeyLimit, KeyRateLimiters};
 use super::namespace::Namespace;
 use super::responses;
 use super::route::DataRouteKind;
@@ -26,8 +24,6 @@ const KEY_PREFIX: &str = "insi_fwit_";
 /// insi's limits for a new key, per second.
 const DEFAULT_DATA_RATE: f64 = 25.0;
 const DEFAULT_EVENT_RATE: f64 = 10.0;
-/// A node forgets its limiters if it has more.
-const MAX_LIMITERS: usize = 100_000;
 
 #[derive(Debug, Serialize, Deserialize)]
 pub struct ApiKeyRecord {
@@ -43,16 +39,11 @@ impl ApiKeyRecord {
 
     /// Counts a request. If it exceeds the key's limit, returns how long to wait.
     pub fn check_rate(&self, limiters: &KeyRateLimiters, kind: DataRouteKind) -> Option<Duration> {
-        let is_event = kind == DataRouteKind::Event;
-        let rate = NonZeroU32::new(if is_event { self.event_rate } else { self.data_rate } as u32)?;
-        let mut limiters = limiters.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if limiters.len() >= MAX_LIMITERS {
-            limiters.clear();
-        }
-        let limiter = limiters
-            .entry((self.namespace.clone(), is_event, rate))
-            .or_insert_with(|| RateLimiter::direct(Quota::per_second(rate)));
-        Some(limiter.check().err()?.wait_time_from(DefaultClock::default().now()))
+        let is_for_events = kind == DataRouteKind::Event;
+        let rate = if is_for_events { self.event_rate } else { self.data_rate };
+        // A rate of 0 means no limit.
+        let per_second = NonZeroU32::new(rate as u32)?;
+        limiters.check(KeyLimit { namespace: self.namespace.clone(), is_for_events, per_second })
     }
 }
 

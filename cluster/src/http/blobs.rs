@@ -102,12 +102,12 @@ pub async fn handle_get(
     let range = headers.get(RANGE).and_then(|range| range.to_str().ok());
     match range.and_then(|range| parse_byte_range(range, length)) {
         None => (common, Body::from(blob)).into_response(),
-        Some(Some((first, last))) => {
+        Some(ByteRange::Part { first, last }) => {
             let part = blob.slice(first..=last);
             let range = [(CONTENT_RANGE, format!("bytes {first}-{last}/{length}"))];
             (StatusCode::PARTIAL_CONTENT, common, range, Body::from(part)).into_response()
         }
-        Some(None) => {
+        Some(ByteRange::Unsatisfiable) => {
             let range = [(CONTENT_RANGE, format!("bytes */{length}"))];
             let rejection = responses::text_response(
                 StatusCode::RANGE_NOT_SATISFIABLE,
@@ -118,29 +118,30 @@ pub async fn handle_get(
     }
 }
 
-/// The range of a `Range` header (RFC 9110, 14.2). `None` means that the whole blob is sent,
-/// `Some(None)` that the range can't be satisfied.
-fn parse_byte_range(text: &str, length: usize) -> Option<Option<(usize, usize)>> {
-    let (first, last) = text.strip_prefix("bytes=")?.split_once('-')?;
-    let end = length.checked_sub(1);
-    let range = match (first, last) {
-        ("", suffix) => {
-            let count: usize = suffix.parse().ok()?;
-            end.filter(|_| count > 0).map(|end| (length.saturating_sub(count), end))
-        }
-        (first, "") => {
-            let first: usize = first.parse().ok()?;
-            end.filter(|end| first <= *end).map(|end| (first, end))
-        }
-        (first, last) => {
-            let (first, last): (usize, usize) = (first.parse().ok()?, last.parse().ok()?);
-            if last < first {
-                return None;
-            }
-            end.filter(|end| first <= *end).map(|end| (first, last.min(end)))
-        }
+/// What a `Range` header selects.
+#[derive(Debug, PartialEq, Eq)]
+enum ByteRange {
+    /// Both offsets are included.
+    Part { first: usize, last: usize },
+    /// The blob has none of the requested bytes.
+    Unsatisfiable,
+}
+
+/// Parses a `Range` header (RFC 9110, 14.2) for a blob of this length. `None` if the header is
+/// invalid or has several ranges. The whole blob is sent then.
+fn parse_byte_range(text: &str, length: usize) -> Option<ByteRange> {
+    let (first, last): (usize, usize) = match text.strip_prefix("bytes=")?.split_once('-')? {
+        ("", suffix) => (length.saturating_sub(suffix.parse().ok()?), usize::MAX),
+        (first, "") => (first.parse().ok()?, usize::MAX),
+        (first, last) => (first.parse().ok()?, last.parse().ok()?),
     };
-    Some(range)
+    if last < first {
+        return None;
+    }
+    if first >= length {
+        return Some(ByteRange::Unsatisfiable);
+    }
+    Some(ByteRange::Part { first, last: last.min(length - 1) })
 }
 
 /// Removes a blob.
@@ -176,16 +177,16 @@ pub async fn handle_list_keys(
 
 #[cfg(test)]
 mod tests {
-    use super::parse_byte_range;
+    use super::{ByteRange, parse_byte_range};
 
     #[test]
     fn parses_byte_ranges() {
-        assert_eq!(parse_byte_range("bytes=2-4", 10), Some(Some((2, 4))));
-        assert_eq!(parse_byte_range("bytes=2-", 10), Some(Some((2, 9))));
-        assert_eq!(parse_byte_range("bytes=-3", 10), Some(Some((7, 9))));
-        assert_eq!(parse_byte_range("bytes=5-99", 10), Some(Some((5, 9))));
-        assert_eq!(parse_byte_range("bytes=10-", 10), Some(None));
-        assert_eq!(parse_byte_range("bytes=0-0", 0), Some(None));
+        assert_eq!(parse_byte_range("bytes=2-4", 10), Some(ByteRange::Part { first: 2, last: 4 }));
+        assert_eq!(parse_byte_range("bytes=2-", 10), Some(ByteRange::Part { first: 2, last: 9 }));
+        assert_eq!(parse_byte_range("bytes=-3", 10), Some(ByteRange::Part { first: 7, last: 9 }));
+        assert_eq!(parse_byte_range("bytes=5-99", 10), Some(ByteRange::Part { first: 5, last: 9 }));
+        assert_eq!(parse_byte_range("bytes=10-", 10), Some(ByteRange::Unsatisfiable));
+        assert_eq!(parse_byte_range("bytes=0-0", 0), Some(ByteRange::Unsatisfiable));
         assert_eq!(parse_byte_range("bytes=1-2,4-5", 10), None);
         assert_eq!(parse_byte_range("lines=1-2", 10), None);
     }

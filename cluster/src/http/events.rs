@@ -27,6 +27,9 @@ use crate::raft::state_machine::PublishedEvent;
 /// As in insi, the server sends pings, and accepts only short messages.
 const PING_INTERVAL: Duration = Duration::from_secs(54);
 const MAX_CLIENT_MESSAGE_BYTES: usize = 512;
+/// WebSocket close codes, from IANA's registry.
+const CLOSE_INTERNAL_ERROR: u16 = 1011;
+const CLOSE_TRY_AGAIN_LATER: u16 = 1013;
 
 #[derive(Deserialize)]
 struct PublishRequest<'a> {
@@ -127,13 +130,15 @@ async fn stream_events(
                 Ok(event) if event.topic == stored_topic => Message::Text(format_event_json(topic, &event)),
                 Ok(_) => continue,
                 Err(RecvError::Lagged(missed)) => {
-                    return close_socket(socket, 1013, format!("too slow: {missed} events missed")).await;
+                    let reason = format!("too slow: {missed} events missed");
+                    return close_socket(socket, CLOSE_TRY_AGAIN_LATER, reason).await;
                 }
                 Err(RecvError::Closed) => return,
             },
             // There would never be another event.
             _ = &mut stopped => {
-                return close_socket(socket, 1011, "this node's consensus has stopped".to_owned()).await;
+                let reason = "this node's consensus has stopped".to_owned();
+                return close_socket(socket, CLOSE_INTERNAL_ERROR, reason).await;
             }
             _ = ping.tick() => Message::Ping(Bytes::new()),
             received = socket.recv() => match received {

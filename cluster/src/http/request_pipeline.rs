@@ -214,6 +214,7 @@ async fn admit(
         node.metrics.record_rejection("unauthorized");
         unauthorized_response(route)
     };
+    // The root key has no record. A created key has one, and may not use the admin routes.
     let record = match (&node.flags.api_key, created_key) {
         (Some(root), _) if is_root(root) => None,
         (None, None) => None,
@@ -223,13 +224,10 @@ async fn admit(
         _ => return Err(unauthorized()),
     };
     if let PublicRoute::Data(_, kind) = route {
-        let of_key = || record.as_ref()?.check_rate(&node.key_limiters, kind);
-        if let Some(wait) = check_node_rate(node, kind).or_else(of_key) {
+        let check_key_rate = || record.as_ref()?.check_rate(&node.key_limiters, kind);
+        if let Some(wait) = check_node_rate(node, kind).or_else(check_key_rate) {
             node.metrics.record_rejection("ratelimited");
-            let seconds = HeaderValue::from(wait.as_secs_f64().ceil().max(1.0) as u64);
-            let rejection =
-                responses::text_response(StatusCode::TOO_MANY_REQUESTS, "Too Many Requests");
-            return Err(([(RETRY_AFTER, seconds)], rejection).into_response());
+            return Err(rate_limited_response(wait));
         }
     }
     Ok(record.map(|record| record.namespace()).unwrap_or_default())
@@ -262,6 +260,13 @@ fn provided_keys(route: PublicRoute, headers: &HeaderMap, uri: &Uri) -> Vec<Stri
     let pairs = uri.query().unwrap_or_default().split('&').filter_map(|pair| pair.split_once('='));
     let raw = pairs.filter(|(name, _)| ["key", "token"].contains(name)).map(|(_, key)| key.into());
     [decoded.key, decoded.token].into_iter().chain(raw).collect()
+}
+
+/// 429. `Retry-After` has whole seconds, at least one.
+fn rate_limited_response(wait: Duration) -> Response {
+    let seconds = HeaderValue::from(wait.as_secs_f64().ceil().max(1.0) as u64);
+    let rejection = responses::text_response(StatusCode::TOO_MANY_REQUESTS, "Too Many Requests");
+    ([(RETRY_AFTER, seconds)], rejection).into_response()
 }
 
 fn unauthorized_response(route: PublicRoute) -> Response {

@@ -41,10 +41,17 @@ pub enum SubmitError {
 
 type OutcomeSender = oneshot::Sender<Result<CommandOutcome, SubmitError>>;
 
+/// A command, and where its outcome goes.
+#[derive(Debug)]
+struct Submission {
+    command: WriteCommand,
+    reply: OutcomeSender,
+}
+
 /// Submits commands and returns their outcomes. Clones share the queue.
 #[derive(Debug, Clone)]
 pub struct CommandSubmitter {
-    queue: mpsc::Sender<(WriteCommand, OutcomeSender)>,
+    queue: mpsc::Sender<Submission>,
     timeout: Duration,
 }
 
@@ -64,14 +71,14 @@ impl CommandSubmitter {
         let (reply, outcome) = oneshot::channel();
         let stopped = || SubmitError::Stopped("the queue is closed".to_owned());
         let wait = async {
-            self.queue.send((command, reply)).await.map_err(|_| stopped())?;
+            self.queue.send(Submission { command, reply }).await.map_err(|_| stopped())?;
             outcome.await.map_err(|_| stopped())?
         };
         tokio::time::timeout(self.timeout, wait).await.map_err(|_| SubmitError::TimedOut)?
     }
 }
 
-async fn run_batching_loop(raft: Raft, mut inbox: mpsc::Receiver<(WriteCommand, OutcomeSender)>) {
+async fn run_batching_loop(raft: Raft, mut inbox: mpsc::Receiver<Submission>) {
     let permits = Arc::new(Semaphore::new(MAX_ENTRIES_IN_FLIGHT));
     // A command from the queue that did not fit into the previous batch.
     let mut next = None;
@@ -85,19 +92,8 @@ async fn run_batching_loop(raft: Raft, mut inbox: mpsc::Receiver<(WriteCommand, 
         };
         // Commands that arrive during this wait join the batch.
         let Ok(permit) = permits.clone().acquire_owned().await else { return };
-        let mut bytes = first.0.approximate_bytes();
-        let mut commands = vec![first.0];
-        let mut replies = vec![first.1];
-        while commands.len() < MAX_BATCH_COMMANDS {
-            let Ok((command, reply)) = inbox.try_recv() else { break };
-            bytes += command.approximate_bytes();
-            if bytes > MAX_BATCH_BYTES {
-                next = Some((command, reply));
-                break;
-            }
-            commands.push(command);
-            replies.push(reply);
-        }
+        let Batch { commands, replies, left_over } = collect_batch(first, &mut inbox);
+        next = left_over;
         // Submit here, to keep the order, but wait in a separate task.
         let receiver = raft.client_write_ff(CommandBatch(commands)).await;
         tokio::spawn(async move {
@@ -109,19 +105,47 @@ async fn run_batching_loop(raft: Raft, mut inbox: mpsc::Receiver<(WriteCommand, 
                 Err(fatal) => Err(SubmitError::Stopped(fatal.to_string())),
             };
             drop(permit);
-            for (position, reply) in replies.into_iter().enumerate() {
-                let outcome = match &written {
-                    Ok(outcomes) => outcomes.get(position).copied().ok_or_else(|| {
-                        SubmitError::Stopped(
-                            "the state machine gave fewer outcomes than commands".to_owned(),
-                        )
-                    }),
-                    Err(error) => Err(error.clone()),
-                };
-                // Sending fails if the submitter has given up.
-                let _ = reply.send(outcome);
-            }
+            send_outcomes(replies, &written);
         });
+    }
+}
+
+/// The commands of one log entry, and their replies in the same order.
+struct Batch {
+    commands: Vec<WriteCommand>,
+    replies: Vec<OutcomeSender>,
+    /// It was taken from the queue, but did not fit.
+    left_over: Option<Submission>,
+}
+
+/// Adds the submissions that are already waiting to the first one, up to the limits of an entry.
+fn collect_batch(first: Submission, inbox: &mut mpsc::Receiver<Submission>) -> Batch {
+    let mut bytes = first.command.approximate_bytes();
+    let mut batch =
+        Batch { commands: vec![first.command], replies: vec![first.reply], left_over: None };
+    while batch.commands.len() < MAX_BATCH_COMMANDS {
+        let Ok(submission) = inbox.try_recv() else { break };
+        bytes += submission.command.approximate_bytes();
+        if bytes > MAX_BATCH_BYTES {
+            batch.left_over = Some(submission);
+            break;
+        }
+        batch.commands.push(submission.command);
+        batch.replies.push(submission.reply);
+    }
+    batch
+}
+
+fn send_outcomes(replies: Vec<OutcomeSender>, written: &Result<Vec<CommandOutcome>, SubmitError>) {
+    let missing_outcome =
+        || SubmitError::Stopped("the state machine gave fewer outcomes than commands".to_owned());
+    for (position, reply) in replies.into_iter().enumerate() {
+        let outcome = match written {
+            Ok(outcomes) => outcomes.get(position).copied().ok_or_else(missing_outcome),
+            Err(error) => Err(error.clone()),
+        };
+        // Sending fails if the submitter has given up.
+        let _ = reply.send(outcome);
     }
 }
 
