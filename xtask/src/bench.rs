@@ -14,8 +14,23 @@ pub struct BenchOptions {
     pub seconds: u32,
 }
 
+/// One run of the study.
+struct Workload {
+    /// A browser opens six connections per address.
+    addresses: u32,
+    /// Whether there are as many writes as reads, or none.
+    has_writes: bool,
+}
+
+const WORKLOADS: [Workload; 3] = [
+    Workload { addresses: 9, has_writes: false },
+    Workload { addresses: 9, has_writes: true },
+    Workload { addresses: 1, has_writes: false },
+];
+
 pub fn run_benchmarks(options: &BenchOptions) -> Result<()> {
-    let settings = [(9, 0), (9, 1), (1, 0)].map(|(addresses, writes)| {
+    let settings = WORKLOADS.map(|Workload { addresses, has_writes }| {
+        let writes = u32::from(has_writes);
         [options.rounds, options.seconds, addresses, writes].map(|n| n.to_string()).to_vec()
     });
     e2e::build_and_run_study("engine_throughput", &settings)

@@ -31,65 +31,108 @@ const ETC_FILES: [(&str, &str); 3] = [
 /// Writes an image containing `program` into `folder`. Returns the archive's path.
 pub fn write_oci_image(program: &Path, folder: &Path) -> Result<PathBuf> {
     let work = folder.join("image");
-    let root = work.join("root");
-    let layout = work.join("layout");
-    let file = work.join("blob");
-    populate_rootfs(&root, program)?;
-    fs::create_dir_all(layout.join("blobs/sha256"))?;
-    // Moves a file into the layout, and returns the fields that refer to it, and its path.
-    let blob = |file: &Path, kind: &str| {
-        let digest = file_sha256(file)?;
-        let size = fs::metadata(file)?.len();
-        fs::rename(file, layout.join("blobs/sha256").join(&digest))?;
-        let fields = format!(
-            r#""mediaType":"application/vnd.oci.image.{kind}","digest":"sha256:{digest}","size":{size}"#
-        );
-        anyhow::Ok((fields, format!("blobs/sha256/{digest}")))
-    };
-    write_reproducible_tar(&root, &file, &["."])?;
-    let unpacked = file_sha256(&file)?;
-    process::run_checked(Command::new("gzip").arg("-n").arg(&file))?;
-    let (layer, layer_path) = blob(&file.with_extension("gz"), "layer.v1.tar+gzip")?;
-    let architecture = match std::env::consts::ARCH {
+    let rootfs = work.join("root");
+    populate_rootfs(&rootfs, program)?;
+
+    let layout = ImageLayout { folder: work.join("layout"), scratch_file: work.join("blob") };
+    layout.write(&rootfs)?;
+
+    let archive = folder.join(format!("fwit-{VERSION}-{}.oci.tar", oci_architecture()));
+    let entries = ["oci-layout", "index.json", "manifest.json", "blobs"];
+    write_reproducible_tar(&layout.folder, &archive, &entries)?;
+    fs::remove_dir_all(work)?;
+    Ok(archive)
+}
+
+/// OCI uses Go's names.
+fn oci_architecture() -> &'static str {
+    match std::env::consts::ARCH {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
         other => other,
-    };
-    let config = format!(
+    }
+}
+
+/// The folder that becomes the archive.
+struct ImageLayout {
+    folder: PathBuf,
+    /// Holds a blob until its digest, and so its name, is known.
+    scratch_file: PathBuf,
+}
+
+/// A file of the layout that is named after its digest.
+struct Blob {
+    /// The JSON fields that refer to it, without braces.
+    descriptor: String,
+    /// Relative to the layout.
+    path: String,
+}
+
+impl ImageLayout {
+    /// Writes an image whose only layer is `rootfs`.
+    fn write(&self, rootfs: &Path) -> Result<()> {
+        fs::create_dir_all(self.folder.join("blobs/sha256"))?;
+        write_reproducible_tar(rootfs, &self.scratch_file, &["."])?;
+        let unpacked_digest = file_sha256(&self.scratch_file)?;
+        process::run_checked(Command::new("gzip").arg("-n").arg(&self.scratch_file))?;
+        let layer =
+            self.move_to_blob(&self.scratch_file.with_extension("gz"), "layer.v1.tar+gzip")?;
+
+        let config = self.write_blob(&config_json(&unpacked_digest), "config.v1+json")?;
+        let manifest = self.write_blob(&manifest_json(&config, &layer), "manifest.v1+json")?;
+        fs::write(self.folder.join("index.json"), index_json(&manifest))?;
+        fs::write(self.folder.join("manifest.json"), docker_manifest_json(&config, &layer))?;
+        fs::write(self.folder.join("oci-layout"), r#"{"imageLayoutVersion":"1.0.0"}"#)?;
+        Ok(())
+    }
+
+    fn write_blob(&self, json: &str, kind: &str) -> Result<Blob> {
+        fs::write(&self.scratch_file, json)?;
+        self.move_to_blob(&self.scratch_file, kind)
+    }
+
+    /// `kind` is the end of the blob's media type.
+    fn move_to_blob(&self, file: &Path, kind: &str) -> Result<Blob> {
+        let digest = file_sha256(file)?;
+        let size = fs::metadata(file)?.len();
+        let path = format!("blobs/sha256/{digest}");
+        fs::rename(file, self.folder.join(&path))?;
+        let descriptor = format!(
+            r#""mediaType":"application/vnd.oci.image.{kind}","digest":"sha256:{digest}","size":{size}"#
+        );
+        Ok(Blob { descriptor, path })
+    }
+}
+
+fn config_json(unpacked_digest: &str) -> String {
+    let architecture = oci_architecture();
+    format!(
         r#"{{"architecture":"{architecture}","os":"linux",
 "config":{{"User":"65532:65532","Env":["PATH=/usr/bin"],"Entrypoint":["/usr/bin/fwit"],"WorkingDir":"/tmp"}},
-"rootfs":{{"type":"layers","diff_ids":["sha256:{unpacked}"]}}}}"#
-    );
-    fs::write(&file, config)?;
-    let (config, config_path) = blob(&file, "config.v1+json")?;
+"rootfs":{{"type":"layers","diff_ids":["sha256:{unpacked_digest}"]}}}}"#
+    )
+}
+
+fn manifest_json(config: &Blob, layer: &Blob) -> String {
     let kind = r#""mediaType":"application/vnd.oci.image.manifest.v1+json""#;
-    fs::write(
-        &file,
-        format!(r#"{{"schemaVersion":2,{kind},"config":{{{config}}},"layers":[{{{layer}}}]}}"#),
-    )?;
-    let (manifest, _) = blob(&file, "manifest.v1+json")?;
+    let (config, layer) = (&config.descriptor, &layer.descriptor);
+    format!(r#"{{"schemaVersion":2,{kind},"config":{{{config}}},"layers":[{{{layer}}}]}}"#)
+}
+
+fn index_json(manifest: &Blob) -> String {
+    let manifest = &manifest.descriptor;
     let name = format!(
         r#""annotations":{{"io.containerd.image.name":"{IMAGE_NAME}:{VERSION}","org.opencontainers.image.ref.name":"{VERSION}"}}"#
     );
-    fs::write(
-        layout.join("index.json"),
-        format!(r#"{{"schemaVersion":2,"manifests":[{{{manifest},{name}}}]}}"#),
-    )?;
-    fs::write(
-        layout.join("manifest.json"),
-        format!(
-            r#"[{{"Config":"{config_path}","RepoTags":["{IMAGE_NAME}:{VERSION}"],"Layers":["{layer_path}"]}}]"#
-        ),
-    )?;
-    fs::write(layout.join("oci-layout"), r#"{"imageLayoutVersion":"1.0.0"}"#)?;
-    let archive = folder.join(format!("fwit-{VERSION}-{architecture}.oci.tar"));
-    write_reproducible_tar(
-        &layout,
-        &archive,
-        &["oci-layout", "index.json", "manifest.json", "blobs"],
-    )?;
-    fs::remove_dir_all(work)?;
-    Ok(archive)
+    format!(r#"{{"schemaVersion":2,"manifests":[{{{manifest},{name}}}]}}"#)
+}
+
+/// What `docker load` reads.
+fn docker_manifest_json(config: &Blob, layer: &Blob) -> String {
+    let (config, layer) = (&config.path, &layer.path);
+    format!(
+        r#"[{{"Config":"{config}","RepoTags":["{IMAGE_NAME}:{VERSION}"],"Layers":["{layer}"]}}]"#
+    )
 }
 
 fn populate_rootfs(rootfs: &Path, program: &Path) -> Result<()> {

@@ -10,7 +10,7 @@ use crate::cli::DemoOptions;
 use crate::cluster::{AnnouncedNode, ClusterProcess};
 use crate::page_server::PageServerProcess;
 use crate::ports::ensure_port_free;
-use crate::progress::{self, CargoBuild};
+use crate::progress::{self, BuildJob, CargoBuild};
 use crate::tools::with_low_priority;
 use crate::{build, process, workspace};
 
@@ -32,6 +32,7 @@ const FOLLOWER_RTT_MS: &str = "5";
 const BUSY_LEADER_FLAGS: [&str; 2] = ["--read-ms=40", "--write-ms=40"];
 /// How long a cluster may take to elect its first leader.
 const CLUSTER_READY_TIMEOUT: Duration = Duration::from_secs(60);
+const SIGNAL_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Runs the demo until a signal arrives or the cluster exits.
 ///
@@ -44,20 +45,8 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
     for port in (options.cluster_port..=u16::MAX).take(options.nodes.into()) {
         ensure_port_free(port).context("a node's port: choose others with --cluster-port")?;
     }
-    run_timed_step("build", || {
-        let mut page = build::page_compile_command(PageBuildProfile::Dev)?;
-        let bindgen = build::bindgen_build_command(PageBuildProfile::Dev)?;
-        let mut cluster = build::cluster_build_command();
-        page.args(DISABLE_INCREMENTAL_ARGS)
-            .args(["--config", "profile.dev.package.fwit-page.incremental = true"]);
-        cluster.args(DISABLE_INCREMENTAL_ARGS);
-        let finish = Box::new(|| build::assemble_compiled_page(PageBuildProfile::Dev).map(drop));
-        progress::run_builds_with_progress(vec![
-            (PAGE_BUILD, page, Some(finish)),
-            (BINDGEN_BUILD, with_low_priority(bindgen), None),
-            (CLUSTER_BUILD, with_low_priority(cluster), None),
-        ])
-    })?;
+    run_timed_step("build", build_page_and_cluster)?;
+
     let page = workspace::dist_dir()?;
     let program = workspace::debug_binary_path("fwit-cluster")?;
     let server = PageServerProcess::serve(&program, &page, options.port)?;
@@ -65,14 +54,53 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
         ClusterProcess::start(&program, &cluster_args(options), CLUSTER_READY_TIMEOUT)
     })?;
 
-    let has_slow_leader = has_distant_leader(options);
-    let mut page = page_url(server.origin(), cluster.nodes()) + &cluster.extra_ports_link_param();
-    page += &format!("&load=light&demo_rtt={}", if has_slow_leader { LEADER_RTT_MS } else { "0" });
-    for node in cluster.nodes() {
+    let page = demo_link(options, server.origin(), &cluster);
+    print_ready_message(options, cluster.nodes(), &page, started);
+    if options.open
+        && let Err(error) = open::that_detached(&page)
+    {
+        eprintln!("No browser could be opened ({error}): open the page by its URL.");
+    }
+
+    relay_log_until_stopped(&mut cluster)?;
+    eprintln!("Stopping");
+    server.stop()?;
+    cluster.stop()
+}
+
+fn build_page_and_cluster() -> Result<()> {
+    let mut page = build::page_compile_command(PageBuildProfile::Dev)?;
+    let bindgen = build::bindgen_build_command(PageBuildProfile::Dev)?;
+    let mut cluster = build::cluster_build_command();
+    page.args(DISABLE_INCREMENTAL_ARGS)
+        .args(["--config", "profile.dev.package.fwit-page.incremental = true"]);
+    cluster.args(DISABLE_INCREMENTAL_ARGS);
+    let assemble = || build::assemble_compiled_page(PageBuildProfile::Dev).map(drop);
+    progress::run_builds_with_progress(vec![
+        BuildJob::new(PAGE_BUILD, page).followed_by(assemble),
+        BuildJob::new(BINDGEN_BUILD, with_low_priority(bindgen)),
+        BuildJob::new(CLUSTER_BUILD, with_low_priority(cluster)),
+    ])
+}
+
+/// The page's URL with the demo's cluster and a light load in it.
+fn demo_link(options: &DemoOptions, origin: &str, cluster: &ClusterProcess) -> String {
+    let url = page_url(origin, cluster.nodes());
+    let rtt_ms = if has_distant_leader(options) { LEADER_RTT_MS } else { "0" };
+    format!("{url}{}&load=light&demo_rtt={rtt_ms}", cluster.extra_ports_link_param())
+}
+
+fn print_ready_message(
+    options: &DemoOptions,
+    nodes: &[AnnouncedNode],
+    page: &str,
+    started: Instant,
+) {
+    for node in nodes {
         println!("node: {} {} {}", node.name, node.url, node.role);
     }
     println!("page: {page}");
-    if has_slow_leader {
+    if has_distant_leader(options) {
         eprintln!(
             "n1 has a round-trip time of {LEADER_RTT_MS} ms on purpose, like a node on another continent."
         );
@@ -81,22 +109,19 @@ pub fn run_demo(options: &DemoOptions) -> Result<()> {
         "Ready after {:.1} s. Ctrl-C stops the page and the cluster.",
         started.elapsed().as_secs_f64()
     );
-    if options.open
-        && let Err(error) = open::that_detached(&page)
-    {
-        eprintln!("No browser could be opened ({error}): open the page by its URL.");
-    }
+}
+
+/// Returns when a signal arrives. It is an error if the cluster ends before that.
+fn relay_log_until_stopped(cluster: &mut ClusterProcess) -> Result<()> {
     while !process::is_stop_requested() {
-        if !cluster.poll_log_while_running(Duration::from_millis(200), |line| eprintln!("cluster: {line}"))
-            // A signal ends the cluster too, which is not an error.
-            && !process::is_stop_requested()
-        {
+        let is_running = cluster
+            .poll_log_while_running(SIGNAL_POLL_INTERVAL, |line| eprintln!("cluster: {line}"));
+        // A signal ends the cluster too, which is not an error.
+        if !is_running && !process::is_stop_requested() {
             bail!("the cluster ended; its last lines:\n{}", cluster.log_tail());
         }
     }
-    eprintln!("Stopping");
-    server.stop()?;
-    cluster.stop()
+    Ok(())
 }
 
 /// Runs a step and prints how long it took.

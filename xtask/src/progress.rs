@@ -10,8 +10,12 @@ use anyhow::{Result, anyhow, bail};
 
 use crate::process;
 
-/// Interval between progress updates: on a terminal, where each replaces the last, and elsewhere.
-const UPDATE_INTERVALS: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(15)];
+/// Interval between progress updates on a terminal, where each replaces the last.
+const TERMINAL_UPDATE_INTERVAL: Duration = Duration::from_millis(200);
+/// Elsewhere, each update adds a line.
+const LOG_UPDATE_INTERVAL: Duration = Duration::from_secs(15);
+/// Returns to the start of the line, and erases it.
+const CLEAR_LINE: &str = "\r\x1b[2K";
 
 /// A cargo build whose progress is shown.
 #[derive(Debug, Clone, Copy, PartialEq)]
@@ -38,65 +42,79 @@ struct CombinedBuildProgress {
 /// Work to do after a build command has succeeded.
 type PostBuildStep = Box<dyn FnOnce() -> Result<()> + Send>;
 
+/// A build and the command that runs it.
+pub struct BuildJob {
+    build: CargoBuild,
+    command: Command,
+    post_build: Option<PostBuildStep>,
+}
+
+impl std::fmt::Debug for BuildJob {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("BuildJob").field("build", &self.build).finish_non_exhaustive()
+    }
+}
+
+impl BuildJob {
+    pub fn new(build: CargoBuild, command: Command) -> Self {
+        Self { build, command, post_build: None }
+    }
+
+    /// The build counts as finished only after this step.
+    pub fn followed_by(self, step: impl FnOnce() -> Result<()> + Send + 'static) -> Self {
+        Self { post_build: Some(Box::new(step)), ..self }
+    }
+
+    /// `index` is this job's place in `progress`.
+    fn run(mut self, index: usize, progress: &Mutex<CombinedBuildProgress>) -> Result<()> {
+        let lock_progress = || progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let ended = process::run_command(&mut self.command, |line| {
+            let mut progress = lock_progress();
+            if line.is_some_and(|line| line.trim_start().starts_with("Compiling ")) {
+                progress.builds[index].compiled_crates += 1;
+            }
+            progress.print_if_due();
+        })?;
+        if !ended.success {
+            let name = process::format_command(&self.command);
+            let tail = Vec::from(ended.tail.clone()).join("\n");
+            bail!("`{name}` failed: {}\n{tail}", ended.failure_reason());
+        }
+        if let Some(step) = self.post_build {
+            step()?;
+        }
+
+        let mut progress = lock_progress();
+        progress.builds[index].is_finished = true;
+        progress.print_if_due();
+        Ok(())
+    }
+}
+
 /// Runs the builds concurrently and shows their progress. Their output is shown only on failure.
-pub fn run_builds_with_progress(
-    builds: Vec<(CargoBuild, Command, Option<PostBuildStep>)>,
-) -> Result<()> {
-    let parts = builds
-        .iter()
-        .map(|(part, ..)| SingleBuildProgress {
-            build: *part,
-            compiled_crates: 0,
-            is_finished: false,
-        })
-        .collect();
+pub fn run_builds_with_progress(jobs: Vec<BuildJob>) -> Result<()> {
+    let builds = jobs.iter().map(|job| SingleBuildProgress {
+        build: job.build,
+        compiled_crates: 0,
+        is_finished: false,
+    });
     let progress = Mutex::new(CombinedBuildProgress {
-        builds: parts,
+        builds: builds.collect(),
         started: Instant::now(),
         last_printed: None,
     });
-    let change = |change: &dyn Fn(&mut CombinedBuildProgress)| {
-        let mut progress = progress.lock().unwrap_or_else(PoisonError::into_inner);
-        change(&mut progress);
-        progress.print_if_due();
-    };
-    let run = |index: usize, command: &mut Command, post_build: Option<PostBuildStep>| {
-        let ended = process::run_command(command, |line| {
-            let line = line.unwrap_or_default().trim_start();
-            let compiled = u32::from(line.starts_with("Compiling "));
-            change(&|progress: &mut CombinedBuildProgress| {
-                progress.builds[index].compiled_crates += compiled;
-            });
-        });
-        let ended = ended?;
-        if !ended.success {
-            let tail = Vec::from(ended.tail.clone()).join("\n");
-            bail!(
-                "`{}` failed: {}\n{tail}",
-                process::format_command(command),
-                ended.failure_reason()
-            );
-        }
-        post_build.map_or(Ok(()), |post_build| post_build())?;
-        change(&|progress: &mut CombinedBuildProgress| progress.builds[index].is_finished = true);
-        Ok(())
-    };
     let outcome = thread::scope(|scope| {
-        let run = &run;
-        let threads: Vec<_> = builds
-            .into_iter()
-            .enumerate()
-            .map(|(index, (_, mut command, post_build))| {
-                scope.spawn(move || run(index, &mut command, post_build))
-            })
-            .collect();
+        let progress = &progress;
+        let mut threads = Vec::new();
+        for (index, job) in jobs.into_iter().enumerate() {
+            threads.push(scope.spawn(move || job.run(index, progress)));
+        }
         threads.into_iter().try_for_each(|build| {
             build.join().unwrap_or_else(|_| Err(anyhow!("a build's thread panicked")))
         })
     });
     if std::io::stderr().is_terminal() {
-        // Clears the line.
-        eprint!("\r\x1b[2K");
+        eprint!("{CLEAR_LINE}");
     }
     outcome
 }
@@ -104,16 +122,14 @@ pub fn run_builds_with_progress(
 impl CombinedBuildProgress {
     fn print_if_due(&mut self) {
         let terminal = std::io::stderr().is_terminal();
-        if self
-            .last_printed
-            .is_some_and(|last| last.elapsed() < UPDATE_INTERVALS[usize::from(!terminal)])
-        {
+        let interval = if terminal { TERMINAL_UPDATE_INTERVAL } else { LOG_UPDATE_INTERVAL };
+        if self.last_printed.is_some_and(|last| last.elapsed() < interval) {
             return;
         }
         self.last_printed = Some(Instant::now());
         let line = self.format_progress_line(self.started.elapsed());
         if terminal {
-            eprint!("\r\x1b[2K{line}");
+            eprint!("{CLEAR_LINE}{line}");
             // If the terminal is gone, only a line of progress is lost.
             let _ = std::io::stderr().flush();
         } else {
@@ -168,8 +184,8 @@ mod tests {
         };
         let failing = command("echo one; echo error: two; exit 1");
         let error = run_builds_with_progress(vec![
-            (PAGE_BUILD, command("exit 0"), None),
-            (CLUSTER_BUILD, failing, None),
+            BuildJob::new(PAGE_BUILD, command("exit 0")),
+            BuildJob::new(CLUSTER_BUILD, failing),
         ])
         .unwrap_err();
         let error = error.to_string();

@@ -61,31 +61,34 @@ fn main() {
                 let pairs = pairs.unwrap_or(10);
                 let case = ExperimentCase { factor, drifting, pairs, random_order, ..DEFAULT_CASE };
                 row += 1;
-                let verdicts = run_experiments(case, experiment_count, row);
-                let metrics = || verdicts.iter().flat_map(|s| &s.metrics);
-                let throughput =
-                    count_items(metrics().filter(|m| m.name == "throughput" && m.differs));
-                println!(
-                    "| {} | {} | {} | {experiment_count} | {} | {} | {} |",
-                    if factor == 1.0 { "none" } else { "5 %, of all times" },
-                    if drifting { "drifting" } else { "steady" },
-                    if random_order { "coins" } else { "balanced" },
-                    format_proportion_with_interval(
-                        count_items(verdicts.iter().filter(|s| s.any_differs())),
-                        experiment_count
-                    ),
-                    format_proportion_with_interval(throughput, experiment_count),
-                    format_proportion_with_interval(
-                        count_items(metrics().filter(|m| m.covers_truth)),
-                        count_items(metrics())
-                    ),
-                );
+                print_power_row(case, experiment_count, row);
             }
         }
     }
     if pairs.is_none() {
         print_busy_machine_table(effect_count, row);
     }
+}
+
+fn print_power_row(case: ExperimentCase, experiment_count: u64, row: u64) {
+    let verdicts = run_experiments(case, experiment_count, row);
+    let metrics = || verdicts.iter().flat_map(|s| &s.metrics);
+    let throughput = count_items(metrics().filter(|m| m.name == "throughput" && m.differs));
+    println!(
+        "| {} | {} | {} | {experiment_count} | {} | {} | {} |",
+        if case.factor == 1.0 { "none" } else { "5 %, of all times" },
+        if case.drifting { "drifting" } else { "steady" },
+        if case.random_order { "coins" } else { "balanced" },
+        format_proportion_with_interval(
+            count_items(verdicts.iter().filter(|s| s.any_differs())),
+            experiment_count
+        ),
+        format_proportion_with_interval(throughput, experiment_count),
+        format_proportion_with_interval(
+            count_items(metrics().filter(|m| m.covers_truth)),
+            count_items(metrics())
+        ),
+    );
 }
 
 /// Runs experiments while other programs compete for the CPU. A difference of 25 % exceeds the

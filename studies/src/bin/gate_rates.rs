@@ -45,25 +45,34 @@ fn simulate_run(seed: u64, latency_factor: f64) -> (RunFile, RunView) {
     (file, view)
 }
 
-/// For each rule: how often it failed the second run, and how often it was inconclusive.
-fn count_rule_outcomes(latency_factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
+/// How often one rule did not pass the second run of a pair.
+#[derive(Clone, Copy, Default)]
+struct RuleOutcomes {
+    failed: u64,
+    inconclusive: u64,
+}
+
+/// The outcomes of each of [`RULES`], on two threads.
+fn count_rule_outcomes(latency_factor: f64, pair_count: u64) -> Vec<RuleOutcomes> {
     let rules: Vec<BaselineRule> = RULES
         .iter()
         .map(|rule| regression::parse_baseline_rule(rule, &["get", "set"]).unwrap())
         .collect();
     let part = |from: u64| {
-        let mut counts = vec![[0, 0]; rules.len()];
+        let mut counts = vec![RuleOutcomes::default(); rules.len()];
         for pair in (from..pair_count).step_by(2) {
-            let a = simulate_run(2 * pair + 1, 1.0);
-            let b = simulate_run(2 * pair + 2, latency_factor);
-            let before = RunWithView { file: &a.0, view: &a.1 };
-            let now = RunWithView { file: &b.0, view: &b.1 };
+            let (file_a, view_a) = simulate_run(2 * pair + 1, 1.0);
+            let (file_b, view_b) = simulate_run(2 * pair + 2, latency_factor);
+            let before = RunWithView { file: &file_a, view: &view_a };
+            let now = RunWithView { file: &file_b, view: &view_b };
             for (count, result) in
                 counts.iter_mut().zip(regression::evaluate_baseline_rules(&rules, before, now))
             {
-                count[0] += u64::from(result.status == CheckStatus::Failed);
-                count[1] +=
-                    u64::from(!matches!(result.status, CheckStatus::Failed | CheckStatus::Passed));
+                match result.status {
+                    CheckStatus::Passed => {}
+                    CheckStatus::Failed => count.failed += 1,
+                    _ => count.inconclusive += 1,
+                }
             }
         }
         counts
@@ -72,7 +81,8 @@ fn count_rule_outcomes(latency_factor: f64, pair_count: u64) -> Vec<[u64; 2]> {
         let other = scope.spawn(|| part(1));
         let mut all = part(0);
         for (sum, more) in all.iter_mut().zip(other.join().unwrap()) {
-            (sum[0], sum[1]) = (sum[0] + more[0], sum[1] + more[1]);
+            sum.failed += more.failed;
+            sum.inconclusive += more.inconclusive;
         }
         all
     })
@@ -87,7 +97,7 @@ fn main() {
     for (latency_factor, label, pair_count) in
         [(1.0, "the same", unchanged), (1.15, "15 % longer", slower)]
     {
-        for (rule, [failed, inconclusive]) in
+        for (rule, RuleOutcomes { failed, inconclusive }) in
             RULES.iter().zip(count_rule_outcomes(latency_factor, pair_count))
         {
             println!(

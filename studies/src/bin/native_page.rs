@@ -15,8 +15,18 @@ use fwit_test_support::native_server::NativeServer;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+/// The units of Linux's /proc/PID/stat.
 const TICKS_PER_S: f64 = 100.0;
 const PAGE_BYTES: f64 = 4_096.0;
+
+/// Who sends the requests of the page.
+#[derive(Clone, Copy)]
+enum PageMode {
+    /// `fwit serve`.
+    Native,
+    /// The browser.
+    Fetch,
+}
 
 struct Study {
     fwit: String,
@@ -51,7 +61,9 @@ fn main() -> Result<()> {
 /// With transparent huge pages, the resident memory changes in steps of 2 MB, which hide its growth.
 fn fwit_command(path: &str, uses_small_pages: bool) -> Command {
     let mut command = Command::new(path);
-    command.envs(uses_small_pages.then_some(("MIMALLOC_ALLOW_THP", "0")));
+    if uses_small_pages {
+        command.env("MIMALLOC_ALLOW_THP", "0");
+    }
     command
 }
 
@@ -64,13 +76,13 @@ fn successes(run: &Value) -> Result<f64> {
 }
 
 impl Study {
-    fn open_page(&self, is_native: bool) -> Result<Browser> {
+    fn open_page(&self, mode: PageMode) -> Result<Browser> {
+        let url = match mode {
+            PageMode::Native => self.server.url.clone(),
+            PageMode::Fetch => format!("http://{}/", self.server.host),
+        };
         let browser = Browser::start()?;
-        browser.open(&if is_native {
-            self.server.url.clone()
-        } else {
-            format!("http://{}/", self.server.host)
-        })?;
+        browser.open(&url)?;
         browser.wait_for("window.fwit", Duration::from_secs(60))?;
         Ok(browser)
     }
@@ -89,15 +101,14 @@ impl Study {
         std::io::copy(&mut cli.stdout.take().context("no output")?, &mut std::io::sink())?;
         let cpu_s = stat(&cli)?.cpu_ticks as f64 / TICKS_PER_S;
         ensure!(cli.wait()?.success(), "`fwit run` failed");
-        Ok(successes(&serde_json::from_slice(&std::fs::read(
-            self.folder.path().join("cli.json"),
-        )?)?)?
-            / cpu_s)
+        let run: Value =
+            serde_json::from_slice(&std::fs::read(self.folder.path().join("cli.json"))?)?;
+        Ok(successes(&run)? / cpu_s)
     }
 
     fn compare_rates(&self, rounds: u32) -> Result<()> {
-        let native = self.open_page(true)?;
-        let fetch = self.open_page(false)?;
+        let native = self.open_page(PageMode::Native)?;
+        let fetch = self.open_page(PageMode::Fetch)?;
         let seconds =
             self.plan["load"]["duration_s"].as_f64().context("the plan has no duration")?;
         let script = "const { totals } = await fwit.start(await fwit.findLanes(args[0])); return { totals };";
@@ -135,7 +146,7 @@ impl Study {
     fn compare_memory(mut self) -> Result<()> {
         self.plan["load"] =
             json!({ "entities": 6, "think_ms": 100, "warmup_s": 0, "duration_s": 700 });
-        let pages = [self.open_page(true)?, self.open_page(false)?];
+        let pages = [self.open_page(PageMode::Native)?, self.open_page(PageMode::Fetch)?];
         for page in &pages {
             page.eval("fwit.start(args[0]);", std::slice::from_ref(&self.plan))?;
         }

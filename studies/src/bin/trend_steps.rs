@@ -28,39 +28,65 @@ print(json.dumps([[int(point.index) for point in compute_change_points(s)[0]] fo
 
 fn main() -> Result<()> {
     let mut random = RandomStream::new(1, "trend steps", 0);
-    // Each level has at least two runs. Steps go up and down in turn.
+    // Each level has at least two runs.
     let positions: Vec<usize> =
         (0..SERIES).map(|_| 2 + random.uniform_below(RUNS as u32 - 3) as usize).collect();
-    let series: Vec<Vec<f64>> = (0..2 * SERIES)
-        .map(|n| {
-            let step = if n % 2 == 0 { STEP } else { -STEP };
-            let level =
-                |run| if positions.get(n).is_some_and(|at| run >= *at) { 1.0 + step } else { 1.0 };
-            (0..RUNS)
-                .map(|run| 100.0 * level(run) * (1.0 + NOISE * random.standard_normal()))
-                .collect()
-        })
-        .collect();
+    let series = simulate_series(&positions, &mut random);
     let indices = |values: &Vec<f64>| find_steps(values).iter().map(|step| step.index).collect();
-    let own: Vec<Vec<usize>> = series.iter().map(indices).collect();
+    let own_steps: Vec<Vec<usize>> = series.iter().map(indices).collect();
 
     println!(
         "| | steps found, of {SERIES} | flat series flagged, of {SERIES} |\n| --- | ---: | ---: |"
     );
-    let score = |name: &str, reported: &[Vec<usize>]| {
-        let is_found = |(at, found): &(&usize, &Vec<usize>)| {
-            found.iter().any(|i| i.abs_diff(**at) <= TOLERANCE)
-        };
-        let found = positions.iter().zip(reported).filter(is_found).count();
-        let flagged = reported.iter().skip(SERIES).filter(|found| !found.is_empty()).count();
-        println!("| {name} | {found} | {flagged} |");
-        (found, flagged)
-    };
-    let (found, flagged) = score("fwit", &own);
-    let (found_by_otava, _) = score(OTAVA_PACKAGE, &run_otava(&series)?);
-    ensure!(found >= found_by_otava, "fwit finds fewer steps than Otava");
-    ensure!(20 * flagged <= SERIES, "fwit flags more than 5 % of the flat series");
+    let own = Score::new(&positions, &own_steps);
+    own.print_row("fwit");
+    let otava = Score::new(&positions, &run_otava(&series)?);
+    otava.print_row(OTAVA_PACKAGE);
+
+    ensure!(own.found >= otava.found, "fwit finds fewer steps than Otava");
+    ensure!(20 * own.false_alarms <= SERIES, "fwit flags more than 5 % of the flat series");
     Ok(())
+}
+
+/// One series with a step at each of the positions, up and down in turn, and then as many flat ones.
+fn simulate_series(positions: &[usize], random: &mut RandomStream) -> Vec<Vec<f64>> {
+    let mut all = Vec::new();
+    for index in 0..2 * positions.len() {
+        let step = if index % 2 == 0 { STEP } else { -STEP };
+        let mut values = Vec::new();
+        for run in 0..RUNS {
+            let is_after_step = positions.get(index).is_some_and(|position| run >= *position);
+            let level = if is_after_step { 1.0 + step } else { 1.0 };
+            values.push(100.0 * level * (1.0 + NOISE * random.standard_normal()));
+        }
+        all.push(values);
+    }
+    all
+}
+
+struct Score {
+    /// The number of true steps that were reported.
+    found: usize,
+    /// The number of flat series with a reported step.
+    false_alarms: usize,
+}
+
+impl Score {
+    /// `reported` has the steps of each series of [`simulate_series`].
+    fn new(positions: &[usize], reported: &[Vec<usize>]) -> Score {
+        let mut found = 0;
+        for (position, steps) in positions.iter().zip(reported) {
+            if steps.iter().any(|step| step.abs_diff(*position) <= TOLERANCE) {
+                found += 1;
+            }
+        }
+        let flat = reported.iter().skip(positions.len());
+        Score { found, false_alarms: flat.filter(|steps| !steps.is_empty()).count() }
+    }
+
+    fn print_row(&self, name: &str) {
+        println!("| {name} | {} | {} |", self.found, self.false_alarms);
+    }
 }
 
 fn run_otava(series: &[Vec<f64>]) -> Result<Vec<Vec<usize>>> {

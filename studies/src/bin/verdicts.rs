@@ -16,8 +16,14 @@ use fwit_stats::random::RandomStream;
 use fwit_stats::randomization::{PairedComparison, RandomizationTest};
 use fwit_studies::format_proportion_with_interval;
 
-/// Standard deviation of a pair's log ratio: for throughput and medians, and for p99.
-const LOG_RATIO_SD: [f64; 2] = [0.05, 0.15];
+/// Standard deviation of a pair's log ratio, for throughput and medians.
+const USUAL_LOG_RATIO_SD: f64 = 0.05;
+/// The same for p99.
+const TAIL_LOG_RATIO_SD: f64 = 0.15;
+/// Only the margin of p99 is wider.
+const MAX_USUAL_MARGIN: f64 = 0.1;
+/// The index of throughput in [`primary_metrics`].
+const THROUGHPUT: usize = 0;
 
 #[derive(Clone, Copy)]
 struct SimulationScenario {
@@ -31,6 +37,15 @@ struct SimulationScenario {
     spread: f64,
     is_sequential: bool,
 }
+
+const PLAIN: SimulationScenario = SimulationScenario {
+    pairs: 10,
+    effect: 0.0,
+    drift: 0.0,
+    random_order: false,
+    spread: 1.0,
+    is_sequential: false,
+};
 
 /// Throughput, and p50 and p99 of reads and of writes.
 fn primary_metrics() -> [Metric; 5] {
@@ -62,7 +77,9 @@ fn simulate_experiment(scenario: SimulationScenario, seed: u64) -> (Vec<PairOrde
             common = phi * common + innovation * s.standard_normal();
             for (k, metric) in list.iter().enumerate() {
                 per_metric[k] = phi * per_metric[k] + innovation * s.standard_normal();
-                let spread = scenario.spread * LOG_RATIO_SD[usize::from(metric.margin > 0.1)];
+                let is_tail = metric.margin > MAX_USUAL_MARGIN;
+                let sd = if is_tail { TAIL_LOG_RATIO_SD } else { USUAL_LOG_RATIO_SD };
+                let spread = scenario.spread * sd;
                 let noise = 0.6_f64.sqrt() * common + 0.4_f64.sqrt() * per_metric[k];
                 // var(y2 - y1) = 2 (1 - phi) of a unit AR(1).
                 place[k] =
@@ -70,8 +87,9 @@ fn simulate_experiment(scenario: SimulationScenario, seed: u64) -> (Vec<PairOrde
             }
             period_index += 1.0;
         }
+        let [first_period, second_period] = values;
         for (k, metric) in list.iter().enumerate() {
-            let second = values[1][k] - values[0][k];
+            let second = second_period[k] - first_period[k];
             let d = if *order == PairOrder::Ab { second } else { -second };
             ratios[k].push(d + scenario.effect * metric.log_margin());
         }
@@ -79,12 +97,17 @@ fn simulate_experiment(scenario: SimulationScenario, seed: u64) -> (Vec<PairOrde
     (orders, ratios)
 }
 
+struct MetricResult {
+    tests: MetricTests,
+    comparison: PairedComparison,
+}
+
 fn evaluate_experiment(
     scenario: SimulationScenario,
     orders: &[PairOrder],
     ratios: &[Vec<f64>],
     seed: u64,
-) -> Vec<(MetricTests, PairedComparison)> {
+) -> Vec<MetricResult> {
     let redraws = RandomizationTest::new(orders, seed);
     let list = primary_metrics();
     let comparisons: Vec<PairedComparison> =
@@ -95,69 +118,102 @@ fn evaluate_experiment(
         is_sequential: scenario.is_sequential,
         ..InferenceDesign::FIXED_SAMPLE
     };
-    evaluate_metric_family(&redraws, &family, basis).unwrap().into_iter().zip(comparisons).collect()
+    let tests = evaluate_metric_family(&redraws, &family, basis).unwrap();
+    let results = tests.into_iter().zip(comparisons);
+    results.map(|(tests, comparison)| MetricResult { tests, comparison }).collect()
 }
 
-/// Runs `experiment_count` experiments in two threads, and adds up the counts.
-fn sum_counts_in_parallel<const N: usize>(
-    experiment_count: u64,
-    experiment: impl Fn(u64) -> [u64; N] + Sync,
-) -> [u64; N] {
-    let part = |from: u64| {
-        let mut sum = [0; N];
-        for seed in (from..experiment_count).step_by(2) {
-            sum.iter_mut().zip(experiment(seed)).for_each(|(s, v)| *s += v);
-        }
-        sum
-    };
+/// Runs an experiment for each seed, in two threads. The results are in no particular order.
+fn run_in_parallel<T: Send>(experiment_count: u64, experiment: impl Fn(u64) -> T + Sync) -> Vec<T> {
+    let part = |from: u64| Vec::from_iter((from..experiment_count).step_by(2).map(&experiment));
     std::thread::scope(|scope| {
         let other = scope.spawn(|| part(1));
-        let mut sum = part(0);
-        sum.iter_mut().zip(other.join().unwrap()).for_each(|(s, v)| *s += v);
-        sum
+        let mut all = part(0);
+        all.extend(other.join().unwrap());
+        all
     })
 }
 
-/// Counts: a difference in any metric, a difference in throughput, throughput's five verdicts,
-/// intervals, and intervals that contain the true value.
-fn count_scenario_outcomes(scenario: SimulationScenario, experiment_count: u64) -> [u64; 9] {
-    sum_counts_in_parallel(experiment_count, |seed| {
+/// The proportion of the outcomes that meet a condition, with its confidence interval.
+fn format_share<T>(outcomes: &[T], condition: impl Fn(&T) -> bool) -> String {
+    let hits = outcomes.iter().filter(|outcome| condition(outcome)).count();
+    format_proportion_with_interval(hits as u64, outcomes.len() as u64)
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Verdict {
+    LargerThanMargin,
+    /// There is a difference, but it may be on either side of the margin.
+    SizeUndecided,
+    SmallerThanMargin,
+    NoRelevantDifference,
+    Inconclusive,
+}
+
+impl Verdict {
+    /// In the order of the table.
+    const ALL: [Verdict; 5] = [
+        Verdict::LargerThanMargin,
+        Verdict::SizeUndecided,
+        Verdict::SmallerThanMargin,
+        Verdict::NoRelevantDifference,
+        Verdict::Inconclusive,
+    ];
+
+    fn from_tests(tests: &MetricTests) -> Verdict {
+        match (tests.is_different, tests.is_equivalent) {
+            (true, false) if tests.is_beyond_margin => Verdict::LargerThanMargin,
+            (true, false) => Verdict::SizeUndecided,
+            (true, true) => Verdict::SmallerThanMargin,
+            (false, true) => Verdict::NoRelevantDifference,
+            (false, false) => Verdict::Inconclusive,
+        }
+    }
+}
+
+struct ExperimentOutcome {
+    any_differs: bool,
+    throughput_differs: bool,
+    throughput_verdict: Verdict,
+    /// For each metric that has a confidence interval, whether it contains the true value.
+    intervals_cover: Vec<bool>,
+}
+
+fn run_scenario(scenario: SimulationScenario, experiment_count: u64) -> Vec<ExperimentOutcome> {
+    run_in_parallel(experiment_count, |seed| {
         let (orders, ratios) = simulate_experiment(scenario, seed);
-        let all = evaluate_experiment(scenario, &orders, &ratios, seed);
-        let mut out = [0; 9];
-        out[0] = u64::from(all.iter().any(|(j, _)| j.is_different));
-        let tests = &all[0].0;
-        out[1] = u64::from(tests.is_different);
-        let verdict = match (tests.is_different, tests.is_equivalent) {
-            (true, false) if tests.is_beyond_margin => 0,
-            (true, false) => 1,
-            (true, true) => 2,
-            (false, true) => 3,
-            (false, false) => 4,
-        };
-        out[2 + verdict] = 1;
-        for ((_, c), metric) in all.iter().zip(primary_metrics()) {
+        let results = evaluate_experiment(scenario, &orders, &ratios, seed);
+        let mut intervals_cover = Vec::new();
+        for (result, metric) in results.iter().zip(primary_metrics()) {
             let truth = scenario.effect * metric.log_margin();
-            if let Some(i) = c.ci95 {
-                out[7] += 1;
-                out[8] += u64::from(i.low <= truth && truth <= i.high);
+            if let Some(interval) = result.comparison.ci95 {
+                intervals_cover.push(interval.low <= truth && truth <= interval.high);
             }
         }
-        out
+        let throughput = &results[THROUGHPUT].tests;
+        ExperimentOutcome {
+            any_differs: results.iter().any(|result| result.tests.is_different),
+            throughput_differs: throughput.is_different,
+            throughput_verdict: Verdict::from_tests(throughput),
+            intervals_cover,
+        }
     })
+}
+
+fn order_label(random_order: bool) -> &'static str {
+    if random_order { "coins" } else { "balanced" }
 }
 
 fn main() {
     let experiment_count: u64 =
         std::env::args().nth(1).and_then(|n| n.parse().ok()).unwrap_or(2_000);
-    let plain = SimulationScenario {
-        pairs: 10,
-        effect: 0.0,
-        drift: 0.0,
-        random_order: false,
-        spread: 1.0,
-        is_sequential: false,
-    };
+    print_verdict_table(experiment_count);
+    print_power_table(experiment_count);
+    print_sequential_table(experiment_count);
+    print_outage_table(experiment_count);
+}
+
+fn print_verdict_table(experiment_count: u64) {
     println!("{experiment_count} experiments a row; 95 % Clopper–Pearson intervals in brackets.\n");
     println!(
         "| pairs | orders | drift a period | difference, margins | any of five claimed | throughput claimed | larger / open / smaller / none relevant / inconclusive, % | interval holds |"
@@ -167,54 +223,65 @@ fn main() {
         for random_order in [false, true] {
             for drift in [0.0, 0.01, 0.02] {
                 for effect in [0.0, 0.5, 1.0, 1.5, 2.0] {
-                    let n = count_scenario_outcomes(
-                        SimulationScenario { pairs, random_order, drift, effect, ..plain },
-                        experiment_count,
-                    );
-                    let verdicts: Vec<String> = n[2..7]
-                        .iter()
-                        .map(|v| format!("{:.0}", 100.0 * *v as f64 / experiment_count as f64))
-                        .collect();
-                    println!(
-                        "| {pairs} | {} | {:.0} % | {effect} | {} | {} | {} | {} |",
-                        if random_order { "coins" } else { "balanced" },
-                        100.0 * drift,
-                        format_proportion_with_interval(n[0], experiment_count),
-                        format_proportion_with_interval(n[1], experiment_count),
-                        verdicts.join(" / "),
-                        format_proportion_with_interval(n[8], n[7]),
-                    );
+                    let scenario =
+                        SimulationScenario { pairs, random_order, drift, effect, ..PLAIN };
+                    print_verdict_row(scenario, experiment_count);
                 }
             }
         }
     }
+}
 
+fn print_verdict_row(scenario: SimulationScenario, experiment_count: u64) {
+    let outcomes = run_scenario(scenario, experiment_count);
+    let verdict_percentages = Verdict::ALL.map(|verdict| {
+        let count = outcomes.iter().filter(|outcome| outcome.throughput_verdict == verdict).count();
+        format!("{:.0}", 100.0 * count as f64 / experiment_count as f64)
+    });
+    let intervals_cover: Vec<bool> =
+        outcomes.iter().flat_map(|outcome| &outcome.intervals_cover).copied().collect();
+    println!(
+        "| {} | {} | {:.0} % | {} | {} | {} | {} | {} |",
+        scenario.pairs,
+        order_label(scenario.random_order),
+        100.0 * scenario.drift,
+        scenario.effect,
+        format_share(&outcomes, |outcome| outcome.any_differs),
+        format_share(&outcomes, |outcome| outcome.throughput_differs),
+        verdict_percentages.join(" / "),
+        format_share(&intervals_cover, |covers| *covers),
+    );
+}
+
+fn print_power_table(experiment_count: u64) {
     println!(
         "\nAt the recommended number of pairs, a true difference of 1.5 margins in throughput:\n"
     );
     println!("| spread of the pairs | pairs | orders | claimed |");
     println!("| --- | --- | --- | --- |");
     for spread in [0.6, 1.0, 1.6] {
-        let sd = LOG_RATIO_SD[0] * spread;
-        let effect = 1.5 * primary_metrics()[0].log_margin();
+        let sd = USUAL_LOG_RATIO_SD * spread;
+        let effect = 1.5 * primary_metrics()[THROUGHPUT].log_margin();
         for random_order in [false, true] {
             // The fewest pairs that can show a difference, see `min_pairs_for_period_order` in
             // fwit-analysis.
             let fewest = if random_order { 10 } else { 6 };
             let needed = pairs_needed(sd, 1_000, effect, SIGNIFICANCE_LEVEL / 5.0, fewest).unwrap();
             let pairs = needed.pairs as usize;
-            let n = count_scenario_outcomes(
-                SimulationScenario { pairs, random_order, spread, effect: 1.5, ..plain },
+            let outcomes = run_scenario(
+                SimulationScenario { pairs, random_order, spread, effect: 1.5, ..PLAIN },
                 experiment_count,
             );
             println!(
                 "| {sd:.2} | {pairs} | {} | {} |",
-                if random_order { "coins" } else { "balanced" },
-                format_proportion_with_interval(n[1], experiment_count)
+                order_label(random_order),
+                format_share(&outcomes, |outcome| outcome.throughput_differs)
             );
         }
     }
+}
 
+fn print_sequential_table(experiment_count: u64) {
     println!("\nLooked at after each of 20 pairs (e-values), no difference:\n");
     println!("| drift a period | any of five ever claimed |");
     println!("| --- | --- |");
@@ -224,39 +291,41 @@ fn main() {
             random_order: true,
             drift,
             is_sequential: true,
-            ..plain
+            ..PLAIN
         };
-        let [ever] = sum_counts_in_parallel(experiment_count, |seed| {
+        let ever_claimed = run_in_parallel(experiment_count, |seed| {
             let (orders, ratios) = simulate_experiment(scenario, seed);
             let all = evaluate_experiment(scenario, &orders, &ratios, seed);
-            [u64::from(all.iter().any(|(j, _)| j.log_e.unwrap() >= log_e_threshold(5, 1)))]
+            all.iter().any(|result| result.tests.log_e.unwrap() >= log_e_threshold(5, 1))
         });
         println!(
             "| {:.0} % | {} |",
             100.0 * drift,
-            format_proportion_with_interval(ever, experiment_count)
+            format_share(&ever_claimed, |claimed| *claimed)
         );
     }
+}
 
+fn print_outage_table(experiment_count: u64) {
     println!("\nOutages: B's throughput is 20 % lower in exactly 3 of its 10 periods:\n");
     println!("| orders | “no relevant difference” |");
     println!("| --- | --- |");
     for random_order in [false, true] {
-        let scenario = SimulationScenario { random_order, spread: 0.3, ..plain };
-        let [none] = sum_counts_in_parallel(experiment_count, |seed| {
+        let scenario = SimulationScenario { random_order, spread: 0.3, ..PLAIN };
+        let verdicts = run_in_parallel(experiment_count, |seed| {
             let (orders, mut ratios) = simulate_experiment(scenario, seed);
             let mut places: Vec<usize> = (0..10).collect();
             RandomStream::new(seed, "outages", 0).shuffle(&mut places);
             for place in &places[..3] {
-                ratios[0][*place] += 0.8_f64.ln();
+                ratios[THROUGHPUT][*place] += 0.8_f64.ln();
             }
             let all = evaluate_experiment(scenario, &orders, &ratios, seed);
-            [u64::from(all[0].0.is_equivalent && !all[0].0.is_different)]
+            Verdict::from_tests(&all[THROUGHPUT].tests)
         });
         println!(
             "| {} | {} |",
-            if random_order { "coins" } else { "balanced" },
-            format_proportion_with_interval(none, experiment_count)
+            order_label(random_order),
+            format_share(&verdicts, |verdict| *verdict == Verdict::NoRelevantDifference)
         );
     }
 }

@@ -6,7 +6,10 @@ use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 
-use crate::{FileMap, HOSTED_SCRIPTS, folder, is_build_name, read_build_name};
+use crate::{
+    FileMap, REGISTER_SCRIPT_FILE, SECOND_SERVICE_WORKER_FILE, folder, is_build_name,
+    read_build_name,
+};
 
 /// The hosted page's policy blocks everything that it does not name. Connections may go anywhere,
 /// because the cluster may be anywhere. `wasm-unsafe-eval` allows compiling WebAssembly, but not
@@ -88,20 +91,18 @@ pub fn is_hosted_page(folder: &Path) -> bool {
 fn add_hosted_head_tags(html: &str, build: &str, path_segment: &str) -> Result<String> {
     let charset = "<meta charset=\"utf-8\" />";
     let (before, after) = html.split_once(charset).context("index.html names no charset")?;
-    let [(register, _), _] = HOSTED_SCRIPTS;
     Ok(format!(
         "{before}{charset}
     <meta http-equiv=\"Content-Security-Policy\" content=\"{CONTENT_SECURITY_POLICY}\" />
     <meta name=\"fwit-runs\" content=\"./{RUNS_INDEX_PATH}\" />
     <script src=\"./{path_segment}/slash.js\"></script>
-    <script type=\"module\" src=\"./{build}/{register}\"></script>{after}"
+    <script type=\"module\" src=\"./{build}/{REGISTER_SCRIPT_FILE}\"></script>{after}"
     ))
 }
 
 /// Returns the service worker that caches this build. `workers.js`, the second service worker
 /// script, is not cached.
 fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> String {
-    let [_, (workers, _)] = HOSTED_SCRIPTS;
     let inside = files.keys().filter_map(|path| path.strip_prefix(build)?.strip_prefix('/'));
     let list = |paths: &mut dyn Iterator<Item = &str>| {
         let list: Vec<String> = paths.map(|path| format!("{path:?}")).collect();
@@ -111,7 +112,7 @@ fn render_service_worker(files: &FileMap, build: &str, path_segment: &str) -> St
     SERVICE_WORKER_TEMPLATE
         .replace("@BUILD@", build)
         .replace("@AT@", path_segment)
-        .replace("@FILES@", &list(&mut inside.filter(|path| *path != workers)))
+        .replace("@FILES@", &list(&mut inside.filter(|path| *path != SECOND_SERVICE_WORKER_FILE)))
         .replace("@MANUAL@", &list(&mut manual))
 }
 
@@ -140,6 +141,7 @@ mod tests {
     use std::path::PathBuf;
 
     use super::*;
+    use crate::HOSTED_SCRIPTS;
 
     const BUILD_NAMES: [&str; 3] =
         ["fwit-000000000000000a", "fwit-000000000000000b", "fwit-000000000000000c"];

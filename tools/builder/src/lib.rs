@@ -42,10 +42,13 @@ type FileMap = BTreeMap<String, Vec<u8>>;
 /// The script that loads the WebAssembly module and shows its progress.
 const LOADER_SCRIPT: &str = include_str!("../files/load.js");
 
+const REGISTER_SCRIPT_FILE: &str = "register.js";
+const SECOND_SERVICE_WORKER_FILE: &str = "workers.js";
+
 /// The scripts that only hosted pages use. They are in every build, so that its name covers them.
 const HOSTED_SCRIPTS: [(&str, &str); 2] = [
-    ("register.js", include_str!("../files/register.js")),
-    ("workers.js", include_str!("../files/workers.js")),
+    (REGISTER_SCRIPT_FILE, include_str!("../files/register.js")),
+    (SECOND_SERVICE_WORKER_FILE, include_str!("../files/workers.js")),
 ];
 
 /// The page's files as wasm-bindgen writes them. The page's script starts with the glue code.
@@ -85,37 +88,13 @@ pub fn bundle_compiled_page(
     let html =
         fs::read_to_string(&index).with_context(|| format!("cannot read {}", index.display()))?;
     let assets = PageAssets::from_index_html(&html, root)?;
-    let files_of = |names| wasm_build::generate_bindings(root, target, profile, names);
-    let (page, workers) = std::thread::scope(|scope| {
-        let workers = scope.spawn(|| files_of(["fwit-worker"; 2]));
-        (files_of(["fwit-page", "page"]), workers.join())
-    });
-    let mut files = page?;
-    let mut workers = workers.ok().context("wasm-bindgen has failed")??;
-    let module = |specifier: &str| file_text(&workers, specifier.trim_start_matches("./")).ok();
-    let worker = bundle::bundle_worker_script(
-        assets.copied_file_text(WORKER_LOADER_FILE)?,
-        file_text(&workers, WORKER_GLUE_FILE)?,
-        module,
-    )
-    .context("cannot make the worker one file")?;
-    files.extend(workers.remove_entry(WORKER_WASM_FILE));
-    let script = bundle_page_script(&files, assets.copied_file_text(INITIALIZER_FILE)?)?;
-    files.retain(|name, _| name.ends_with(".wasm"));
-    files.insert(PAGE_GLUE_FILE.into(), script.into());
-    files.insert("style.css".into(), assets.styles.clone().into());
-    for (name, text) in HOSTED_SCRIPTS {
-        files.insert(name.into(), text.into());
-    }
-    let (docs, top_level): (FileMap, FileMap) =
-        assets.copied.clone().into_iter().partition(|(path, _)| path.contains('/'));
-    files.extend(top_level);
-    files.insert(WORKER_LOADER_FILE.into(), worker.into());
-    files.remove(INITIALIZER_FILE);
+    let files = build_files(Bindings::generate(root, target, profile)?, &assets)?;
+    // Copied files with a folder keep their path. The others belong to the build.
+    let mut all = assets.copied.clone();
+    all.retain(|path, _| path.contains('/'));
 
     let build = hashed_build_name(&files, &assets.html);
     let html = assets.html_with_build_links(&build, &asset_link_tags(&build, &files)?);
-    let mut all = docs;
     all.extend(manual::render_manual(root)?);
     all.insert("index.html".into(), html.into());
     all.extend(files.into_iter().map(|(path, bytes)| (format!("{build}/{path}"), bytes)));
@@ -124,6 +103,55 @@ pub fn bundle_compiled_page(
     }
     folder::write_tree(out, &all)?;
     Ok(build)
+}
+
+/// What wasm-bindgen generates for the two modules.
+struct Bindings {
+    page: FileMap,
+    worker: FileMap,
+}
+
+impl Bindings {
+    /// Processes both modules concurrently.
+    fn generate(root: &Path, target: &Path, profile: PageBuildProfile) -> Result<Bindings> {
+        let files_of =
+            |package, name| wasm_build::generate_bindings(root, target, profile, package, name);
+        let (page, worker) = std::thread::scope(|scope| {
+            let worker = scope.spawn(|| files_of("fwit-worker", "fwit-worker"));
+            (files_of("fwit-page", "page"), worker.join())
+        });
+        Ok(Bindings { page: page?, worker: worker.ok().context("wasm-bindgen has failed")?? })
+    }
+}
+
+/// The files of the build's folder: modules, scripts, styles and copied files.
+fn build_files(Bindings { page, mut worker }: Bindings, assets: &PageAssets) -> Result<FileMap> {
+    let module = |specifier: &str| file_text(&worker, specifier.trim_start_matches("./")).ok();
+    let worker_script = bundle::bundle_worker_script(
+        assets.copied_file_text(WORKER_LOADER_FILE)?,
+        file_text(&worker, WORKER_GLUE_FILE)?,
+        module,
+    )
+    .context("cannot make the worker one file")?;
+    let page_script = bundle_page_script(&page, assets.copied_file_text(INITIALIZER_FILE)?)?;
+
+    let mut files = page;
+    files.retain(|name, _| name.ends_with(".wasm"));
+    files.extend(worker.remove_entry(WORKER_WASM_FILE));
+    files.insert(PAGE_GLUE_FILE.into(), page_script.into());
+    files.insert("style.css".into(), assets.styles.clone().into());
+    for (name, text) in HOSTED_SCRIPTS {
+        files.insert(name.into(), text.into());
+    }
+    for (path, bytes) in &assets.copied {
+        if !path.contains('/') {
+            files.insert(path.clone(), bytes.clone());
+        }
+    }
+    // Both of these copied files are now part of a bundled script.
+    files.insert(WORKER_LOADER_FILE.into(), worker_script.into());
+    files.remove(INITIALIZER_FILE);
+    Ok(files)
 }
 
 /// Builds the page's script as a single file, so that one digest covers all of it.

@@ -39,17 +39,7 @@ const MANUAL_CSS: &str = include_str!("../files/manual.css");
 
 /// Returns the manual's pages, images and stylesheet, by their path in the built page.
 pub fn render_manual(root: &Path) -> Result<FileMap> {
-    let mut sources =
-        BTreeMap::from(EXTRA_PAGES.map(|(path, name)| (PathBuf::from(path), name.into())));
-    for folder in SOURCE_DIRS {
-        for entry in fs::read_dir(root.join(folder)).with_context(|| format!("no {folder}"))? {
-            let name = entry?.file_name().to_string_lossy().into_owned();
-            let Some(stem) = name.strip_suffix(".md") else { continue };
-            let page = if stem == "README" { "index.html".into() } else { format!("{stem}.html") };
-            ensure!(!sources.values().any(|known| *known == page), "two pages are named {name}");
-            sources.insert(Path::new(folder).join(&name), page);
-        }
-    }
+    let sources = list_pages(root)?;
     let read = |path: &Path| {
         fs::read(root.join(path)).with_context(|| format!("cannot read {}", path.display()))
     };
@@ -76,6 +66,22 @@ pub fn render_manual(root: &Path) -> Result<FileMap> {
         files.insert(name.into(), html.into_bytes());
     }
     Ok(files.into_iter().map(|(name, bytes)| (format!("{MANUAL_DIR}/{name}"), bytes)).collect())
+}
+
+/// The source path and the name of each page.
+fn list_pages(root: &Path) -> Result<BTreeMap<PathBuf, String>> {
+    let mut sources: BTreeMap<PathBuf, String> =
+        BTreeMap::from(EXTRA_PAGES.map(|(path, name)| (PathBuf::from(path), name.into())));
+    for folder in SOURCE_DIRS {
+        for entry in fs::read_dir(root.join(folder)).with_context(|| format!("no {folder}"))? {
+            let name = entry?.file_name().to_string_lossy().into_owned();
+            let Some(stem) = name.strip_suffix(".md") else { continue };
+            let page = if stem == "README" { "index.html".into() } else { format!("{stem}.html") };
+            ensure!(!sources.values().any(|known| *known == page), "two pages are named {name}");
+            sources.insert(Path::new(folder).join(&name), page);
+        }
+    }
+    Ok(sources)
 }
 
 /// Writes the manual into a page that Trunk builds.
@@ -170,34 +176,42 @@ impl MarkdownPage<'_> {
 
 /// Gives each heading the same id as GitHub. Returns the text of the first heading.
 fn assign_heading_ids_and_get_title(events: &mut [Event<'_>]) -> String {
-    let mut first = String::new();
-    let mut id_counts: BTreeMap<String, usize> = BTreeMap::new();
-    let starts = |event: &Event<'_>| matches!(event, Event::Start(Tag::Heading { .. }));
-    let heading_indexes: Vec<usize> =
-        events.iter().enumerate().filter(|(_, event)| starts(event)).map(|(i, _)| i).collect();
-    for index in heading_indexes {
-        let inside = events.iter().skip(index + 1);
-        let inside = inside.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_))));
-        let text: String = inside
-            .filter_map(|event| match event {
-                Event::Text(text) | Event::Code(text) => Some(text.as_ref()),
-                _ => None,
-            })
-            .collect();
-        let name = text.trim().to_lowercase().replace(' ', "-");
-        let name: String =
-            name.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect();
-        let times = id_counts.entry(name.clone()).or_default();
-        let name = if *times == 0 { name } else { format!("{name}-{times}") };
-        *times += 1;
-        if first.is_empty() {
-            first = text;
+    let mut title = String::new();
+    let mut slug_counts: BTreeMap<String, usize> = BTreeMap::new();
+    let mut remaining = events;
+    while let Some((event, following)) = remaining.split_first_mut() {
+        if let Event::Start(Tag::Heading { id, .. }) = event {
+            let text = heading_text(following);
+            let slug = github_slug(&text);
+            let repeats = slug_counts.entry(slug.clone()).or_default();
+            let unique_slug = if *repeats == 0 { slug } else { format!("{slug}-{repeats}") };
+            *repeats += 1;
+            *id = Some(unique_slug.into());
+            if title.is_empty() {
+                title = text;
+            }
         }
-        if let Some(Event::Start(Tag::Heading { id, .. })) = events.get_mut(index) {
-            *id = Some(name.into());
+        remaining = following;
+    }
+    title
+}
+
+/// The plain text of the events up to the end of the current heading.
+fn heading_text(events: &[Event<'_>]) -> String {
+    let mut text = String::new();
+    for event in events {
+        match event {
+            Event::End(TagEnd::Heading(_)) => break,
+            Event::Text(part) | Event::Code(part) => text.push_str(part),
+            _ => {}
         }
     }
-    first
+    text
+}
+
+fn github_slug(heading: &str) -> String {
+    let dashed = heading.trim().to_lowercase().replace(' ', "-");
+    dashed.chars().filter(|c| c.is_alphanumeric() || matches!(c, '-' | '_')).collect()
 }
 
 #[cfg(test)]

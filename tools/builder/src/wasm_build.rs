@@ -28,11 +28,19 @@ pub enum PageBuildProfile {
 }
 
 impl PageBuildProfile {
-    /// The profile's name for cargo, and the name of its folder.
-    fn cargo_name_and_dir(self) -> [&'static str; 2] {
+    /// The value of cargo's `--profile`.
+    fn cargo_name(self) -> &'static str {
         match self {
-            Self::Dev => ["dev", "debug"],
-            Self::Page => ["page", "page"],
+            Self::Dev => "dev",
+            Self::Page => "page",
+        }
+    }
+
+    /// The folder that cargo builds the profile in.
+    fn output_folder(self) -> &'static str {
+        match self {
+            Self::Dev => "debug",
+            Self::Page => "page",
         }
     }
 }
@@ -56,13 +64,7 @@ pub fn page_cargo_command(
     let mut command = cargo_command(root);
     command
         .args(["build", "--locked", "--package", "fwit-page"])
-        .args([
-            "--profile",
-            profile.cargo_name_and_dir()[0],
-            "--target",
-            WASM_TARGET,
-            "--target-dir",
-        ])
+        .args(["--profile", profile.cargo_name(), "--target", WASM_TARGET, "--target-dir"])
         .arg(target);
     if profile == PageBuildProfile::Page {
         let relocations = format!("target.{WASM_TARGET}.rustflags = ['-Clink-arg=--emit-relocs']");
@@ -81,7 +83,9 @@ pub fn compile_bindgen_tool_command(
     let mut command = cargo_command(root);
     command.args(["build", "--locked", "--package", "fwit-bindgen", "--target-dir"]);
     command.arg(target.join(BINDGEN_TARGET_DIR));
-    command.args((profile == PageBuildProfile::Page).then_some("--features=split"));
+    if profile == PageBuildProfile::Page {
+        command.arg("--features=split");
+    }
     command
 }
 
@@ -104,9 +108,10 @@ pub fn generate_bindings(
     root: &Path,
     target: &Path,
     profile: PageBuildProfile,
-    [package, name]: [&str; 2],
+    package: &str,
+    name: &str,
 ) -> Result<FileMap> {
-    let [_, folder] = profile.cargo_name_and_dir();
+    let folder = profile.output_folder();
     let compiled = target.join(WASM_TARGET).join(folder).join(package).with_extension("wasm");
     let out = target.join(format!("bindgen-{folder}-{name}"));
     // Otherwise files of another version would be included.
@@ -119,8 +124,12 @@ pub fn generate_bindings(
     run(compile_bindgen_tool_command(root, target, profile).arg("--quiet"))?;
     let bindgen =
         target.join(BINDGEN_TARGET_DIR).join("debug/fwit-bindgen").with_extension(EXE_EXTENSION);
-    let split = (profile == PageBuildProfile::Page && package == "fwit-page").then_some("split");
-    run(Command::new(bindgen).args([&compiled, &out]).arg(name).args(split))?;
+    let mut command = Command::new(bindgen);
+    command.args([&compiled, &out]).arg(name);
+    if profile == PageBuildProfile::Page && package == "fwit-page" {
+        command.arg("split");
+    }
+    run(&mut command)?;
     folder::read_tree(&out)
 }
 
