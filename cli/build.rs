@@ -30,29 +30,37 @@ const PAGE_SOURCES: [&str; 13] = [
 
 fn main() -> Result<()> {
     println!("cargo:rerun-if-env-changed=FWIT_PAGE");
-    let variable = |name| env::var_os(name).map(PathBuf::from).context(name);
-    let out = variable("OUT_DIR")?;
-    let page = if let Some(page) = env::var_os("FWIT_PAGE").map(PathBuf::from) {
-        let index = fs::read_to_string(page.join("index.html")).unwrap_or_default();
-        let hosted = index.contains("name=\"fwit-runs\"") && page.join("sw.js").is_file();
-        ensure!(hosted, "FWIT_PAGE: {} has no hosted page", page.display());
-        println!("cargo:rerun-if-changed={}", page.display());
-        Some(page)
-    } else if cfg!(feature = "page")
-        && env::var_os("PROFILE").is_some_and(|profile| profile == "release")
-    {
-        Some(build_page(&variable("CARGO_MANIFEST_DIR")?.join(".."), &out)?)
-    } else {
-        println!("cargo:rerun-if-changed=build.rs");
-        None
-    };
+    let out = path_from_env("OUT_DIR")?;
     let mut files = Vec::new();
-    if let Some(page) = page {
+    if let Some(page) = find_or_build_page(&out)? {
         read_page_files(&page, "", &mut files)?;
         // The page requests the list of the runs that were published with it.
         files.push(("runs/index.json".into(), br#"{"version": 1, "runs": []}"#.to_vec()));
     }
     write_compressed_files(&files, &out).context("cannot write the page's files")
+}
+
+fn path_from_env(name: &'static str) -> Result<PathBuf> {
+    env::var_os(name).map(PathBuf::from).context(name)
+}
+
+/// The folder of the page to embed. `None` if this build has no page.
+fn find_or_build_page(out: &Path) -> Result<Option<PathBuf>> {
+    if let Some(page) = env::var_os("FWIT_PAGE").map(PathBuf::from) {
+        let index = fs::read_to_string(page.join("index.html")).unwrap_or_default();
+        let hosted = index.contains("name=\"fwit-runs\"") && page.join("sw.js").is_file();
+        ensure!(hosted, "FWIT_PAGE: {} has no hosted page", page.display());
+        println!("cargo:rerun-if-changed={}", page.display());
+        return Ok(Some(page));
+    }
+
+    let is_release = env::var_os("PROFILE").is_some_and(|profile| profile == "release");
+    if cfg!(feature = "page") && is_release {
+        let root = path_from_env("CARGO_MANIFEST_DIR")?.join("..");
+        return build_page(&root, out).map(Some);
+    }
+    println!("cargo:rerun-if-changed=build.rs");
+    Ok(None)
 }
 
 /// Writes each file, and `page.rs` with the list of them.

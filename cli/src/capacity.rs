@@ -1,16 +1,18 @@
 //! `fwit capacity`: finds the highest request rate that stays within a limit.
 
 use anyhow::{Result, anyhow, ensure};
-use fwit_engine::load::capacity::CapacityOptions;
+use fwit_engine::load::capacity::{CapacityOptions, CapacitySearch};
 use fwit_plan::json;
+use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
+use fwit_run_file::format::RunFile;
 use fwit_view_model::library::run_file_name;
 use fwit_view_model::run::capacity;
 
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::files::LoadedRun;
-use crate::flags::CapacityFlags;
+use crate::flags::{CapacityFlags, ReportPaths};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::native_load;
@@ -33,6 +35,7 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
             "A capacity search skips --threshold. Its limit is set with --limit.",
         );
     }
+
     let Target { plan, inputs } = Target::from_flags(
         &flags.plan,
         &flags.target,
@@ -41,57 +44,78 @@ pub fn run_capacity_search(mut flags: CapacityFlags) -> Result<ExitOutcome> {
     )?;
     flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.sent.data.from_target = inputs;
-    let length = Micros::from_secs(f64::from(flags.time));
-    let request = CapacityOptions { limit: flags.limit, at_most: flags.at_most, length };
+    let options = CapacityOptions {
+        limit: flags.limit.clone(),
+        at_most: flags.at_most,
+        length: search_length(&flags),
+    };
     let (plan, search) =
-        request.prepare_search(plan).map_err(|error| anyhow!("--limit: {error}"))?;
-    save::check_outputs_writable(&flags.sim_and_save.save, [&None, &None])?;
+        options.prepare_search(plan).map_err(|error| anyhow!("--limit: {error}"))?;
+    save::check_outputs_writable(&flags.sim_and_save.save, ReportPaths::default())?;
     save::check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
+
     let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
     let progress = ProgressReporter::new();
     let interrupt = InterruptFlag::install_handler(progress.line_printer(), || (), || ())?;
     let file = if plan.cluster.sim.is_some() {
         simulate::run_simulated_plan(plan, Some(search), &interrupt, &progress)?
     } else {
-        let nodes: Vec<&str> = plan.cluster.nodes.iter().map(|node| node.name.as_str()).collect();
-        progress.line_printer()(&capacity::capacity_search_load_warning(
-            search.max_rate(),
-            &nodes,
-            length,
-        ));
-        let (native, browsers) = flags.sent.into_native_flags();
-        native_load::run_plan_natively(
-            plan,
-            Some(search),
-            &NativeClientConfig::new(&native, &browsers)?
-                .with_checkpoint(&checkpoint)
-                .with_request_log(&flags.log)?,
-            &interrupt,
-            &progress,
-        )?
+        search_natively(plan, search, &mut flags, &checkpoint, &interrupt, &progress)?
     };
     progress.finish_and_clear();
+    report_result(file, &flags, &checkpoint, &interrupt)
+}
+
+fn search_length(flags: &CapacityFlags) -> Micros {
+    Micros::from_secs(f64::from(flags.time))
+}
+
+fn search_natively(
+    plan: Plan,
+    search: CapacitySearch,
+    flags: &mut CapacityFlags,
+    checkpoint: &CheckpointFile,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
+) -> Result<RunFile> {
+    let nodes: Vec<&str> = plan.cluster.nodes.iter().map(|node| node.name.as_str()).collect();
+    let warning =
+        capacity::capacity_search_load_warning(search.max_rate(), &nodes, search_length(flags));
+    progress.print_line(&warning);
+
+    // Taken, because the data files in them can be large.
+    let (native, browsers) = std::mem::take(&mut flags.sent).into_native_flags();
+    let config = NativeClientConfig::new(&native, &browsers)?
+        .with_checkpoint(checkpoint)
+        .with_request_log(&flags.log)?;
+    native_load::run_plan_natively(plan, Some(search), &config, interrupt, progress)
+}
+
+/// Evaluates, saves and prints the search's run.
+fn report_result(
+    file: RunFile,
+    flags: &CapacityFlags,
+    checkpoint: &CheckpointFile,
+    interrupt: &InterruptFlag,
+) -> Result<ExitOutcome> {
     let mut run = LoadedRun::new("the run", file)?;
     flags.policy.apply_waivers(&mut run.view.file.checks);
-    let exit = flags
-        .policy
-        .exit_outcome(&run.view.file.checks)
-        .override_if_interrupted(interrupt.is_interrupted());
+    let checks = &run.view.file.checks;
+    let exit =
+        flags.policy.exit_outcome(checks).override_if_interrupted(interrupt.is_interrupted());
+
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_run(&mut sheet, &run.view, flags.text);
+    let save_flags = &flags.sim_and_save.save;
     let name = run_file_name(&run.view.file.name, &run.view.file.id);
-    let saved = save::save_result(
-        &flags.sim_and_save.save,
-        &checkpoint,
-        &name,
-        &json::to_compact_string(&run.file),
-    );
-    let result = run.view.file.capacity.as_ref();
-    let saved = save::print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
+    let saved =
+        save::save_result(save_flags, checkpoint, &name, &json::to_compact_string(&run.file));
+    let saved = save::print_result(save_flags, flags.json, sheet, saved)?;
+
     if flags.json {
         let mut fields = gate::run_json_fields(&run.view, saved.as_deref());
-        fields["capacity"] = serde_json::json!(result);
-        gate::print_json_result(fields, &run.view.file.checks, exit)?;
+        fields["capacity"] = serde_json::json!(run.view.file.capacity);
+        gate::print_json_result(fields, checks, exit)?;
     }
     Ok(exit)
 }

@@ -47,7 +47,7 @@ impl CheckpointFile {
         }
     }
 
-    pub fn of_part(self, part_of: Option<Box<PartOfRun>>) -> CheckpointFile {
+    pub fn for_part(self, part_of: Option<Box<PartOfRun>>) -> CheckpointFile {
         CheckpointFile { part_of, ..self }
     }
 
@@ -69,7 +69,9 @@ impl CheckpointFile {
 
     pub fn remove(&self) {
         // A file that remains does no harm.
-        self.path.get().inspect(|path| drop(std::fs::remove_file(path)));
+        if let Some(path) = self.path.get() {
+            let _ = std::fs::remove_file(path);
+        }
     }
 }
 
@@ -93,12 +95,14 @@ impl RunCheckpointWriter {
             (self.seconds, self.due) = finished.join().unwrap_or_default();
         }
         let start = Instant::now();
-        if !self.file.is_enabled()
-            || self.writing.is_some()
-            || start < *self.due.get_or_insert(start + FIRST_INTERVAL)
-        {
+        if !self.file.is_enabled() || self.writing.is_some() {
             return;
         }
+        let due = *self.due.get_or_insert(start + FIRST_INTERVAL);
+        if start < due {
+            return;
+        }
+
         let file = self.file.clone();
         let mut seconds = std::mem::take(&mut self.seconds);
         let mut run = snapshot(seconds.len().saturating_sub(CHECKPOINT_OVERLAP_S));

@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 use std::rc::Rc;
 
-use anyhow::bail;
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
 use fwit_analysis::judgement::groups::GroupTable;
 use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
@@ -35,19 +34,7 @@ use crate::terminal::{self, TerminalTextBuilder};
 pub fn run_compare(flags: &CompareFlags) -> Result<()> {
     let runs = open_runs(&flags.files, &flags.read)?;
     ensure!(runs.len() >= 2, "a comparison needs at least two runs: name another file");
-    // The page's menus call it “nothing”.
-    let dimension = |name: &Option<String>| match name.as_deref() {
-        Some("nothing") => NO_DIMENSION.into(),
-        name => name.unwrap_or_default().into(),
-    };
-    let choice = GroupingChoice {
-        by: dimension(&flags.by),
-        across: dimension(&flags.across),
-        baseline: flags.baseline.clone().unwrap_or_default(),
-        repeats: flags.repeats.clone().unwrap_or_default(),
-        pattern: flags.pattern.clone().unwrap_or_default(),
-        row: String::new(),
-    };
+    let choice = grouping_choice(flags);
     let mut runs = with_baseline_first(runs, &flags.files, &choice);
     rename_paired_operations(&mut runs, &flags.pair)?;
     let mut grouping = group_runs(&runs, &choice);
@@ -55,39 +42,67 @@ pub fn run_compare(flags: &CompareFlags) -> Result<()> {
         bail!("{problem}");
     }
     let runs = grouping.keep_selected(runs);
-    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    if flags.csv {
-        let losses = runs
-            .iter()
-            .filter_map(|run| Some(format!("{}: {}", run.source_name, run.unread_data()?)));
-        grouping
-            .left_out
-            .iter()
-            .chain(&grouping.note)
-            .cloned()
-            .chain(losses)
-            .for_each(|line| terminal::print_stderr_line(&line));
-    }
-    if flags.json || flags.csv {
-        // The JSON output labels the runs A, B and so on.
-        let comparison = compare_with_confidence_intervals(&runs, &[]);
-        return Ok(terminal::print_stdout(&if flags.json {
-            comparison_json(&comparison, &views, &grouping) + "\n"
-        } else {
-            let table =
-                GroupTable::new(&grouping, &views, comparison.measure, Percentile::P50, None);
-            fwit_export::render_groups_csv(&table)?
-        })?);
-    }
-    let document = build_document(&runs, &grouping);
-    if flags.markdown {
-        terminal::print_stdout(&fwit_export::render_markdown_summary(&document))?;
+
+    let text = if flags.json {
+        render_json(&runs, &grouping)
+    } else if flags.csv {
+        print_caveats(&runs, &grouping);
+        render_csv(&runs, &grouping)?
+    } else if flags.markdown {
+        fwit_export::render_markdown_summary(&build_document(&runs, &grouping))
     } else {
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-        show::document::write_document(&mut sheet, &document, flags.text, |_| ());
-        terminal::print_stdout(&sheet.into_text())?;
+        show::document::write_document(
+            &mut sheet,
+            &build_document(&runs, &grouping),
+            flags.text,
+            |_| (),
+        );
+        sheet.into_text()
+    };
+    Ok(terminal::print_stdout(&text)?)
+}
+
+fn grouping_choice(flags: &CompareFlags) -> GroupingChoice {
+    // The page's menus call it “nothing”.
+    let dimension = |name: &Option<String>| match name.as_deref() {
+        Some("nothing") => NO_DIMENSION.into(),
+        name => name.unwrap_or_default().into(),
+    };
+    GroupingChoice {
+        by: dimension(&flags.by),
+        across: dimension(&flags.across),
+        baseline: flags.baseline.clone().unwrap_or_default(),
+        repeats: flags.repeats.clone().unwrap_or_default(),
+        pattern: flags.pattern.clone().unwrap_or_default(),
+        row: String::new(),
     }
-    Ok(())
+}
+
+fn render_json(runs: &[LoadedRun], grouping: &Grouping) -> String {
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    // Without names, the runs are labelled A, B and so on.
+    let comparison = compare_with_confidence_intervals(runs, &[]);
+    comparison_json(&comparison, &views, grouping) + "\n"
+}
+
+fn render_csv(runs: &[LoadedRun], grouping: &Grouping) -> Result<String> {
+    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
+    let measure = compare_with_confidence_intervals(runs, &[]).measure;
+    let table = GroupTable::new(grouping, &views, measure, Percentile::P50, None);
+    Ok(fwit_export::render_groups_csv(&table)?)
+}
+
+/// Prints on standard error what a CSV table has no place for: the data that it lacks.
+fn print_caveats(runs: &[LoadedRun], grouping: &Grouping) {
+    for line in grouping.left_out.iter().chain(&grouping.note) {
+        terminal::print_stderr_line(line);
+    }
+    for run in runs {
+        if let Some(loss) = run.unread_data() {
+            terminal::print_stderr_line(&format!("{}: {loss}", run.source_name));
+        }
+    }
 }
 
 /// Only the user's own order of several `paths` says which run is the baseline.
@@ -96,7 +111,10 @@ pub fn with_baseline_first(
     paths: &[PathBuf],
     choice: &GroupingChoice,
 ) -> Vec<LoadedRun> {
-    match (paths.len() == 1).then(|| group_runs(&runs, choice).order_by_names()).flatten() {
+    if paths.len() != 1 {
+        return runs;
+    }
+    match group_runs(&runs, choice).order_by_names() {
         Some(order) => take_in_order(runs, &order),
         None => runs,
     }
@@ -108,6 +126,7 @@ pub fn group_runs(runs: &[LoadedRun], choice: &GroupingChoice) -> Grouping {
     Grouping::new(&views, &paths, choice)
 }
 
+/// The items at these indexes.
 pub fn take_in_order<T>(items: Vec<T>, order: &[usize]) -> Vec<T> {
     let mut items = Vec::from_iter(items.into_iter().map(Some));
     order.iter().filter_map(|index| items.get_mut(*index)?.take()).collect()
@@ -157,7 +176,11 @@ fn rename_paired_operations(runs: &mut [LoadedRun], names: &[String]) -> Result<
         );
         pairs.insert(other.clone(), first.clone());
     }
-    for run in runs.iter_mut().skip(1).filter(|_| !pairs.is_empty()) {
+    if pairs.is_empty() {
+        return Ok(());
+    }
+
+    for run in runs.iter_mut().skip(1) {
         rename_operations(&mut run.file, &pairs);
         run.view = summary::build_run_view(&run.file);
     }

@@ -1,6 +1,6 @@
 //! `fwit convert`: exports runs to other formats.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context as _, Result, bail};
 use fwit_export::{ExportFormat, ExportSelection, RunExportFile, export_run};
@@ -33,6 +33,7 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
         }
         return Ok(());
     }
+
     let mut runs = open_runs(&flags.file, &flags.read)?;
     let count = runs.len();
     let (Some(run), 1) = (runs.pop(), count) else {
@@ -41,8 +42,8 @@ pub fn run_convert(flags: &ConvertFlags) -> Result<()> {
             describe_paths(&flags.file)
         );
     };
-    let output = flags.output.clone().unwrap_or_else(|| PathBuf::from("-"));
-    files::write_output(&output, &convert_run_to_format(&run, export_format, &choice)?.text)
+    let converted = convert_run_to_format(&run, export_format, &choice)?;
+    files::write_to_file_or_stdout(flags.output.as_deref(), &converted.text)
 }
 
 /// `None` means fwit's own format.

@@ -36,6 +36,7 @@ pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
         let task = ClusterCli::try_parse_from(args)?.task;
         let ClusterTask::Up(cluster) = task else { return Err(anyhow!("no cluster")) };
         terminal::print_stderr_line("Starting the cluster");
+
         let extra_ports = cluster.cluster.extra_port_list().unwrap_or_default();
         let signal = shutdown_signal(cluster.exit_on_stdin_eof)?;
         let mut exit = Ok(ExitOutcome::Success);
@@ -62,23 +63,28 @@ pub fn run_demo(flags: &DemoFlags) -> Result<ExitOutcome> {
             let link =
                 format!("{origin}/{}{}", Route::Plan(form), token.as_deref().unwrap_or_default());
             println!("page: {link}\nCtrl-C stops the page and the cluster.");
-            if should_add_distant_node(flags) {
-                terminal::print_stderr_line(&format!(
-                    "n1 has a {FAR_NODE_RTT_MS} ms round-trip time on purpose, like a node on \
-                     another continent."
-                ));
-            }
-            // Other users could read the token in the browser's command line.
-            if token.is_some() {
-                terminal::print_stderr_line(TOKEN_NOTICE);
-            } else if !flags.no_open {
-                open_in_browser(&link);
-            }
+            guide_to_page(flags, &link, token.is_some());
             Ok(())
         })
         .await?;
         exit
     })
+}
+
+/// Explains the distant node, and opens the browser unless the link is secret.
+fn guide_to_page(flags: &DemoFlags, link: &str, has_token: bool) {
+    if should_add_distant_node(flags) {
+        terminal::print_stderr_line(&format!(
+            "n1 has a {FAR_NODE_RTT_MS} ms round-trip time on purpose, like a node on another \
+             continent."
+        ));
+    }
+    // Other users could read the token in the browser's command line.
+    if has_token {
+        terminal::print_stderr_line(TOKEN_NOTICE);
+    } else if !flags.no_open {
+        open_in_browser(link);
+    }
 }
 
 /// Whether the demo gives the first node a high round-trip time. It does unless the user passes
@@ -105,7 +111,9 @@ fn demo_cluster_args(flags: &DemoFlags, origin: &str) -> Vec<String> {
         let rtts: Vec<&str> = std::iter::once(far.as_str()).chain(near).collect();
         args.push(format!("--client-ms={}", rtts.join(",")));
     }
-    args.extend(BUSY_LEADER_FLAGS.iter().filter(|_| flags.busy_leader).map(ToString::to_string));
+    if flags.busy_leader {
+        args.extend(BUSY_LEADER_FLAGS.map(String::from));
+    }
     args.extend(flags.cluster.iter().cloned());
     args
 }

@@ -2,13 +2,14 @@
 
 use std::path::Path;
 
-use anyhow::{Result, anyhow, bail, ensure};
+use anyhow::{Result, bail, ensure};
 use fwit_analysis::experiment::format::{ExperimentFile, VariantSpec};
+use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{Experiment, PERIOD_RANGE_S, stickiness_experiment};
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
 use fwit_plan::plan::serialization::to_plan_file;
-use fwit_plan::plan::validate_plan;
+use fwit_plan::plan::{Plan, validate_plan};
 use fwit_view_model::library::run_file_name;
 
 use crate::browsers::{BrowserOutcomes, BrowserStopHandle};
@@ -26,10 +27,75 @@ use crate::targets::{Target, is_url_list, names_file};
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{browsers, gate, show, simulate};
 
+/// The fraction at the start of a period that is not measured.
+const SETTLE_FRACTION: f64 = 0.25;
+
+struct FinishedExperiment {
+    file: ExperimentFile,
+    view: ExperimentView,
+    browser_outcomes: BrowserOutcomes,
+}
+
+impl FinishedExperiment {
+    fn without_browsers((file, view): (ExperimentFile, ExperimentView)) -> FinishedExperiment {
+        FinishedExperiment { file, view, browser_outcomes: BrowserOutcomes::default() }
+    }
+}
+
 pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     let (mut file, inputs) = load_experiment(&flags)?;
     flags.sim_and_save.save.secret_templates = inputs.secret_templates.clone();
     flags.browsers.data.from_target = inputs;
+    apply_design_flags(&mut file, &flags)?;
+
+    check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
+    let sender = &flags.native.sender;
+    let faults = ShellFaultInjector::from_flags(&sender.fault, &sender.undo)?
+        .with_timeout(sender.fault_timeout);
+    let experiment = Experiment::from_file(&file)
+        .map_err(|problems| files::validation_error("the experiment", &problems))?;
+    faults.validate_for_plans(experiment.variants.iter().map(|variant| &variant.plan))?;
+    check_outputs_writable(&flags.sim_and_save.save, flags.verdict.report_paths())?;
+
+    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
+    let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
+    let stop = BrowserStopHandle::default();
+    let stop_handle = stop.clone();
+    let pending_faults = faults.clone();
+    let interrupt = InterruptFlag::install_handler(
+        progress.line_printer(),
+        move || stop_handle.request_stop(),
+        move || pending_faults.undo_all_detached(),
+    )?;
+
+    let finished = if file.base.cluster.sim.is_some() {
+        let result = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
+        FinishedExperiment::without_browsers(result)
+    } else if flags.native.native {
+        let config = NativeClientConfig::new(sender, &flags.browsers)?
+            .with_checkpoint(&checkpoint)
+            .with_request_log(&flags.native.log)?
+            .with_faults(faults);
+        let result = native_load::run_experiment_natively(
+            &file,
+            &config,
+            &|_| Ok(()),
+            &interrupt,
+            &progress,
+        )?;
+        FinishedExperiment::without_browsers(result)
+    } else {
+        let (file, browser_outcomes) =
+            browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
+        let view = fwit_analysis::experiment::analyze_experiment(&file)?;
+        FinishedExperiment { file, view, browser_outcomes }
+    };
+    progress.finish_and_clear();
+    report_result(finished, &flags, &checkpoint, &interrupt, &progress)
+}
+
+/// Applies `--pairs` and `--period`.
+fn apply_design_flags(file: &mut ExperimentFile, flags: &ExperimentFlags) -> Result<()> {
     if let Some(pairs) = flags.pairs.filter(|pairs| *pairs != file.design.pairs) {
         // Pairs that are added after a look at the results need another analysis.
         ensure!(
@@ -44,69 +110,36 @@ pub fn run_experiment(mut flags: ExperimentFlags) -> Result<ExitOutcome> {
     if let Some(period_s) = flags.period.map(f64::from) {
         ensure!(PERIOD_RANGE_S.contains(&period_s), "--period: write a time from 2s to 1h");
         file.design.period_s = period_s;
-        file.design.settle_s = period_s / 4.0;
+        file.design.settle_s = period_s * SETTLE_FRACTION;
     }
-    check_stdout_conflict(flags.json, &flags.sim_and_save.save)?;
-    let faults =
-        ShellFaultInjector::from_flags(&flags.native.sender.fault, &flags.native.sender.undo)?
-            .with_timeout(flags.native.sender.fault_timeout);
-    let variants = Experiment::from_file(&file)
-        .map_err(|problems| files::validation_error("the experiment", &problems))?;
-    faults.validate_for_plans(variants.variants.iter().map(|variant| &variant.plan))?;
-    check_outputs_writable(
-        &flags.sim_and_save.save,
-        [&flags.verdict.junit, &flags.verdict.markdown],
-    )?;
-    let checkpoint = CheckpointFile::new(&flags.sim_and_save.save);
-    let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
-    let stop = BrowserStopHandle::default();
-    let stop_handle = stop.clone();
-    let pending_faults = faults.clone();
-    let before_exit = move || pending_faults.undo_all_detached();
-    let interrupt = InterruptFlag::install_handler(
-        progress.line_printer(),
-        move || stop_handle.request_stop(),
-        before_exit,
-    )?;
-    let (file, mut view, browser_outcomes) = if file.base.cluster.sim.is_some() {
-        let (file, view) = simulate::run_simulated_experiment(&file, &interrupt, &progress)?;
-        (file, view, BrowserOutcomes::default())
-    } else if flags.native.native {
-        let client_config = NativeClientConfig::new(&flags.native.sender, &flags.browsers)?
-            .with_checkpoint(&checkpoint)
-            .with_request_log(&flags.native.log)?
-            .with_faults(faults);
-        let (file, view) = native_load::run_experiment_natively(
-            &file,
-            &client_config,
-            &|_| Ok(()),
-            &interrupt,
-            &progress,
-        )?;
-        (file, view, BrowserOutcomes::default())
-    } else {
-        let (file, outcomes) =
-            browsers::run_experiment_in_browsers(&file, &flags.browsers, &stop, &progress)?;
-        let view = fwit_analysis::experiment::analyze_experiment(&file)?;
-        (file, view, outcomes)
-    };
-    progress.finish_and_clear();
-    let saved = save_result(
-        &flags.sim_and_save.save,
-        &checkpoint,
-        &run_file_name(&view.name, &view.id),
-        &json::to_compact_string(&file),
-    );
+    Ok(())
+}
+
+/// Saves, evaluates and prints the experiment.
+fn report_result(
+    finished: FinishedExperiment,
+    flags: &ExperimentFlags,
+    checkpoint: &CheckpointFile,
+    interrupt: &InterruptFlag,
+    progress: &ProgressReporter,
+) -> Result<ExitOutcome> {
+    let FinishedExperiment { file, mut view, browser_outcomes } = finished;
+    let save_flags = &flags.sim_and_save.save;
+    let name = run_file_name(&view.name, &view.id);
+    let saved = save_result(save_flags, checkpoint, &name, &json::to_compact_string(&file));
     let exit = flags
         .verdict
         .apply_gate_to_experiment(&mut view)
         .override_if_interrupted(interrupt.is_interrupted());
+
+    // The result is printed even if a file could not be written.
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     show::write_experiment(&mut sheet, &view, flags.text);
     browsers::write_browser_outcomes(&mut sheet, &browser_outcomes);
     let written = flags.verdict.write_reports(&view);
-    let saved = print_result(&flags.sim_and_save.save, flags.json, sheet, saved)?;
+    let saved = print_result(save_flags, flags.json, sheet, saved)?;
     written?;
+
     if flags.json {
         let fields = gate::json::experiment_json_fields(&view, saved.as_deref());
         gate::print_json_result(fields, &view.checks, exit)?;
@@ -134,10 +167,10 @@ fn load_experiment(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedI
     let key_env = flags.browsers.key_env.as_deref();
     let name = args.first().map_or("", String::as_str);
     let mut file = match opened {
-        Some(OpenedItem::Experiment(experiment)) if experiment.1.is_benchmark => {
+        Some(OpenedItem::Experiment(experiment)) if experiment.view.is_benchmark => {
             bail!("{name} has no plan: only `fwit ab --load` can repeat it")
         }
-        Some(OpenedItem::Experiment(experiment)) => experiment.0,
+        Some(OpenedItem::Experiment(experiment)) => experiment.file,
         Some(OpenedItem::Run(_)) => bail!("{name} is a run, not an experiment"),
         // The file may be a pipe, so it is not read again.
         Some(OpenedItem::Plan(plan)) => stickiness_experiment(&plan),
@@ -173,28 +206,30 @@ fn compare_urls(flags: &ExperimentFlags) -> Result<(ExperimentFile, SuppliedInpu
         targets.iter().all(|other| other.inputs == first.inputs),
         "all URLs must have the same user and password"
     );
-    let variant = |(position, Target { plan, .. }): (usize, &Target)| {
-        let mut cluster = to_plan_file(plan).cluster;
-        // Operations are compared by their names.
-        let operations = cluster.custom.iter_mut().flat_map(|protocol| &mut protocol.operations);
-        operations
-            .zip(&first.plan.mix)
-            .for_each(|(operation, (name, _))| operation.name.clone_from(name));
-        let changes = [("cluster".to_string(), serde_json::to_value(cluster)?)].into();
+
+    let mut variants = Vec::new();
+    for (index, Target { plan, .. }) in targets.iter().enumerate() {
         // URLs that differ only in a secret have the same name.
         let is_shared = targets.iter().filter(|other| other.plan.name == plan.name).count() > 1;
-        let name = if is_shared { format!("URL {position}") } else { plan.name.clone() };
-        Ok(VariantSpec { name, changes })
-    };
-    let variants = (1..)
-        .zip(&targets)
-        .map(variant)
-        .collect::<Result<_, serde_json::Error>>()
-        .map_err(|error| anyhow!(error))?;
+        let name = if is_shared { format!("URL {}", index + 1) } else { plan.name.clone() };
+        variants.push(url_variant(name, plan, &first.plan)?);
+    }
     let file = ExperimentFile {
         name: "Which URL is faster?".into(),
         variants,
         ..stickiness_experiment(&first.plan)
     };
     Ok((file, first.inputs.clone()))
+}
+
+/// The variant that has the cluster of `plan`. Operations are compared by their names, so they get
+/// those of the `first` plan.
+fn url_variant(name: String, plan: &Plan, first: &Plan) -> Result<VariantSpec> {
+    let mut cluster = to_plan_file(plan).cluster;
+    let operations = cluster.custom.iter_mut().flat_map(|protocol| &mut protocol.operations);
+    for (operation, (first_name, _)) in operations.zip(&first.mix) {
+        operation.name.clone_from(first_name);
+    }
+    let changes = [("cluster".to_string(), serde_json::to_value(cluster)?)].into();
+    Ok(VariantSpec { name, changes })
 }

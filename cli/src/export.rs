@@ -1,7 +1,5 @@
 //! `fwit export`: converts a plan to another tool's script.
 
-use std::path::PathBuf;
-
 use anyhow::Result;
 
 use crate::files;
@@ -17,7 +15,8 @@ pub fn export_plan_as_script(task: &ExportCommand) -> Result<()> {
     let plan = crate::targets::load_plan_or_preset(plan)?;
     let script = fwit_export::k6::export_k6_script(&plan)?;
     crate::inputs::warn_of_literal_secrets(&plan, &[]);
-    files::write_output(&output.clone().unwrap_or_else(|| PathBuf::from("-")), &script.text)?;
+    files::write_to_file_or_stdout(output.as_deref(), &script.text)?;
+
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     if !script.limitations.is_empty() {
         sheet.add_paragraph(

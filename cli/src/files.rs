@@ -1,11 +1,12 @@
-//! Opens and writes files.
+//! Opens files as runs, experiments and plans.
 //!
-//! Invariants: an error names the file, what is wrong, and what to do. A half-written file never
-//! replaces a complete one.
+//! Invariant: an error names the file, what is wrong, and what to do.
 
-use std::fs::{self, File};
-use std::io::{self, Cursor, Read as _, Seek, Write as _};
-use std::path::{Path, PathBuf};
+mod write;
+
+use std::fs::File;
+use std::io::{self, Cursor, Read as _, Seek};
+use std::path::Path;
 use std::sync::mpsc;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -21,6 +22,9 @@ use fwit_plan::plan::{Plan, ValidationProblem, serialization};
 use fwit_run_file::format::RunFile;
 use fwit_run_file::import_source::UNREAD_DATA;
 
+pub use self::write::{
+    check_writable, is_stream, write_output, write_result, write_to_file_or_stdout,
+};
 use crate::flags::ImportFlags;
 use crate::skipped_files::{is_unrelated, report_skipped_files};
 
@@ -31,8 +35,15 @@ const STDIO_PATH: &str = "-";
 pub enum OpenedItem {
     /// A run of fwit or another tool.
     Run(Box<LoadedRun>),
-    Experiment(Box<(ExperimentFile, ExperimentView)>),
+    Experiment(Box<LoadedExperiment>),
     Plan(Box<Plan>),
+}
+
+/// An experiment and its analysis.
+#[derive(Debug)]
+pub struct LoadedExperiment {
+    pub file: ExperimentFile,
+    pub view: ExperimentView,
 }
 
 /// A run and its view.
@@ -114,6 +125,7 @@ pub fn read_text(path: &Path) -> Result<String> {
     let units = |read: fn([u8; 2]) -> u16| -> Vec<u16> {
         bytes[2..].chunks_exact(2).map(|pair| read([pair[0], pair[1]])).collect()
     };
+    // UTF-16 begins with a byte order mark.
     Ok(match bytes.get(..2) {
         Some([0xff, 0xfe]) => String::from_utf16_lossy(&units(u16::from_le_bytes)),
         Some([0xfe, 0xff]) => String::from_utf16_lossy(&units(u16::from_be_bytes)),
@@ -148,7 +160,9 @@ pub fn import_items(
             Err(error) => errors.push((found.name, error)),
         }
     });
+
     if opened.is_empty() {
+        // An error in a result says more than one about an unrelated file.
         errors.sort_by_key(|(_, error)| is_unrelated(error));
         let Some((file, error)) = errors.into_iter().next() else {
             bail!("{name} has nothing in it that fwit can open");
@@ -190,9 +204,10 @@ fn open_imported_item(
             }
             OpenedItem::Run(Box::new(LoadedRun::new(name, *file)?))
         }
-        ImportedItem::Experiment(bytes) => OpenedItem::Experiment(Box::new(
-            fwit_analysis::experiment::read_and_analyze_experiment(&bytes)?,
-        )),
+        ImportedItem::Experiment(bytes) => {
+            let (file, view) = fwit_analysis::experiment::read_and_analyze_experiment(&bytes)?;
+            OpenedItem::Experiment(Box::new(LoadedExperiment { file, view }))
+        }
         ImportedItem::Plan(text) => OpenedItem::Plan(Box::new(
             serialization::parse_plan(&text)
                 .map_err(|problems| validation_error("the plan", &problems))?,
@@ -205,7 +220,9 @@ pub fn validation_error(subject: &str, problems: &[ValidationProblem]) -> anyhow
     let listed = problems.iter().take(MAX_LISTED_PROBLEMS);
     let mut lines: Vec<String> = listed.map(|problem| format!("\n  {problem}")).collect();
     let more = problems.len() - lines.len();
-    lines.extend((more > 0).then(|| format!("\n  and {more} more")));
+    if more > 0 {
+        lines.push(format!("\n  and {more} more"));
+    }
     anyhow::anyhow!("{subject} has errors:{}", lines.concat())
 }
 
@@ -224,75 +241,4 @@ pub fn expect_runs(path: &Path, items: Vec<OpenedItem>) -> Result<Vec<LoadedRun>
         }
     }
     Ok(runs)
-}
-
-/// Like [`write_output`], for a measurement that exists nowhere else. So a closed pipe is an error.
-pub fn write_result(path: &Path, text: &str) -> Result<()> {
-    if path.as_os_str() != STDIO_PATH {
-        return write_output(path, text);
-    }
-    write_stdout(text).context("cannot write to standard output")
-}
-
-fn write_stdout(text: &str) -> io::Result<()> {
-    let mut out = io::stdout().lock();
-    out.write_all(text.as_bytes()).and_then(|()| out.flush())
-}
-
-/// Whether a path is `-`, a pipe or a device, which no other file can replace. A standard stream is
-/// one even if the shell has redirected it to a file.
-pub fn is_stream(path: &Path) -> bool {
-    path.as_os_str() == STDIO_PATH
-        || ["/dev/stdout", "/dev/stderr", "/dev/fd"].iter().any(|name| path.starts_with(name))
-        || path.exists() && !path.is_file() && !path.is_dir()
-}
-
-/// Writes a text to a file, which keeps its permissions, or to standard output for `-`.
-pub fn write_output(path: &Path, text: &str) -> Result<()> {
-    if path.as_os_str() == STDIO_PATH {
-        return match write_stdout(text) {
-            Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
-            _ => Ok(()),
-        };
-    }
-    if is_stream(path) {
-        let stream = File::options().append(true).open(path);
-        return stream
-            .and_then(|mut stream| stream.write_all(text.as_bytes()))
-            .with_context(|| format!("cannot write {}", path.display()));
-    }
-    let temporary = temporary_path(path);
-    let written = File::create(&temporary).and_then(|mut file| {
-        if let Ok(replaced) = fs::metadata(path) {
-            file.set_permissions(replaced.permissions())?;
-        }
-        file.write_all(text.as_bytes())
-    });
-    let written = written.and_then(|()| fs::rename(&temporary, path));
-    if written.is_err() {
-        // Remove the partial file, which would keep a full disk full.
-        let _ = fs::remove_file(&temporary);
-    }
-    written.with_context(|| format!("cannot write {}", path.display()))
-}
-
-/// Checks that the path can be written later, so that a missing folder is noticed before hours of
-/// measuring.
-pub fn check_writable(path: &Path) -> Result<()> {
-    ensure!(!path.is_dir(), "{} is a folder: name a file in it", path.display());
-    if is_stream(path) {
-        return Ok(());
-    }
-    let temporary = temporary_path(path);
-    File::create(&temporary)
-        .and_then(|_| fs::remove_file(&temporary))
-        .with_context(|| format!("nothing can be written to {}", path.display()))
-}
-
-/// The path that a file has until it is complete. It includes the process id, because several
-/// processes may write the same file.
-fn temporary_path(path: &Path) -> PathBuf {
-    let mut temporary = path.as_os_str().to_owned();
-    temporary.push(format!(".{}.part", std::process::id()));
-    PathBuf::from(temporary)
 }

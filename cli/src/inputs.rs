@@ -71,7 +71,7 @@ pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &Pro
         .into_iter()
         .chain(warnings.into_iter().flatten())
     {
-        progress.line_printer()(&line);
+        progress.print_line(&line);
     }
 }
 

@@ -11,6 +11,8 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result};
 use tokio::runtime::Builder;
 
+use crate::exit::ExitOutcome;
+
 /// A SIGINT that follows another one this quickly is a copy, forwarded by a wrapper such as
 /// `timeout` or `npm`.
 const MIN_KEY_PRESS_INTERVAL: Duration = Duration::from_millis(100);
@@ -53,7 +55,7 @@ impl InterruptFlag {
                             >= MIN_KEY_PRESS_INTERVAL
                     {
                         before_exit();
-                        std::process::exit(130);
+                        std::process::exit(ExitOutcome::Interrupted.exit_code().into());
                     }
                     if requested.swap(true, Ordering::Relaxed) {
                         continue;
@@ -72,6 +74,7 @@ impl InterruptFlag {
     }
 }
 
+/// SIGINT comes first.
 #[cfg(unix)]
 struct InterruptSignals(Vec<tokio::signal::unix::Signal>);
 

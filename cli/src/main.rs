@@ -17,6 +17,7 @@ mod capacity;
 mod checkpoint;
 mod compare;
 mod convert;
+mod cpu_monitor;
 #[cfg(feature = "cluster")]
 mod demo;
 mod exit;

@@ -31,21 +31,49 @@ pub fn parse_listen_address(text: &str) -> Result<SocketAddr, String> {
 }
 
 #[derive(Debug, Default)]
+struct PublishedMetrics {
+    text: String,
+    was_scraped: bool,
+}
+
+#[derive(Debug, Default)]
 struct ScrapeState {
-    /// The text, and whether it was scraped.
-    latest: Mutex<(String, bool)>,
+    latest: Mutex<PublishedMetrics>,
     scraped: Condvar,
 }
 
 impl ScrapeState {
-    fn lock_latest(&self) -> MutexGuard<'_, (String, bool)> {
+    fn lock_latest(&self) -> MutexGuard<'_, PublishedMetrics> {
         self.latest.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn publish(&self, text: String) {
+        *self.lock_latest() = PublishedMetrics { text, was_scraped: false };
+    }
+
+    fn scrape(&self) -> String {
+        let mut latest = self.lock_latest();
+        latest.was_scraped = true;
+        self.scraped.notify_all();
+        latest.text.clone()
+    }
+
+    fn wait_for_scrape(&self, timeout: Duration) {
+        let is_waiting = |latest: &mut PublishedMetrics| !latest.was_scraped;
+        drop(self.scraped.wait_timeout_while(self.lock_latest(), timeout, is_waiting));
     }
 }
 
 /// The Prometheus endpoint. Without an address, it does nothing and costs nothing.
 #[derive(Debug, Default)]
-pub struct MetricsServer(Option<(Arc<ScrapeState>, Runtime)>);
+pub struct MetricsServer(Option<RunningServer>);
+
+#[derive(Debug)]
+struct RunningServer {
+    state: Arc<ScrapeState>,
+    /// Dropping it stops the server.
+    _runtime: Runtime,
+}
 
 impl MetricsServer {
     pub fn serve(address: Option<SocketAddr>) -> Result<MetricsServer> {
@@ -56,22 +84,20 @@ impl MetricsServer {
             "Metrics are at http://{}/metrics",
             listener.local_addr()?
         ));
-        let shared = Arc::new(ScrapeState::default());
-        shared.lock_latest().0 = openmetrics::format_runs_for_scrape(&[]);
-        let served = shared.clone();
+
+        let state = Arc::new(ScrapeState::default());
+        state.publish(openmetrics::format_runs_for_scrape(&[]));
+        let served = state.clone();
         let scrape = async move || {
-            let mut latest = served.lock_latest();
-            latest.1 = true;
-            served.scraped.notify_all();
-            ([(CONTENT_TYPE, ExportFormat::OpenMetrics.mime_type())], latest.0.clone())
+            ([(CONTENT_TYPE, ExportFormat::OpenMetrics.mime_type())], served.scrape())
         };
         runtime.spawn(listen::serve_http(listener, Router::new().route("/metrics", get(scrape))));
-        Ok(MetricsServer(Some((shared, runtime))))
+        Ok(MetricsServer(Some(RunningServer { state, _runtime: runtime })))
     }
 
     pub fn publish(&self, text: impl FnOnce() -> String) {
-        if let Some((shared, _)) = &self.0 {
-            *shared.lock_latest() = (text(), false);
+        if let Some(server) = &self.0 {
+            server.state.publish(text());
         }
     }
 
@@ -98,13 +124,9 @@ impl MetricsServer {
 
     /// Waits until the latest numbers were scraped, for 30 s at most.
     pub fn wait_for_final_scrape(&self) {
-        let Some((shared, _)) = &self.0 else { return };
+        let Some(server) = &self.0 else { return };
         terminal::print_stderr_line("Waiting up to 30 s for a scrape of the final numbers.");
-        drop(shared.scraped.wait_timeout_while(
-            shared.lock_latest(),
-            FINAL_SCRAPE_TIMEOUT,
-            |latest| !latest.1,
-        ));
+        server.state.wait_for_scrape(FINAL_SCRAPE_TIMEOUT);
         std::thread::sleep(FLUSH_DELAY);
     }
 }

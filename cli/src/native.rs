@@ -1,6 +1,5 @@
 //! The settings and the runtime of a load that the CLI sends itself, without a browser.
 
-use std::cell::{Cell, RefCell};
 use std::num::NonZero;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
@@ -11,20 +10,16 @@ use fwit_engine::environment::{
     FaultInjector, Transport as _, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
-use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_gateway::client_certificate::ClientCertificate;
 use fwit_gateway::tls;
 use fwit_native_transport::clock::NativeClock;
-use fwit_native_transport::cpu_usage::CpuUsageSampler;
 use fwit_native_transport::open_file_limit::raise_and_get_connection_limit;
 use fwit_native_transport::options::{ConnectionOptions, HttpVersionChoice, Proxy};
-use fwit_native_transport::transport::CertificateAdvice;
-use fwit_native_transport::transport::{NativeTransport, NativeTransportConfig};
+use fwit_native_transport::transport::{CertificateAdvice, NativeTransport, NativeTransportConfig};
 use fwit_plan::data::{PROXY_AUTHORIZATION, RunInputs, SuppliedInputs};
 use fwit_plan::plan::{BaseUrl, ClusterConfig, NodeConfig, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::connection_settings::{CONNECTIONS, HTTP_VERSION, KEEP_ALIVE, PROXY, RESOLVE};
-use fwit_run_file::health::DisturbanceKind;
 use rustls::ClientConfig;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
@@ -36,18 +31,15 @@ use crate::part::ScheduledPart;
 use crate::progress::ProgressReporter;
 use crate::run_metadata;
 
-/// If the CPU utilization exceeds this fraction, latencies may include delays in the load
-/// generator.
-const MAX_CPU_UTILIZATION: f64 = 0.95;
-const UPDATE_INTERVAL: Micros = Micros(990_000);
 /// How long a node may take to report its status.
 const STATUS_TIMEOUT: Micros = Micros(2_000_000);
 
 /// Connections, API key and trusted origins for the load.
 pub struct NativeClientConfig {
     pub network: NativeTransportConfig,
-    /// Files with certificates to trust, and whether any certificate is trusted.
-    certificates: (Vec<PathBuf>, bool),
+    /// Files with certificates to trust.
+    ca_files: Vec<PathBuf>,
+    trusts_any_certificate: bool,
     client_certificate: Arc<ClientCertificate>,
     /// Loaded when the first cluster uses https, because some machines have no certificates.
     tls: OnceLock<Arc<ClientConfig>>,
@@ -94,7 +86,8 @@ impl NativeClientConfig {
         }
         Ok(NativeClientConfig {
             network,
-            certificates: (flags.network.ca.clone(), flags.network.insecure),
+            ca_files: flags.network.ca.clone(),
+            trusts_any_certificate: flags.network.insecure,
             client_certificate,
             tls: OnceLock::new(),
             checkpoint: CheckpointFile::default(),
@@ -140,7 +133,7 @@ impl NativeClientConfig {
     pub fn announce(&self, plans: &[&Plan], progress: &ProgressReporter) {
         inputs::announce_plans(plans, &self.inputs, progress);
         for warning in self.unused_resolve_warnings(plans) {
-            progress.line_printer()(&warning);
+            progress.print_line(&warning);
         }
     }
 
@@ -210,8 +203,11 @@ impl NativeClientConfig {
         if let Some(loaded) = self.tls.get() {
             return Ok(loaded.clone());
         }
-        let (ca, insecure) = &self.certificates;
-        let tls = tls::build_client_config(ca, *insecure, self.client_certificate.clone())?;
+        let tls = tls::build_client_config(
+            &self.ca_files,
+            self.trusts_any_certificate,
+            self.client_certificate.clone(),
+        )?;
         Ok(self.tls.get_or_init(|| Arc::new(tls)).clone())
     }
 }
@@ -229,29 +225,6 @@ fn default_extra_thread_count() -> usize {
 pub fn block_on_local<T>(future: impl Future<Output = T>) -> Result<T> {
     let runtime = Builder::new_current_thread().enable_all().build()?;
     Ok(runtime.block_on(LocalSet::new().run_until(future)))
-}
-
-/// Checks how busy the machine's cores are, once per second.
-#[derive(Default)]
-pub struct CpuMonitor {
-    machine: RefCell<CpuUsageSampler>,
-    last_sample: Cell<Micros>,
-}
-
-impl CpuMonitor {
-    pub fn sample_utilization(&self, disturbances: &mut DisturbanceMonitor, now: Micros) {
-        if now.since(self.last_sample.get()) < UPDATE_INTERVAL {
-            return;
-        }
-        self.last_sample.set(now);
-        if let Some(busy) = self.machine.borrow_mut().sample_cpu_usage() {
-            disturbances.set_disturbance_active(
-                DisturbanceKind::Pressure,
-                busy > MAX_CPU_UTILIZATION,
-                now,
-            );
-        }
-    }
 }
 
 /// Why the first node does not respond, with its name. `None` if that is not known.

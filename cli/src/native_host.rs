@@ -19,7 +19,8 @@ use fwit_tasks::TaskHost;
 use fwit_worker_protocol::{FromWorker, RunFailure};
 
 use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
-use crate::native::{CpuMonitor, probe_first_node};
+use crate::cpu_monitor::CpuMonitor;
+use crate::native::probe_first_node;
 use crate::run_metadata;
 
 /// Starts a task, and shows its progress.

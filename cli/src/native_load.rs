@@ -23,6 +23,7 @@ use crate::progress::ProgressReporter;
 use crate::run_metadata::new_start_request;
 use crate::start_error::start_error_with_trust_hint;
 use crate::status_line::StatusLine;
+use crate::terminal;
 
 struct TerminalFrontend<'a> {
     config: &'a NativeClientConfig,
@@ -34,7 +35,7 @@ struct TerminalFrontend<'a> {
 
 impl<'a> TerminalFrontend<'a> {
     fn into_host(self, part_of: Option<Box<PartOfRun>>) -> NativeHost<'a> {
-        let checkpoint = self.config.checkpoint.clone().of_part(part_of);
+        let checkpoint = self.config.checkpoint.clone().for_part(part_of);
         NativeHost::new(self.config.network.clock, checkpoint, self)
     }
 }
@@ -58,12 +59,11 @@ impl Frontend for TerminalFrontend<'_> {
         if self.interrupt.is_interrupted() {
             self.handle.stop.request_stop();
         }
-        if let Some(warning) =
-            live.start_warning.as_ref().filter(|_| !self.has_warned.replace(true))
+        if let Some(warning) = &live.start_warning
+            && !self.has_warned.replace(true)
         {
-            self.progress.line_printer()(&crate::terminal::replace_control_chars_with_spaces(
-                &format!("Warning: {warning}"),
-            ));
+            let warning = terminal::replace_control_chars_with_spaces(warning);
+            self.progress.print_line(&format!("Warning: {warning}"));
         }
         let line = StatusLine::from(&*live);
         // There is no rate before the end of the first second.
@@ -94,7 +94,7 @@ pub fn run_plan_natively(
     let mut part_of = None;
     if let Some(part) = &config.part {
         part_of = Some(Box::new(part.apply_to(&mut task)?));
-        progress.line_printer()(&part.describe_start());
+        progress.print_line(&part.describe_start());
     }
     let handle = &RunHandle::default();
     let host =

@@ -24,6 +24,9 @@ use crate::flags::{ImportFlags, OpenFlags};
 use crate::skipped_files::{is_unrelated, report_skipped_files};
 use crate::{page, serve};
 
+/// A larger file is left to the page, because importing it here too would take long.
+const MAX_INSPECTED_BYTES: u64 = 1_000_000;
+
 /// Serves the page and the files, and opens them in the browser, until Ctrl-C.
 pub fn run_open(flags: &OpenFlags) -> Result<()> {
     let files = Arc::new(list_files(&flags.files)?);
@@ -50,7 +53,6 @@ pub fn run_open(flags: &OpenFlags) -> Result<()> {
 
 /// Without the unrelated files of folders, which would make the link too long.
 fn list_files(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
-    const MAX_INSPECTED_BYTES: u64 = 1_000_000;
     let mut files = Vec::new();
     let mut skipped = Vec::new();
     for group in FileGroup::from_paths(paths)? {
@@ -58,12 +60,16 @@ fn list_files(paths: &[PathBuf]) -> Result<Vec<FileGroup>> {
         let size = File::open(path).and_then(|file| file.metadata());
         let size = size.with_context(|| format!("cannot open {}", path.display()))?.len();
         let is_inspected = size <= MAX_INSPECTED_BYTES && !group.is_named_in(paths);
-        match is_inspected.then(|| group.open(&ImportFlags::default(), &mut PartJoiner::default()))
+        if is_inspected
+            && let Err(error) = group.open(&ImportFlags::default(), &mut PartJoiner::default())
+            && is_unrelated(&error)
         {
-            Some(Err(error)) if is_unrelated(&error) => skipped.push(group.skipped(&error)),
-            _ => files.push(group),
+            skipped.push(group.skipped(&error));
+        } else {
+            files.push(group);
         }
     }
+
     report_skipped_files(&skipped);
     ensure!(!files.is_empty(), "there are no results to open");
     ensure!(files.len() <= MAX_RESULT_FILES, ImportError::too_many_results());

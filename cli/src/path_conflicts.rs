@@ -21,21 +21,33 @@ enum FileKind {
     Other,
 }
 
+struct InputFile {
+    path: PathBuf,
+    /// `None` if it depends on the content.
+    kind: Option<FileKind>,
+}
+
+struct OutputFile {
+    flag: &'static str,
+    path: PathBuf,
+    kind: FileKind,
+}
+
+/// The files that a command line names.
 #[derive(Default)]
 struct NamedFiles {
-    /// The kind is `None` if it depends on the content.
-    inputs: Vec<(PathBuf, Option<FileKind>)>,
-    /// With their flags.
-    outputs: Vec<(&'static str, PathBuf, FileKind)>,
+    inputs: Vec<InputFile>,
+    outputs: Vec<OutputFile>,
 }
 
 impl NamedFiles {
     fn read<P: AsRef<Path>>(&mut self, paths: impl IntoIterator<Item = P>, kind: Option<FileKind>) {
-        self.inputs.extend(paths.into_iter().map(|path| (path.as_ref().into(), kind)));
+        self.inputs
+            .extend(paths.into_iter().map(|path| InputFile { path: path.as_ref().into(), kind }));
     }
 
     fn write(&mut self, flag: &'static str, path: Option<&PathBuf>, kind: FileKind) {
-        self.outputs.extend(path.map(|path| (flag, path.clone(), kind)));
+        self.outputs.extend(path.map(|path| OutputFile { flag, path: path.clone(), kind }));
     }
 
     fn add_load(&mut self, target: Option<&TargetFlags>, data: &DataFlags, network: &NetworkFlags) {
@@ -151,15 +163,15 @@ fn canonical_path(path: &Path) -> Option<PathBuf> {
 
 pub fn check_path_conflicts(command: &CliCommand) -> Result<()> {
     let NamedFiles { inputs, outputs } = NamedFiles::from_command(command);
-    for (index, (flag, path, kind)) in outputs.iter().enumerate() {
+    for (index, OutputFile { flag, path, kind }) in outputs.iter().enumerate() {
         let Some(canonical) = canonical_path(path) else { continue };
         let is_same = |other: &Path| canonical_path(other).as_ref() == Some(&canonical);
         let name = path.display();
-        for (other_flag, other, _) in &outputs[..index] {
+        for OutputFile { flag: other_flag, path: other, .. } in &outputs[..index] {
             ensure!(!is_same(other), "{flag} and {other_flag} both write {name}: name two files");
         }
-        for (input, known) in inputs.iter().filter(|(input, _)| input.is_file() && is_same(input)) {
-            let input_kind = known.unwrap_or_else(|| kind_of_content(input));
+        for input in inputs.iter().filter(|input| input.path.is_file() && is_same(&input.path)) {
+            let input_kind = input.kind.unwrap_or_else(|| kind_of_content(&input.path));
             ensure!(
                 input_kind == *kind && *kind != FileKind::Other,
                 "{flag} would replace {name}, which this command reads: name another file"

@@ -65,7 +65,7 @@ impl ProgressReporter {
     pub fn start_part(&self, text: &str) {
         // In a log, one line for each is enough.
         self.last_logged_step.set(BAR_STEPS);
-        self.line_printer()(&terminal::replace_control_chars_with_spaces(text));
+        self.print_line(&terminal::replace_control_chars_with_spaces(text));
     }
 
     /// Announces a step that may take long.
@@ -77,7 +77,12 @@ impl ProgressReporter {
         }
     }
 
-    /// Returns a function that prints a message above the progress bar, from any thread.
+    /// Prints a message above the progress bar.
+    pub fn print_line(&self, text: &str) {
+        self.bar.suspend(|| terminal::print_stderr_line(text));
+    }
+
+    /// Returns [`ProgressReporter::print_line`] as a function for another thread.
     pub fn line_printer(&self) -> impl Fn(&str) + Send + 'static {
         let bar = self.bar.clone();
         move |text| bar.suspend(|| terminal::print_stderr_line(text))

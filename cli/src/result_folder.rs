@@ -1,15 +1,16 @@
 //! The folder in which a sweep saves its results.
 
-use crate::checkpoint::CheckpointFile;
-use crate::flags::SaveFlags;
-use crate::terminal;
-use crate::{run_metadata, save};
-use anyhow::{Context as _, Result, ensure};
-use fwit_view_model::library::run_file_name;
-use fwit_view_model::number_format::format_count_with_noun;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result, ensure};
+use fwit_view_model::library::run_file_name;
+use fwit_view_model::number_format::format_count_with_noun;
+
+use crate::checkpoint::CheckpointFile;
+use crate::flags::{ReportPaths, SaveFlags};
+use crate::{run_metadata, save, terminal};
 
 /// A result names its format within this many bytes.
 const HEAD_BYTES: u64 = 100;
@@ -21,7 +22,7 @@ pub struct ResultFolder {
 }
 
 impl ResultFolder {
-    pub fn create(flags: &SaveFlags, reports: [&Option<PathBuf>; 2]) -> Result<ResultFolder> {
+    pub fn create(flags: &SaveFlags, reports: ReportPaths<'_>) -> Result<ResultFolder> {
         let path =
             flags.output.clone().unwrap_or(format!("sweep-{}", run_metadata::new_run_id()?).into());
         ensure!(

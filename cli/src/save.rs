@@ -6,23 +6,27 @@ use anyhow::{Context as _, Result, bail};
 
 use crate::checkpoint::CheckpointFile;
 use crate::files;
-use crate::flags::SaveFlags;
+use crate::flags::{ReportPaths, SaveFlags};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
 /// Makes sure that all files can be written, before hours of measuring.
-pub fn check_outputs_writable(save_flags: &SaveFlags, others: [&Option<PathBuf>; 2]) -> Result<()> {
-    let output = save_flags.output.clone().unwrap_or_else(|| PathBuf::from("run.fwit.json"));
-    let output = (!save_flags.no_save).then_some(&output);
-    output
-        .into_iter()
-        .chain(others.into_iter().flatten())
-        .try_for_each(|path| files::check_writable(path).context("the result cannot be saved"))
+pub fn check_outputs_writable(save_flags: &SaveFlags, reports: ReportPaths<'_>) -> Result<()> {
+    let result = match &save_flags.output {
+        _ if save_flags.no_save => None,
+        Some(path) => Some(path.as_path()),
+        // The real name is not known yet, but it will be in the current folder.
+        None => Some(Path::new("run.fwit.json")),
+    };
+    for path in [result, reports.junit, reports.markdown].into_iter().flatten() {
+        files::check_writable(path).context("the result cannot be saved")?;
+    }
+    Ok(())
 }
 
 /// Rejects `--json` together with `-o -`: standard output must contain only the JSON.
 pub fn check_stdout_conflict(json: bool, save_flags: &SaveFlags) -> Result<()> {
     anyhow::ensure!(
-        !json || save_flags.output.as_deref() != Some(Path::new("-")),
+        !json || !save_flags.writes_to_stdout(),
         "--json and `-o -` both need standard output: name a file for -o"
     );
     Ok(())
@@ -89,7 +93,7 @@ pub fn write_saved_path(sheet: &mut TerminalTextBuilder, saved: &Result<Option<P
 }
 
 pub fn print_sheet(save_flags: &SaveFlags, json: bool, sheet: TerminalTextBuilder) -> Result<()> {
-    if json || save_flags.output.as_deref() == Some(Path::new("-")) {
+    if json || save_flags.writes_to_stdout() {
         terminal::print_stderr_line(sheet.into_text().trim_end());
     } else {
         terminal::print_stdout(&sheet.into_text())?;

@@ -65,6 +65,8 @@ fn find_slurm_task(variables: Variables) -> Result<Option<ScheduledTask>> {
     if step.is_none() && job.is_none() {
         return Ok(None);
     }
+
+    // Without `srun`, a job has one task. Without an array, there is one job.
     let (task, tasks) = step.unwrap_or((0, 1));
     let first_job = number(variables, "SLURM_ARRAY_TASK_MIN")?.unwrap_or(0);
     let stride = number(variables, "SLURM_ARRAY_TASK_STEP")?.unwrap_or(1).max(1);

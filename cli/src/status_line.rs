@@ -1,7 +1,6 @@
 //! The status of a run in progress, as one line.
 
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot};
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, Percentile};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_view_model::number_format;
 use fwit_view_model::run::{capacity, messages};
@@ -21,7 +20,8 @@ pub struct StatusLine {
     /// Successful requests in the last second. After the load, and at a low rate, their mean.
     pub rate_per_s: f64,
     /// Median and 99th percentile of the latency, ms; dashes if they are not known.
-    pub p50_p99_ms: [String; 2],
+    pub p50_ms: String,
+    pub p99_ms: String,
     pub errors: u64,
     /// The state of a capacity search.
     pub search: Option<String>,
@@ -51,7 +51,7 @@ impl StatusLine {
             1 => "1 error".to_string(),
             n => format!("{} errors", number_format::format_integer(n)),
         };
-        let [p50, p99] = &self.p50_p99_ms;
+        let StatusLine { p50_ms: p50, p99_ms: p99, .. } = self;
         let phase = match self.phase {
             LiveRunPhase::Measuring => String::new(),
             other => format!(
@@ -76,7 +76,8 @@ impl From<&LiveSnapshot> for StatusLine {
             elapsed: Micros(live.elapsed_us),
             total: Micros(live.total_us),
             rate_per_s: current_rate_per_s(live),
-            p50_p99_ms: [percentile(Percentile::P50), percentile(Percentile::P99)],
+            p50_ms: percentile(Percentile::P50),
+            p99_ms: percentile(Percentile::P99),
             errors: live.view.total.errors(),
             search: live
                 .view
@@ -112,7 +113,8 @@ mod tests {
             elapsed: Micros::from_secs(12.0),
             total: Micros::from_secs(30.0),
             rate_per_s: 1_234.0,
-            p50_p99_ms: ["4.20".into(), "–".into()],
+            p50_ms: "4.20".into(),
+            p99_ms: "–".into(),
             errors: 1,
             search: None,
         };

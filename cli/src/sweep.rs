@@ -87,7 +87,7 @@ struct Sweep<'a> {
 /// all the same.
 pub fn run_sweep(plan: &Plan, flags: &RunFlags, baselines: &BaselineRules) -> Result<ExitOutcome> {
     let mut sweep = Sweep::new(plan, flags)?;
-    sweep.runner.progress.line_printer()(&describe_sweep(&sweep.planned));
+    sweep.runner.progress.print_line(&describe_sweep(&sweep.planned));
     let outcome = sweep.execute(baselines);
     sweep.runner.progress.finish_and_clear();
 
@@ -114,7 +114,7 @@ impl<'a> Sweep<'a> {
         )
         .map_err(|problem| anyhow!("--vary {problem}"))?;
         let runner = PlanRunner::new(flags, &Vec::from_iter(planned.iter().map(|run| &run.plan)))?;
-        let reports = [&flags.gate.junit, &flags.gate.markdown];
+        let reports = flags.gate.report_paths();
         let folder = ResultFolder::create(&flags.sim_and_save.save, reports)?;
         Ok(Sweep { flags, planned, runner, folder, finished: Vec::new(), unfinished_file: None })
     }
@@ -186,7 +186,7 @@ impl<'a> Sweep<'a> {
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::document::write_document(&mut sheet, &document, flags.text, |_| ());
         save::print_result(&flags.sim_and_save.save, flags.gate.json, sheet, Ok(folder.path))?;
-        let reports = [&flags.gate.junit, &flags.gate.markdown];
+        let reports = flags.gate.report_paths();
         gate::write_document_reports(reports, name, &document, &checks, policy)?;
         if flags.gate.json {
             let answer = json_answer(&document, incomplete.as_ref());

@@ -14,6 +14,11 @@ use crate::run_metadata;
 use crate::start_error::start_error_with_trust_hint;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 
+/// Marks of lines, as in `curl -v`.
+const SENT_MARK: &str = "  >";
+const RECEIVED_MARK: &str = "  <";
+const NOTE_MARK: &str = "   ";
+
 pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutcome> {
     ensure!(plan.cluster.sim.is_none(), "--trial needs real nodes, and this plan is simulated");
     // Each trial uses its own keys.
@@ -24,6 +29,7 @@ pub fn run_trial(mut plan: Plan, config: &NativeClientConfig) -> Result<ExitOutc
     let TrialReport { steps, problems, notes } =
         block_on_local(send_trial_requests(plan, session, transport, config.network.clock))?
             .map_err(start_error_with_trust_hint)?;
+
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     for step in &steps {
         write_step(&mut sheet, step);
@@ -47,18 +53,26 @@ fn write_step(sheet: &mut TerminalTextBuilder, step: &TrialRequestResult) {
     let (mark, tone) =
         if step.is_error { ("✗", TerminalTone::Bad) } else { ("✓", TerminalTone::Good) };
     sheet.add_list_item(mark, tone, &format!("{}: {}", step.op, step.class));
-    let headers = step.headers.iter().map(|(name, value)| format!("{name}: {value}"));
-    let sent = [step.request.clone()].into_iter().chain(headers).chain([step.body.clone()]);
-    let status = step.status_label().map(|status| format!("{status} in {}", Micros(step.took_us)));
-    let received = status.into_iter().chain([step.response.clone()]);
+
+    let mut add_line = |mark: &str, text: &str| {
+        if !text.is_empty() {
+            sheet.add_list_item(mark, TerminalTone::Faint, text);
+        }
+    };
+    add_line(SENT_MARK, &step.request);
+    for (name, value) in &step.headers {
+        add_line(SENT_MARK, &format!("{name}: {value}"));
+    }
+    add_line(SENT_MARK, &step.body);
+
+    if let Some(status) = step.status_label() {
+        add_line(RECEIVED_MARK, &format!("{status} in {}", Micros(step.took_us)));
+    }
+    add_line(RECEIVED_MARK, &step.response);
+
     let value = step.value.as_ref().map(|value| format!("value {value}"));
-    let notes =
-        [&step.captured, &value, &step.problem, &step.failure].into_iter().flatten().cloned();
-    let lines = sent.map(|text| ("  >", text)).chain(received.map(|text| ("  <", text)));
-    for (mark, text) in
-        lines.chain(notes.map(|text| ("   ", text))).filter(|(_, text)| !text.is_empty())
-    {
-        sheet.add_list_item(mark, TerminalTone::Faint, &text);
+    for note in [&step.captured, &value, &step.problem, &step.failure].into_iter().flatten() {
+        add_line(NOTE_MARK, note);
     }
     sheet.add_blank_line();
 }

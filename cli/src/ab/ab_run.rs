@@ -16,7 +16,7 @@ use fwit_plan::plan::{ClusterConfig, Plan};
 use fwit_quantities::sides::Sides;
 use serde_json::json;
 
-use super::benchmark::{self, DecimalCommaResolver};
+use super::benchmark::{BenchmarkRunner, DecimalCommaResolver};
 use super::command;
 use super::output::BenchmarkOutputParser;
 use super::process_faults::{self, SignalFaultInjector};
@@ -91,6 +91,13 @@ pub fn has_process_faults(plan: &Plan) -> bool {
     !plan.unsupported_fault_problems(|_| None).is_empty()
 }
 
+/// Whether the plan relies on data that must stay on the nodes from one period to the next.
+fn keeps_state_on_nodes(plan: &Plan) -> bool {
+    plan.has_cleanup_or_teardown()
+        || plan.keys.preload
+        || !plan.cluster.protocol.setup_requests().is_empty()
+}
+
 /// Creates the experiment that runs the plan against the nodes of each build. Without a plan, the
 /// experiment uses an external benchmark.
 pub fn create_ab_experiment(
@@ -143,13 +150,8 @@ impl<'a> AbRun<'a> {
         let experiment = Experiment::from_file(file);
         let variants =
             experiment.map_err(|problems| files::validation_error("the plan", &problems))?.variants;
-        let keeps_state = |plan: &Plan| {
-            plan.has_cleanup_or_teardown()
-                || plan.keys.preload
-                || !plan.cluster.protocol.setup_requests().is_empty()
-        };
         ensure!(
-            !one_at_a_time || !variants.iter().any(|variant| keeps_state(&variant.plan)),
+            !one_at_a_time || !variants.iter().any(|variant| keeps_state_on_nodes(&variant.plan)),
             "--one-at-a-time restarts the builds, so the plan can't have setup, teardown, preloading or cleanup: use --prepare instead"
         );
         let has_faults = variants.iter().any(|variant| has_process_faults(&variant.plan));
@@ -157,10 +159,14 @@ impl<'a> AbRun<'a> {
             !has_faults || builds.iter().all(VariantBuild::is_started_by_fwit),
             "`fwit ab` pauses and kills only the builds that it starts: use `fwit experiment --fault` for running clusters"
         );
+
         let clusters: Vec<ClusterConfig> =
             variants.into_iter().map(|variant| variant.plan.cluster).collect();
-        for (build, cluster) in builds.iter_mut().zip(&clusters).filter(|_| load.load.is_none()) {
-            build.addresses = cluster.nodes.iter().map(|node| node.url.to_string()).collect();
+        // With `--load`, the plan is only a placeholder.
+        if load.load.is_none() {
+            for (build, cluster) in builds.iter_mut().zip(&clusters) {
+                build.addresses = cluster.nodes.iter().map(|node| node.url.to_string()).collect();
+            }
         }
         let builds = RefCell::new(builds);
         Ok(AbRun {
@@ -277,15 +283,15 @@ impl<'a> AbRun<'a> {
             command::run_shell_command(load, &variables, self.command_timeout(), self.interrupt)?
                 .parse_metrics(&reader)
         };
-        let commas = &mut self.decimal_commas.borrow_mut();
-        benchmark::run_benchmark_periods(
-            file.clone(),
-            &start,
-            &measure,
-            commas,
-            self.interrupt,
-            self.progress,
-        )
+        let mut commas = self.decimal_commas.borrow_mut();
+        let runner = BenchmarkRunner {
+            start_variant: &start,
+            measure_variant: &measure,
+            commas: &mut commas,
+            interrupt: self.interrupt,
+            progress: self.progress,
+        };
+        runner.run_remaining_periods(file.clone())
     }
 
     pub fn into_builds(self) -> Sides<VariantBuild> {

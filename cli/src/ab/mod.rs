@@ -26,13 +26,10 @@ mod worktree;
 use std::env;
 use std::path::Path;
 
-use self::sweep::AbSweep;
-use anyhow::anyhow;
-use anyhow::{Result, bail, ensure};
-use fwit_analysis::experiment::OverallVerdict;
-use fwit_analysis::experiment::analyze_experiment;
+use anyhow::{Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
+use fwit_analysis::experiment::{OverallVerdict, analyze_experiment};
 use fwit_analysis::judgement::sentence::Headline;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
@@ -44,6 +41,7 @@ use fwit_view_model::library::run_file_name;
 
 use self::ab_run::{AbRun, PeriodDesign};
 use self::process_faults::SignalFaultInjector;
+use self::sweep::AbSweep;
 use self::variant_build::VariantBuild;
 use self::worktree::Worktree;
 use crate::browsers::BrowserStopHandle;
@@ -67,6 +65,15 @@ struct BuildPair {
     _worktrees: Vec<Worktree>,
 }
 
+/// A finished experiment.
+struct Comparison<'a> {
+    /// Has the builds, which are still running.
+    ab_run: AbRun<'a>,
+    file: ExperimentFile,
+    view: ExperimentView,
+}
+
+/// What all comparisons of one `fwit ab` share.
 struct AbContext<'a> {
     flags: &'a AbFlags,
     client_config: &'a NativeClientConfig,
@@ -83,7 +90,7 @@ impl<'a> AbContext<'a> {
         builds: Sides<VariantBuild>,
         plan: Option<&Plan>,
         variables: Vec<(String, String)>,
-    ) -> Result<(AbRun<'a>, ExperimentFile, ExperimentView)> {
+    ) -> Result<Comparison<'a>> {
         let AbContext { flags, client_config, interrupt, progress, .. } = *self;
         let file = ab_run::create_ab_experiment(
             plan,
@@ -109,7 +116,48 @@ impl<'a> AbContext<'a> {
         } else {
             ab_run.run_remaining_periods(&file)?
         };
-        Ok((ab_run, file, view))
+        Ok(Comparison { ab_run, file, view })
+    }
+
+    /// Runs one experiment, then saves, prints and evaluates it.
+    fn compare_and_report(
+        &self,
+        builds: Sides<VariantBuild>,
+        plan: Option<&Plan>,
+        checkpoint: &CheckpointFile,
+    ) -> Result<ExitOutcome> {
+        let AbContext { flags, interrupt, progress, .. } = *self;
+        let Comparison { ab_run, file, mut view } = self.compare(builds, plan, Vec::new())?;
+        ab_run.stop_builds(view.problem.is_none());
+        progress.finish_and_clear();
+
+        let name = run_file_name(&view.name, &view.id);
+        let saved =
+            save::save_result(&flags.save, checkpoint, &name, &json::to_compact_string(&file));
+        let exit = flags
+            .verdict
+            .apply_gate_to_experiment(&mut view)
+            .override_if_interrupted(interrupt.is_interrupted());
+
+        // The result is printed even if a file could not be written.
+        let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
+        show::write_experiment(&mut sheet, &view, flags.text);
+        let written = flags.verdict.write_reports(&view);
+        let saved = save::print_result(&flags.save, flags.json, sheet, saved);
+        let Headline { text, reason } = experiment_headline(&view);
+        let is_stdout_taken = flags.json || flags.save.writes_to_stdout();
+        print_summary_line(format!("{text} {reason}").trim_end(), is_stdout_taken)?;
+        written?;
+        let saved = saved?;
+
+        if flags.json {
+            gate::print_json_result(result_json(&view, saved.as_deref()), &view.checks, exit)?;
+        }
+        if !view.is_benchmark {
+            progress.metrics.publish_variant_totals(&file.variants, &file.periods);
+        }
+        progress.metrics.wait_for_final_scrape();
+        Ok(exit)
     }
 }
 
@@ -118,48 +166,26 @@ impl<'a> AbContext<'a> {
 /// # Errors
 /// When a build fails to compile or start, or the result can't be saved.
 pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
-    let plan = ab_run::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
-    let plan = plan
-        .map(|plan| apply_settings(&plan, &flags.set))
-        .transpose()
-        .map_err(|problem| anyhow!("--set {problem}"))?;
     // Validate the arguments before building, which may take an hour.
-    let in_browsers = flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some();
-    if in_browsers && !cfg!(feature = "webdriver") {
-        let alternative = "Or leave out --browsers and --webdriver.";
-        return Err(missing_feature_error(
-            "support for runs in a browser",
-            "webdriver",
-            alternative,
-        ));
+    let mut plan = ab_run::read_ab_plan(flags.plan.as_deref(), &flags.load)?;
+    if let Some(plan) = &mut plan {
+        *plan = apply_settings(plan, &flags.set).map_err(|problem| anyhow!("--set {problem}"))?;
     }
-    ensure!(!in_browsers || plan.is_some(), "--load sends the load itself: leave --browsers out");
-    ensure!(
-        !(in_browsers && plan.as_ref().is_some_and(ab_run::has_process_faults)),
-        "a page can't pause or kill a build: leave --browsers out"
-    );
-    if let (Some(flag), true) = (flags.network.first_set_flag(), in_browsers || plan.is_none()) {
-        bail!("{flag} applies only to a load that fwit sends itself, not to --load or --browsers");
-    }
-    let needs_key = plan
-        .as_ref()
-        .and_then(|plan| plan.cluster.protocol.login_for_key(None))
-        .is_some_and(|login| login.credentials() != LoginCredentials::None);
-    ensure!(
-        !needs_key || flags.browsers.key_env.is_some(),
-        "the plan logs in: put its credentials in an environment variable, and add --key-env NAME"
-    );
-    let sweep = (!flags.vary.is_empty()).then(|| AbSweep::new(flags, plan.as_ref())).transpose()?;
-    let checkpoint = sweep
-        .as_ref()
-        .map_or_else(|| CheckpointFile::new(&flags.save), |sweep| sweep.folder.checkpoint());
+    check_load_can_be_sent(flags, plan.as_ref())?;
+    let sweep =
+        if flags.vary.is_empty() { None } else { Some(AbSweep::new(flags, plan.as_ref())?) };
+    let checkpoint = match &sweep {
+        Some(sweep) => sweep.folder.checkpoint(),
+        None => CheckpointFile::new(&flags.save),
+    };
     let client_config = NativeClientConfig::new(&flags.network.to_native_flags(), &flags.browsers)?
         .with_checkpoint(&checkpoint)
         .with_faults(SignalFaultInjector);
     save::check_stdout_conflict(flags.json, &flags.save)?;
     if sweep.is_none() {
-        save::check_outputs_writable(&flags.save, [&flags.verdict.junit, &flags.verdict.markdown])?;
+        save::check_outputs_writable(&flags.save, flags.verdict.report_paths())?;
     }
+
     let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
     let stop = BrowserStopHandle::default();
     let stop_handle = stop.clone();
@@ -168,49 +194,57 @@ pub fn run_ab(flags: &AbFlags) -> Result<ExitOutcome> {
         move || stop_handle.request_stop(),
         || {},
     )?;
+
     let BuildPair { builds, _worktrees: _trees } = prepare_builds(&flags.builds, &progress)?;
     let context = AbContext {
         flags,
         client_config: &client_config,
-        browser_stop: in_browsers.then_some(&stop),
+        browser_stop: uses_browsers(flags).then_some(&stop),
         interrupt: &interrupt,
         progress: &progress,
     };
-    if let Some(sweep) = sweep {
-        return sweep.run(&context, builds, &checkpoint);
+    match sweep {
+        Some(sweep) => sweep.run(&context, builds, &checkpoint),
+        None => context.compare_and_report(builds, plan.as_ref(), &checkpoint),
     }
-    let (ab_run, file, mut view) = context.compare(builds, plan.as_ref(), Vec::new())?;
-    ab_run.stop_builds(view.problem.is_none());
-    progress.finish_and_clear();
-    let saved = save::save_result(
-        &flags.save,
-        &checkpoint,
-        &run_file_name(&view.name, &view.id),
-        &json::to_compact_string(&file),
+}
+
+fn uses_browsers(flags: &AbFlags) -> bool {
+    flags.browsers.browsers.is_some() || flags.browsers.webdriver.is_some()
+}
+
+/// Checks that the flags fit the sender of the load: browsers, this process, or the command of
+/// `--load` if there is no plan.
+fn check_load_can_be_sent(flags: &AbFlags, plan: Option<&Plan>) -> Result<()> {
+    if uses_browsers(flags) {
+        if !cfg!(feature = "webdriver") {
+            let alternative = "Or leave out --browsers and --webdriver.";
+            return Err(missing_feature_error(
+                "support for runs in a browser",
+                "webdriver",
+                alternative,
+            ));
+        }
+        let Some(plan) = plan else { bail!("--load sends the load itself: leave --browsers out") };
+        ensure!(
+            !ab_run::has_process_faults(plan),
+            "a page can't pause or kill a build: leave --browsers out"
+        );
+    }
+
+    let is_native = plan.is_some() && !uses_browsers(flags);
+    if !is_native && let Some(flag) = flags.network.first_set_flag() {
+        bail!("{flag} applies only to a load that fwit sends itself, not to --load or --browsers");
+    }
+
+    let needs_key = plan
+        .and_then(|plan| plan.cluster.protocol.login_for_key(None))
+        .is_some_and(|login| login.credentials() != LoginCredentials::None);
+    ensure!(
+        !needs_key || flags.browsers.key_env.is_some(),
+        "the plan logs in: put its credentials in an environment variable, and add --key-env NAME"
     );
-    let exit = flags
-        .verdict
-        .apply_gate_to_experiment(&mut view)
-        .override_if_interrupted(interrupt.is_interrupted());
-    let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
-    show::write_experiment(&mut sheet, &view, flags.text);
-    let written = flags.verdict.write_reports(&view);
-    let saved = save::print_result(&flags.save, flags.json, sheet, saved);
-    let Headline { text, reason } = experiment_headline(&view);
-    print_summary_line(
-        format!("{text} {reason}").trim_end(),
-        flags.json || flags.save.output.as_deref() == Some(Path::new("-")),
-    )?;
-    written?;
-    let saved = saved?;
-    if flags.json {
-        gate::print_json_result(result_json(&view, saved.as_deref()), &view.checks, exit)?;
-    }
-    if !view.is_benchmark {
-        progress.metrics.publish_variant_totals(&file.variants, &file.periods);
-    }
-    progress.metrics.wait_for_final_scrape();
-    Ok(exit)
+    Ok(())
 }
 
 /// Prints the text as one line, however long: scripts read the last line.
@@ -248,13 +282,23 @@ fn prepare_builds(flags: &ComparedBuildsFlags, progress: &ProgressReporter) -> R
     }
     if let (Some(a), Some(b)) = (&flags.a, &flags.b) {
         let current_dir = env::current_dir()?;
-        let a = VariantBuild::new(('a', "A".into()), a.clone(), current_dir.clone(), None)?;
-        let b = VariantBuild::new(('b', "B".into()), b.clone(), current_dir, Some(&a))?;
+        let a = VariantBuild::new('a', "A".into(), a.clone(), current_dir.clone(), None)?;
+        let b = VariantBuild::new('b', "B".into(), b.clone(), current_dir, Some(&a))?;
         return Ok(BuildPair { builds: Sides::new(a, b), _worktrees: Vec::new() });
     }
     let (Some(revisions), Some(run)) = (&flags.git, &flags.run) else {
         bail!("say which builds: --a and --b, or --git and --run");
     };
+    build_revisions(revisions, flags.build.as_deref(), run, progress)
+}
+
+/// Checks out and builds `A..B`, or `A` and the working copy.
+fn build_revisions(
+    revisions: &str,
+    build_command: Option<&str>,
+    run_command: &str,
+    progress: &ProgressReporter,
+) -> Result<BuildPair> {
     worktree::remove_stale_worktrees();
     let trees = match revisions.split_once("..") {
         Some((a, b)) => Sides::new(
@@ -265,17 +309,20 @@ fn prepare_builds(flags: &ComparedBuildsFlags, progress: &ProgressReporter) -> R
             Sides::new(Worktree::check_out_temporary(revisions, 'a')?, Worktree::working_copy()?)
         }
     };
-    let build_label = |letter: char, tree: &Worktree| {
+
+    let new_build = |letter: char, tree: &Worktree, other: Option<&VariantBuild>| {
         let commit = tree.commit.as_deref().unwrap_or("working tree");
-        (letter, format!("{} ({commit})", letter.to_ascii_uppercase()))
+        let name = format!("{} ({commit})", letter.to_ascii_uppercase());
+        VariantBuild::new(letter, name, run_command.to_owned(), tree.folder.clone(), other)
     };
-    let Sides { baseline: first, candidate: second } = &trees;
-    let a = VariantBuild::new(build_label('a', first), run.clone(), first.folder.clone(), None)?;
-    let b =
-        VariantBuild::new(build_label('b', second), run.clone(), second.folder.clone(), Some(&a))?;
-    let builds = Sides::new(a, b);
-    if let Some(command) = &flags.build {
-        builds.iter().try_for_each(|build| build.run_build_command(command, progress))?;
+    let baseline = new_build('a', &trees.baseline, None)?;
+    let candidate = new_build('b', &trees.candidate, Some(&baseline))?;
+    let builds = Sides { baseline, candidate };
+
+    if let Some(command) = build_command {
+        for build in &builds {
+            build.run_build_command(command, progress)?;
+        }
     }
     Ok(BuildPair { builds, _worktrees: trees.into_iter().collect() })
 }

@@ -76,10 +76,18 @@ fn pids_listening_on(port: u16) -> Vec<Pid> {
 /// If this line of `/proc/net/tcp` is a socket listening on the port, returns it as it appears in
 /// `/proc/PID/fd` links.
 fn listening_socket_fd_link(line: &str, port: u16) -> Option<String> {
+    // The columns and the state are those of proc_net_tcp in the kernel's documentation.
+    const LOCAL_ADDRESS_COLUMN: usize = 1;
+    const STATE_COLUMN: usize = 3;
+    const INODE_COLUMN: usize = 9;
+    const LISTEN_STATE: &str = "0A";
+
     let fields: Vec<&str> = line.split_whitespace().collect();
-    let (_, local_port) = fields.get(1)?.rsplit_once(':')?;
-    let listens = *fields.get(3)? == "0A" && u16::from_str_radix(local_port, 16) == Ok(port);
-    listens.then(|| fields.get(9).map(|inode| format!("socket:[{inode}]")))?
+    let (_, hex_port) = fields.get(LOCAL_ADDRESS_COLUMN)?.rsplit_once(':')?;
+    if *fields.get(STATE_COLUMN)? != LISTEN_STATE || u16::from_str_radix(hex_port, 16) != Ok(port) {
+        return None;
+    }
+    Some(format!("socket:[{}]", fields.get(INODE_COLUMN)?))
 }
 
 /// Whether a process belongs to a build.

@@ -23,7 +23,7 @@ use fwit_view_model::run::messages::format_planned_duration;
 use serde_json::json;
 
 use super::variant_build::VariantBuild;
-use super::{AbContext, print_summary_line, result_json};
+use super::{AbContext, Comparison, print_summary_line, result_json};
 use crate::checkpoint::CheckpointFile;
 use crate::exit::ExitOutcome;
 use crate::flags::AbFlags;
@@ -32,23 +32,63 @@ use crate::sweep::{FullStoreError, incomplete_check};
 use crate::terminal::{self, TerminalTextBuilder};
 use crate::{gate, save, show};
 
+/// What `fwit ab` sets itself: fields of a plan, and a benchmark's variables without `FWIT_`.
+const RESERVED_FIELDS: [&str; 3] = ["duration", "warmup", "nodes"];
 const RESERVED_VARIABLES: [&str; 7] = ["HOST", "NODES", "PORT", "DATA", "SIDE", "PERIOD", "RESULT"];
 const MAX_METRIC_COLUMNS: usize = 5;
+const MAX_EXPERIMENT_NAME_CHARS: usize = 100;
 
 pub struct AbSweep {
-    rows: Vec<(Vec<Setting>, Option<Plan>)>,
+    rows: Vec<SweepRow>,
     pub folder: ResultFolder,
+}
+
+/// One combination of the varied values.
+struct SweepRow {
+    settings: Vec<Setting>,
+    /// With the settings applied. `None` for a benchmark.
+    plan: Option<Plan>,
+}
+
+impl SweepRow {
+    fn label(&self) -> String {
+        describe_settings(&self.settings)
+    }
+
+    /// The settings as environment variables of a benchmark.
+    fn variables(&self) -> Vec<(String, String)> {
+        let variable =
+            |setting: &Setting| (format!("FWIT_{}", variable_name(setting)), setting.value.clone());
+        self.settings.iter().map(variable).collect()
+    }
+}
+
+/// The experiments so far, in the order of the rows.
+#[derive(Default)]
+struct FinishedRows {
+    experiments: Vec<ExperimentFile>,
+    /// Where each is saved.
+    paths: Vec<Option<PathBuf>>,
 }
 
 fn variable_name(setting: &Setting) -> String {
     setting.name.to_ascii_uppercase().replace(|c: char| !c.is_ascii_alphanumeric(), "_")
 }
 
+fn plan_rows(varied: &[Setting], base: Option<&Plan>) -> Result<Vec<SweepRow>, String> {
+    let mut rows = Vec::new();
+    for settings in combinations(varied)? {
+        let plan = base.map(|base| apply_settings(base, &settings)).transpose()?;
+        rows.push(SweepRow { settings, plan });
+    }
+    Ok(rows)
+}
+
 impl AbSweep {
     pub fn new(flags: &AbFlags, plan: Option<&Plan>) -> Result<AbSweep> {
         for setting in &flags.vary {
             let is_reserved = if plan.is_some() {
-                ["duration", "warmup", "nodes"].contains(&short_name_of_path(&setting.name))
+                RESERVED_FIELDS.contains(&short_name_of_path(&setting.name))
             } else {
                 RESERVED_VARIABLES.contains(&variable_name(setting).as_str())
             };
@@ -58,61 +98,12 @@ impl AbSweep {
                 setting.name
             );
         }
-        let row = |settings: Vec<Setting>| {
-            plan.map(|plan| apply_settings(plan, &settings))
-                .transpose()
-                .map(|plan| (settings, plan))
-        };
-        let rows = combinations(&flags.vary)
-            .and_then(|all| all.into_iter().map(row).collect())
-            .map_err(|problem| anyhow!("--vary {problem}"))?;
-        Ok(AbSweep {
-            rows,
-            folder: ResultFolder::create(
-                &flags.save,
-                [&flags.verdict.junit, &flags.verdict.markdown],
-            )?,
-        })
+        let rows = plan_rows(&flags.vary, plan).map_err(|problem| anyhow!("--vary {problem}"))?;
+        let folder = ResultFolder::create(&flags.save, flags.verdict.report_paths())?;
+        Ok(AbSweep { rows, folder })
     }
 
-    fn measure(
-        &self,
-        context: &AbContext,
-        mut builds: Sides<VariantBuild>,
-        checkpoint: &CheckpointFile,
-        done: &mut Vec<(ExperimentFile, Option<PathBuf>)>,
-    ) -> Result<()> {
-        for (index, (settings, plan)) in self.rows.iter().enumerate() {
-            let label = describe_settings(settings);
-            context.progress.start_part(&format!(
-                "Comparison {} of {}: {label}",
-                index + 1,
-                self.rows.len()
-            ));
-            let variables = settings
-                .iter()
-                .map(|setting| (format!("FWIT_{}", variable_name(setting)), setting.value.clone()));
-            let (ab_run, mut file, _) =
-                context.compare(builds, plan.as_ref(), variables.collect())?;
-            file.name = format!("{label}: {}", file.name).chars().take(100).collect();
-            let text = fwit_plan::json::to_compact_string(&file);
-            let path = self.folder.save(checkpoint, index, &label, &file.id, &text)?;
-            let full_store =
-                file.periods.iter().find_map(|period| describe_full_store(&period.run));
-            done.push((file, path));
-            let is_last = context.interrupt.is_interrupted()
-                || full_store.is_some()
-                || done.len() == self.rows.len();
-            // Each value gets fresh builds.
-            ab_run.stop_builds(is_last && done.iter().all(|(file, _)| file.problem.is_none()));
-            if is_last {
-                return full_store.map_or(Ok(()), |message| Err(FullStoreError(message).into()));
-            }
-            builds = ab_run.into_builds();
-        }
-        Ok(())
-    }
-
+    /// If the sweep ends early, the finished experiments are reported all the same.
     pub fn run(
         self,
         context: &AbContext,
@@ -120,129 +111,224 @@ impl AbSweep {
         checkpoint: &CheckpointFile,
     ) -> Result<ExitOutcome> {
         let flags = context.flags;
-        let mut done = Vec::new();
+        let seconds_per_row = f64::from(2 * flags.pairs * flags.period);
         let duration =
-            Micros::from_secs(f64::from(2 * flags.pairs * flags.period) * self.rows.len() as f64);
-        context.progress.line_printer()(&format!(
-            "The periods take {} in total.",
-            format_planned_duration(duration)
-        ));
-        let outcome = self.measure(context, builds, checkpoint, &mut done);
+            format_planned_duration(Micros::from_secs(seconds_per_row * self.rows.len() as f64));
+        context.progress.print_line(&format!("The periods take {duration} in total."));
+
+        let mut finished = FinishedRows::default();
+        let outcome = self.measure(context, builds, checkpoint, &mut finished);
         context.progress.finish_and_clear();
-        if done.is_empty() {
+        if finished.experiments.is_empty() {
             return outcome.map(|()| ExitOutcome::Interrupted);
         }
-        let (experiments, files): (Vec<_>, Vec<_>) = done.into_iter().unzip();
-        let mut views = analyze_experiments_together(&experiments)?;
-        let labels =
-            Vec::from_iter(self.rows.iter().map(|(settings, _)| describe_settings(settings)));
-        let mut checks =
-            Vec::from_iter(incomplete_check(views.len(), labels.len(), outcome.as_ref().err()));
-        let mut exit = flags
-            .verdict
-            .policy
+        self.report(context, &finished, outcome.as_ref().err())
+    }
+
+    fn measure(
+        &self,
+        context: &AbContext,
+        mut builds: Sides<VariantBuild>,
+        checkpoint: &CheckpointFile,
+        finished: &mut FinishedRows,
+    ) -> Result<()> {
+        let count = self.rows.len();
+        for (index, row) in self.rows.iter().enumerate() {
+            let label = row.label();
+            context.progress.start_part(&format!("Comparison {} of {count}: {label}", index + 1));
+            let Comparison { ab_run, mut file, .. } =
+                context.compare(builds, row.plan.as_ref(), row.variables())?;
+
+            let name = format!("{label}: {}", file.name);
+            file.name = name.chars().take(MAX_EXPERIMENT_NAME_CHARS).collect();
+            let text = fwit_plan::json::to_compact_string(&file);
+            let path = self.folder.save(checkpoint, index, &label, &file.id, &text)?;
+            let full_store =
+                file.periods.iter().find_map(|period| describe_full_store(&period.run));
+            finished.experiments.push(file);
+            finished.paths.push(path);
+
+            let is_last =
+                context.interrupt.is_interrupted() || full_store.is_some() || index + 1 == count;
+            let all_succeeded = finished.experiments.iter().all(|file| file.problem.is_none());
+            // Each value gets fresh builds.
+            ab_run.stop_builds(is_last && all_succeeded);
+            if let Some(message) = full_store {
+                return Err(FullStoreError(message).into());
+            }
+            if is_last {
+                break;
+            }
+            builds = ab_run.into_builds();
+        }
+        Ok(())
+    }
+
+    /// Prints the result, and writes the reports. `error` has ended the sweep early.
+    fn report(
+        self,
+        context: &AbContext,
+        finished: &FinishedRows,
+        error: Option<&anyhow::Error>,
+    ) -> Result<ExitOutcome> {
+        let flags = context.flags;
+        let policy = flags.verdict.policy;
+        let mut views = analyze_experiments_together(&finished.experiments)?;
+        let labels = Vec::from_iter(self.rows.iter().map(SweepRow::label));
+
+        let incomplete = incomplete_check(views.len(), labels.len(), error);
+        let mut checks = Vec::from_iter(incomplete.clone());
+        let mut exit = policy
             .exit_outcome(&checks)
             .override_if_interrupted(context.interrupt.is_interrupted());
-        let mut rows = Vec::new();
-        let mut notes = Vec::from_iter(
-            checks.iter().map(|check| Block::Check(check.status, describe_check(check))),
-        );
-        for ((view, file), label) in views.iter_mut().zip(&files).zip(&labels) {
+        for (view, label) in views.iter_mut().zip(&labels) {
             exit = exit.max(flags.verdict.apply_gate_to_experiment(view));
-            checks.extend(view.checks.iter().map(|check| Check {
-                name: format!("{} at {label}", check.name),
-                ..check.clone()
-            }));
-            notes.push(text_block(format!("{label}: {}", experiment_headline(view).text)));
-            let mut row = result_json(view, file.as_deref());
-            row["settings"] = json!(label);
-            rows.push(row);
+            for check in &view.checks {
+                checks.push(Check { name: format!("{} at {label}", check.name), ..check.clone() });
+            }
         }
-        let (verdict, answer) = overall_verdict(&labels, &views);
+
+        let verdicts = verdicts_by_row(&views, labels.len());
+        let headline = describe_verdicts(&labels, &verdicts);
         let facts = vec![
             format!("{} pairs for each value", flags.pairs),
             "changes with 95 % confidence intervals".into(),
         ];
         let document = Document {
-            headline: Headline::new(&answer),
-            notes: [vec![changes_table(&labels, &views)], notes].concat(),
+            headline: Headline::new(&headline),
+            notes: result_blocks(&labels, &views, incomplete.as_ref()),
             ..Document::new("B against A", facts, "")
         };
+
         let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
         show::document::write_document(&mut sheet, &document, flags.text, |_| ());
         save::print_result(&flags.save, flags.json, sheet, Ok(self.folder.path))?;
-        print_summary_line(&answer, flags.json)?;
-        gate::write_document_reports(
-            [&flags.verdict.junit, &flags.verdict.markdown],
-            &document.title,
-            &document,
-            &checks,
-            flags.verdict.policy,
-        )?;
+        print_summary_line(&headline, flags.json)?;
+        let reports = flags.verdict.report_paths();
+        gate::write_document_reports(reports, &document.title, &document, &checks, policy)?;
         if flags.json {
-            gate::print_json_result(
-                json!({ "verdict": verdict, "answer": answer, "rows": rows }),
-                &checks,
-                exit,
-            )?;
+            let verdict = OverallVerdict::of_several(&verdicts);
+            let rows = json_rows(&labels, &views, &finished.paths);
+            let fields = json!({ "verdict": verdict, "answer": headline, "rows": rows });
+            gate::print_json_result(fields, &checks, exit)?;
         }
         Ok(exit)
     }
 }
 
-/// The verdict of all values, and its headline. Labels without a view were not measured.
-fn overall_verdict(labels: &[String], views: &[ExperimentView]) -> (OverallVerdict, String) {
+/// The rows after the last view were not measured.
+fn verdicts_by_row(views: &[ExperimentView], row_count: usize) -> Vec<OverallVerdict> {
     let mut verdicts = Vec::from_iter(views.iter().map(OverallVerdict::of_experiment));
-    verdicts.resize(labels.len(), OverallVerdict::NotChecked);
-    let describe = |verdict: OverallVerdict| {
-        let matching = labels.iter().zip(&verdicts).filter(|(_, other)| **other == verdict);
-        let place = match Vec::from_iter(matching.map(|(label, _)| label))[..] {
-            [] => return None,
-            [label] => format!("at {label}"),
-            ref all if all.len() == labels.len() => "throughout".into(),
-            ref some => format!("at {} of {} values", some.len(), labels.len()),
-        };
-        let finding = match verdict {
-            OverallVerdict::Mixed => "B is partly worse",
-            OverallVerdict::Worse => "B is worse",
-            OverallVerdict::NotChecked => "Not checked",
-            OverallVerdict::Inconclusive => "Not decided",
-            OverallVerdict::Better => "B is better",
-            OverallVerdict::NoRelevantDifference => "No relevant difference",
-        };
-        Some(format!("{finding} {place}"))
-    };
-    let first = verdicts.iter().copied().min().unwrap_or(OverallVerdict::NotChecked);
-    let gain = describe(OverallVerdict::Better).filter(|_| first != OverallVerdict::Better);
-    let answer = Vec::from_iter(describe(first).into_iter().chain(gain)).join(", but ") + ".";
-    (OverallVerdict::of_several(&verdicts), answer)
+    verdicts.resize(row_count, OverallVerdict::NotChecked);
+    verdicts
 }
 
-fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
-    fn metrics(view: &ExperimentView) -> impl Iterator<Item = &MetricComparison> {
-        view.comparisons.iter().flat_map(|comparison| &comparison.primaries)
+/// The headline: the most serious verdict, and where B is better in spite of it.
+fn describe_verdicts(labels: &[String], verdicts: &[OverallVerdict]) -> String {
+    let most_serious = verdicts.iter().copied().min().unwrap_or(OverallVerdict::NotChecked);
+    let mut clauses = Vec::from_iter(describe_rows_with(most_serious, labels, verdicts));
+    if most_serious != OverallVerdict::Better {
+        clauses.extend(describe_rows_with(OverallVerdict::Better, labels, verdicts));
     }
-    let mut all = Vec::from_iter(views.iter().flat_map(metrics));
+    clauses.join(", but ") + "."
+}
+
+/// `B is worse at 2 of 3 values`. `None` if no row has this verdict.
+fn describe_rows_with(
+    verdict: OverallVerdict,
+    labels: &[String],
+    verdicts: &[OverallVerdict],
+) -> Option<String> {
+    let matching = labels.iter().zip(verdicts).filter(|(_, other)| **other == verdict);
+    let matching = Vec::from_iter(matching.map(|(label, _)| label));
+    let place = match matching.as_slice() {
+        [] => return None,
+        [label] => format!("at {label}"),
+        all if all.len() == labels.len() => "throughout".into(),
+        some => format!("at {} of {} values", some.len(), labels.len()),
+    };
+    let finding = match verdict {
+        OverallVerdict::Mixed => "B is partly worse",
+        OverallVerdict::Worse => "B is worse",
+        OverallVerdict::NotChecked => "Not checked",
+        OverallVerdict::Inconclusive => "Not decided",
+        OverallVerdict::Better => "B is better",
+        OverallVerdict::NoRelevantDifference => "No relevant difference",
+    };
+    Some(format!("{finding} {place}"))
+}
+
+/// The table, why the sweep has ended early, and the headline of each experiment.
+fn result_blocks(
+    labels: &[String],
+    views: &[ExperimentView],
+    incomplete: Option<&Check>,
+) -> Vec<Block> {
+    let mut blocks = vec![changes_table(labels, views)];
+    if let Some(check) = incomplete {
+        blocks.push(Block::Check(check.status, describe_check(check)));
+    }
+    for (label, view) in labels.iter().zip(views) {
+        blocks.push(text_block(format!("{label}: {}", experiment_headline(view).text)));
+    }
+    blocks
+}
+
+fn json_rows(
+    labels: &[String],
+    views: &[ExperimentView],
+    paths: &[Option<PathBuf>],
+) -> Vec<serde_json::Value> {
+    let mut rows = Vec::new();
+    for ((label, view), path) in labels.iter().zip(views).zip(paths) {
+        let mut row = result_json(view, path.as_deref());
+        row["settings"] = json!(label);
+        rows.push(row);
+    }
+    rows
+}
+
+fn primary_metrics(view: &ExperimentView) -> impl Iterator<Item = &MetricComparison> {
+    view.comparisons.iter().flat_map(|comparison| &comparison.primaries)
+}
+
+/// The names of the metrics that get a column. Those that have changed come first.
+fn table_metric_names(views: &[ExperimentView]) -> Vec<&str> {
+    let mut all = Vec::from_iter(views.iter().flat_map(primary_metrics));
     all.sort_by_key(|metric| !metric.verdict.is_difference());
     let mut names = Vec::new();
     for metric in all {
-        if names.len() < MAX_METRIC_COLUMNS && !names.contains(&&metric.name) {
-            names.push(&metric.name);
+        let name = metric.name.as_str();
+        if names.len() < MAX_METRIC_COLUMNS && !names.contains(&name) {
+            names.push(name);
         }
     }
-    let cells = |metric: &MetricComparison| {
-        let interval =
-            metric.ci95.map_or("–".into(), |[low, high]| format_ratio_range(low, high));
-        [TableCell::with_tone(format_metric_change(metric), verdict_tone(metric)), interval.into()]
-    };
-    let rows = labels.iter().zip(views).map(|(label, view)| {
-        let found = names.iter().map(|name| metrics(view).find(|metric| metric.name == **name));
-        let changes = found.flat_map(|metric| metric.map_or(["–".into(), "–".into()], cells));
-        [label.into()].into_iter().chain(changes).collect()
-    });
-    let columns = (0..).zip(&names).flat_map(|(index, name)| {
-        [name, "95 % CI"].map(|text| number_column(text).with_hide_priority(index))
-    });
-    let headers = [text_column("value")].into_iter().chain(columns);
-    DocumentTable::new("By value", headers.collect(), rows.collect()).into_block()
+    names
+}
+
+/// A metric's change, and its confidence interval.
+fn change_cells(metric: Option<&MetricComparison>) -> [TableCell; 2] {
+    let Some(metric) = metric else { return ["–".into(), "–".into()] };
+    let interval = metric.ci95.map_or("–".into(), |[low, high]| format_ratio_range(low, high));
+    [TableCell::with_tone(format_metric_change(metric), verdict_tone(metric)), interval.into()]
+}
+
+fn changes_table(labels: &[String], views: &[ExperimentView]) -> Block {
+    let names = table_metric_names(views);
+
+    let mut headers = vec![text_column("value")];
+    for (hide_priority, name) in (0..).zip(&names) {
+        headers.push(number_column(name).with_hide_priority(hide_priority));
+        headers.push(number_column("95 % CI").with_hide_priority(hide_priority));
+    }
+
+    let mut rows = Vec::new();
+    for (label, view) in labels.iter().zip(views) {
+        let mut row: Vec<TableCell> = vec![label.into()];
+        for name in &names {
+            row.extend(change_cells(primary_metrics(view).find(|metric| metric.name == *name)));
+        }
+        rows.push(row);
+    }
+    DocumentTable::new("By value", headers, rows).into_block()
 }

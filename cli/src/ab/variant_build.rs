@@ -12,6 +12,7 @@ use fwit_process::shell_command;
 
 use crate::progress::ProgressReporter;
 
+/// A build gets this many consecutive ports, from `FWIT_PORT` on.
 pub const PORTS_PER_BUILD: u16 = 20;
 /// Where to look for free ports: below the ephemeral port range.
 const PORT_SEARCH_RANGE: std::ops::Range<u16> = 10_000..32_000;
@@ -28,6 +29,7 @@ pub struct VariantBuild {
     /// Node addresses, passed to commands as `FWIT_NODES`.
     pub addresses: Vec<String>,
     pub host: String,
+    /// Whether a cluster that was already running has been handed over for its preparation.
     is_started: bool,
     /// Where the command runs.
     folder: PathBuf,
@@ -41,7 +43,8 @@ pub struct VariantBuild {
 impl VariantBuild {
     /// A build that `command` starts in `folder`. Its ports differ from those of `other`.
     pub fn new(
-        (letter, name): (char, String),
+        letter: char,
+        name: String,
         command: String,
         folder: PathBuf,
         other: Option<&VariantBuild>,
@@ -75,12 +78,13 @@ impl VariantBuild {
         let addresses: Vec<String> =
             addresses.iter().map(|address| address.trim().into()).collect();
         let first = addresses.first().map_or("", String::as_str);
-        let web = match first.split_once("://") {
+        // Only the host and the port are needed, so other schemes than https are dropped.
+        let http_address = match first.split_once("://") {
             Some(("https", _)) | None => first,
             Some((_, rest)) => rest,
         };
-        let url =
-            BaseUrl::parse(web).map_err(|error| anyhow::anyhow!("--{letter}-nodes: {error}"))?;
+        let url = BaseUrl::parse(http_address)
+            .map_err(|error| anyhow::anyhow!("--{letter}-nodes: {error}"))?;
         Ok(VariantBuild {
             letter,
             name: letter.to_ascii_uppercase().into(),
@@ -157,7 +161,7 @@ impl VariantBuild {
 
     /// Runs a command in the build's folder and waits for it to exit.
     pub fn run_build_command(&self, command: &str, progress: &ProgressReporter) -> Result<()> {
-        progress.line_printer()(&format!("Building {}", self.name));
+        progress.print_line(&format!("Building {}", self.name));
         let log = File::options().append(true).open(&self.log).context("the build's output")?;
         let mut build = shell_command(command);
         build.current_dir(&self.folder).envs(self.env_vars_for_commands());

@@ -20,9 +20,11 @@ pub struct Worktree {
     pub commit: Option<String>,
 }
 
-/// Runs git in the current directory. The inner result is its standard output or, if it failed, its
-/// standard error.
-fn try_run_git(args: &[&str]) -> Result<Result<String, String>> {
+/// The standard output of git or, if it failed, its standard error.
+type GitOutput = Result<String, String>;
+
+/// Runs git in the current folder. It is an error only if git can't be started.
+fn try_run_git(args: &[&str]) -> Result<GitOutput> {
     let mut git = Command::new("git");
     // It must not wait for a password.
     git.args(args).env("GIT_TERMINAL_PROMPT", "0").stdin(Stdio::null());
@@ -31,7 +33,7 @@ fn try_run_git(args: &[&str]) -> Result<Result<String, String>> {
     Ok(if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) })
 }
 
-/// Runs git in the current folder.
+/// Runs git in the current folder, and expects it to succeed.
 fn run_git(args: &[&str]) -> Result<String> {
     try_run_git(args)?.map_err(|message| anyhow!("git {}: {message}", args.join(" ")))
 }
@@ -58,7 +60,7 @@ pub fn resolve_commit(revision: &str) -> Result<String> {
 }
 
 /// Fetches a branch given in the form `origin/main`.
-fn fetch_remote_branch(revision: &str) -> Result<Result<String, String>> {
+fn fetch_remote_branch(revision: &str) -> Result<GitOutput> {
     let remotes = run_git(&["remote"])?;
     let Some((remote, branch)) = revision
         .split_once('/')

@@ -1,8 +1,6 @@
 //! Runs plans and experiments in real browsers. `fwit-webdriver` drives the browsers, and the CLI
 //! serves their page.
 
-use crate::inputs;
-use fwit_plan::data::SuppliedInputs;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Instant;
 
@@ -13,6 +11,7 @@ use axum::routing::get;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::run::remote_progress::RemoteProgressWithHistory;
 use fwit_http_server::page as page_server;
+use fwit_plan::data::SuppliedInputs;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
@@ -29,7 +28,7 @@ use crate::flags::BrowserFlags;
 use crate::progress::ProgressReporter;
 use crate::status_line::StatusLine;
 use crate::terminal::{TerminalTextBuilder, TerminalTone};
-use crate::{page, serve};
+use crate::{inputs, page, serve};
 
 /// How each browser of a run ended. Empty for a run without browsers.
 #[derive(Debug, Default)]
@@ -141,18 +140,18 @@ async fn serve_page_for_browsers(
         Err(error) => return Err(error),
     };
     if let Some(address) = &address {
-        progress.line_printer()(&format!("Watch it at {address}{}", Route::Watch));
+        progress.print_line(&format!("Watch it at {address}{}", Route::Watch));
     }
     let page = flags.page_url.clone().or(address).unwrap_or_default();
     let api_key = inputs::read_api_key_from_env(flags)?;
-    let place = match &flags.webdriver {
+    let source = match &flags.webdriver {
         Some(url) => BrowserSource::Server(url.clone()),
         None => {
             BrowserSource::Local { driver: flags.driver.clone(), browser: flags.browser.clone() }
         }
     };
     let settings = BrowserSettings {
-        source: place,
+        source,
         browsers: flags.browsers.unwrap_or(1),
         firefox: flags.firefox,
         page,
@@ -240,7 +239,8 @@ impl From<&RemoteProgressSnapshot> for StatusLine {
             elapsed: status.elapsed,
             total: status.total,
             rate_per_s: status.sum.rate_per_s,
-            p50_p99_ms: [p50, p99],
+            p50_ms: p50,
+            p99_ms: p99,
             errors: status.sum.errors,
             search: None,
             progress: None,
@@ -264,16 +264,17 @@ pub fn write_browser_outcomes(sheet: &mut TerminalTextBuilder, outcomes: &Browse
         let name = format!("{} ({})", browser.name, browser.description);
         match &browser.completion {
             BrowserCompletion::Complete => {}
-            BrowserCompletion::Recovered { reason: why, until } => {
-                let text =
-                    format!("{name} disconnected: {why}. Its results are included up to {until}.");
+            BrowserCompletion::Recovered { reason, until } => {
+                let text = format!(
+                    "{name} disconnected: {reason}. Its results are included up to {until}."
+                );
                 sheet.add_list_item("!", TerminalTone::Warn, &text);
             }
-            BrowserCompletion::Lost(why) => {
+            BrowserCompletion::Lost(reason) => {
                 sheet.add_list_item(
                     "!",
                     TerminalTone::Bad,
-                    &format!("{name} disconnected: {why}. None of its results were saved."),
+                    &format!("{name} disconnected: {reason}. None of its results were saved."),
                 );
             }
         }

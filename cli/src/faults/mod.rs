@@ -43,11 +43,23 @@ struct FaultCommands {
     undo: Option<String>,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+struct FaultOnNode {
+    name: String,
+    node: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum UndoState {
+    /// The undo command has not been started, or has failed.
+    Due,
+    Running,
+}
+
 #[derive(Debug, Default)]
 struct InjectionState {
-    /// Injected faults that still have to be undone, keyed by fault name and node name. The value
-    /// is whether the undo command is running.
-    pending_undo: BTreeMap<(String, String), bool>,
+    /// Injected faults that still have to be undone.
+    pending_undo: BTreeMap<FaultOnNode, UndoState>,
     /// Only one command runs per node at a time, so that a fault's undo runs after its injection.
     node_locks: BTreeMap<String, Arc<tokio::sync::Mutex<()>>>,
     /// The process groups of the commands that are injecting a fault, by node.
@@ -158,9 +170,11 @@ impl ShellFaultInjector {
         let mut state = self.lock_state();
         state.is_exiting = true;
         state.injecting.values().copied().for_each(command::kill_process_group);
-        for ((name, node), running) in std::mem::take(&mut state.pending_undo) {
+        for (FaultOnNode { name, node }, undo_state) in std::mem::take(&mut state.pending_undo) {
             let undo = self.definitions.get(&name).and_then(|commands| commands.undo.as_ref());
-            if let Some(undo) = undo.filter(|_| !running) {
+            if undo_state == UndoState::Due
+                && let Some(undo) = undo
+            {
                 command::spawn_detached(&undo.replace(NODE_PLACEHOLDER, &node));
             }
         }
@@ -174,14 +188,16 @@ impl ShellFaultInjector {
     async fn run_fault_command(self, name: String, node: String, undo: bool) -> Result<(), String> {
         let node_lock = self.lock_state().node_locks.entry(node.clone()).or_default().clone();
         let _guard = node_lock.lock().await;
-        let fault = (name, node);
+        let fault = FaultOnNode { name, node };
         let Some(command) = self.spawn_fault_command(&fault, undo)? else { return Ok(()) };
         let outcome = command.wait(self.command_timeout).await;
         let mut state = self.lock_state();
-        match (undo, &outcome) {
-            (true, Ok(())) => drop(state.pending_undo.remove(&fault)),
-            (true, Err(_)) => drop(state.pending_undo.insert(fault, false)),
-            (false, _) => drop(state.injecting.remove(&fault.1)),
+        if !undo {
+            state.injecting.remove(&fault.node);
+        } else if outcome.is_ok() {
+            state.pending_undo.remove(&fault);
+        } else {
+            state.pending_undo.insert(fault, UndoState::Due);
         }
         outcome
     }
@@ -190,27 +206,32 @@ impl ShellFaultInjector {
     /// meanwhile, so that [`ShellFaultInjector::undo_all_detached`] sees every running command.
     fn spawn_fault_command(
         &self,
-        fault: &(String, String),
+        fault: &FaultOnNode,
         undo: bool,
     ) -> Result<Option<RunningCommand>, String> {
-        let (name, node) = fault;
+        let FaultOnNode { name, node } = fault;
         let mut state = self.lock_state();
         if state.is_exiting {
             return Err("fwit is exiting".into());
         }
         let Some(commands) = self.definitions.get(name) else { return Ok(None) };
         if undo {
-            let (Some(text), Some(running)) = (&commands.undo, state.pending_undo.get_mut(fault))
+            let (Some(text), Some(undo_state)) =
+                (&commands.undo, state.pending_undo.get_mut(fault))
             else {
                 return Ok(None);
             };
             let command = RunningCommand::spawn(&text.replace(NODE_PLACEHOLDER, node))?;
-            *running = true;
+            *undo_state = UndoState::Running;
             return Ok(Some(command));
         }
         let command = RunningCommand::spawn(&commands.inject.replace(NODE_PLACEHOLDER, node))?;
-        state.injecting.extend(command.process_group_id().map(|id| (node.clone(), id)));
-        state.pending_undo.extend(commands.undo.as_ref().map(|_| (fault.clone(), false)));
+        if let Some(group_id) = command.process_group_id() {
+            state.injecting.insert(node.clone(), group_id);
+        }
+        if commands.undo.is_some() {
+            state.pending_undo.insert(fault.clone(), UndoState::Due);
+        }
         Ok(Some(command))
     }
 }

@@ -5,7 +5,7 @@ use clap::{Arg, Command};
 /// A command with more flags has a short help.
 const MAX_FLAGS_IN_SHORT_HELP: usize = 12;
 
-/// The flags of a short help.
+/// For each command, the flags of its short help, separated by spaces.
 const EVERYDAY_FLAGS: [(&str, &str); 9] = [
     (
         "run",
@@ -130,6 +130,7 @@ pub(super) fn with_examples(command: Command, name: &str) -> Command {
     })
 }
 
+/// `list` has the form of [`EVERYDAY_FLAGS`].
 fn is_listed(list: &[(&str, &str)], command: &str, flag: &Arg) -> bool {
     let mut names =
         list.iter().filter(|(name, _)| *name == command).flat_map(|(_, flags)| flags.split(' '));

@@ -56,29 +56,35 @@ impl BaselineRules {
 
     /// One check per rule. It fails only if the run is worse than each baseline.
     pub(super) fn evaluate(&self, run: &LoadedRun) -> Vec<Check> {
-        let by_baseline = |baseline| {
-            regression::evaluate_baseline_rules(
+        let mut checks_by_baseline: Vec<Vec<Check>> = Vec::new();
+        for baseline in &self.runs {
+            checks_by_baseline.push(regression::evaluate_baseline_rules(
                 &self.rules,
                 as_comparison_side(baseline),
                 as_comparison_side(run),
-            )
-        };
-        let results: Vec<Vec<Check>> = self.runs.iter().map(by_baseline).collect();
-        let missing = self.missing.first().map(|path| {
-            format!(
+            ));
+        }
+
+        let mut checks = Vec::new();
+        for (index, rule) in self.rules.iter().enumerate() {
+            let of_rule = checks_by_baseline.iter().filter_map(|list| list.get(index));
+            checks.push(match of_rule.min_by_key(|check| check.status) {
+                Some(best) => best.clone(),
+                None => self.check_without_baseline(rule),
+            });
+        }
+        checks
+    }
+
+    fn check_without_baseline(&self, rule: &BaselineRule) -> Check {
+        let reason = match self.missing.first() {
+            Some(path) => format!(
                 "{} does not exist yet. Save this run there as the first baseline",
                 path.display()
-            )
-        });
-        let check = |(index, rule): (usize, &BaselineRule)| {
-            let best =
-                results.iter().filter_map(|list| list.get(index)).min_by_key(|check| check.status);
-            best.cloned().unwrap_or_else(|| {
-                Check::new(CheckKind::BaselineRule, &rule.text)
-                    .with_result(CheckStatus::NotChecked, missing.clone().unwrap_or_default())
-            })
+            ),
+            None => String::new(),
         };
-        self.rules.iter().enumerate().map(check).collect()
+        Check::new(CheckKind::BaselineRule, &rule.text).with_result(CheckStatus::NotChecked, reason)
     }
 
     /// Adds a warning for each baseline whose plan differs from the run's.

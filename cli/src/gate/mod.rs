@@ -10,8 +10,6 @@ pub mod json;
 mod junit;
 mod markdown;
 
-use std::path::PathBuf;
-
 use anyhow::Result;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
@@ -23,7 +21,7 @@ pub use self::baseline::{BaselineRules, unusable_baseline_reason};
 pub use self::json::{print_json_result, run_json_fields};
 use crate::exit::ExitOutcome;
 use crate::files::{self, LoadedRun};
-use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, RunGateFlags};
+use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, ReportPaths, RunGateFlags};
 
 impl ExitPolicyFlags {
     /// Marks the checks that do not count.
@@ -88,7 +86,7 @@ impl ExperimentGateFlags {
     /// Writes the files that the flags name.
     pub fn write_reports(&self, view: &ExperimentView) -> Result<()> {
         write_document_reports(
-            [&self.junit, &self.markdown],
+            self.report_paths(),
             &view.name,
             &fwit_view_model::document::experiment::experiment_document(
                 view,
@@ -103,17 +101,17 @@ impl ExperimentGateFlags {
 
 /// Writes the files of `--junit` and `--markdown`.
 pub fn write_document_reports(
-    [junit, markdown]: [&Option<PathBuf>; 2],
+    paths: ReportPaths<'_>,
     name: &str,
     document: &Document,
     checks: &[Check],
     policy: ExitPolicyFlags,
 ) -> Result<()> {
-    if let Some(path) = junit {
+    if let Some(path) = paths.junit {
         files::write_output(path, &junit::render_junit_xml(name, 0.0, checks, policy))?;
     }
     markdown::write_report_and_step_summary(
-        markdown.as_deref(),
+        paths.markdown,
         &fwit_export::render_markdown_summary(document),
     )
 }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use anyhow::{Result, anyhow, bail, ensure};
+use anyhow::{Result, anyhow, ensure};
 use fwit_native_transport::clock::NativeClock;
 use fwit_native_transport::transport::{CertificateAdvice, NativeTransport};
 use fwit_plan::plan::{BaseUrl, Plan};
@@ -47,6 +47,7 @@ impl EngineCredentials {
             has_credentials || flags.trust.is_empty(),
             "--trust is for --key-env, --client-cert and --fault: leave it out"
         );
+
         let parse = |text: &String| {
             BaseUrl::parse(text)
                 .map(|url| url.without_path())
@@ -58,8 +59,10 @@ impl EngineCredentials {
         let key = BrowserFlags { key_env: flags.key_env.clone(), ..BrowserFlags::default() };
         let privileged = NativeClientConfig::new(&sender, &key)?.with_faults(faults.clone());
         if !sender.network.ca.is_empty() {
+            // Report a wrong --ca now, and not at the first load.
             privileged.tls_config()?;
         }
+
         sender.network.certificate = Default::default();
         let mut anonymous = NativeClientConfig::new(&sender, &BrowserFlags::default())?;
         anonymous.network.clock = privileged.network.clock;
@@ -116,27 +119,41 @@ impl EngineCredentials {
         );
         let uses_commands =
             plans.iter().any(|plan| !plan.unsupported_fault_problems(|_| None).is_empty());
+
         let config = match reached.difference(&self.origins).next() {
             None => {
-                for plan in plans.iter_mut() {
-                    self.faults.validate_names(plan)?;
-                    if api_key.is_none() {
-                        add_trusted_origins(&mut plan.cluster, &self.named_origins())?;
-                    }
-                }
-                *api_key = api_key.take().or_else(|| self.privileged.api_key.clone());
+                self.grant_credentials(plans, api_key)?;
                 &self.privileged
             }
-            Some(other)
-                if !reached.is_disjoint(&self.origins)
-                    || uses_commands && !self.origins.is_empty() =>
-            {
-                bail!(
-                    "The credentials and commands of fwit's command line are not for {other}. Remove it from the plan, or start fwit with --trust {other} too."
-                )
+            Some(unnamed) => {
+                let needs_credentials = !reached.is_disjoint(&self.origins)
+                    || (uses_commands && !self.origins.is_empty());
+                ensure!(
+                    !needs_credentials,
+                    "The credentials and commands of fwit's command line are not for {unnamed}. Remove it from the plan, or start fwit with --trust {unnamed} too."
+                );
+                &self.anonymous
             }
-            Some(_) => &self.anonymous,
         };
         plans.iter().map(|plan| config.transport_for(&plan.cluster)).collect()
+    }
+
+    /// For plans that reach only the named origins. The key of the command line may go to all of
+    /// those, but a key from the page may not.
+    fn grant_credentials(
+        &self,
+        plans: &mut [&mut Plan],
+        api_key: &mut Option<String>,
+    ) -> Result<()> {
+        for plan in plans {
+            self.faults.validate_names(plan)?;
+            if api_key.is_none() {
+                add_trusted_origins(&mut plan.cluster, &self.named_origins())?;
+            }
+        }
+        if api_key.is_none() {
+            api_key.clone_from(&self.privileged.api_key);
+        }
+        Ok(())
     }
 }

@@ -29,6 +29,12 @@ struct EndedRun {
     save_error: Option<String>,
 }
 
+/// The page that gets the messages of one run.
+struct Follower {
+    page: PageConnection,
+    run_index: usize,
+}
+
 #[derive(Default)]
 pub struct PageLoad {
     runs: Vec<QueuedRun>,
@@ -38,8 +44,7 @@ pub struct PageLoad {
     /// The current run's latest message of each kind that a page needs to catch up.
     progress: RefCell<Vec<FromWorker>>,
     handle: RefCell<Rc<RunHandle>>,
-    /// The page, and the index of the run that it follows.
-    follower: RefCell<Option<(PageConnection, usize)>>,
+    follower: RefCell<Option<Follower>>,
     /// The number of results up to the last one that a page has got.
     delivered: Cell<usize>,
     is_stopped: Cell<bool>,
@@ -73,7 +78,7 @@ impl PageLoad {
         Ok(PageLoad {
             runs,
             is_experiment,
-            follower: Some((page, 0)).into(),
+            follower: Some(Follower { page, run_index: 0 }).into(),
             is_running: true.into(),
             ..PageLoad::default()
         })
@@ -84,7 +89,8 @@ impl PageLoad {
     }
 
     pub fn describe(&self) -> NativeLoad {
-        let has_page = self.follower.borrow().as_ref().is_some_and(|(page, _)| page.is_open());
+        let has_page =
+            self.follower.borrow().as_ref().is_some_and(|follower| follower.page.is_open());
         let has_news = self.is_running() || self.delivered.get() < self.results.borrow().len();
         NativeLoad {
             runs: self.runs.clone(),
@@ -94,7 +100,7 @@ impl PageLoad {
     }
 
     pub fn is_followed_by(&self, page: &PageConnection) -> bool {
-        self.follower.borrow().as_ref().is_some_and(|(follower, _)| follower == page)
+        self.follower.borrow().as_ref().is_some_and(|follower| follower.page == *page)
     }
 
     pub fn control(&self, message: ToWorker) {
@@ -108,13 +114,15 @@ impl PageLoad {
         let Some(index) = self.runs.iter().take(begun).position(|run| run.id == run_id) else {
             return page.send(&FromWorker::Failed("fwit did not start this run.".into()));
         };
-        if let Some((before, _)) = self
-            .follower
-            .replace(Some((page.clone(), index)))
-            .filter(|(before, _)| before != page && self.is_running())
+        let previous =
+            self.follower.replace(Some(Follower { page: page.clone(), run_index: index }));
+        if let Some(previous) = previous
+            && previous.page != *page
+            && self.is_running()
         {
-            before.send(&FromWorker::Failed("The load continues in another tab.".into()));
+            previous.page.send(&FromWorker::Failed("The load continues in another tab.".into()));
         }
+
         if let Some(result) = self.results.borrow().get(index) {
             self.delivered.set(index + 1);
             if let Some(error) = &result.save_error {
@@ -128,11 +136,14 @@ impl PageLoad {
 
     /// Returns whether a page follows the current run.
     fn send(&self, message: &FromWorker) -> bool {
-        let follower = self.follower.borrow();
-        let follower = follower
-            .as_ref()
-            .filter(|(page, index)| page.is_open() && *index == self.results.borrow().len());
-        follower.inspect(|(page, _)| page.send(message)).is_some()
+        let current_run = self.results.borrow().len();
+        match &*self.follower.borrow() {
+            Some(Follower { page, run_index }) if page.is_open() && *run_index == current_run => {
+                page.send(message);
+                true
+            }
+            _ => false,
+        }
     }
 
     fn report_progress(&self, message: FromWorker, checkpoint: &CheckpointFile) {

@@ -25,6 +25,8 @@ use crate::{files, native};
 
 /// A page that sends messages faster than the engine reads them has to wait.
 const MAX_QUEUED_EVENTS: usize = 16;
+/// As much as a main thread has, on which the engine runs otherwise.
+const ENGINE_STACK_BYTES: usize = 8 << 20;
 
 pub struct NativeEngine {
     token: String,
@@ -44,6 +46,7 @@ impl NativeEngine {
             .with_context(|| format!("cannot create {}", folder.display()))?;
         files::check_writable(&folder.join("run.fwit.json"))
             .context("results cannot be saved: name another folder with --output")?;
+
         let token = format!("{:016x}{:016x}", getrandom::u64()?, getrandom::u64()?);
         let (events, received) = mpsc::channel(MAX_QUEUED_EVENTS);
         let (exited, exit) = oneshot::channel();
@@ -54,8 +57,8 @@ impl NativeEngine {
             tokio::spawn(async move { stop.send(SessionEvent::Shutdown).await });
         };
         InterruptFlag::install_handler(|_| (), request_stop, move || faults.undo_all_detached())?;
-        // As much as a main thread has, on which the engine runs otherwise.
-        let thread = std::thread::Builder::new().stack_size(8 << 20);
+
+        let thread = std::thread::Builder::new().stack_size(ENGINE_STACK_BYTES);
         thread.spawn(move || {
             exited.send(native::block_on_local(run_session(received, credentials, folder)))
         })?;

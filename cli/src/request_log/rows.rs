@@ -11,8 +11,10 @@ pub(super) const HEADER: &str = "time,client,operation,node,status,outcome,laten
 /// Appends rows to a buffer. It runs on the engine's thread, so it avoids `format!`.
 #[derive(Debug, Default)]
 pub(super) struct RowWriter {
-    /// The Unix time of the last row in whole seconds, and that time as text.
-    second: (i64, Vec<u8>),
+    /// The Unix time of the last row, in whole seconds.
+    second: i64,
+    /// That time as text, which most rows reuse.
+    second_text: Vec<u8>,
 }
 
 impl RowWriter {
@@ -36,7 +38,7 @@ impl RowWriter {
 
     /// RFC 3339, in UTC and with microseconds.
     fn write_time(&mut self, out: &mut Vec<u8>, unix_time_us: i64) {
-        let (second, text) = &mut self.second;
+        let RowWriter { second, second_text: text } = self;
         if text.is_empty() || *second != unix_time_us.div_euclid(1_000_000) {
             *second = unix_time_us.div_euclid(1_000_000);
             let time = jiff::Timestamp::from_second(*second).unwrap_or_default();

@@ -56,30 +56,8 @@ fn to_terminal_tone(tone: tone::ColorTone) -> TerminalTone {
 pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
     for block in blocks.iter().filter(|block| !block.is_empty()) {
         match block {
-            Block::Text(TextStyle::Verdict | TextStyle::Heading, text) => {
-                sheet.add_paragraph(TerminalTone::Strong, text);
-            }
-            Block::Text(TextStyle::Lead | TextStyle::Plain, text) => {
-                sheet.add_paragraph(TerminalTone::Plain, text);
-            }
-            Block::Text(TextStyle::Hint, text) => sheet.add_paragraph(TerminalTone::Faint, text),
-            Block::Text(TextStyle::Warning, text) => {
-                sheet.add_list_item("!", TerminalTone::Warn, text);
-            }
-            Block::Text(TextStyle::Error, text) => sheet.add_paragraph(TerminalTone::Bad, text),
-            Block::Check(CheckStatus::Passed, text) => {
-                sheet.add_list_item("✓", TerminalTone::Good, text);
-            }
-            Block::Check(CheckStatus::Failed, text) => {
-                sheet.add_list_item("✗", TerminalTone::Bad, text);
-            }
-            Block::Check(status, text) => {
-                sheet.add_list_item(
-                    "?",
-                    TerminalTone::Warn,
-                    &format!("{text} [{}]", status.label()),
-                );
-            }
+            Block::Text(style, text) => write_text(sheet, *style, text),
+            Block::Check(status, text) => write_check(sheet, *status, text),
             Block::Note(note) => {
                 let tone = to_terminal_tone(note.tone);
                 let mark =
@@ -106,13 +84,36 @@ pub fn write_blocks(sheet: &mut TerminalTextBuilder, blocks: &[Block]) {
                 omitted.iter().for_each(|text| sheet.add_paragraph(TerminalTone::Faint, text));
             }
             Block::Alternatives(_, options) => {
-                options.iter().take(1).for_each(|option| write_blocks(sheet, &option.1));
+                // A terminal has no switch, so it shows the default.
+                if let Some((_, blocks)) = options.first() {
+                    write_blocks(sheet, blocks);
+                }
             }
-            Block::Text(TextStyle::Code, _)
-            | Block::LatencyBreakdown(_)
+            Block::LatencyBreakdown(_)
             | Block::Charts(_)
             | Block::Collapsible(..)
             | Block::Control(_) => {}
+        }
+    }
+}
+
+fn write_text(sheet: &mut TerminalTextBuilder, style: TextStyle, text: &str) {
+    match style {
+        TextStyle::Verdict | TextStyle::Heading => sheet.add_paragraph(TerminalTone::Strong, text),
+        TextStyle::Lead | TextStyle::Plain => sheet.add_paragraph(TerminalTone::Plain, text),
+        TextStyle::Hint => sheet.add_paragraph(TerminalTone::Faint, text),
+        TextStyle::Warning => sheet.add_list_item("!", TerminalTone::Warn, text),
+        TextStyle::Error => sheet.add_paragraph(TerminalTone::Bad, text),
+        TextStyle::Code => {}
+    }
+}
+
+fn write_check(sheet: &mut TerminalTextBuilder, status: CheckStatus, text: &str) {
+    match status {
+        CheckStatus::Passed => sheet.add_list_item("✓", TerminalTone::Good, text),
+        CheckStatus::Failed => sheet.add_list_item("✗", TerminalTone::Bad, text),
+        CheckStatus::Inconclusive | CheckStatus::NotChecked => {
+            sheet.add_list_item("?", TerminalTone::Warn, &format!("{text} [{}]", status.label()));
         }
     }
 }

@@ -8,17 +8,26 @@ use crate::terminal::{
 };
 
 const MAX_BARS: usize = 8;
+/// Fewer bars show no shape.
+const MIN_BARS: usize = 3;
 /// Latencies below this share one bar, because clocks can't distinguish them.
 const MIN_RESOLVED_LATENCY_US: f64 = 10.0;
 /// Length of the longest bar, in columns.
 const MAX_BAR_WIDTH: f64 = 36.0;
 
+/// A bin of the histogram, or several neighbouring ones.
+#[derive(Clone, Copy, Debug, PartialEq)]
+struct Bar {
+    from_us: f64,
+    count: u64,
+}
+
 /// Adds the latencies of all operations, if the run has them.
 pub fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
     let Some(all) = run.histograms.iter().find(|h| h.op.is_none()) else { return };
     let bars = merge_bins_into_bars(all);
-    let max_count = bars.iter().map(|(_, count)| *count).max().unwrap_or(0);
-    if bars.len() < 3 || max_count == 0 {
+    let max_count = bars.iter().map(|bar| bar.count).max().unwrap_or(0);
+    if bars.len() < MIN_BARS || max_count == 0 {
         return;
     }
     let mut table = TerminalTable::new(vec![
@@ -26,7 +35,7 @@ pub fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
         TerminalColumn::left_aligned(""),
         TerminalColumn::right_aligned("responses"),
     ]);
-    for (from_us, count) in bars {
+    for Bar { from_us, count } in bars {
         let length = MAX_BAR_WIDTH * count as f64 / max_count as f64;
         table.add_row(vec![
             number_format::format_ms(from_us).into(),
@@ -39,22 +48,32 @@ pub fn write_latency_histogram(sheet: &mut TerminalTextBuilder, run: &RunView) {
     sheet.add_blank_line();
 }
 
-/// Merges neighbouring bins into a few bars. Returns the start of each in µs, and its number of
-/// responses.
-fn merge_bins_into_bars(histogram: &LogHistogram) -> Vec<(f64, u64)> {
-    let all = histogram.edges_us.iter().copied().zip(histogram.counts.iter().copied());
-    let (short, rest): (Vec<_>, Vec<_>) =
-        all.partition(|(from, _)| *from < MIN_RESOLVED_LATENCY_US);
-    let shortest = short.iter().map(|bin| bin.1).sum::<u64>();
-    let is_nonempty = |(_, count): &(f64, u64)| *count > 0;
-    let first = rest.iter().position(is_nonempty).unwrap_or(0);
-    let end = rest.iter().rposition(is_nonempty).map_or(first, |last| last + 1);
-    let bins = rest.get(first..end).unwrap_or_default();
-    let sum = |bins: &[(f64, u64)]| -> (f64, u64) {
-        (bins.first().map_or(0.0, |bin| bin.0), bins.iter().map(|bin| bin.1).sum())
-    };
-    let bars = bins.chunks(bins.len().div_ceil(MAX_BARS).max(1)).map(sum);
-    (shortest > 0).then_some((0.0, shortest)).into_iter().chain(bars).collect()
+/// Merges neighbouring bins into a few bars.
+fn merge_bins_into_bars(histogram: &LogHistogram) -> Vec<Bar> {
+    let mut unresolved = Bar { from_us: 0.0, count: 0 };
+    let mut bins = Vec::new();
+    for (&from_us, &count) in histogram.edges_us.iter().zip(&histogram.counts) {
+        if from_us < MIN_RESOLVED_LATENCY_US {
+            unresolved.count += count;
+        } else {
+            bins.push(Bar { from_us, count });
+        }
+    }
+
+    // Leave out the empty bins at both ends.
+    let first = bins.iter().position(|bin| bin.count > 0).unwrap_or(0);
+    let end = bins.iter().rposition(|bin| bin.count > 0).map_or(first, |last| last + 1);
+    let bins = &bins[first..end];
+
+    let mut bars = Vec::new();
+    if unresolved.count > 0 {
+        bars.push(unresolved);
+    }
+    for group in bins.chunks(bins.len().div_ceil(MAX_BARS).max(1)) {
+        let count = group.iter().map(|bin| bin.count).sum();
+        bars.push(Bar { from_us: group[0].from_us, count });
+    }
+    bars
 }
 
 /// A bar in steps of an eighth of a column, rounded up so that a small count is visible.
@@ -86,8 +105,11 @@ mod tests {
             counts: counts.clone(),
             ..LogHistogram::default()
         });
-        assert_eq!(bars.iter().map(|b| b.1).sum::<u64>(), counts.iter().sum::<u64>());
-        assert_eq!((bars.len(), bars[0], bars[1]), (7, (0.0, 3), (20.0, 6)));
+        assert_eq!(bars.iter().map(|bar| bar.count).sum::<u64>(), counts.iter().sum::<u64>());
+        assert_eq!(
+            (bars.len(), bars[0], bars[1]),
+            (7, Bar { from_us: 0.0, count: 3 }, Bar { from_us: 20.0, count: 6 })
+        );
         assert_eq!(
             (render_bar(0.0), render_bar(0.01), render_bar(2.5)),
             (String::new(), "▏".into(), "██▌".into())

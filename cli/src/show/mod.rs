@@ -78,7 +78,7 @@ fn item_text(item: &OpenedItem, text: TextFlags) -> String {
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
     match item {
         OpenedItem::Run(run) => write_run(&mut sheet, &run.view, text),
-        OpenedItem::Experiment(experiment) => write_experiment(&mut sheet, &experiment.1, text),
+        OpenedItem::Experiment(experiment) => write_experiment(&mut sheet, &experiment.view, text),
         OpenedItem::Plan(plan) => {
             sheet.add_paragraph(TerminalTone::Strong, &plan.name);
             sheet.add_paragraph(TerminalTone::Plain, &describe_plan(plan));
@@ -97,9 +97,10 @@ fn item_json(item: &OpenedItem, file: &Path) -> Value {
         OpenedItem::Run(run) => {
             with_checks(run_json_fields(&run.view, Some(file)), &run.view.file.checks)
         }
-        OpenedItem::Experiment(experiment) => {
-            with_checks(experiment_json_fields(&experiment.1, Some(file)), &experiment.1.checks)
-        }
+        OpenedItem::Experiment(experiment) => with_checks(
+            experiment_json_fields(&experiment.view, Some(file)),
+            &experiment.view.checks,
+        ),
         OpenedItem::Plan(plan) => {
             json!({ "answer": describe_plan(plan), "file": file.display().to_string() })
         }

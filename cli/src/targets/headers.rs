@@ -6,6 +6,7 @@ use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::settings::{Setting, change_plan};
+use fwit_plan::protocol::file::ProtocolFile;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, header_problems};
 use fwit_plan::secret::{has_placeholder, is_secret_name, redact_header};
 use fwit_request_import::{auth_spec_from_header, escape_unknown_placeholders};
@@ -17,46 +18,20 @@ pub(super) fn add_headers(
     has_api_key: bool,
     inputs: &mut SuppliedInputs,
 ) -> Result<Plan> {
-    let SuppliedInputs { secret_headers: secrets, secret_templates, .. } = inputs;
     let mut protocol = plan.cluster.protocol.source_file().clone();
-    let mut seen: Vec<String> =
-        secrets.0.iter().map(|(name, _)| name.to_ascii_lowercase()).collect();
+    let mut seen =
+        Vec::from_iter(inputs.secret_headers.0.iter().map(|(name, _)| name.to_ascii_lowercase()));
     for header in headers {
-        // The text is not quoted, because it may be a credential.
-        let (name, value) =
-            header.split_once(':').context("--header: write 'NAME: VALUE', in quotes")?;
-        let (name, value, lower) = (name.trim(), value.trim(), name.trim().to_ascii_lowercase());
-        ensure!(
-            !name.contains(' '),
-            "--header: write 'NAME: VALUE', with the colon after the name"
-        );
-        let problems = header_problems(name, value);
-        ensure!(problems.is_empty(), "--header {name}: {}", problems.join("; "));
+        let (name, value) = parse_header(header)?;
+        let lower = name.to_ascii_lowercase();
         ensure!(
             !seen.contains(&lower),
             "--header: {name} is given twice. Join its values in one header"
         );
-        let is_key_header =
-            protocol.auth.as_ref().is_some_and(|auth| auth.header.eq_ignore_ascii_case(name));
-        let template = escape_unknown_placeholders(value);
-        let is_secret = is_secret_name(name) || is_key_header || lower == "cookie";
-        if is_secret && !has_placeholder(&template) {
-            secrets.0.push((name.into(), value.into()));
-        } else {
-            let template = if protocol.version > 1 { template } else { value.into() };
-            if is_secret && redact_header(name, &template) != template {
-                secret_templates.0.push((name.into(), template.clone()));
-            }
-            let requests = protocol.operations.iter_mut().map(|operation| &mut operation.request);
-            for request in requests {
-                request.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
-                request.content_type.take_if(|_| lower == "content-type");
-            }
-            protocol.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
-            protocol.headers.insert(name.into(), template);
-        }
         seen.push(lower);
+        add_header(&mut protocol, inputs, name, value);
     }
+
     if let Some(auth) = protocol.auth.as_ref().filter(|_| has_api_key) {
         ensure!(
             !seen.contains(&auth.header.to_ascii_lowercase()),
@@ -66,9 +41,10 @@ pub(super) fn add_headers(
     }
     // The plan for a URL says where its key belongs, for a later run with --key-env.
     let infers_key_header = !has_api_key && protocol.no_status_requests && protocol.login.is_none();
-    if let Some((name, value)) = secrets.0.first().filter(|_| infers_key_header) {
+    if let Some((name, value)) = inputs.secret_headers.0.first().filter(|_| infers_key_header) {
         protocol.auth = Some(auth_spec_from_header(name, value));
     }
+
     if protocol == *plan.cluster.protocol.source_file() {
         return Ok(plan.clone());
     }
@@ -78,4 +54,45 @@ pub(super) fn add_headers(
         Setting::new("cluster.custom", &json::to_compact_string(&protocol)),
     ];
     change_plan(plan, &settings).map_err(|problem| anyhow!("--header: {problem}"))
+}
+
+/// Returns the name and the value. Errors don't quote the value, which may be a credential.
+fn parse_header(header: &str) -> Result<(&str, &str)> {
+    let (name, value) =
+        header.split_once(':').context("--header: write 'NAME: VALUE', in quotes")?;
+    let (name, value) = (name.trim(), value.trim());
+    ensure!(!name.contains(' '), "--header: write 'NAME: VALUE', with the colon after the name");
+    let problems = header_problems(name, value);
+    ensure!(problems.is_empty(), "--header {name}: {}", problems.join("; "));
+    Ok((name, value))
+}
+
+/// Adds a fixed credential to `inputs`, and any other header to the protocol.
+fn add_header(protocol: &mut ProtocolFile, inputs: &mut SuppliedInputs, name: &str, value: &str) {
+    let is_key_header =
+        protocol.auth.as_ref().is_some_and(|auth| auth.header.eq_ignore_ascii_case(name));
+    let is_secret = is_secret_name(name) || is_key_header || name.eq_ignore_ascii_case("cookie");
+    let escaped = escape_unknown_placeholders(value);
+    if is_secret && !has_placeholder(&escaped) {
+        inputs.secret_headers.0.push((name.into(), value.into()));
+        return;
+    }
+
+    let template: String = if protocol.version > 1 { escaped } else { value.into() };
+    if is_secret && redact_header(name, &template) != template {
+        inputs.secret_templates.0.push((name.into(), template.clone()));
+    }
+    replace_header(protocol, name, template);
+}
+
+/// Sets a header of all requests, and removes the operations' own values for it.
+fn replace_header(protocol: &mut ProtocolFile, name: &str, template: String) {
+    for operation in &mut protocol.operations {
+        operation.request.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
+        if name.eq_ignore_ascii_case("content-type") {
+            operation.request.content_type = None;
+        }
+    }
+    protocol.headers.retain(|other, _| !other.eq_ignore_ascii_case(name));
+    protocol.headers.insert(name.into(), template);
 }

@@ -10,7 +10,7 @@ use std::path::Path;
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_plan::data::SuppliedInputs;
 use fwit_plan::json;
-use fwit_plan::plan::serialization::to_plan_file;
+use fwit_plan::plan::serialization::{PlanFile, to_plan_file};
 use fwit_plan::plan::settings::{Setting, change_plan};
 use fwit_plan::plan::{
     PLAN_PRESETS, Plan, SIM_PRESETS, preset_mix_for_protocol, preset_plan, validate_plan,
@@ -107,45 +107,65 @@ impl Target {
         }
         self.plan =
             headers::add_headers(&self.plan, &flags.header, key_env.is_some(), &mut self.inputs)?;
-        let number = |count: &Option<u32>| count.map(|count| count.to_string());
-        let switch = |is_on: bool| is_on.then(|| "true".to_string());
-        let thresholds = self.plan.thresholds.iter().map(|threshold| &threshold.text);
-        let thresholds =
-            json::to_compact_string(&Vec::from_iter(thresholds.chain(&flags.threshold)));
-        ensure!(
-            flags.timeout.as_ref().is_none_or(|text| text.ends_with(char::is_alphabetic)),
-            "--timeout needs a unit, such as 5s or 500ms"
-        );
-        let of_flags = [
-            ("--nodes", "nodes", flags.nodes.clone()),
-            ("--clients", "clients", number(&flags.clients)),
-            ("--rate", "rate", flags.rate.clone()),
-            ("--requests", "requests", number(&flags.requests)),
-            ("--duration", "duration", flags.duration.clone()),
-            ("--timeout", "timeout", flags.timeout.clone()),
-            ("--verify", "verify", switch(flags.verify)),
-            ("--cleanup", "cleanup", switch(flags.cleanup)),
-            ("--threshold", "thresholds", (!flags.threshold.is_empty()).then_some(thresholds)),
-        ];
-        let of_flags = of_flags.into_iter().filter_map(|(flag, name, value)| {
-            Some((flag.to_string(), Setting::new(name, &value?)))
-        });
-        let of_set = flags.set.iter().map(|setting| (format!("--set {setting}"), setting.clone()));
-        let (sources, settings): (Vec<_>, Vec<_>) = of_flags.chain(of_set).unzip();
-        self.plan = change_plan(&self.plan, &settings).map_err(|problem| {
-            let has_problem = |last: &usize| {
-                change_plan(&self.plan, &settings[..=*last]).err().as_ref() == Some(&problem)
-            };
-            anyhow!(
-                "{}: {problem}",
-                sources[(0..settings.len()).find(has_problem).unwrap_or_default()]
-            )
-        })?;
+        let settings = settings_from_flags(&self.plan, flags)?;
+        self.plan = apply_flag_settings(&self.plan, &settings)?;
         if self.plan.has_name_of_urls() {
             self.plan.name = self.plan.name_from_urls();
         }
         Ok(self)
     }
+}
+
+/// A change to the plan, and the flag that an error about it names.
+struct FlagSetting {
+    flag: String,
+    setting: Setting,
+}
+
+/// `--set` comes last, so that it overrides the other flags.
+fn settings_from_flags(plan: &Plan, flags: &TargetFlags) -> Result<Vec<FlagSetting>> {
+    ensure!(
+        flags.timeout.as_ref().is_none_or(|text| text.ends_with(char::is_alphabetic)),
+        "--timeout needs a unit, such as 5s or 500ms"
+    );
+    let mut settings = Vec::new();
+    let mut add = |flag: &str, name: &str, value: Option<String>| {
+        if let Some(value) = value {
+            settings.push(FlagSetting { flag: flag.into(), setting: Setting::new(name, &value) });
+        }
+    };
+    let number = |count: Option<u32>| count.map(|count| count.to_string());
+    let switch = |is_on: bool| is_on.then(|| "true".to_string());
+
+    add("--nodes", "nodes", flags.nodes.clone());
+    add("--clients", "clients", number(flags.clients));
+    add("--rate", "rate", flags.rate.clone());
+    add("--requests", "requests", number(flags.requests));
+    add("--duration", "duration", flags.duration.clone());
+    add("--timeout", "timeout", flags.timeout.clone());
+    add("--verify", "verify", switch(flags.verify));
+    add("--cleanup", "cleanup", switch(flags.cleanup));
+    if !flags.threshold.is_empty() {
+        let own = plan.thresholds.iter().map(|threshold| &threshold.text);
+        let all = Vec::from_iter(own.chain(&flags.threshold));
+        add("--threshold", "thresholds", Some(json::to_compact_string(&all)));
+    }
+
+    for setting in &flags.set {
+        settings.push(FlagSetting { flag: format!("--set {setting}"), setting: setting.clone() });
+    }
+    Ok(settings)
+}
+
+/// The settings are validated together, so an error names the first flag with which it appears.
+fn apply_flag_settings(plan: &Plan, flag_settings: &[FlagSetting]) -> Result<Plan> {
+    let settings = Vec::from_iter(flag_settings.iter().map(|entry| entry.setting.clone()));
+    change_plan(plan, &settings).map_err(|problem| {
+        let has_problem =
+            |last: &usize| change_plan(plan, &settings[..=*last]).err().as_ref() == Some(&problem);
+        let culprit = (0..settings.len()).find(has_problem).unwrap_or_default();
+        anyhow!("{}: {problem}", flag_settings[culprit].flag)
+    })
 }
 
 /// Whether an argument is a path. A sweep's folder does not hide the preset that it is named after.
@@ -182,35 +202,22 @@ fn plan_from_file_or_preset(name: &str, protocol_name: Option<&str>) -> Result<P
     plan.mix = preset_mix_for_protocol(name, &protocol).with_context(|| {
         format!("{protocol_name} can't write and read by key, which {name} needs")
     })?;
-    plan.subscribers *= u32::from(protocol.supports_event_subscriptions());
+    if !protocol.supports_event_subscriptions() {
+        plan.subscribers = 0;
+    }
     let key_per_client = plan.cluster.protocol.has_key_per_client();
     plan.cluster.protocol = protocol;
-    validate_plan(&fwit_plan::plan::serialization::PlanFile {
-        key_per_client,
-        ..to_plan_file(&plan)
-    })
-    .map_err(|problems| files::validation_error("the plan", &problems))
+    validate_plan(&PlanFile { key_per_client, ..to_plan_file(&plan) })
+        .map_err(|problems| files::validation_error("the plan", &problems))
 }
 
 /// Reads the plan in a file. If no such file exists, `path` may be the name of a preset.
 pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
     let name = path.to_string_lossy();
     if !names_file(&name) && name != "-" {
-        let presets = PLAN_PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
-        ensure!(
-            !is_url(&name),
-            "this command takes a plan, not a URL. `fwit plan URL > plan.json` makes one, and `fwit experiment URL URL` compares two URLs"
-        );
-        return preset_plan(&name).with_context(|| match name.contains('.') {
-            true => format!(
-                "cannot open {name}: there is no such file. A URL begins with http:// or https://"
-            ),
-            false => format!(
-                "there is no plan “{name}”; name a file, a URL, or one of: {}",
-                Vec::from_iter(presets).join(", ")
-            ),
-        });
+        return find_preset(&name);
     }
+
     let items = files::open_items(path).map_err(|error| match error.downcast_ref() {
         Some(fwit_import::ImportError::UnknownFormat { .. }) => anyhow!(
             "{name} is no plan: a plan has the fields `cluster` and `load`. To get one, name the request with flags, such as\n  \
@@ -234,4 +241,21 @@ pub fn load_plan_or_preset(path: &Path) -> Result<Plan> {
             bail!("{name} is an experiment: `fwit experiment {name}` runs it")
         }
     }
+}
+
+/// `name` is no file. The error guesses what it was meant to be.
+fn find_preset(name: &str) -> Result<Plan> {
+    ensure!(
+        !is_url(name),
+        "this command takes a plan, not a URL. `fwit plan URL > plan.json` makes one, and `fwit experiment URL URL` compares two URLs"
+    );
+    if let Some(plan) = preset_plan(name) {
+        return Ok(plan);
+    }
+    if name.contains('.') {
+        bail!("cannot open {name}: there is no such file. A URL begins with http:// or https://");
+    }
+    let presets = PLAN_PRESETS.iter().map(|p| p.name).chain(SIM_PRESETS.iter().map(|p| p.name));
+    let presets = Vec::from_iter(presets).join(", ");
+    bail!("there is no plan “{name}”; name a file, a URL, or one of: {presets}")
 }

@@ -30,25 +30,9 @@ pub(super) fn plan_for_urls(
     flags: &TargetFlags,
     supplied: &mut SuppliedInputs,
 ) -> Result<Plan> {
-    let parse = |arg: &String| {
-        ensure!(!has_unencoded_password(arg), UNENCODED_PASSWORD_ADVICE);
-        TypedUrl::parse(arg).with_context(|| {
-            format!(
-                "“{}…” is not an HTTP URL: write http://HOST:PORT/PATH",
-                arg.split("//").next().unwrap_or_default()
-            )
-        })
-    };
-    let urls: Vec<TypedUrl> = args.iter().map(parse).collect::<Result<_>>()?;
-    let credentials =
-        distinct(urls.iter().map(|url| url.credentials.as_deref().unwrap_or_default()));
-    ensure!(credentials.len() == 1, "all URLs must have the same user and password");
-    if let Some(credentials) = credentials.first().filter(|text| !text.is_empty()) {
-        supplied
-            .secret_headers
-            .0
-            .push(("Authorization".into(), format!("Basic {}", BASE64.encode(credentials))));
-    }
+    let urls: Vec<TypedUrl> = args.iter().map(|arg| parse_url(arg)).collect::<Result<_>>()?;
+    supply_basic_auth(&urls, supplied)?;
+
     let node = |url: String| NodeEntry {
         name: String::new(),
         url,
@@ -76,12 +60,33 @@ pub(super) fn plan_for_urls(
             ..file.cluster
         };
     }
+
     let plan = validate_plan(&file)
         .map_err(|problems| files::validation_error("the plan for this command", &problems))?;
     Ok(match flags.protocol {
         Some(_) => plan.with_generated_name_if_unnamed(),
         None => Plan { name: plan.name_from_urls(), ..plan },
     })
+}
+
+/// An error quotes only the scheme, because the rest may contain a password.
+fn parse_url(arg: &str) -> Result<TypedUrl> {
+    ensure!(!has_unencoded_password(arg), UNENCODED_PASSWORD_ADVICE);
+    let scheme = arg.split("//").next().unwrap_or_default();
+    TypedUrl::parse(arg)
+        .with_context(|| format!("“{scheme}…” is not an HTTP URL: write http://HOST:PORT/PATH"))
+}
+
+/// Turns the user and password of the URLs into a secret header.
+fn supply_basic_auth(urls: &[TypedUrl], supplied: &mut SuppliedInputs) -> Result<()> {
+    let credentials =
+        distinct(urls.iter().map(|url| url.credentials.as_deref().unwrap_or_default()));
+    ensure!(credentials.len() == 1, "all URLs must have the same user and password");
+    if let Some(credentials) = credentials.first().filter(|text| !text.is_empty()) {
+        let value = format!("Basic {}", BASE64.encode(credentials));
+        supplied.secret_headers.0.push(("Authorization".into(), value));
+    }
+    Ok(())
 }
 
 /// No think time and no warm-up, and equal gaps at a fixed rate, as in other tools.
@@ -147,26 +152,31 @@ fn has_request_placeholder(text: &str) -> bool {
         .any(|(name, _)| is_request_placeholder(name))
 }
 
+/// The content type of a JSON object or array. Placeholders may make an object invalid JSON, so
+/// its beginning is enough.
+fn json_content_type(body: &[u8]) -> Option<&'static str> {
+    let is_json = match body.trim_ascii_start() {
+        [b'{', b'"', ..] => true,
+        [b'{' | b'[', ..] => json::parse_json::<IgnoredAny>(body).is_ok(),
+        _ => false,
+    };
+    is_json.then_some("application/json")
+}
+
 /// The body and its content type. A file is sent unchanged, and a text may have placeholders.
 fn body_template(
     body: &str,
     supplied: &mut SuppliedInputs,
 ) -> Result<(String, Option<&'static str>)> {
-    let json_type = |bytes: &[u8]| {
-        let is_json = bytes.trim_ascii_start().starts_with(b"{\"")
-            || json::parse_json::<IgnoredAny>(bytes).is_ok();
-        (is_json && matches!(bytes.trim_ascii_start().first(), Some(b'{' | b'[')))
-            .then_some("application/json")
-    };
     let Some(path) = body.strip_prefix('@') else {
         ensure!(
             !Path::new(body).is_file(),
             "“{body}” is a file. To send its content, write @{body}"
         );
-        return Ok((escape_unknown_placeholders(body), json_type(body.as_bytes())));
+        return Ok((escape_unknown_placeholders(body), json_content_type(body.as_bytes())));
     };
     let file = inputs::read_data_file("body", path).map_err(|error| anyhow!("{error:#}"))?;
-    let content_type = json_type(&file.bytes);
+    let content_type = json_content_type(&file.bytes);
     let text = std::str::from_utf8(&file.bytes).ok();
     if text.is_some_and(has_request_placeholder) {
         terminal::print_stderr_line(&format!(
@@ -174,6 +184,7 @@ fn body_template(
         ));
     }
     if let Some(text) = text.filter(|text| text.len() <= MAX_INLINE_BODY_BYTES) {
+        // Escape every placeholder.
         return Ok((text.replace("${", "${$}{"), content_type));
     }
     let content_type = content_type.or(text.is_none().then_some("application/octet-stream"));

@@ -71,6 +71,14 @@ impl From<String> for TerminalCell {
     }
 }
 
+/// A column that is shown.
+struct VisibleColumn<'a> {
+    /// Its position in a row.
+    index: usize,
+    column: &'a TerminalColumn,
+    width: usize,
+}
+
 #[derive(Clone, Debug)]
 pub struct TerminalTable {
     columns: Vec<TerminalColumn>,
@@ -89,76 +97,93 @@ impl TerminalTable {
 
     /// Renders the table, no wider than `width` if possible.
     pub fn render_lines(&self, width: usize) -> Vec<String> {
-        let width_of = |i: usize| {
-            let cells = self.rows.iter().filter_map(|row| row.get(i));
-            let header = self.columns.get(i).map_or("", |c| c.header.as_str());
-            cells.map(|c| c.text.as_str()).chain([header]).map(display_width).max().unwrap_or(0)
-        };
-        let mut visible: Vec<(usize, usize)> =
-            (0..self.columns.len()).map(|i| (i, width_of(i))).collect();
-        let total = |visible: &[(usize, usize)]| {
-            visible.iter().map(|(_, w)| w + COLUMN_GAP).sum::<usize>().max(COLUMN_GAP) - COLUMN_GAP
-        };
-        let hide_priority = |i: usize| self.columns.get(i).map_or(0, |c| c.hide_priority);
-        while total(&visible) > width {
-            let Some(highest_priority) =
-                visible.iter().map(|(i, _)| hide_priority(*i)).max().filter(|s| *s > 0)
-            else {
-                break;
-            };
-            visible.retain(|(i, _)| hide_priority(*i) != highest_priority);
+        let mut visible = self.columns_at_full_width();
+        hide_columns_to_fit(&mut visible, width);
+        narrow_widest_text_column(&mut visible, width);
+
+        let mut rows = Vec::new();
+        if self.columns.iter().any(|column| !column.header.is_empty()) {
+            let header =
+                |column: &TerminalColumn| TerminalCell::new(&column.header, TerminalTone::Faint);
+            rows.extend(wrap_row(&Vec::from_iter(self.columns.iter().map(header)), &visible));
         }
-        // If the table is still too wide, narrow the widest text column.
-        let excess = total(&visible).saturating_sub(width);
-        let text_columns = visible.iter_mut().filter(|(i, _)| {
-            self.columns.get(*i).is_some_and(|c| c.is_left_aligned && !c.has_whole_texts)
-        });
-        if let Some((_, widest)) = text_columns.max_by_key(|(_, w)| *w) {
-            *widest = widest.saturating_sub(excess).max(MIN_TRUNCATED_WIDTH.min(*widest));
+        for row in &self.rows {
+            rows.extend(wrap_row(row, &visible));
         }
-        let heads: Vec<TerminalCell> = self
-            .columns
-            .iter()
-            .map(|c| TerminalCell::new(&c.header, TerminalTone::Faint))
-            .collect();
-        let has_heads = self.columns.iter().any(|c| !c.header.is_empty());
-        let rows = has_heads.then_some(&heads).into_iter().chain(&self.rows);
-        rows.flat_map(|row| wrap_row(row, &visible))
-            .map(|row| self.render_row(&row, &visible))
-            .collect()
+        rows.iter().map(|row| self.render_row(row, &visible)).collect()
     }
 
-    fn render_row(&self, row: &[TerminalCell], visible: &[(usize, usize)]) -> String {
-        let mut line = String::new();
-        for (position, (i, width)) in visible.iter().enumerate() {
-            let empty = TerminalCell::default();
-            let cell = row.get(*i).unwrap_or(&empty);
-            let column = self.rows.iter().filter_map(|row| Some(row.get(*i)?.text.as_str()));
-            let text = truncate_distinctly(&cell.text, column, *width);
-            let padding = " ".repeat(width.saturating_sub(display_width(&text)));
-            let gap = " ".repeat(if position == 0 { 0 } else { COLUMN_GAP });
-            let painted = cell.tone.paint(&text);
-            let left = self.columns.get(*i).is_some_and(|c| c.is_left_aligned);
-            let last = position + 1 == visible.len();
-            line += &match (left, last) {
-                (true, true) => format!("{gap}{painted}"),
-                (true, false) => format!("{gap}{painted}{padding}"),
-                (false, _) => format!("{gap}{padding}{painted}"),
-            };
+    fn texts_of_column(&self, index: usize) -> impl Iterator<Item = &str> {
+        self.rows.iter().filter_map(move |row| row.get(index)).map(|cell| cell.text.as_str())
+    }
+
+    fn columns_at_full_width(&self) -> Vec<VisibleColumn<'_>> {
+        let mut visible = Vec::new();
+        for (index, column) in self.columns.iter().enumerate() {
+            let widest_cell = self.texts_of_column(index).map(display_width).max().unwrap_or(0);
+            let width = widest_cell.max(display_width(&column.header));
+            visible.push(VisibleColumn { index, column, width });
         }
-        line.trim_end().to_string()
+        visible
+    }
+
+    fn render_row(&self, row: &[TerminalCell], visible: &[VisibleColumn<'_>]) -> String {
+        let empty = TerminalCell::default();
+        let mut cells = Vec::new();
+        for &VisibleColumn { index, column, width } in visible {
+            let cell = row.get(index).unwrap_or(&empty);
+            let text = truncate_distinctly(&cell.text, self.texts_of_column(index), width);
+            let padding = " ".repeat(width.saturating_sub(display_width(&text)));
+            let painted = cell.tone.paint(&text);
+            cells.push(if column.is_left_aligned {
+                painted + &padding
+            } else {
+                padding + &painted
+            });
+        }
+        cells.join(&" ".repeat(COLUMN_GAP)).trim_end().to_string()
     }
 }
 
-/// Splits a row into one row per line. `visible` has the index and width of each visible column.
-fn wrap_row(row: &[TerminalCell], visible: &[(usize, usize)]) -> Vec<Vec<TerminalCell>> {
+fn total_width(visible: &[VisibleColumn<'_>]) -> usize {
+    let gaps = visible.len().saturating_sub(1) * COLUMN_GAP;
+    visible.iter().map(|shown| shown.width).sum::<usize>() + gaps
+}
+
+/// Columns of the same priority are hidden together.
+fn hide_columns_to_fit(visible: &mut Vec<VisibleColumn<'_>>, width: usize) {
+    while total_width(visible) > width {
+        let highest = visible.iter().map(|shown| shown.column.hide_priority).max().unwrap_or(0);
+        if highest == 0 {
+            return;
+        }
+        visible.retain(|shown| shown.column.hide_priority != highest);
+    }
+}
+
+/// Takes what the table exceeds `width` by from a single column.
+fn narrow_widest_text_column(visible: &mut [VisibleColumn<'_>], width: usize) {
+    let excess = total_width(visible).saturating_sub(width);
+    let text_columns = visible
+        .iter_mut()
+        .filter(|shown| shown.column.is_left_aligned && !shown.column.has_whole_texts);
+    if let Some(widest) = text_columns.max_by_key(|shown| shown.width) {
+        let min_width = MIN_TRUNCATED_WIDTH.min(widest.width);
+        widest.width = widest.width.saturating_sub(excess).max(min_width);
+    }
+}
+
+/// Splits a row into one row per line.
+fn wrap_row(row: &[TerminalCell], visible: &[VisibleColumn<'_>]) -> Vec<Vec<TerminalCell>> {
     let mut rows = vec![row.to_vec()];
-    for &(column, width) in visible.iter().filter(|(_, width)| *width >= MIN_WRAPPED_WIDTH) {
-        let Some(cell) = row.get(column) else { continue };
+    for &VisibleColumn { index, width, .. } in
+        visible.iter().filter(|shown| shown.width >= MIN_WRAPPED_WIDTH)
+    {
+        let Some(cell) = row.get(index) else { continue };
         let lines = textwrap::wrap(&cell.text, width);
         rows.resize(rows.len().max(lines.len()), vec![TerminalCell::default(); row.len()]);
         for (cells, line) in rows.iter_mut().zip(lines) {
-            cells[column] = TerminalCell::new(&line, cell.tone);
+            cells[index] = TerminalCell::new(&line, cell.tone);
         }
     }
     rows

@@ -5,6 +5,9 @@ use textwrap::Options;
 use super::table::TerminalTable;
 use super::tone::{TerminalTone, replace_control_chars_with_spaces};
 
+/// Narrower lines would have about one word each.
+const MIN_LINE_WIDTH: usize = 20;
+
 /// Text that is wrapped to a terminal's width.
 #[derive(Clone, Debug)]
 pub struct TerminalTextBuilder {
@@ -41,7 +44,7 @@ impl TerminalTextBuilder {
         tone: TerminalTone,
     ) {
         let indent = " ".repeat(textwrap::core::display_width(mark));
-        let available_width = self.width.saturating_sub(indent.len()).max(20);
+        let available_width = self.width.saturating_sub(indent.len()).max(MIN_LINE_WIDTH);
         // Lines break only at spaces, so that file names can be copied.
         let options = Options::new(available_width)
             .word_separator(textwrap::WordSeparator::AsciiSpace)

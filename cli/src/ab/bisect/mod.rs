@@ -7,12 +7,13 @@ mod result;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_analysis::checks::{Check, CheckKind, planned_checks};
 use fwit_analysis::experiment::extend_experiment;
+use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_plan::json;
 use fwit_plan::plan::{Plan, serialization};
@@ -24,8 +25,7 @@ use fwit_stats::version_search::{
 use serde::{Deserialize, Serialize};
 
 use self::result::{BisectResult, CommitEffect, GitCommit, Slowdown};
-use super::ab_run::BuildStartError;
-use super::ab_run::{self, AbRun, PeriodDesign};
+use super::ab_run::{self, AbRun, BuildStartError, PeriodDesign};
 use super::process_faults::SignalFaultInjector;
 use super::variant_build::VariantBuild;
 use super::worktree;
@@ -35,6 +35,10 @@ use crate::flags::{BisectFlags, BrowserFlags};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
+
+const SHORT_HASH_CHARS: usize = 10;
+/// The index of the later commit among the variants of a comparison.
+const CANDIDATE_VARIANT: usize = 1;
 
 /// The results so far, saved in `known.json`.
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -49,6 +53,21 @@ struct SavedBisectProgress {
     proven: BTreeSet<String>,
     /// The commit that was found, compared with its parent.
     step: Option<CommitEffect>,
+}
+
+impl SavedBisectProgress {
+    /// `result` is `None` for a commit that is skipped.
+    fn record(&mut self, hash: &str, result: Option<VersionTestResult>) {
+        let verdict = match result {
+            Some(result) if result.has_change => CommitVerdict::Slow,
+            Some(_) => CommitVerdict::Fast,
+            None => CommitVerdict::Skipped,
+        };
+        self.verdicts.insert(hash.to_owned(), verdict);
+        if result.is_some_and(|result| result.is_proven) {
+            self.proven.insert(hash.to_owned());
+        }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,6 +122,7 @@ pub fn run_bisect(flags: &BisectFlags) -> Result<ExitOutcome> {
     )?
     .with_faults(SignalFaultInjector);
     let bisection = Bisection { flags, plan, good, folder, client_config, interrupt, progress };
+
     let print = bisection.progress.line_printer();
     if !skipped_checks.is_empty() {
         let names = skipped_checks.join("”, “");
@@ -141,8 +161,33 @@ fn log_ratio_summary(view: &ExperimentView, id: &str) -> Option<LogRatioSummary>
     Some(LogRatioSummary { mean: metric.ratio.ln(), sd: metric.sd, pairs: metric.pairs })
 }
 
+/// Continues a sentence whose subject is the commit.
+fn describe_test_result(result: Option<VersionTestResult>) -> &'static str {
+    match result {
+        Some(VersionTestResult { has_change: true, is_proven: true }) => "is slow",
+        Some(VersionTestResult { has_change: true, is_proven: false }) => "is probably slow",
+        Some(VersionTestResult { has_change: false, is_proven: true }) => "is fast",
+        Some(VersionTestResult { has_change: false, is_proven: false }) => "is probably fast",
+        None => "is skipped: it does not build, start or respond",
+    }
+}
+
+/// Whether it is this commit's build that did not start.
+fn is_start_error_of(error: &anyhow::Error, commit: &str) -> bool {
+    error
+        .downcast_ref::<BuildStartError>()
+        .is_some_and(|BuildStartError(name)| name == short_hash(commit))
+}
+
+fn fails_only_with_candidate(view: &ExperimentView) -> bool {
+    view.comparisons.iter().any(|comparison| {
+        let Sides { baseline, candidate } = comparison.excluded;
+        baseline.excluded == 0 && candidate.excluded > 0
+    })
+}
+
 fn short_hash(hash: &str) -> &str {
-    hash.get(..10).unwrap_or(hash)
+    hash.get(..SHORT_HASH_CHARS).unwrap_or(hash)
 }
 
 /// Creates the cache folder of a search. Its name is a hash of the plan, the commits, the commands
@@ -165,7 +210,8 @@ fn create_cache_folder(plan: Option<&Plan>, flags: &BisectFlags, good: &str) -> 
 }
 
 impl Bisection<'_> {
-    /// `commits` are ordered oldest first.
+    /// `commits` are ordered oldest first. The search numbers them from 1, and the good commit is
+    /// its version 0.
     fn find_first_slow_commit(&self, commits: &[GitCommit]) -> Result<BisectResult> {
         let mut state = self.load_state();
         let newest = commits.last().context("there are no commits")?;
@@ -178,7 +224,8 @@ impl Bisection<'_> {
         };
         state.slowdown = Some(slowdown.clone());
         self.save_state(&state)?;
-        self.progress.line_printer()(&format!("After {} commits, {slowdown}", commits.len()));
+        self.progress.print_line(&format!("After {} commits, {slowdown}", commits.len()));
+
         let change = slowdown.ratio.ln();
         let mut search = VersionBisection::new(commits.len());
         let steps = search.max_steps();
@@ -191,12 +238,13 @@ impl Bisection<'_> {
                 None => search.skip_version(version),
             }
         }
+
         let (first, last) = search.candidate_range().into_inner();
         if state.step.is_none() {
             // If commits before it were skipped, the last one that could be tested is its parent.
-            let parent = first.checked_sub(2).map_or(&self.good, |index| &commits[index].hash);
+            let parent = commits[..first - 1].last().map_or(&self.good, |commit| &commit.hash);
             let slow = &commits[last - 1].hash;
-            self.progress.line_printer()(&format!(
+            self.progress.print_line(&format!(
                 "Confirming {} against {}",
                 short_hash(slow),
                 short_hash(parent)
@@ -207,6 +255,7 @@ impl Bisection<'_> {
             })?;
             self.save_state(&state)?;
         }
+
         let is_confirmed = state.step.is_some_and(|step| step.is_confirmed);
         let range = if is_confirmed { search.candidate_range() } else { search.proven_range() };
         Ok(BisectResult::Found {
@@ -246,16 +295,9 @@ impl Bisection<'_> {
                 Some(VersionTestResult { has_change: *verdict == CommitVerdict::Slow, is_proven })
             }
         };
-        let (verdict, text) = match result.map(|result| (result.has_change, result.is_proven)) {
-            Some((true, true)) => (CommitVerdict::Slow, "is slow"),
-            Some((true, false)) => (CommitVerdict::Slow, "is probably slow"),
-            Some((false, true)) => (CommitVerdict::Fast, "is fast"),
-            Some((false, false)) => (CommitVerdict::Fast, "is probably fast"),
-            None => (CommitVerdict::Skipped, "is skipped: it does not build, start or respond"),
-        };
-        self.progress.line_printer()(&format!("{} {text}: {subject}", short_hash(hash)));
-        state.verdicts.insert(hash.clone(), verdict);
-        state.proven.extend(result.filter(|result| result.is_proven).map(|_| hash.clone()));
+        let description = describe_test_result(result);
+        self.progress.print_line(&format!("{} {description}: {subject}", short_hash(hash)));
+        state.record(hash, result);
         self.save_state(state)?;
         Ok(result)
     }
@@ -283,60 +325,53 @@ impl Bisection<'_> {
         commit: &str,
         evaluate: impl Fn(&ExperimentView, bool) -> Option<T>,
     ) -> Result<Option<T>> {
-        let check_out = |letter, commit: &str, other: Option<&VariantBuild>| {
-            let tree = worktree::Worktree::check_out_persistent(
-                commit,
-                self.folder.join(short_hash(commit)),
-            )?;
-            let label = (letter, short_hash(commit).to_owned());
-            VariantBuild::new(label, self.flags.run.clone(), tree.folder.clone(), other)
-        };
-        let good = check_out('a', earlier, None)?;
-        let other = check_out('b', commit, Some(&good))?;
-        self.build_commit_once(&good, earlier)?;
-        if let Err(error) = self.build_commit_once(&other, commit) {
-            self.progress.line_printer()(&format!("{error:#}"));
+        let baseline = self.check_out('a', earlier, None)?;
+        let candidate = self.check_out('b', commit, Some(&baseline))?;
+        self.build_commit_once(&baseline, earlier)?;
+        if let Err(error) = self.build_commit_once(&candidate, commit) {
+            self.progress.print_line(&format!("{error:#}"));
             return Ok(None);
         }
-        let builds = Sides { baseline: good, candidate: other };
+
+        let builds = Sides { baseline, candidate };
         let design = PeriodDesign {
             pairs: PAIRS_AT_ANALYSES[0],
             period_s: self.flags.period,
             random_order: true,
         };
-        let mut file = ab_run::create_ab_experiment(self.plan.as_ref(), &builds, design)?;
-        let one_at_a_time = self.flags.one_at_a_time;
-        let interrupt = &self.interrupt;
-        let progress = &self.progress;
+        let file = ab_run::create_ab_experiment(self.plan.as_ref(), &builds, design)?;
         let ab_run = AbRun::new(
             builds,
             &file,
-            one_at_a_time,
+            self.flags.one_at_a_time,
             &self.flags.load,
             &self.client_config,
-            interrupt,
-            progress,
+            &self.interrupt,
+            &self.progress,
         )?;
-        match ab_run.ensure_builds_running(1) {
-            Err(error)
-                if error
-                    .downcast_ref::<BuildStartError>()
-                    .is_some_and(|start_error| start_error.0 == short_hash(commit)) =>
-            {
-                progress.line_printer()(&format!("{error:#}"));
-                return Ok(None);
+        match ab_run.ensure_builds_running(CANDIDATE_VARIANT) {
+            Ok(()) => self.add_pairs_until_verdict(&ab_run, file, evaluate),
+            Err(error) if is_start_error_of(&error, commit) => {
+                self.progress.print_line(&format!("{error:#}"));
+                Ok(None)
             }
-            started => started?,
+            Err(error) => Err(error),
         }
-        for (i, pairs_so_far) in PAIRS_AT_ANALYSES.iter().enumerate() {
+    }
+
+    /// Extends the experiment from one interim analysis to the next.
+    fn add_pairs_until_verdict<T>(
+        &self,
+        ab_run: &AbRun<'_>,
+        mut file: ExperimentFile,
+        evaluate: impl Fn(&ExperimentView, bool) -> Option<T>,
+    ) -> Result<Option<T>> {
+        let mut verdict = None;
+        for (analysis, pairs_so_far) in PAIRS_AT_ANALYSES.iter().enumerate() {
             let (measured, view) = ab_run.run_remaining_periods(&file)?;
-            ensure!(!interrupt.is_interrupted(), "stopped");
+            ensure!(!self.interrupt.is_interrupted(), "stopped");
             if let Some(failure) = &view.problem {
-                let fails_only_with_commit = view.comparisons.iter().any(|comparison| {
-                    let Sides { baseline, candidate } = comparison.excluded;
-                    baseline.excluded == 0 && candidate.excluded > 0
-                });
-                if fails_only_with_commit {
+                if fails_only_with_candidate(&view) {
                     return Ok(None);
                 }
                 bail!("{failure}");
@@ -345,24 +380,44 @@ impl Bisection<'_> {
             {
                 bail!(FaultInjectionError(fault.clone()));
             }
-            if let Some(verdict) = evaluate(&view, i + 1 == PAIRS_AT_ANALYSES.len()) {
-                ab_run.stop_builds(true);
-                return Ok(Some(verdict));
+
+            let next_pairs = PAIRS_AT_ANALYSES.get(analysis + 1);
+            verdict = evaluate(&view, next_pairs.is_none());
+            if verdict.is_some() {
+                break;
             }
-            if let Some(next) = PAIRS_AT_ANALYSES.get(i + 1) {
-                file = extend_experiment(&measured, next - pairs_so_far)
+            if let Some(next_pairs) = next_pairs {
+                file = extend_experiment(&measured, next_pairs - pairs_so_far)
                     .map_err(|problem| anyhow!("{problem}"))?;
             }
         }
         ab_run.stop_builds(true);
-        Ok(None)
+        Ok(verdict)
+    }
+
+    /// Checks out a commit in the cache folder. Its build gets other ports than `other`.
+    fn check_out(
+        &self,
+        letter: char,
+        commit: &str,
+        other: Option<&VariantBuild>,
+    ) -> Result<VariantBuild> {
+        let name = short_hash(commit);
+        let tree = worktree::Worktree::check_out_persistent(commit, self.folder.join(name))?;
+        VariantBuild::new(
+            letter,
+            name.to_owned(),
+            self.flags.run.clone(),
+            tree.folder.clone(),
+            other,
+        )
     }
 
     /// Builds a commit, unless an earlier call did.
     fn build_commit_once(&self, build: &VariantBuild, commit: &str) -> Result<()> {
         let marker = self.folder.join(format!("{}.built", short_hash(commit)));
         if let Some(command) = &self.flags.build
-            && !Path::exists(&marker)
+            && !marker.exists()
         {
             build.run_build_command(command, &self.progress)?;
             fs::write(&marker, "").context("cannot write to the build cache folder")?;

@@ -114,7 +114,7 @@ impl BisectResult {
                 (slowdown, commits, candidate, step)
             }
         };
-        let since = match &commits[..] {
+        let cause = match &commits[..] {
             [first, .., last] => {
                 format!("one of the {} commits from {first} to {last}", commits.len())
             }
@@ -124,15 +124,15 @@ impl BisectResult {
             let measured =
                 step.map(|step| format!(": {step} against its parent")).unwrap_or_default();
             let name = short_hash(&candidate.hash);
-            let text = format!("{slowdown} since {since}. {name} is not confirmed{measured}.");
+            let text = format!("{slowdown} since {cause}. {name} is not confirmed{measured}.");
             return (CheckStatus::Inconclusive, text);
         };
         let text = if slowdown.exceeds_commit_effect(step) {
             format!(
-                "{slowdown} in total. Of that, {since} causes {step}; other commits cause the rest."
+                "{slowdown} in total. Of that, {cause} causes {step}; other commits cause the rest."
             )
         } else {
-            format!("{slowdown} since {since}. Against the commit before: {step}.")
+            format!("{slowdown} since {cause}. Against the commit before: {step}.")
         };
         (CheckStatus::Passed, text)
     }
@@ -149,26 +149,29 @@ impl BisectResult {
             .exit_outcome(&checks);
         print_summary_line(&summary, flags.json)?;
         if flags.json {
-            let (slowdown, commits, step) = match self {
-                BisectResult::NotFound(_) => (None, &[][..], None),
-                BisectResult::Found { slowdown, commits, step, .. } => {
-                    (Some(slowdown), &commits[..], *step)
-                }
-            };
-            let fields = json!({
-                "verdict": if commits.is_empty() { "not_found" } else { "found" },
-                "answer": summary,
-                "commits": commits.iter().map(|commit| &commit.hash).collect::<Vec<_>>(),
-                "metric": slowdown.map(|slowdown| &slowdown.name),
-                "metric_id": slowdown.map(|slowdown| &slowdown.id),
-                "ratio": slowdown.map(|slowdown| slowdown.ratio),
-                "ci95": slowdown.and_then(|slowdown| slowdown.ci95),
-                "step": step,
-                "skipped_checks": skipped_checks,
-            });
-            gate::print_json_result(fields, &checks, exit)?;
+            gate::print_json_result(self.json_fields(&summary, skipped_checks), &checks, exit)?;
         }
         Ok(exit)
+    }
+
+    fn json_fields(&self, summary: &str, skipped_checks: &[String]) -> serde_json::Value {
+        let (slowdown, commits, step) = match self {
+            BisectResult::NotFound(_) => (None, &[][..], None),
+            BisectResult::Found { slowdown, commits, step, .. } => {
+                (Some(slowdown), &commits[..], *step)
+            }
+        };
+        json!({
+            "verdict": if commits.is_empty() { "not_found" } else { "found" },
+            "answer": summary,
+            "commits": commits.iter().map(|commit| &commit.hash).collect::<Vec<_>>(),
+            "metric": slowdown.map(|slowdown| &slowdown.name),
+            "metric_id": slowdown.map(|slowdown| &slowdown.id),
+            "ratio": slowdown.map(|slowdown| slowdown.ratio),
+            "ci95": slowdown.and_then(|slowdown| slowdown.ci95),
+            "step": step,
+            "skipped_checks": skipped_checks,
+        })
     }
 }
 

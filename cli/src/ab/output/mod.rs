@@ -1,26 +1,21 @@
 //! Chooses the numbers of a benchmark's output that are compared: by the flags, by the program that
 //! wrote it, and by how many requests failed.
 
+mod stream;
 #[cfg(test)]
 mod tests;
-
-use std::io::Cursor;
 
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
 use fwit_analysis::judgement::failures;
-use fwit_analysis::run::columns::StatColumn;
-use fwit_analysis::run::merge::PartJoiner;
-use fwit_analysis::run::view::{Measure, Percentile, RunView};
 pub use fwit_import::benchmark::CommaUse;
 use fwit_import::benchmark::{
-    ClassifiedOutput, MEDIAN_QUANTILE, MetricLineParser, MetricValue, ParsedLines, ToolNumbers,
-    classify_output, strip_terminal_codes,
+    ClassifiedOutput, MetricLineParser, MetricValue, ParsedLines, ToolNumbers, strip_terminal_codes,
 };
 use fwit_view_model::number_format::format_percent;
 use regex_lite::Regex;
 
-use crate::files::{self, OpenedItem};
+use self::stream::classify_stream;
 use crate::terminal;
 
 /// Limits on how many ignored lines are shown, and on the length of each.
@@ -41,32 +36,30 @@ pub struct ParsedBenchmarkOutput {
 impl ParsedBenchmarkOutput {
     /// Lists the metrics that are compared, which direction is better, and the ignored lines.
     pub fn describe_compared_metrics(&self, numbers: &[BenchmarkMetric]) -> String {
-        let mut lines = vec![match self.tools.join(" and ").as_str() {
+        let mut lines = Vec::new();
+        lines.push(match self.tools.join(" and ").as_str() {
             "" => "Comparing these numbers:".into(),
             tools => format!("Comparing these numbers of {tools} (--number selects others):"),
-        }];
-        lines.extend(numbers.iter().map(|number| {
+        });
+        for number in numbers {
             let direction = if number.higher_is_better { "higher" } else { "lower" };
             let verb = if number.direction_assumed { "assumed to be" } else { "is" };
-            format!("  {} ({direction} {verb} better)", number.name)
-        }));
+            lines.push(format!("  {} ({direction} {verb} better)", number.name));
+        }
+
         if !self.ignored_lines.is_empty() {
             lines.push("Ignoring these lines (--number and --better select a number):".into());
-            let listed_lines = self.ignored_lines.iter().take(MAX_IGNORED_LINES);
-            lines
-                .extend(listed_lines.map(|line| {
-                    format!("  {}", terminal::truncate_to_width(line, MAX_LINE_CHARS))
-                }));
-            if let Some(more @ 1..) = self.ignored_lines.len().checked_sub(MAX_IGNORED_LINES) {
-                lines.push(format!("  and {more} more"));
-            }
         }
+        for line in self.ignored_lines.iter().take(MAX_IGNORED_LINES) {
+            lines.push(format!("  {}", terminal::truncate_to_width(line, MAX_LINE_CHARS)));
+        }
+        if self.ignored_lines.len() > MAX_IGNORED_LINES {
+            lines.push(format!("  and {} more", self.ignored_lines.len() - MAX_IGNORED_LINES));
+        }
+
         lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
-        lines
-            .iter()
-            .map(|line| terminal::replace_control_chars_with_spaces(line))
-            .collect::<Vec<_>>()
-            .join("\n")
+        let lines = lines.iter().map(|line| terminal::replace_control_chars_with_spaces(line));
+        Vec::from_iter(lines).join("\n")
     }
 
     /// If the name is taken, that of the source is put before it.
@@ -89,40 +82,67 @@ impl ParsedBenchmarkOutput {
     }
 }
 
+/// A number that `--number NAME=REGEX` selects.
+struct SelectedNumber {
+    name: String,
+    /// The whole flag as an expression, for an output that has `NAME=` before the number.
+    with_name: Regex,
+    without_name: Regex,
+}
+
+impl SelectedNumber {
+    fn parse(flag: &str) -> Result<SelectedNumber> {
+        let usage_message = || {
+            format!("--number {flag}: write NAME=REGEX with one group, such as 'p99=([0-9.]+) ms'")
+        };
+        let (name, expression) = flag.split_once('=').with_context(usage_message)?;
+        let without_name = Regex::new(&format!("(?m){expression}")).with_context(usage_message)?;
+        // The whole match counts as a capture too.
+        let has_one_group = without_name.captures_len() == 2;
+        ensure!(has_one_group && !name.is_empty(), usage_message());
+        let with_name = Regex::new(&format!("(?m){}=(?:{expression})", regex_lite::escape(name)))?;
+        Ok(SelectedNumber { name: name.to_owned(), with_name, without_name })
+    }
+
+    /// The last match, and the rest of its line, which may have the unit.
+    fn find_in<'t>(&self, text: &'t str) -> Option<(&'t str, &'t str)> {
+        let last_match = |expression: &Regex| expression.captures_iter(text).last()?.get(1);
+        let found = last_match(&self.with_name).or_else(|| last_match(&self.without_name))?;
+        Some((found.as_str(), text[found.end()..].lines().next().unwrap_or_default()))
+    }
+}
+
+/// Returns the name in a `--better`, and whether higher is better.
+fn parse_better_flag(flag: &str) -> Result<(String, bool)> {
+    match flag.rsplit_once('=') {
+        Some((name, "lower")) => Ok((name.to_owned(), false)),
+        Some((name, "higher")) => Ok((name.to_owned(), true)),
+        _ => bail!("--better {flag}: write NAME=lower or NAME=higher"),
+    }
+}
+
+/// The index of the first stream with results, or else of the first with any number. Standard error
+/// may have the results while standard output has only a count of errors.
+fn stream_with_results(streams: &[ParsedLines]) -> usize {
+    let is_result = |value: &MetricValue| value.number.kind != BenchmarkMetricKind::Failures;
+    let with_results = streams.iter().position(|lines| lines.values.iter().any(is_result));
+    let with_numbers = streams.iter().position(|lines| !lines.values.is_empty());
+    with_results.or(with_numbers).unwrap_or(0)
+}
+
 pub struct BenchmarkOutputParser {
-    /// The name of each `--number`, and two regular expressions: one for the whole flag, one for
-    /// the part after the name.
-    selected: Vec<(String, [Regex; 2])>,
+    selected: Vec<SelectedNumber>,
     line_parser: MetricLineParser,
 }
 
 impl BenchmarkOutputParser {
     /// The arguments are those of `--number` and `--better`.
     pub fn new(numbers: &[String], better: &[String]) -> Result<BenchmarkOutputParser> {
-        let number = |flag: &String| {
-            let usage_message = || {
-                format!(
-                    "--number {flag}: write NAME=REGEX with one group, such as 'p99=([0-9.]+) ms'"
-                )
-            };
-            let (name, expression) = flag.split_once('=').with_context(usage_message)?;
-            let after = Regex::new(&format!("(?m){expression}")).with_context(usage_message)?;
-            ensure!(after.captures_len() == 2 && !name.is_empty(), usage_message());
-            let whole = Regex::new(&format!("(?m){}=(?:{expression})", regex_lite::escape(name)))?;
-            Ok((name.to_owned(), [whole, after]))
-        };
-        let direction = |flag: &String| match flag.rsplit_once('=') {
-            Some((name, better_direction @ ("lower" | "higher"))) => {
-                Ok((name.to_owned(), better_direction == "higher"))
-            }
-            _ => bail!("--better {flag}: write NAME=lower or NAME=higher"),
-        };
-        Ok(BenchmarkOutputParser {
-            selected: numbers.iter().map(number).collect::<Result<_>>()?,
-            line_parser: MetricLineParser::new(
-                better.iter().map(direction).collect::<Result<_>>()?,
-            )?,
-        })
+        let selected =
+            numbers.iter().map(|flag| SelectedNumber::parse(flag)).collect::<Result<_>>()?;
+        let directions =
+            better.iter().map(|flag| parse_better_flag(flag)).collect::<Result<_>>()?;
+        Ok(BenchmarkOutputParser { selected, line_parser: MetricLineParser::new(directions)? })
     }
 
     /// Parses the metrics of one period. `outputs` are the command's streams, the preferred one
@@ -133,64 +153,62 @@ impl BenchmarkOutputParser {
         );
         let streams = outputs.iter().zip(&texts).map(|(bytes, text)| classify_stream(bytes, text));
         let mut streams = streams.collect::<Result<Vec<_>>>()?;
-        let main = streams.iter().position(|stream| !stream.tools.is_empty());
-        let tools = main.map(|main| std::mem::take(&mut streams[main].tools)).unwrap_or_default();
+        let tools = match streams.iter_mut().find(|stream| !stream.tools.is_empty()) {
+            Some(stream) => std::mem::take(&mut stream.tools),
+            None => Vec::new(),
+        };
         let failed_share = tools.iter().filter_map(|tool| tool.failed_share).reduce(f64::max);
+
         if !self.selected.is_empty() {
             // The user may expect failures, so they are compared, and do not fail the period.
-            let values =
-                self.selected.iter().map(|number| self.find_selected_metric(number, &texts));
-            let output = ParsedBenchmarkOutput {
-                values: values.collect::<Result<_>>()?,
-                ..Default::default()
-            };
-            return Ok(output.with_failure_metric(failed_share));
+            return Ok(self.find_selected_metrics(&texts)?.with_failure_metric(failed_share));
         }
+
         let share = failed_share.unwrap_or_default();
         ensure!(!failures::are_notable(share), "{} of its requests failed", format_percent(share));
-        let mut output = self.add_tool_numbers(tools)?;
-        let parsed = Vec::from_iter(
-            streams
-                .iter()
-                .map(|stream| self.line_parser.parse_lines(&stream.other_lines.join("\n"))),
-        );
-        // Standard error may have the results while standard output has only a count of errors.
-        let rank = |index: &usize| {
-            parsed[*index]
-                .values
-                .iter()
-                .map(|v| v.number.kind != BenchmarkMetricKind::Failures)
-                .max()
-        };
-        let compared =
-            if main.is_some() { Some(0) } else { (0..parsed.len()).rev().max_by_key(rank) };
-        for (index, (lines, stream)) in parsed.into_iter().zip(&streams).enumerate() {
-            if Some(index) == compared {
-                output.add_lines(lines);
-            } else {
-                self.add_directed_lines(&stream.other_lines, &mut output);
-            }
-        }
-        for stream in &streams {
-            self.add_directed_lines(&stream.details, &mut output);
-            output.warnings.extend_from_slice(&stream.losses);
-        }
+        let mut output = self.collect_tool_numbers(tools)?;
+        self.add_other_lines(&streams, &mut output);
         ensure!(
             !output.values.is_empty(),
             "it printed no time or rate. Print lines such as `p99: 4.2 ms`, or use --number"
         );
         let mut output = output.with_failure_metric(failed_share);
-        for name in self.line_parser.directed_names() {
-            if !output.values.iter().any(|value| value.number.name.ends_with(name)) {
-                output
-                    .warnings
-                    .push(format!("--better names “{name}”, which is not among the numbers."));
-            }
-        }
+        self.warn_of_unused_directions(&mut output);
         Ok(output)
     }
 
-    fn add_tool_numbers(&self, tools: Vec<ToolNumbers>) -> Result<ParsedBenchmarkOutput> {
+    /// Adds the lines that are not a known tool's main results. Only those of one stream are
+    /// compared without `--better`: the preferred one, if a tool was recognized.
+    fn add_other_lines(&self, streams: &[ClassifiedOutput], output: &mut ParsedBenchmarkOutput) {
+        let parsed = Vec::from_iter(
+            streams
+                .iter()
+                .map(|stream| self.line_parser.parse_lines(&stream.other_lines.join("\n"))),
+        );
+        let compared = if output.tools.is_empty() { stream_with_results(&parsed) } else { 0 };
+        for (index, (lines, stream)) in parsed.into_iter().zip(streams).enumerate() {
+            if index == compared {
+                output.add_lines(lines);
+            } else {
+                self.add_directed_lines(&stream.other_lines, output);
+            }
+        }
+        for stream in streams {
+            self.add_directed_lines(&stream.details, output);
+            output.warnings.extend_from_slice(&stream.losses);
+        }
+    }
+
+    fn warn_of_unused_directions(&self, output: &mut ParsedBenchmarkOutput) {
+        for name in self.line_parser.directed_names() {
+            if !output.values.iter().any(|value| value.number.name.ends_with(name)) {
+                let warning = format!("--better names “{name}”, which is not among the numbers.");
+                output.warnings.push(warning);
+            }
+        }
+    }
+
+    fn collect_tool_numbers(&self, tools: Vec<ToolNumbers>) -> Result<ParsedBenchmarkOutput> {
         let mut output = ParsedBenchmarkOutput::default();
         for ToolNumbers { tool, values, undirected, is_repeated, .. } in tools {
             ensure!(!values.is_empty(), "the output of {tool} has no results");
@@ -204,11 +222,11 @@ impl BenchmarkOutputParser {
                 self.line_parser.apply_better_direction(&mut value);
                 output.add_value(&tool, value);
             }
-            output.warnings.extend(
-                is_repeated.then(|| {
-                    format!("{tool} ran several times. Only its last results are compared.")
-                }),
-            );
+            if is_repeated {
+                let warning =
+                    format!("{tool} ran several times. Only its last results are compared.");
+                output.warnings.push(warning);
+            }
             output.tools.push(tool);
         }
         Ok(output)
@@ -230,71 +248,20 @@ impl BenchmarkOutputParser {
         output.ignored_lines.extend(ignored.into_iter().filter(has_digit).cloned());
     }
 
-    /// The last match of a `--number`, in the first text that has one.
-    fn find_selected_metric(
-        &self,
-        (name, expressions): &(String, [Regex; 2]),
-        texts: &[String],
-    ) -> Result<MetricValue> {
-        let found = texts.iter().find_map(|text| {
-            let found = expressions.iter().find_map(|e| e.captures_iter(text).last()?.get(1))?;
-            Some((found.as_str(), text[found.end()..].lines().next().unwrap_or_default()))
-        });
-        let (value, rest) = match found {
-            Some(found) => found,
-            None if MetricLineParser::counts_failures(name) => ("0", ""),
-            None => bail!("its output has no match for --number {name}"),
-        };
-        self.line_parser.parse_metric_value(name, value, rest).map_err(|error| anyhow!(error))
-    }
-}
-
-fn classify_stream(bytes: &[u8], text: &str) -> Result<ClassifiedOutput> {
-    let mut output = classify_output(text).map_err(|error| anyhow!(error))?;
-    if let Ok(mut items) = files::import_items(
-        "output",
-        Cursor::new(bytes),
-        &Default::default(),
-        &mut PartJoiner::default(),
-    ) && let Some(OpenedItem::Run(run)) = items.pop()
-    {
-        let source = run.file.source.as_ref();
-        if source.is_none_or(|source| source.form != "output" || source.tool == "wrk") {
-            output.tools.retain(|known| source.is_none_or(|source| source.tool != known.tool));
-            output.tools.insert(0, metrics_from_run(&run.view));
-            output
-                .losses
-                .extend(run.unread_data().filter(|loss| !output.losses.contains(loss)).cloned());
-            // The lines of JSON, CSV and XML belong to the imported file.
-            output.other_lines.retain(|line| {
-                source.is_some_and(|source| source.tool == "wrk")
-                    || line.contains(": ") && !line.contains(['"', '<', ','])
-            });
+    /// The last match of each `--number`, in the first text that has one.
+    fn find_selected_metrics(&self, texts: &[String]) -> Result<ParsedBenchmarkOutput> {
+        let mut output = ParsedBenchmarkOutput::default();
+        for number in &self.selected {
+            let name = &number.name;
+            let (value, rest) = match texts.iter().find_map(|text| number.find_in(text)) {
+                Some(found) => found,
+                // Many tools print a count of failures only if there are some.
+                None if MetricLineParser::counts_failures(name) => ("0", ""),
+                None => bail!("its output has no match for --number {name}"),
+            };
+            let metric = self.line_parser.parse_metric_value(name, value, rest);
+            output.values.push(metric.map_err(|error| anyhow!(error))?);
         }
-    }
-    Ok(output)
-}
-
-/// Throughput, the median or else the mean, and the highest of p99 and p95 that a tool reports.
-fn metrics_from_run(run: &RunView) -> ToolNumbers {
-    let value = |column: StatColumn| {
-        column.comparison_value(&run.total, Measure::Cluster).filter(|v| *v > 0.0)
-    };
-    let latency = |column: StatColumn, p| {
-        Some(MetricValue::latency(column.comparison_name(), value(column)?, p))
-    };
-    let values = [
-        value(StatColumn::Rate)
-            .map(|rate| MetricValue::rate(StatColumn::Rate.comparison_name(), rate)),
-        latency(StatColumn::Percentile(Percentile::P50), MEDIAN_QUANTILE)
-            .or_else(|| latency(StatColumn::Mean, MEDIAN_QUANTILE)),
-        latency(StatColumn::Percentile(Percentile::P99), 0.99)
-            .or_else(|| latency(StatColumn::Percentile(Percentile::P95), 0.95)),
-    ];
-    ToolNumbers {
-        values: values.into_iter().flatten().collect(),
-        tool: run.file.source.as_ref().map_or_else(|| "fwit".into(), |s| s.tool.clone()),
-        failed_share: (run.total.issued > 0).then(|| run.total.error_share()),
-        ..ToolNumbers::default()
+        Ok(output)
     }
 }
