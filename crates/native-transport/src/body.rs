@@ -17,6 +17,21 @@ const DECODER_BUFFER_BYTES: usize = 4096;
 #[derive(Clone, Debug, Default)]
 pub(crate) struct BodyMemoryBudget(Arc<AtomicU64>);
 
+impl BodyMemoryBudget {
+    /// Counts more bytes, unless they exceed [`MAX_BUFFERED_BYTES`].
+    fn reserve(&self, bytes: u64) -> Result<(), ExceededBodyLimit> {
+        if self.0.fetch_add(bytes, Ordering::Relaxed) + bytes > MAX_BUFFERED_BYTES {
+            self.release(bytes);
+            return Err(ExceededBodyLimit::Memory);
+        }
+        Ok(())
+    }
+
+    fn release(&self, bytes: u64) {
+        self.0.fetch_sub(bytes, Ordering::Relaxed);
+    }
+}
+
 /// Why a body was truncated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ExceededBodyLimit {
@@ -54,10 +69,7 @@ impl BudgetedBuffer {
         if needed > self.bytes.capacity() {
             let size = needed.max((2 * self.bytes.capacity()).min(MAX_BODY_BYTES as usize));
             let growth = size as u64 - self.reserved_bytes;
-            if self.memory.0.fetch_add(growth, Ordering::Relaxed) + growth > MAX_BUFFERED_BYTES {
-                self.memory.0.fetch_sub(growth, Ordering::Relaxed);
-                return Err(ExceededBodyLimit::Memory);
-            }
+            self.memory.reserve(growth)?;
             self.reserved_bytes += growth;
             self.bytes.reserve_exact(size - self.bytes.len());
         }
@@ -67,7 +79,7 @@ impl BudgetedBuffer {
     fn clear(&mut self) {
         self.bytes = Vec::new();
         if self.reserved_bytes > 0 {
-            self.memory.0.fetch_sub(std::mem::take(&mut self.reserved_bytes), Ordering::Relaxed);
+            self.memory.release(std::mem::take(&mut self.reserved_bytes));
         }
     }
 }
@@ -109,6 +121,7 @@ impl ContentDecoder {
     /// A decoder for a body that begins with these bytes. `None` if the encoding is unknown.
     fn new(encoding: &str, first: &[u8], memory: &BodyMemoryBudget) -> Option<ContentDecoder> {
         let buffer = BudgetedBuffer::new(memory);
+        // A zlib header begins with method 8 (deflate), and a window of at most 32 KiB (RFC 1950).
         let has_header = first.first().is_some_and(|byte| byte & 0x8f == 8);
         Some(match encoding {
             "" | "identity" => ContentDecoder::Plain(buffer),

@@ -53,12 +53,12 @@ impl CpuUsageSampler {
 
 fn parse_cpu_ticks(stat: &str) -> Option<CpuTicks> {
     let line = stat.lines().next()?.strip_prefix("cpu ")?;
+    // The columns after the eighth count guests, whose time `user` and `nice` already include.
     let ticks: Vec<u64> = line.split_whitespace().map_while(|n| n.parse().ok()).take(8).collect();
-    // user nice system idle iowait irq softirq steal
-    let idle = ticks.get(3)? + ticks.get(4)?;
+    let [_user, _nice, _system, idle, iowait, ..] = ticks[..] else { return None };
     let all: u64 = ticks.iter().sum();
     let count = stat.lines().skip(1).take_while(|line| line.starts_with("cpu")).count() as u64;
-    Some(CpuTicks { busy: all - idle, total: all, core_count: count.max(1) })
+    Some(CpuTicks { busy: all - idle - iowait, total: all, core_count: count.max(1) })
 }
 
 #[cfg(test)]

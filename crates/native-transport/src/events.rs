@@ -10,16 +10,17 @@ use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitt
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_process::format_error_chain;
 use hyper::header::{self, HeaderName, HeaderValue};
-use hyper::{Method, Request, StatusCode};
+use hyper::{Method, Request, Response, StatusCode};
 use tokio::sync::mpsc::{Receiver, Sender, channel};
 use tokio::task::{JoinHandle, spawn_local};
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 
 use crate::body::BodyTextReader;
-use crate::connection::HttpConnection;
+use crate::connection::{HttpConnection, HttpRequest, ResponseBody};
 use crate::headers;
 use crate::http_client::ThreadHttpClient;
+use crate::origin::OriginEndpoint;
 use crate::socket::{SocketUse, connect_socket};
 
 /// Maximum number of items that wait to be counted. At this limit, reading from the node pauses.
@@ -43,11 +44,11 @@ impl NativeEventStream {
         stream: EventSubscription,
     ) -> NativeEventStream {
         let (out, items) = channel(MAX_QUEUED_ITEMS);
-        let listener = EventStreamReader { inner: client, base, stream, out };
+        let reader = EventStreamReader { client, base, stream, out };
         let task = spawn_local(async move {
-            if let Err(error) = listener.read_stream().await {
+            if let Err(error) = reader.read_stream().await {
                 // The receiver may have been dropped.
-                let _ = listener.out.send(Err(error)).await;
+                let _ = reader.out.send(Err(error)).await;
             }
         });
         NativeEventStream { items, task }
@@ -62,15 +63,17 @@ impl Drop for NativeEventStream {
 
 impl EventStream for NativeEventStream {
     async fn next(&mut self) -> StreamItemResult {
-        let closed =
-            || Err(TransportError::Network("the event stream ended: the node closed it".into()));
-        self.items.recv().await.unwrap_or_else(closed)
+        self.items.recv().await.unwrap_or_else(|| Err(stream_ended("the node closed it")))
     }
+}
+
+fn stream_ended(reason: impl std::fmt::Display) -> TransportError {
+    TransportError::Network(format!("the event stream ended: {reason}"))
 }
 
 /// Reads a stream, and forwards its items.
 struct EventStreamReader {
-    inner: Rc<ThreadHttpClient>,
+    client: Rc<ThreadHttpClient>,
     base: String,
     stream: EventSubscription,
     out: Sender<StreamItemResult>,
@@ -88,14 +91,51 @@ impl EventStreamReader {
         self.out.send(Ok(item)).await.map_err(|_| TransportError::Network("nobody listens".into()))
     }
 
+    /// Forwards a message that has just arrived.
+    async fn forward_message(&self, text: String) -> Result<(), TransportError> {
+        self.forward_item(EventStreamItem::Message(text, self.client.settings.clock.now())).await
+    }
+
     /// Reads a response body that does not end, or, for long polling, ends when there are new
     /// events.
     async fn read_http_stream(&self) -> Result<(), TransportError> {
-        let (inner, stream) = (&*self.inner, &self.stream);
-        let origin = inner.get_allowed_origin(&self.base)?;
+        let origin = self.client.get_allowed_origin(&self.base)?;
+        let mut request = self.build_http_request(&origin)?;
+        let path = format!("{}{}", origin.address.path, self.stream.path);
+        let mut connection = HttpConnection::open(&origin.address).await?;
+        connection.set_request_target(&mut request, &origin.address, &path)?;
+        let mut response = connection.send(request).await.map_err(|failure| failure.error)?;
+
+        let status = response.status();
+        let is_poll = self.stream.kind == EventStreamKind::Poll;
+        let has_no_new_events = is_poll && status == StatusCode::NOT_MODIFIED;
+        if !status.is_success() && !has_no_new_events {
+            return Err(TransportError::StreamRefused(status.as_u16()));
+        }
+        self.forward_item(EventStreamItem::Open).await?;
+
+        let position = headers::header_as_string(response.headers(), &self.stream.position_header);
+        let mut splitter = StreamSplitter::new(self.stream.kind);
+        self.forward_body(&mut response, &mut splitter).await?;
+        if !is_poll {
+            return Err(stream_ended("the node closed it"));
+        }
+
+        if let Some(message) = splitter.finish_response().map_err(TransportError::Network)? {
+            self.forward_message(message).await?;
+        }
+        if let Some(position) = position {
+            self.forward_item(EventStreamItem::Position(position)).await?;
+        }
+        self.forward_item(EventStreamItem::PollCompleted).await
+    }
+
+    /// The request that subscribes, without its target.
+    fn build_http_request(&self, origin: &OriginEndpoint) -> Result<HttpRequest, TransportError> {
+        let stream = &self.stream;
         let mut request = Request::new(Bytes::from(stream.send.clone()));
-        let path = format!("{}{}", origin.address.path, stream.path);
-        *request.headers_mut() = inner.cached_request_headers(&origin, &stream.headers, true)?;
+        *request.headers_mut() =
+            self.client.cached_request_headers(origin, &stream.headers, true)?;
         if !stream.send.is_empty() {
             *request.method_mut() = Method::POST;
             request.headers_mut().entry(header::CONTENT_TYPE).or_insert(headers::TEXT_CONTENT_TYPE);
@@ -108,75 +148,53 @@ impl EventStreamReader {
         // zstd can't be decoded before its end.
         let encodings = HeaderValue::from_static("gzip, deflate, br");
         request.headers_mut().insert(header::ACCEPT_ENCODING, encodings);
-        let mut channel = HttpConnection::open(&origin.address).await?;
-        channel.set_request_target(&mut request, &origin.address, &path)?;
-        let response = channel.send(request).await.map_err(|failure| failure.error)?;
-        let status = response.status();
-        let poll = stream.kind == EventStreamKind::Poll;
-        // 304: there are no new events.
-        let is_accepted = status.is_success() || poll && status == StatusCode::NOT_MODIFIED;
-        if !is_accepted {
-            return Err(TransportError::StreamRefused(status.as_u16()));
-        }
-        self.forward_item(EventStreamItem::Open).await?;
-        let position = headers::header_as_string(response.headers(), &stream.position_header);
-        let mut text = BodyTextReader::new(response.headers(), &inner.settings.memory);
-        let mut body = response.into_body();
-        let mut splitter = StreamSplitter::new(stream.kind);
-        let mut rest = Vec::new();
-        while let Some(data) = body.next_chunk().await {
-            let data = data.map_err(|error| {
-                TransportError::Network(format!("the event stream ended: {error}"))
-            })?;
-            text.push_chunk(&data)?;
-            if text.exceeded_limit().is_some() {
-                return Err(TransportError::Network(
-                    "the event stream ended: too much data arrived at once".into(),
-                ));
+        Ok(request)
+    }
+
+    /// Forwards the messages of a body as they arrive, until its end.
+    async fn forward_body(
+        &self,
+        response: &mut Response<ResponseBody>,
+        splitter: &mut StreamSplitter,
+    ) -> Result<(), TransportError> {
+        let settings = &self.client.settings;
+        let mut decoder = BodyTextReader::new(response.headers(), &settings.memory);
+        let mut pending = Vec::new();
+        while let Some(chunk) = response.body_mut().next_chunk().await {
+            let chunk = chunk.map_err(stream_ended)?;
+            decoder.push_chunk(&chunk)?;
+            if decoder.exceeded_limit().is_some() {
+                return Err(stream_ended("too much data arrived at once"));
             }
-            rest.extend_from_slice(&text.take_decoded().0);
-            let now = inner.settings.clock.now();
-            for part in splitter.push_chunk(&take_complete_utf8(&mut rest)) {
-                self.forward_item(match part {
+            pending.extend_from_slice(&decoder.take_decoded().0);
+
+            let now = settings.clock.now();
+            for part in splitter.push_chunk(&take_complete_utf8(&mut pending)) {
+                let item = match part {
                     MessageOrResumePosition::Message(text) => EventStreamItem::Message(text, now),
                     MessageOrResumePosition::Position(text) => EventStreamItem::Position(text),
-                })
-                .await?;
+                };
+                self.forward_item(item).await?;
             }
         }
-        if !poll {
-            return Err(TransportError::Network(
-                "the event stream ended: the node closed it".into(),
-            ));
-        }
-        if let Some(message) = splitter.finish_response().map_err(TransportError::Network)? {
-            self.forward_item(EventStreamItem::Message(message, inner.settings.clock.now()))
-                .await?;
-        }
-        if let Some(position) = position {
-            self.forward_item(EventStreamItem::Position(position)).await?;
-        }
-        self.forward_item(EventStreamItem::PollCompleted).await
+        Ok(())
     }
 
     async fn read_websocket(&self) -> Result<(), TransportError> {
-        let (inner, stream) = (&*self.inner, &self.stream);
-        let origin = inner.get_allowed_origin(&self.base)?;
-        let failed = |error: tokio_tungstenite::tungstenite::Error| {
-            TransportError::Network(format!(
-                "the event stream ended: {}",
-                format_error_chain(&error)
-            ))
-        };
+        let stream = &self.stream;
+        let origin = self.client.get_allowed_origin(&self.base)?;
+        let failed =
+            |error: tokio_tungstenite::tungstenite::Error| stream_ended(format_error_chain(&error));
         let (stream_socket, _) = connect_socket(&origin.address, SocketUse::WebSocket).await?;
         let url = format!("{}{}", origin.address.base.to_websocket_url(), stream.path);
         let mut request = url.into_client_request().map_err(failed)?;
-        let headers = inner.cached_request_headers(&origin, &stream.headers, true)?;
+        let headers = self.client.cached_request_headers(&origin, &stream.headers, true)?;
         for (name, value) in &headers {
             request.headers_mut().entry(name).or_insert_with(|| value.clone());
         }
         let (mut socket, _) =
             tokio_tungstenite::client_async(request, stream_socket).await.map_err(failed)?;
+
         let mut first = None;
         if !stream.send.is_empty() {
             socket.send(Message::text(stream.send.clone())).await.map_err(failed)?;
@@ -189,17 +207,14 @@ impl EventStreamReader {
             }
         }
         self.forward_item(EventStreamItem::Open).await?;
+
         loop {
             let next = match first.take() {
                 Some(message) => Some(message),
                 None => socket.next().await,
             };
             match next {
-                Some(Ok(Message::Text(text))) => {
-                    let text = text.to_string();
-                    self.forward_item(EventStreamItem::Message(text, inner.settings.clock.now()))
-                        .await?;
-                }
+                Some(Ok(Message::Text(text))) => self.forward_message(text.to_string()).await?,
                 Some(Ok(Message::Close(error))) => {
                     let error = error.map_or_else(String::new, |error| format!(" ({error})"));
                     return Err(TransportError::Network(format!("the event stream closed{error}")));

@@ -14,8 +14,10 @@ const USER_AGENT_VALUE: HeaderValue =
 pub(crate) const TEXT_CONTENT_TYPE: HeaderValue =
     HeaderValue::from_static("text/plain;charset=UTF-8");
 
-/// The encodings that browsers accept: all where no proxy can be in between, and fewer otherwise.
-const ACCEPT_ENCODINGS: [&str; 2] = ["gzip, deflate", "gzip, deflate, br, zstd"];
+/// The encodings that browsers accept where no proxy can be in between.
+const ALL_ENCODINGS: &str = "gzip, deflate, br, zstd";
+/// Those that they accept over plain HTTP to another machine.
+const PROXY_SAFE_ENCODINGS: &str = "gzip, deflate";
 
 /// The headers of a protocol's requests, as a browser sends them.
 pub(crate) fn build_request_headers(
@@ -28,8 +30,11 @@ pub(crate) fn build_request_headers(
     headers.insert(header::HOST, host.clone());
     headers.insert(header::USER_AGENT, USER_AGENT_VALUE);
     headers.insert(header::ACCEPT, HeaderValue::from_static("*/*"));
-    let encodings = ACCEPT_ENCODINGS[usize::from(base.is_secure() || base.is_loopback())];
+    let encodings =
+        if base.is_secure() || base.is_loopback() { ALL_ENCODINGS } else { PROXY_SAFE_ENCODINGS };
     headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(encodings));
+
+    // A later header replaces an earlier one of the same name.
     let is_credential = |(name, _): &&(String, String)| header_set.credentials.contains(name);
     let of_sender = header_set.list.iter().filter(is_credential);
     let of_protocol = header_set.list.iter().filter(|header| !is_credential(header));

@@ -1,5 +1,6 @@
 //! The HTTP client of one thread: builds requests, sends them, and reads their responses.
 
+mod attempts;
 mod lease;
 mod redirects;
 
@@ -7,7 +8,6 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
-use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use fwit_engine::environment::{
@@ -23,23 +23,11 @@ use hyper::{Request, Response};
 use self::lease::LeasedConnection;
 use self::redirects::resolve_redirect_url;
 use crate::body::{BodyTextReader, BudgetedBuffer, ExceededBodyLimit};
-use crate::connection::{HttpConnection, HttpRequest, Processing, ResponseBody, SendFailure};
+use crate::connection::{HttpConnection, HttpRequest, ResponseBody};
 use crate::headers::ResponseHeaders;
-use crate::options::HttpVersionChoice;
 use crate::origin::OriginEndpoint;
 use crate::settings::HttpClientSettings;
 use crate::{headers, trace};
-
-/// How often a request is sent again after the server has refused it.
-const MAX_REFUSALS: u32 = 3;
-/// How often it is sent again in all. A server that closes a shared connection after a few requests
-/// postpones all of its other streams.
-const MAX_RESENDS: u32 = 100;
-/// A server closes only a connection that has been idle for this long because it is idle.
-const MIN_IDLE_TIME: Micros = Micros(50_000);
-/// Such a close has crossed the request, so it arrives within a round trip and this time. A later
-/// one means that the server has dropped the request.
-const MAX_CLOSE_DELAY: Micros = Micros(100_000);
 
 /// The HTTP client of one thread, with its connections.
 #[derive(Debug)]
@@ -73,6 +61,28 @@ struct UnreadResponse {
     /// How long that attempt waited for a free stream.
     queue_time: Micros,
     first_byte_at: Micros,
+}
+
+impl UnreadResponse {
+    /// `connect_start` is set if the latency includes the connection's setup.
+    fn network_timing(
+        &self,
+        connect_start: Option<Micros>,
+        response_end: Micros,
+        server_time: Option<Micros>,
+    ) -> NetworkTiming {
+        NetworkTiming {
+            request_start: connect_start.unwrap_or(self.sent_at),
+            queue: self.queue_time,
+            response_start: Some(self.first_byte_at),
+            response_end,
+            connect: self.lease.connect_time.unwrap_or_default(),
+            new_connection: self.lease.connect_time.is_some(),
+            from_cache: false,
+            server: server_time,
+            http_version: self.lease.connection.http_version(),
+        }
+    }
 }
 
 /// A response that was read to its end. It is returned in a box, because each of the nested futures
@@ -215,142 +225,11 @@ impl ThreadHttpClient {
         Ok(connection.http_version())
     }
 
-    fn add_certificate_advice(
-        &self,
-        origin: &OriginEndpoint,
-        error: TransportError,
-    ) -> TransportError {
-        let may_be_rejected = origin.address.base.is_secure()
-            && origin.address.was_reached.get()
-            && !origin.has_responded.get()
-            && !error.is_client_side();
-
-        match self
-            .settings
-            .certificate_advice
-            .as_ref()
-            .filter(|_| may_be_rejected)
-            .and_then(|source| source.advice())
-        {
-            Some(advice) => TransportError::Tls(format!("{advice} ({error})")),
-            None => error,
-        }
-    }
-
     /// Returns whether there were idle connections.
     pub(crate) fn close_idle_connections(&self) -> bool {
         let origins: Vec<Rc<OriginEndpoint>> = self.origins.borrow().values().cloned().collect();
         let closed = origins.iter().map(|origin| origin.idle.take().len());
         closed.sum::<usize>() > 0
-    }
-
-    /// Adds the likely cause to the error of a request that got no response.
-    fn explain_failure(&self, origin: &OriginEndpoint, error: TransportError) -> TransportError {
-        // A proxy that forwards requests must respond itself if the node does not.
-        if let Some(proxy) = origin.address.forwarding_proxy() {
-            return proxy.error(&format!("did not respond: {error}"));
-        }
-        if origin.address.base.is_secure() || origin.has_responded.get() {
-            return self.add_certificate_advice(origin, error);
-        }
-        let advice = match self.settings.options.http_version {
-            HttpVersionChoice::Http2PriorKnowledge => "If it has no HTTP/2, leave out",
-            _ => "If it has only HTTP/2, add",
-        };
-        TransportError::Network(format!(
-            "{error}. If the node has TLS, use https://. {advice} --http2-prior-knowledge"
-        ))
-    }
-
-    /// What a failed attempt means for sending the request again. A read that has crossed the close
-    /// of an idle connection counts as refused.
-    fn classify_failure(
-        &self,
-        outgoing: &OutgoingRequest<'_>,
-        lease: &LeasedConnection,
-        failure: &SendFailure,
-        sent_at: Micros,
-    ) -> Processing {
-        // A new connection that fails at once would fail again.
-        if !failure.was_sent && lease.connect_time.is_some() {
-            return if lease.stream.is_some() { Processing::Refused } else { Processing::Possible };
-        }
-        let has_crossed_close = outgoing.request.safe
-            && lease.idle_since.is_some_and(|since| sent_at.since(since) >= MIN_IDLE_TIME)
-            && self.settings.clock.now().since(sent_at)
-                <= outgoing.origin.connect_time.get() + MAX_CLOSE_DELAY;
-        match failure.processing {
-            Processing::Possible if has_crossed_close => Processing::Refused,
-            processing => processing,
-        }
-    }
-
-    /// Sends a request, and waits for the first byte of the response. It is sent again only if the
-    /// server did not process it. Any other failure is the server's.
-    async fn send_until_first_byte(
-        &self,
-        outgoing: &OutgoingRequest<'_>,
-    ) -> Result<UnreadResponse, TransportError> {
-        let origin = outgoing.origin;
-        let clock = &self.settings.clock;
-        let (mut resends, mut refusals) = (0, 0);
-        let mut first_sent_at = None;
-        let mut queue_time = Micros::ZERO;
-        let mut ticket = None;
-        loop {
-            let idle = match first_sent_at {
-                None if !outgoing.is_single_use => self.take_idle_connection(origin).await,
-                _ => None,
-            };
-            let mut lease = match idle {
-                Some(idle) => idle,
-                None => Box::pin(self.open_or_share_connection(
-                    origin,
-                    outgoing.is_single_use,
-                    &mut ticket,
-                ))
-                .await
-                .map_err(|error| self.add_certificate_advice(origin, error))?,
-            };
-            if first_sent_at.is_none() {
-                queue_time += lease.queue_time;
-            }
-            let mut request = self.build_http_request(outgoing)?;
-            lease.connection.set_request_target(&mut request, &origin.address, outgoing.path)?;
-            let sent_at = clock.now();
-            let failure = match lease.connection.send(request).await {
-                Ok(response) => {
-                    origin.has_responded.set(true);
-                    origin.publish_stream_limit(&lease.connection);
-                    let sent_at = first_sent_at.unwrap_or(sent_at);
-                    return Ok(UnreadResponse {
-                        response,
-                        lease,
-                        sent_at,
-                        queue_time,
-                        first_byte_at: clock.now(),
-                    });
-                }
-                Err(failure) => failure,
-            };
-            lease.record_end();
-            if !failure.was_sent && lease.idle_since.is_some() {
-                continue;
-            }
-            let processing = self.classify_failure(outgoing, &lease, &failure, sent_at);
-            resends += 1;
-            refusals += u32::from(processing == Processing::Refused);
-            if processing == Processing::Possible
-                || refusals > MAX_REFUSALS
-                || resends > MAX_RESENDS
-            {
-                return Err(self.explain_failure(origin, failure.error));
-            }
-            if failure.was_sent {
-                self.settings.own_requests.retries.fetch_add(1, Ordering::Relaxed);
-                first_sent_at.get_or_insert(sent_at);
-            }
-        }
     }
 
     /// Sends a request, and reads the response to its last byte. Its connection is idle afterwards.
@@ -375,15 +254,8 @@ impl ThreadHttpClient {
             trace,
         };
         let mut unread = self.send_until_first_byte(&outgoing).await?;
-        if let Some(proxy) = origin.address.forwarding_proxy()
-            && let Some(error) = proxy.own_error(
-                unread.response.status(),
-                unread.response.headers(),
-                &origin.address.host_and_port(),
-            )
-        {
-            return Err(error);
-        }
+        check_proxy_error(origin, &unread.response)?;
+
         let status = unread.response.status().as_u16();
         let mut text = (call.wants_text)(status)
             .then(|| BodyTextReader::new(unread.response.headers(), &self.settings.memory));
@@ -400,28 +272,13 @@ impl ThreadHttpClient {
         reply.transferred_bytes = Some(bytes);
         reply.is_compressed = found.is_compressed && bytes > 0;
         reply.too_long = text.is_some() && bytes > MAX_BODY_BYTES;
-        reply.network_timing = TimingAvailability::Known(NetworkTiming {
-            request_start: connect_start.unwrap_or(unread.sent_at),
-            queue: unread.queue_time,
-            response_start: Some(unread.first_byte_at),
-            response_end,
-            connect: unread.lease.connect_time.unwrap_or_default(),
-            new_connection: unread.lease.connect_time.is_some(),
-            from_cache: false,
-            server: found.server_time,
-            http_version: unread.lease.connection.http_version(),
-        });
+        let timing = unread.network_timing(connect_start, response_end, found.server_time);
+        reply.network_timing = TimingAvailability::Known(timing);
         reply.id = trace_id;
         self.copy_response_headers(headers, &found, call.request, reply);
-        if matches!(status, 301 | 302 | 303 | 307 | 308) {
-            let location =
-                headers.get(header::LOCATION).map(|to| String::from_utf8_lossy(to.as_bytes()));
-            let mut sent_headers = call.request.headers.list.iter();
-            let host = sent_headers.find(|(name, _)| name.eq_ignore_ascii_case("host"));
-            let host = host.map(|(_, host)| host.as_str());
-            completed.redirect_url =
-                location.map(|to| resolve_redirect_url(&to, &origin.address.base, path, host));
-        }
+        completed.redirect_url = redirect_url(status, headers, &outgoing);
+
+        // A body that was not read to its end leaves the connection unusable.
         if !completed.reply.too_long {
             if unread.lease.stream.is_none() && !outgoing.is_single_use {
                 origin.add_idle_connection(
@@ -434,10 +291,15 @@ impl ThreadHttpClient {
                 completed.set_text(text)?;
             }
         }
-        let mut spare = std::mem::take(unread.response.headers_mut());
+        self.recycle_headers(unread.response.headers_mut());
+        Ok(completed)
+    }
+
+    /// Keeps the allocation of a response's headers for the next request.
+    fn recycle_headers(&self, headers: &mut HeaderMap) {
+        let mut spare = std::mem::take(headers);
         spare.clear();
         *self.spare_headers.borrow_mut() = spare;
-        Ok(completed)
     }
 
     /// Copies the headers that the engine needs for the reply's status.
@@ -483,6 +345,34 @@ impl ThreadHttpClient {
         // Boxed to keep the future of an ordinary request small.
         Box::pin(self.handle_redirects(call, origin, completed)).await
     }
+}
+
+/// Fails if the response is a forwarding proxy's own error, and not the node's.
+fn check_proxy_error(
+    origin: &OriginEndpoint,
+    response: &Response<ResponseBody>,
+) -> Result<(), TransportError> {
+    let Some(proxy) = origin.address.forwarding_proxy() else { return Ok(()) };
+    match proxy.own_error(response.status(), response.headers(), &origin.address.host_and_port()) {
+        Some(error) => Err(error),
+        None => Ok(()),
+    }
+}
+
+/// The absolute URL to which a response redirects, if it does.
+fn redirect_url(
+    status: u16,
+    headers: &HeaderMap,
+    outgoing: &OutgoingRequest<'_>,
+) -> Option<String> {
+    if !matches!(status, 301 | 302 | 303 | 307 | 308) {
+        return None;
+    }
+    let location = String::from_utf8_lossy(headers.get(header::LOCATION)?.as_bytes());
+    let mut sent_headers = outgoing.request.headers.list.iter();
+    let host = sent_headers.find(|(name, _)| name.eq_ignore_ascii_case("host"));
+    let host = host.map(|(_, host)| host.as_str());
+    Some(resolve_redirect_url(&location, &outgoing.origin.address.base, outgoing.path, host))
 }
 
 /// Reads a body to its end, or until its text exceeds [`MAX_BODY_BYTES`]. Returns the number of bytes.

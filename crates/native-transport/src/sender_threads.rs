@@ -10,8 +10,7 @@ use std::sync::Arc;
 use std::thread;
 
 use futures_util::future::{Either, select};
-use fwit_engine::environment::RedirectMode;
-use fwit_engine::environment::{TransportError, TransportRequest};
+use fwit_engine::environment::{RedirectMode, TransportError, TransportRequest};
 use fwit_plan::protocol::{HttpMethod, ProtocolRequest, RequestHeaders};
 use tokio::runtime::Builder;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
@@ -87,6 +86,7 @@ impl SenderThreadPool {
         let count = settings.connection_limit.map_or(count, |limit| count.min(limit as usize));
         let start = |index: usize| {
             let (jobs, received) = unbounded_channel();
+            // The later threads get the remainder, so that the shares add up to the limit.
             let share = |limit: u32| (limit + index as u32) / count as u32;
             let connection_limit = settings.connection_limit.map(share);
             let settings = HttpClientSettings { connection_limit, ..settings.clone() };
@@ -119,6 +119,7 @@ impl SenderThreadPool {
     /// there are no more connections than with one thread.
     fn pick_thread(&self, counts: &InFlightCounts) -> usize {
         let first = counts.preferred_thread;
+        // Compares `a / share_a` with `b / share_b` without a division.
         let load_times_share_of = |thread: usize, other: usize| {
             counts.by_thread[thread].get() * self.threads[other].share
         };

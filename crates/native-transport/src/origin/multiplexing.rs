@@ -78,10 +78,8 @@ pub(crate) async fn acquire_stream(
     loop {
         if let Some(outcome) = place.try_leave(origin) {
             place.is_served = true;
-            if outcome
-                .as_ref()
-                .is_ok_and(|grant| matches!(grant, Grant::Stream(_, lease) if lease.is_sharing()))
-            {
+            // A request that has to share shows that another connection would be used.
+            if matches!(&outcome, Ok(Grant::Stream(_, lease)) if lease.is_sharing()) {
                 open_connections(origin, limit);
             }
             return outcome;
@@ -135,17 +133,22 @@ impl SharedConnections {
         if self.is_http1.get() || slots.len() >= limit {
             return false;
         }
+        if slots.is_empty() {
+            return true;
+        }
         let failure = self.last_failure.borrow();
         let has_just_failed = failure.as_ref().is_some_and(|(at, _)| at.elapsed() < REOPEN_DELAY);
-        let is_unused =
-            |slot: &&Rc<Slot>| slot.in_flight.get() == 0 && slot.liveness.get() == Liveness::Alive;
-        slots.is_empty()
-            || !has_just_failed
-                && slots.iter().filter(is_unused).count() < self.waiting.borrow().len()
+        let unused = slots.iter().filter(|slot| slot.is_unused());
+        !has_just_failed && unused.count() < self.waiting.borrow().len()
     }
 }
 
 impl Slot {
+    /// Also true during the handshake.
+    fn is_unused(&self) -> bool {
+        self.in_flight.get() == 0 && self.liveness.get() == Liveness::Alive
+    }
+
     fn is_usable(&self) -> bool {
         self.connection.get().is_some() && self.liveness.get() == Liveness::Alive
     }
