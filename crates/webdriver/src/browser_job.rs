@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use crate::error::BrowserRunError;
 use crate::fleet::ReadyBrowser;
-use crate::session::{BrowserCommandError, COMMAND_TIMEOUT, json_array_strings};
+use crate::session::{BrowserCommandError, BrowserSession, COMMAND_TIMEOUT, json_array_strings};
 use crate::states::BrowserProgressTracker;
 use crate::stop::BrowserStopHandle;
 
@@ -132,8 +132,14 @@ async fn start_and_poll_run(
     saved: &mut FetchedRunData,
 ) -> Result<(), BrowserCommandError> {
     let session = &browser.session;
-    let begin = json!({ "what": request.api_function, "text": request.file_json, "options": request.options, "data": request.data_files });
+    let begin = json!({
+        "what": request.api_function,
+        "text": request.file_json,
+        "options": request.options,
+        "data": request.data_files,
+    });
     session.execute_script(START_JOB_SCRIPT, begin, COMMAND_TIMEOUT).await?;
+
     let mut deadline = Instant::now() + request.timeout + request.cleanup_time;
     let mut stopped = false;
     let mut missed_polls = 0;
@@ -147,36 +153,21 @@ async fn start_and_poll_run(
                 let _ = session.execute_script("fwit.stop();", Value::Null, POLL_TIMEOUT).await;
             }
         }
-        let response = session
-            .execute_script(
-                POLL_SCRIPT,
-                json!({ "known": saved.period_or_part_count_json() }),
-                POLL_TIMEOUT,
-            )
-            .await;
-        let update = match response {
-            Ok(update) => update,
-            Err(BrowserCommandError::Unresponsive(reason))
-                if missed_polls + 1 >= MAX_MISSED_POLLS =>
-            {
+
+        let args = json!({ "known": saved.period_or_part_count_json() });
+        let response = session.execute_script(POLL_SCRIPT, args, POLL_TIMEOUT).await;
+        if let Err(BrowserCommandError::Unresponsive(reason)) = response {
+            missed_polls += 1;
+            if missed_polls >= MAX_MISSED_POLLS {
                 return Err(BrowserCommandError::BrowserLost(reason));
             }
-            Err(BrowserCommandError::Unresponsive(_)) => {
-                missed_polls += 1;
-                continue;
-            }
-            Err(error) => return Err(error),
-        };
+            continue;
+        }
+        let update = response?;
         missed_polls = 0;
+
         if update["done"] == json!(true) {
-            let script = "return JSON.stringify(window.fwitPart.over.file);";
-            let file = match session.execute_script(script, Value::Null, COMMAND_TIMEOUT).await {
-                Err(BrowserCommandError::Unresponsive(_)) => {
-                    session.execute_script(script, Value::Null, COMMAND_TIMEOUT).await?
-                }
-                file => file?,
-            };
-            saved.file = file.as_str().map(ToString::to_string);
+            saved.file = fetch_finished_file(session).await?;
             saved.is_complete = true;
             return Ok(());
         }
@@ -190,6 +181,18 @@ async fn start_and_poll_run(
             ));
         }
     }
+}
+
+/// Tries twice, because the whole result is at stake.
+async fn fetch_finished_file(
+    session: &BrowserSession,
+) -> Result<Option<String>, BrowserCommandError> {
+    const SCRIPT: &str = "return JSON.stringify(window.fwitPart.over.file);";
+    let mut response = session.execute_script(SCRIPT, Value::Null, COMMAND_TIMEOUT).await;
+    if matches!(response, Err(BrowserCommandError::Unresponsive(_))) {
+        response = session.execute_script(SCRIPT, Value::Null, COMMAND_TIMEOUT).await;
+    }
+    Ok(response?.as_str().map(ToString::to_string))
 }
 
 fn apply_poll_response(

@@ -4,7 +4,7 @@
 use std::cell::RefCell;
 use std::time::Duration;
 
-use fwit_analysis::experiment::format::ExperimentFile;
+use fwit_analysis::experiment::format::{ExperimentFile, PeriodRecord};
 use fwit_analysis::experiment::{
     self, Experiment, ExperimentEvent, ExperimentMetadata, ExperimentStartingPoint, PeriodId,
     run_periods_in_order,
@@ -12,7 +12,7 @@ use fwit_analysis::experiment::{
 use fwit_analysis::run::remote_progress::{PeriodProgress, RemoteProgressSnapshot};
 use fwit_analysis::run::view::RunEndReason;
 use fwit_plan::plan::split::split_plan;
-use fwit_plan::plan::{serialization, validate_plan};
+use fwit_plan::plan::{Plan, serialization, validate_plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use tokio::time::Instant;
@@ -45,11 +45,10 @@ pub(crate) async fn add_extra_addresses_to_experiment(
     fleet: &BrowserFleet,
     settings: &BrowserSettings,
 ) -> Experiment {
-    let Some(base) =
-        validate_plan(&experiment.file.base).ok().filter(|_| experiment.file.periods.is_empty())
-    else {
+    if !experiment.file.periods.is_empty() {
         return experiment;
-    };
+    }
+    let Ok(base) = validate_plan(&experiment.file.base) else { return experiment };
     let base = serialization::to_plan_file(
         &addresses::with_discovered_extra_addresses(base, fleet, settings).await,
     );
@@ -85,12 +84,13 @@ pub(crate) async fn run_experiment_in_one_browser(
         on_progress,
     )
     .await?;
+
     let reason = result.error.unwrap_or_else(|| "it returned no experiment.".into());
     let text = result.saved.file.ok_or_else(|| BrowserRunError::AllBrowsersLost(reason.clone()))?;
     let parsed = experiment::read_experiment(text.as_bytes()).map_err(|error| {
         BrowserRunError::Unreadable { browser: browser.name.clone(), reason: error.to_string() }
     });
-    let mut file = parsed?.0;
+    let (mut file, _) = parsed?;
     let end = if result.saved.is_complete {
         BrowserCompletion::Complete
     } else {
@@ -115,15 +115,16 @@ pub(crate) async fn run_experiment_in_several_browsers(
     let start = Instant::now();
     let on_progress = RefCell::new(on_progress);
     let current_period = RefCell::new(None);
-    let ends = RefCell::new(Vec::new());
-    let about = RefCell::new(ExperimentMetadata::default());
+    let last_results = RefCell::new(Vec::new());
+    let metadata = RefCell::new(ExperimentMetadata::default());
     let begin = ExperimentStartingPoint {
         finished_periods: experiment.file.periods.clone(),
         since_start: Micros::ZERO,
         elapsed: &|| Micros(u64::try_from(start.elapsed().as_micros()).unwrap_or(u64::MAX)),
         is_stopped: &|| stop.is_stop_requested(),
     };
-    let period = async |which: PeriodId, since_start: Micros| {
+
+    let run_period = async |which: PeriodId, since_start: Micros| {
         let Some(plan) = experiment.period_plan(which.variant, which.pair) else { return Ok(None) };
         let parts = split_plan(&plan, settings.browsers)?;
         let mut on_progress = |progress: &RemoteProgressSnapshot| {
@@ -135,61 +136,55 @@ pub(crate) async fn run_experiment_in_several_browsers(
         let outcome =
             plan::run_split_plan(&plan, &parts, fleet, settings, stop, &mut on_progress).await?;
         let lost_browser = first_lost_browser_error(&outcome.browsers);
-        ends.replace(outcome.browsers);
+        last_results.replace(outcome.browsers);
         let run = outcome.file;
         if run.ended == RunEndReason::Stopped {
             return Ok(None);
         }
-        update_experiment_metadata(&mut about.borrow_mut(), &run);
+        update_experiment_metadata(&mut metadata.borrow_mut(), &run);
         match lost_browser {
             Some(lost_browser) => Err(lost_browser),
-            None => {
-                let started_s = since_start.as_secs() + plan::common_start_delay_s(&plan);
-                Ok(Some(experiment::period_from_run(
-                    which,
-                    started_s,
-                    first_and_last_leader(&run),
-                    run,
-                )))
-            }
+            None => Ok(Some(period_record(which, since_start, &plan, run))),
         }
     };
     let on_event = |event: ExperimentEvent<'_>| {
         if let ExperimentEvent::PeriodStarted(started) = event {
+            let variant = experiment.variants.get(started.variant as usize);
             current_period.replace(Some(PeriodProgress {
-                variant: experiment
-                    .variants
-                    .get(started.variant as usize)
-                    .map(|a| a.name.clone())
-                    .unwrap_or_default(),
+                variant: variant.map(|variant| variant.name.clone()).unwrap_or_default(),
                 pair: started.pair + 1,
                 pairs: started.pairs,
                 left: Micros(started.left_us),
             }));
         }
     };
-    let completed = run_periods_in_order(experiment, begin, period, &on_event).await?;
+
+    let completed = run_periods_in_order(experiment, begin, run_period, &on_event).await?;
     if completed.periods.is_empty() {
         return Err(BrowserRunError::Stopped);
     }
-    let finished = experiment::assemble_experiment_result(experiment, completed, about.take());
+    let finished = experiment::assemble_experiment_result(experiment, completed, metadata.take());
     let (file, _) = finished.map_err(|error| BrowserRunError::Merge(error.to_string()))?;
     // The files of single runs are dropped: the experiment has them merged.
-    let browsers =
-        ends.take().into_iter().map(|end| BrowserSessionResult { run: None, ..end }).collect();
+    let browsers = last_results
+        .take()
+        .into_iter()
+        .map(|result| BrowserSessionResult { run: None, ..result })
+        .collect();
     Ok(BrowserExperimentOutcome { file, browsers })
+}
+
+/// `since_start` is when the browsers were told to run the period. Its load began later.
+fn period_record(id: PeriodId, since_start: Micros, plan: &Plan, run: RunFile) -> PeriodRecord {
+    let started_s = since_start.as_secs() + plan::common_start_delay_s(plan);
+    experiment::period_from_run(id, started_s, first_and_last_leader(&run), run)
 }
 
 /// The error for the first browser that was lost.
 fn first_lost_browser_error(browsers: &[BrowserSessionResult]) -> Option<BrowserRunError> {
-    browsers.iter().find_map(|browser| match &browser.completion {
-        BrowserCompletion::Complete => None,
-        BrowserCompletion::Recovered { reason, .. } | BrowserCompletion::Lost(reason) => {
-            Some(BrowserRunError::BrowserLost {
-                browser: browser.name.clone(),
-                reason: reason.clone(),
-            })
-        }
+    browsers.iter().find_map(|browser| {
+        let reason = browser.completion.loss_reason()?.to_owned();
+        Some(BrowserRunError::BrowserLost { browser: browser.name.clone(), reason })
     })
 }
 

@@ -42,59 +42,73 @@ impl BrowserFleet {
     ) -> Result<BrowserFleet, BrowserRunError> {
         let WebDriverServers { drivers, urls, requested } =
             WebDriverServers::start_or_locate(settings)?;
-        let each = urls.iter().cycle().take(settings.browsers as usize);
-        let opened = crate::sandbox::start_browsers(
-            each,
-            &requested,
-            fwit_process::is_root(),
-            &settings.warn,
-        )
-        .await;
-        let count = opened.len();
-        let mut sessions = Vec::new();
-        let mut first_failure = None;
-        for (number, session) in opened.into_iter().enumerate() {
-            match session {
-                Ok(session) => sessions.push(session),
-                Err(reason) => first_failure = first_failure.or(Some((number + 1, reason))),
-            }
-        }
-        if let Some((number, reason)) = first_failure {
-            join_all(sessions.into_iter().map(BrowserSession::close)).await;
-            let which = if count > 1 { format!(" {number} of {count}") } else { String::new() };
-            let server = urls.first().map(|url| strip_url_credentials(url)).unwrap_or_default();
-            let advice = if requested.local { requested.install_advice() } else { String::new() };
-            return Err(BrowserRunError::NoBrowser { server, which, reason: reason + &advice });
-        }
-        let ready = try_join_all((1..).zip(&sessions).map(|(number, session)| async move {
-            let name = format!("browser {number}");
-            match load_page_and_measure_clock(session, &settings.page).await {
-                Ok(clock) => Ok((name, clock)),
-                Err(command_error) => {
-                    let page = settings.page.clone();
-                    let reason = command_error.into_message();
-                    Err(BrowserRunError::PageLoad { page, browser: name, reason })
-                }
-            }
-        }));
-        match ready.await {
-            Ok(ready) => {
-                let browser =
-                    |((name, clock), session)| ReadyBrowser { name, session, clock_offset: clock };
-                let browsers = ready.into_iter().zip(sessions).map(browser).collect();
-                Ok(BrowserFleet { browsers, _drivers: drivers })
-            }
+        let sessions = start_sessions(&urls, &requested, settings).await?;
+
+        let loads = sessions.iter().enumerate().map(|(index, session)| async move {
+            let loaded = load_page_and_measure_clock(session, &settings.page).await;
+            loaded.map_err(|error| BrowserRunError::PageLoad {
+                page: settings.page.clone(),
+                browser: browser_name(index),
+                reason: error.into_message(),
+            })
+        });
+        let loaded = try_join_all(loads).await;
+        let clock_offsets = match loaded {
+            Ok(clock_offsets) => clock_offsets,
             Err(error) => {
-                join_all(sessions.into_iter().map(BrowserSession::close)).await;
-                Err(error)
+                close_sessions(sessions).await;
+                return Err(error);
             }
+        };
+
+        let mut browsers = Vec::new();
+        for (index, (session, clock_offset)) in sessions.into_iter().zip(clock_offsets).enumerate()
+        {
+            browsers.push(ReadyBrowser { name: browser_name(index), session, clock_offset });
         }
+        Ok(BrowserFleet { browsers, _drivers: drivers })
     }
 
     /// Closes all browsers, and ends their drivers.
     pub(crate) async fn close(self) {
         join_all(self.browsers.into_iter().map(|browser| browser.session.close())).await;
     }
+}
+
+fn browser_name(index: usize) -> String {
+    format!("browser {}", index + 1)
+}
+
+/// Starts the browsers at the servers in turn. If one does not start, the others are closed.
+async fn start_sessions(
+    urls: &[String],
+    requested: &RequestedBrowser,
+    settings: &BrowserSettings,
+) -> Result<Vec<BrowserSession>, BrowserRunError> {
+    let servers = urls.iter().cycle().take(settings.browsers as usize);
+    let is_root = fwit_process::is_root();
+    let started = crate::sandbox::start_browsers(servers, requested, is_root, &settings.warn).await;
+
+    let count = started.len();
+    let mut sessions = Vec::new();
+    let mut first_failure = None;
+    for (index, session) in started.into_iter().enumerate() {
+        match session {
+            Ok(session) => sessions.push(session),
+            Err(reason) => first_failure = first_failure.or(Some((index + 1, reason))),
+        }
+    }
+    let Some((number, reason)) = first_failure else { return Ok(sessions) };
+
+    close_sessions(sessions).await;
+    let which = if count > 1 { format!(" {number} of {count}") } else { String::new() };
+    let server = urls.first().map(|url| strip_url_credentials(url)).unwrap_or_default();
+    let advice = if requested.local { requested.install_advice() } else { String::new() };
+    Err(BrowserRunError::NoBrowser { server, which, reason: reason + &advice })
+}
+
+async fn close_sessions(sessions: Vec<BrowserSession>) {
+    join_all(sessions.into_iter().map(BrowserSession::close)).await;
 }
 
 async fn load_page_and_measure_clock(

@@ -52,3 +52,15 @@ pub enum BrowserCompletion {
     /// until then are saved.
     Lost(String),
 }
+
+impl BrowserCompletion {
+    /// Why the browser was lost. `None` if it was not.
+    pub(crate) fn loss_reason(&self) -> Option<&str> {
+        match self {
+            BrowserCompletion::Complete => None,
+            BrowserCompletion::Recovered { reason, .. } | BrowserCompletion::Lost(reason) => {
+                Some(reason)
+            }
+        }
+    }
+}

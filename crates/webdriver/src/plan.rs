@@ -32,6 +32,8 @@ const EXTRA_START_DELAY_S: f64 = 3.0;
 /// Time that a run may take in addition to its load: for the start, the last requests, the check of
 /// all writes, and the file.
 const RUN_TIME_ALLOWANCE: Duration = Duration::from_secs(300);
+/// Further time for a plan that preloads, cleans up or tears down.
+const CLEANUP_TIME_ALLOWANCE: Duration = Duration::from_secs(900);
 
 /// Time from the call of [`run_split_plan`] to the common start of several browsers, in seconds.
 pub(crate) fn common_start_delay_s(plan: &Plan) -> f64 {
@@ -81,7 +83,11 @@ pub(crate) async fn run_split_plan(
 
 /// How long the preloading, or the cleanup and the teardown, may take.
 pub(crate) fn cleanup_allowance(plan: &Plan) -> Duration {
-    Duration::from_secs(if plan.has_cleanup_or_teardown() || plan.keys.preload { 900 } else { 0 })
+    if plan.has_cleanup_or_teardown() || plan.keys.preload {
+        CLEANUP_TIME_ALLOWANCE
+    } else {
+        Duration::ZERO
+    }
 }
 
 /// Each data file as its name in the protocol, its own name, and its bytes in Base64.
@@ -125,94 +131,109 @@ pub(crate) async fn await_with_progress<T>(
 /// How a browser ended, with its own run's file.
 pub(crate) fn browser_session_result(
     browser: &ReadyBrowser,
-    end: BrowserCompletion,
+    completion: BrowserCompletion,
     run: Option<String>,
 ) -> BrowserSessionResult {
-    let name = browser.name.clone();
-    let program = browser.session.description.clone();
     BrowserSessionResult {
-        name,
-        description: program,
+        name: browser.name.clone(),
+        description: browser.session.description.clone(),
         clock_offset: browser.clock_offset,
-        completion: end,
+        completion,
         run,
     }
 }
 
-/// A part's run, complete or as far as it was saved, its file's text, and how it ended.
-fn parse_or_recover_run(
-    result: BrowserRunResponse,
-) -> Result<(RunFile, String, BrowserCompletion), String> {
-    let BrowserRunResponse { saved, error: error_message } = result;
-    if let Some(text) = saved.file {
+/// One browser's run, complete or as far as it was saved.
+struct BrowserRun {
+    run: RunFile,
+    /// The text of its file.
+    json: String,
+    completion: BrowserCompletion,
+}
+
+/// The error is why the browser has no run.
+fn parse_or_recover_run(response: BrowserRunResponse) -> Result<BrowserRun, String> {
+    let BrowserRunResponse { saved, error } = response;
+    if let Some(json) = saved.file {
         let run =
-            fwit_run_file::read_run_file(text.as_bytes()).map_err(|error| error.to_string())?;
-        return Ok((run, text, BrowserCompletion::Complete));
+            fwit_run_file::read_run_file(json.as_bytes()).map_err(|error| error.to_string())?;
+        return Ok(BrowserRun { run, json, completion: BrowserCompletion::Complete });
     }
-    let reason = error_message.unwrap_or_else(|| "it returned no run.".into());
+    let reason = error.unwrap_or_else(|| "it returned no run.".into());
     let run = saved.recover_run().ok_or_else(|| reason.clone())??;
     let until = Micros::from_secs(run.window.warmup_s + run.window.measured_s);
-    let text = fwit_plan::json::to_compact_string(&run);
-    Ok((run, text, BrowserCompletion::Recovered { reason, until }))
+    let json = fwit_plan::json::to_compact_string(&run);
+    Ok(BrowserRun { run, json, completion: BrowserCompletion::Recovered { reason, until } })
 }
 
 /// The outcome of a run with a single browser.
 fn single_browser_outcome(
     plan: &Plan,
     browser: &ReadyBrowser,
-    result: Vec<BrowserRunResponse>,
+    responses: Vec<BrowserRunResponse>,
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
-    let result =
-        result.into_iter().next().ok_or_else(|| BrowserRunError::AllBrowsersLost(String::new()))?;
-    let (mut file, _, end) =
-        parse_or_recover_run(result).map_err(BrowserRunError::AllBrowsersLost)?;
+    let response = responses
+        .into_iter()
+        .next()
+        .ok_or_else(|| BrowserRunError::AllBrowsersLost(String::new()))?;
+    let BrowserRun { run: mut file, completion, .. } =
+        parse_or_recover_run(response).map_err(BrowserRunError::AllBrowsersLost)?;
     // JavaScript can't represent all seeds above 2^53, so the browser may have changed it.
     file.plan.seed = plan.seed;
-    Ok(BrowserRunOutcome { file, browsers: vec![browser_session_result(browser, end, None)] })
+    Ok(BrowserRunOutcome {
+        file,
+        browsers: vec![browser_session_result(browser, completion, None)],
+    })
 }
 
 /// The outcome of a run with several browsers: their merged runs.
 fn merged_outcome(
     plan: &Plan,
     browsers: &[ReadyBrowser],
-    result: Vec<BrowserRunResponse>,
+    responses: Vec<BrowserRunResponse>,
 ) -> Result<BrowserRunOutcome, BrowserRunError> {
     let failed = |error: MergeError| BrowserRunError::Merge(error.to_string());
-    let mut merge = RunMerger::new(plan, browsers.len() as u32).map_err(failed)?;
-    let mut ends = Vec::new();
-    let mut id = None;
-    for ((number, browser), result) in (0..).zip(browsers).zip(result) {
-        let added = parse_or_recover_run(result).and_then(|(run, text, end)| {
-            let run_id = run.id.clone();
-            let name = browser.name.clone();
-            let clock = browser.clock_offset;
-            let problem = match &end {
-                BrowserCompletion::Recovered { reason, .. } => Some(reason.clone()),
-                BrowserCompletion::Complete | BrowserCompletion::Lost(_) => None,
-            };
-            let part = RunPart { number, name, clock, error: problem, run };
-            merge.add_part(part).map_err(|error| error.to_string())?;
-            id.get_or_insert(run_id);
-            Ok((end, Some(text)))
-        });
-        let (end, text) = match added {
-            Ok(end) => end,
+    let mut merger = RunMerger::new(plan, browsers.len() as u32).map_err(failed)?;
+    let mut results = Vec::new();
+    let mut first_run_id = None;
+    for ((number, browser), response) in (0..).zip(browsers).zip(responses) {
+        let added =
+            parse_or_recover_run(response).and_then(|BrowserRun { run, json, completion }| {
+                let run_id = run.id.clone();
+                let part = RunPart {
+                    number,
+                    name: browser.name.clone(),
+                    clock: browser.clock_offset,
+                    error: completion.loss_reason().map(String::from),
+                    run,
+                };
+                merger.add_part(part).map_err(|error| error.to_string())?;
+                first_run_id.get_or_insert(run_id);
+                Ok(browser_session_result(browser, completion, Some(json)))
+            });
+        match added {
+            Ok(result) => results.push(result),
             Err(reason) => {
-                merge.mark_part_lost(number, &browser.name, &reason).map_err(failed)?;
-                (BrowserCompletion::Lost(reason), None)
+                merger.mark_part_lost(number, &browser.name, &reason).map_err(failed)?;
+                results.push(browser_session_result(
+                    browser,
+                    BrowserCompletion::Lost(reason),
+                    None,
+                ));
             }
-        };
-        ends.push(browser_session_result(browser, end, text));
+        }
     }
-    let Some(id) = id else {
-        let reason = |end: &BrowserSessionResult| match &end.completion {
-            BrowserCompletion::Lost(reason) => format!("{}: {reason}", end.name),
-            BrowserCompletion::Complete | BrowserCompletion::Recovered { .. } => String::new(),
-        };
-        return Err(BrowserRunError::AllBrowsersLost(
-            ends.iter().map(reason).collect::<Vec<_>>().join(" "),
-        ));
+
+    let Some(id) = first_run_id else {
+        return Err(BrowserRunError::AllBrowsersLost(describe_losses(&results)));
     };
-    let file = merge.into_merged_run(&format!("{id}-all")).map_err(failed)?;
-    Ok(BrowserRunOutcome { file, browsers: ends })
+    let file = merger.into_merged_run(&format!("{id}-all")).map_err(failed)?;
+    Ok(BrowserRunOutcome { file, browsers: results })
+}
+
+fn describe_losses(results: &[BrowserSessionResult]) -> String {
+    let describe = |result: &BrowserSessionResult| {
+        Some(format!("{}: {}", result.name, result.completion.loss_reason()?))
+    };
+    Vec::from_iter(results.iter().filter_map(describe)).join(" ")
 }

@@ -40,10 +40,10 @@ pub(crate) async fn start_browsers<'a>(
         }
     };
     let started = join_all(servers.map(start)).await;
-    started
-        .iter()
-        .find_map(|(session, warning)| warning.filter(|_| session.is_ok()))
-        .inspect(|text| warn(text));
+    let mut successes = started.iter().filter(|(session, _)| session.is_ok());
+    if let Some(warning) = successes.find_map(|(_, warning)| *warning) {
+        warn(warning);
+    }
     started.into_iter().map(|(session, _)| session).collect()
 }
 

@@ -63,19 +63,24 @@ impl RequestedBrowser {
         )
     }
 
+    fn chromium_args(&self) -> Vec<&'static str> {
+        let mut args = CHROMIUM_ARGS.to_vec();
+        if self.local {
+            args.push(DEBUGGING_PIPE_ARG);
+        }
+        if !self.sandbox {
+            args.push("--no-sandbox");
+        }
+        args
+    }
+
     fn webdriver_capabilities(&self) -> Capabilities {
-        let (name, key) = if self.firefox {
-            ("firefox", "moz:firefoxOptions")
+        let (name, key, args) = if self.firefox {
+            ("firefox", "moz:firefoxOptions", vec!["-headless"])
         } else {
-            ("chrome", "goog:chromeOptions")
+            ("chrome", "goog:chromeOptions", self.chromium_args())
         };
-        let mut options = if self.firefox {
-            json!({ "args": ["-headless"] })
-        } else {
-            let pipe = self.local.then_some(DEBUGGING_PIPE_ARG);
-            let no_sandbox = (!self.sandbox).then_some("--no-sandbox");
-            json!({ "args": CHROMIUM_ARGS.into_iter().chain(pipe).chain(no_sandbox).collect::<Vec<_>>() })
-        };
+        let mut options = json!({ "args": args });
         if let Some(program) = &self.binary {
             options["binary"] = json!(program);
         }
