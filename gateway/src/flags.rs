@@ -177,23 +177,8 @@ impl GatewayFlags {
         );
         let admins = self.parse_admin_addresses(&nodes)?;
         nodes.extend(admins);
-        let last = u16::try_from(nodes.len() - 1).ok().and_then(|more| self.port.checked_add(more));
-        let last = last.with_context(|| {
-            format!(
-                "--port {} is too high for {} nodes: choose a lower one",
-                self.port,
-                nodes.len()
-            )
-        })?;
-        ensure!(
-            (self.page.is_none() && self.own_page.is_none())
-                || self.page_port == 0
-                || self.port == 0
-                || !(self.port..=last).contains(&self.page_port),
-            "--page-port {} is a port of the nodes ({} to {last}): choose another",
-            self.page_port,
-            self.port
-        );
+        self.check_ports(nodes.len())?;
+
         if let Some(folder) = &self.page {
             ensure!(
                 folder.join("index.html").is_file(),
@@ -202,14 +187,33 @@ impl GatewayFlags {
             );
         }
         ensure!(
-            self.page.is_some()
-                || self.own_page.is_some()
-                || !self.allow_origin.is_empty()
-                || self.token,
+            self.serves_page() || !self.allow_origin.is_empty() || self.token,
             "nobody may use this gateway: serve the page with --page DIR, name the origin of a \
              page with --allow-origin, or let programs in with --token"
         );
         Ok(nodes)
+    }
+
+    fn serves_page(&self) -> bool {
+        self.page.is_some() || self.own_page.is_some()
+    }
+
+    /// Checks that there are `count` ports from `--port` on, and that the page's is not among them.
+    fn check_ports(&self, count: usize) -> anyhow::Result<()> {
+        let first = self.port;
+        let last = u16::try_from(count - 1).ok().and_then(|more| first.checked_add(more));
+        let last = last.with_context(|| {
+            format!("--port {first} is too high for {count} nodes: choose a lower one")
+        })?;
+
+        // Port 0 stands for a free port, which can't collide.
+        let may_collide = self.serves_page() && self.page_port != 0 && first != 0;
+        ensure!(
+            !may_collide || !(first..=last).contains(&self.page_port),
+            "--page-port {} is a port of the nodes ({first} to {last}): choose another",
+            self.page_port
+        );
+        Ok(())
     }
 
     /// An admin address gets a port of its own, unless it is that of its node.
@@ -226,7 +230,9 @@ impl GatewayFlags {
                 admins.iter().all(|other| other.name != admin.name),
                 "--admin {name}: give it once"
             );
-            admins.extend((admin.url != node.url).then_some(admin));
+            if admin.url != node.url {
+                admins.push(admin);
+            }
         }
         Ok(admins)
     }

@@ -274,36 +274,25 @@ impl GatewayState {
         request_uri: &Uri,
         (status, location): (StatusCode, &HeaderValue),
     ) -> Result<Response<Body>, AccessDenial> {
+        let invalid_url = || AccessDenial {
+            status: StatusCode::BAD_GATEWAY,
+            message: format!("{} redirects to an invalid HTTP URL", proxied.node.name),
+        };
+        let location = location.to_str().map_err(|_| invalid_url())?;
+        let request_url = request_uri.to_string();
         let nodes = self.nodes.iter().map(|proxied| &proxied.node.url);
-        let target = location.to_str().ok();
-        let target = target.and_then(|text| {
-            leader::resolve_redirect_target(nodes, &request_uri.to_string(), text)
-        });
-        let path = match target {
-            Some(RedirectTarget::Node(index)) => self.nodes.get(index).and_then(|node| {
-                leader::path_at_node(
-                    &node.node.url,
-                    &request_uri.to_string(),
-                    location.to_str().ok()?,
-                )
-            }),
-            _ => Some(String::new()),
+        let target = leader::resolve_redirect_target(nodes, &request_url, location);
+
+        let (leader, path) = match target.ok_or_else(invalid_url)? {
+            RedirectTarget::Node(index) => {
+                let target = self.nodes.get(index).ok_or_else(invalid_url)?;
+                let url = target.gateway_url(own_host_name(request_host, local_ip), &self.policy);
+                (url, leader::path_at_node(&target.node.url, &request_url, location))
+            }
+            RedirectTarget::Origin(origin) => (origin, Some(String::new())),
         };
-        let leader = match target {
-            // On loopback, the name is 127.0.0.1, as in the page's link. Otherwise it is the name
-            // that the request used.
-            Some(RedirectTarget::Node(index)) => self.nodes.get(index).map(|node| {
-                let name = request_host.and_then(|host| host.to_str().ok()).map(strip_port);
-                let name = name.filter(|_| !local_ip.is_loopback()).unwrap_or("127.0.0.1");
-                node.gateway_url(name, &self.policy)
-            }),
-            Some(RedirectTarget::Origin(origin)) => Some(origin),
-            None => None,
-        };
-        let Some(leader) = leader.and_then(|url| HeaderValue::try_from(url).ok()) else {
-            let text = format!("{} redirects to an invalid HTTP URL", proxied.node.name);
-            return Err(AccessDenial { status: StatusCode::BAD_GATEWAY, message: text });
-        };
+        let leader = HeaderValue::try_from(leader).map_err(|_| invalid_url())?;
+
         let mut response = response::plain_text_response(response::NOT_LEADER_STATUS, "not leader");
         let redirect = path.and_then(|path| {
             HeaderValue::try_from(format!("{} {}{path}", status.as_u16(), leader.to_str().ok()?))
@@ -312,6 +301,15 @@ impl GatewayState {
         response.headers_mut().extend(redirect.map(|value| (response::REDIRECT_HEADER, value)));
         response.headers_mut().insert(response::LEADER_HEADER, leader);
         Ok(response)
+    }
+}
+
+/// On loopback, the name is 127.0.0.1, as in the page's link. Otherwise it is the name that the
+/// request used.
+fn own_host_name(request_host: Option<&HeaderValue>, local_ip: IpAddr) -> &str {
+    match request_host.and_then(|host| host.to_str().ok()) {
+        Some(host) if !local_ip.is_loopback() => strip_port(host),
+        _ => "127.0.0.1",
     }
 }
 

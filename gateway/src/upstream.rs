@@ -25,6 +25,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long an idle connection is kept. Most servers keep them longer, so a request seldom gets a
 /// connection that is being closed.
 const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
+/// After this much silence, TCP checks that the node of an event stream is still there.
+const TCP_KEEPALIVE_TIME: Duration = Duration::from_secs(60);
 
 type PooledClient = Client<TimeoutConnector<HttpsConnector<HttpConnector>>, Body>;
 
@@ -44,7 +46,7 @@ impl UpstreamClient {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        tcp.set_keepalive(Some(Duration::from_secs(60)));
+        tcp.set_keepalive(Some(TCP_KEEPALIVE_TIME));
         let builder = || HttpsConnectorBuilder::new().with_tls_config(tls.clone()).https_or_http();
         Self {
             any_version: build_pooled_client(
@@ -98,8 +100,10 @@ pub fn describe_request_error(error: &(dyn Error + 'static)) -> String {
         }
     }
     // The first text only names the part of the client that reported the error.
-    let from = usize::from(texts.len() > 1);
-    let text = texts.get(from..).unwrap_or_default().join(": ");
+    if texts.len() > 1 {
+        texts.remove(0);
+    }
+    let text = texts.join(": ");
     let unknown = ["UnknownIssuer", "CaUsedAsEndEntity"].iter().any(|code| text.contains(code));
     let hint = if unknown { "; name the cluster's own certificate with --ca FILE" } else { "" };
     format!("{text}{hint}")

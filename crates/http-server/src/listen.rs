@@ -27,6 +27,11 @@ pub struct HeaderLimits {
 const DEFAULT_HEADER_LIMITS: HeaderLimits =
     HeaderLimits { timeout: Duration::from_secs(30), max_bytes: None };
 
+/// A port that is free on one address can be in use on another, so port 0 gets several attempts.
+const MAX_FREE_PORT_ATTEMPTS: u32 = 20;
+/// The pause after a failed `accept`, so that the loop does not spin.
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(20);
+
 /// The addresses to listen on.
 #[derive(Debug, Clone, Copy)]
 pub enum ListenScope {
@@ -46,8 +51,7 @@ pub async fn bind_port(
     flag_name: &str,
     scope: ListenScope,
 ) -> anyhow::Result<Vec<TcpListener>> {
-    // A port that is free on one address can be in use on another. With port 0, try other ports.
-    let mut tries = if port == 0 { 20 } else { 1 };
+    let mut tries = if port == 0 { MAX_FREE_PORT_ATTEMPTS } else { 1 };
     loop {
         tries -= 1;
         match bind_all_addresses(port, flag_name, scope).await {
@@ -62,17 +66,18 @@ async fn bind_all_addresses(
     flag_name: &str,
     scope: ListenScope,
 ) -> anyhow::Result<Vec<TcpListener>> {
-    let (first, addresses) = match scope {
-        ListenScope::Loopback(addresses) => (Ipv4Addr::LOCALHOST, addresses),
+    let (first_ip, address_count) = match scope {
+        ListenScope::Loopback(count) => (Ipv4Addr::LOCALHOST, count),
         ListenScope::AllInterfaces => (Ipv4Addr::UNSPECIFIED, 1),
     };
-    let first = bind_if_present((first, port).into(), flag_name).await?;
-    let port = first.context("this system has no 127.0.0.1")?;
-    let number = port.local_addr()?.port();
-    let mut listeners = vec![port];
-    let more = (2..=addresses).map(|address| IpAddr::from([127, 0, 0, address]));
+    let first = bind_if_present((first_ip, port).into(), flag_name).await?;
+    let first = first.context("this system has no 127.0.0.1")?;
+    let bound_port = first.local_addr()?.port();
+
+    let mut listeners = vec![first];
+    let more = (2..=address_count).map(|last_byte| IpAddr::from([127, 0, 0, last_byte]));
     for address in more.chain([Ipv6Addr::LOCALHOST.into()]) {
-        listeners.extend(bind_if_present((address, number).into(), flag_name).await?);
+        listeners.extend(bind_if_present((address, bound_port).into(), flag_name).await?);
     }
     Ok(listeners)
 }
@@ -143,7 +148,7 @@ pub async fn serve_connections<S>(
     loop {
         let Ok((stream, _)) = listener.accept().await else {
             // Perhaps there are too many open files. Wait until some are closed.
-            tokio::time::sleep(Duration::from_millis(20)).await;
+            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
             continue;
         };
         let Ok(local) = stream.local_addr() else { continue };
