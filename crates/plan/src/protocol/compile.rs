@@ -1,28 +1,20 @@
 //! Compiles a protocol from its file, or lists all problems of the file.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::client_steps::ClientSteps;
 use super::features::{needs_version_2, needs_version_4};
 use super::file::{
-    BLOBS_POOL, BodyConditionSpec, CaptureSpec, KeySelectionSpec, LeaderDiscoverySpec, NO_POOL,
-    PROTOCOL_FORMAT_VERSION, RequestSpec, ResponseRuleSpec, ValueExtractorSpec,
-    protocol_format_name,
+    MAX_TITLE_CHARS, PROTOCOL_FORMAT_VERSION, ProtocolFile, ResponseRuleSpec, protocol_format_name,
 };
-use super::file::{FlowStepSpec, OperationSpec, ProtocolFile};
 use super::flow_records::FlowRecords;
-use super::operation::CreateTraits;
-use super::operation::{CleanupRule, Operation};
-use super::placeholder::CLIENT_PLACEHOLDER;
-use super::placeholder::TemplateVariable;
-use super::placeholder::{PlaceholderScope, is_identifier};
+use super::headers::header_problems;
+use super::operation::Operation;
+use super::placeholder::{CLIENT_PLACEHOLDER, PlaceholderScope};
 use super::record_ids::assign_create_traits;
-use super::response_rules::ResponseRule;
-use super::response_rules::{BodyCondition, ValueExtractor};
-use super::template::TextTemplate;
-use super::types::HttpMethod;
-use super::types::{HttpStatusSet, KeyPool, KeySelection, OperationKind, RequestHeaders};
-use super::{CUSTOM_PROTOCOL, LeaderDiscovery, Protocol};
+use super::response_rules::{ResponseRule, ValueExtractor};
+use super::types::{OperationKind, RequestHeaders};
+use super::{CUSTOM_PROTOCOL, Protocol};
 
 /// A pool of keys that the protocol names.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,9 +31,6 @@ pub(super) struct NamedPool {
 pub const MAX_OPERATIONS: usize = 255;
 /// Maximum number of rules in one list.
 const MAX_RULES: usize = 64;
-
-/// Maximum length of a title or name.
-const MAX_NAME_CHARS: usize = 60;
 
 /// Compiles a protocol from its JSON text.
 ///
@@ -67,6 +56,8 @@ pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<
     }
 }
 
+/// The problems so far, and what the compiled parts of a file imply for the later ones. The modules
+/// of those parts add methods to it.
 #[derive(Default)]
 pub(super) struct ProtocolCompiler {
     problems: Vec<(String, String)>,
@@ -111,119 +102,51 @@ impl ProtocolCompiler {
         result.map_err(|message| self.add_problem(field, message)).ok()
     }
 
+    /// The order of the steps is that of the problems, and decides which captured values each
+    /// request may use.
     fn compile_protocol_file(&mut self, name: &str, mut file: ProtocolFile) -> Option<Protocol> {
-        if file.format != protocol_format_name() {
-            self.add_problem(
-                "format",
-                format!("“{}” is not the protocol format: write fwit-dialect", file.format),
-            );
-        }
-        if file.version == 0 || file.version > PROTOCOL_FORMAT_VERSION {
-            let text = format!(
-                "{} is not known: this fwit reads up to {PROTOCOL_FORMAT_VERSION}",
-                file.version
-            );
-            self.add_problem("version", text);
-        }
-        if file.title.trim().is_empty() || file.title.chars().count() > MAX_NAME_CHARS {
-            self.add_problem("title", format!("needs 1 to {MAX_NAME_CHARS} characters"));
-        }
-        if needs_version_2(&file) {
-            file.version = file.version.max(2);
-        }
-        // No plan contains a built-in protocol, and another version would change its requests.
-        if needs_version_4(&file) && name == CUSTOM_PROTOCOL {
-            file.version = file.version.max(4);
-        }
-        self.version = file.version;
-        self.client_names = client_value_names(&file);
-        self.keeps_cookies = file.cookies;
-        if file.cookies {
-            self.add_cookie_problem("cookies");
-        }
-        self.intern_header_set(Vec::new(), Vec::new());
-        self.check_headers("headers", &file.headers);
-        self.common.clone_from(&file.headers);
-        if let Some(auth) = &file.auth {
-            self.check_header("auth.header", &auth.header, &auth.prefix);
-            if auth.basic && !auth.prefix.is_empty() {
-                self.add_problem(
-                    "auth.prefix",
-                    "has no effect together with “basic”: leave it out",
-                );
-            }
-        }
+        self.check_format_and_title(&file);
+        file.version = required_version(name, &file);
+        self.adopt_shared_settings(&file);
+
         let mut shared = self.compile_response_rules("answers", &file.response_rules);
         if file.operations.is_empty() || file.operations.len() > MAX_OPERATIONS {
             self.add_problem("operations", format!("needs 1 to {MAX_OPERATIONS} operations"));
         }
         let login = file.login.as_ref().and_then(|login| self.compile_login(login, &file));
         shared.extend(login.iter().flat_map(|login| login.token_rejections.clone()));
+
         let setup = self.compile_steps("setup", &file.setup, &shared);
         let run_name_count = self.setup_names.len();
         let client_setup = self.compile_client_setup(&file, &shared);
+
         let flow_records = FlowRecords::new(&file);
         let specs = &flow_records.specs;
-        self.collect_named_pools(specs.get(..MAX_OPERATIONS).unwrap_or(specs));
-        self.pass_names = pass_value_names(&file);
-        let mut names = BTreeSet::new();
-        let mut operations = Vec::new();
-        for (i, operation) in specs.iter().enumerate().take(MAX_OPERATIONS) {
-            let field_path = format!("operations.{i}");
-            if !names.insert(&operation.name) {
-                self.add_problem(
-                    &format!("{field_path}.name"),
-                    format!("“{}” appears twice", operation.name),
-                );
-            }
-            operations.extend(self.compile_operation(&field_path, operation, &shared));
-        }
-        self.pass_names.clear();
+        let mut operations = self.compile_operations(&file, specs, &shared);
         self.assign_cleanup_rules(specs, &mut operations);
         let cleanup_requests = self.compile_cleanup_requests(specs, &mut operations, &shared);
         assign_create_traits(specs, &mut operations);
         let flows = self.compile_flows(&file, &flow_records, &mut operations);
+
         let client_teardown = self.compile_steps("client_teardown", &file.client_teardown, &shared);
         let client_steps = ClientSteps::new(client_setup, client_teardown, login.as_ref());
+        // The run's teardown has no client's values.
         self.setup_names.truncate(run_name_count);
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
-        let hint = file.hint.as_ref().and_then(|hint| {
-            match (&hint.pointer, &hint.header) {
-                (Some(pointer), None) => {
-                    return self
-                        .ok_or_report("hint.pointer", ValueExtractor::from_pointer(pointer));
-                }
-                (None, Some(header)) => self.check_header("hint.header", header, ""),
-                _ => self.add_problem("hint", "needs a pointer or a header"),
-            }
-            None
-        });
+
+        let leader_hint = file.hint.as_ref().and_then(|hint| self.compile_leader_hint(hint));
         if let Some(header) = &file.request_id {
             self.check_header("request_id", header, "");
         }
-        if file.no_status_requests && file.leader.is_some() {
-            self.add_problem(
-                "no_status_requests",
-                "“leader” needs status requests: remove one of them",
-            );
-        }
-        let leader = match &file.leader {
-            Some(leader) => self.compile_leader_discovery(leader)?,
-            None => self.default_root_path_probe()?,
-        };
+        let leader = self.compile_status_requests(&file)?;
         let events = file.events.as_ref().and_then(|events| self.compile_event_stream(events));
-        let publishes = operations.iter().any(|o| o.kind == OperationKind::Publish);
-        if file.events.is_some() && !publishes {
-            self.add_problem(
-                "events",
-                "nothing publishes: leave them out, or add a publish operation",
-            );
-        }
-        let name = name.to_string();
-        let faults = self.compile_faults(&file.faults, leader.id.is_some());
-        let vitals = file.vitals.as_ref().and_then(|vitals| self.compile_metrics_request(vitals));
+        self.require_publisher(&file, &operations);
+        let faults = self.compile_faults(&file.faults, leader.reports_node_ids());
+        let metrics_request =
+            file.vitals.as_ref().and_then(|vitals| self.compile_metrics_request(vitals));
+
         Some(Protocol {
-            name,
+            name: name.to_string(),
             file,
             is_dynamic: !flows.is_empty() || operations.iter().any(Operation::is_dynamic),
             flows,
@@ -234,136 +157,65 @@ impl ProtocolCompiler {
             client_steps,
             cleanup_requests,
             named_pools: std::mem::take(&mut self.named_pools),
-            leader_hint: hint,
+            leader_hint,
             leader,
             events,
             faults,
-            metrics_request: vitals,
+            metrics_request,
             browser_problems: std::mem::take(&mut self.browser_problems),
         })
     }
 
-    fn compile_operation(
-        &mut self,
-        field_path: &str,
-        spec: &OperationSpec,
-        shared_rules: &[ResponseRule],
-    ) -> Option<Operation> {
-        if !is_identifier(&spec.name) {
+    fn check_format_and_title(&mut self, file: &ProtocolFile) {
+        if file.format != protocol_format_name() {
+            let text = format!("“{}” is not the protocol format: write fwit-dialect", file.format);
+            self.add_problem("format", text);
+        }
+        if file.version == 0 || file.version > PROTOCOL_FORMAT_VERSION {
             let text = format!(
-                "“{}” is not a valid name: up to {MAX_NAME_CHARS} of a-z, 0-9 and _, a letter \
-                 first",
-                spec.name
+                "{} is not known: this fwit reads up to {PROTOCOL_FORMAT_VERSION}",
+                file.version
             );
-            self.add_problem(&format!("{field_path}.name"), text);
+            self.add_problem("version", text);
         }
-        let pool = match self.named_pools.iter().position(|pool| pool.name == spec.pool) {
-            Some(index) => KeyPool::Named(index as u8),
-            None if spec.pool == BLOBS_POOL => KeyPool::Blobs,
-            None if spec.pool == NO_POOL => KeyPool::None,
-            None => KeyPool::Values,
-        };
-        self.check_operation_captures(field_path, spec);
-        let key = match spec.key {
-            KeySelectionSpec::Any => KeySelection::Any(pool),
-            KeySelectionSpec::Known => KeySelection::Known(pool),
-            KeySelectionSpec::Forget => KeySelection::Forget(pool),
-            KeySelectionSpec::Fresh => KeySelection::Fresh(pool),
-            KeySelectionSpec::Counter => KeySelection::Counter,
-            KeySelectionSpec::Topic => KeySelection::Topic,
-        };
-        if (spec.kind == OperationKind::Publish) != (spec.key == KeySelectionSpec::Topic) {
-            let text = "publish operations, and no others, must have the key “topic”";
-            self.add_problem(&format!("{field_path}.key"), text);
+        if file.title.trim().is_empty() || file.title.chars().count() > MAX_TITLE_CHARS {
+            self.add_problem("title", format!("needs 1 to {MAX_TITLE_CHARS} characters"));
         }
-        match (spec.key, pool) {
-            (KeySelectionSpec::Fresh, KeyPool::Values) if spec.key_from.is_none() => self.add_problem(
-                &format!("{field_path}.pool"),
-                "fresh keys have names of their own: write “blobs”, or “none” where nothing reads \
-                 them",
-            ),
-            (KeySelectionSpec::Any, KeyPool::Blobs) => self.add_problem(
-                &format!("{field_path}.pool"),
-                "“blobs” is for fresh keys: write “values” or “none”",
-            ),
-            _ => {}
-        }
-        let mut operation = self.compile_request_and_rules(field_path, spec, key, shared_rules)?;
-        // In version 1, `${key}` in a header is no placeholder, but a 404 to it is “not found”.
-        let mut headers = spec.request.headers.values().chain(self.common.values());
-        let selects_record =
-            operation.selects_record() || headers.any(|text| text.contains("${key"));
-        operation.is_404_an_error = operation.may_create_key()
-            || spec.request.method != HttpMethod::Delete && !selects_record;
-        Some(operation)
     }
 
-    pub(super) fn compile_request_and_rules(
-        &mut self,
-        field_path: &str,
-        spec: &OperationSpec,
-        key: KeySelection,
-        shared_rules: &[ResponseRule],
-    ) -> Option<Operation> {
-        let rules_at = format!("{field_path}.answers");
-        let mut rules = self.compile_response_rules(&rules_at, &spec.response_rules);
-        rules.extend_from_slice(shared_rules);
-        let captures: Vec<&CaptureSpec> =
-            spec.key_from.iter().chain(spec.capture.values()).collect();
-        let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
-        self.enter_operation_scope(spec);
-        let request = self.compile_capturing_request(
-            &format!("{field_path}.request"),
-            &spec.request,
-            &Vec::from_iter(captures.iter().copied().chain(&tested_headers)),
-        );
-        self.leave_scope();
-        let value = spec
-            .value
-            .as_ref()
-            .and_then(|v| self.compile_extractor(&format!("{field_path}.value"), v));
-        let version = spec.version_at.as_deref().and_then(|v| {
-            self.ok_or_report(&format!("{field_path}.version_at"), ValueExtractor::from_pointer(v))
-        });
-        let request = request?;
-        let uses = |variable| request.uses_variable(variable);
-        // A value that is the whole body can't be missing, so its text is only needed for
-        // comparison.
-        let may_lack_value = version.is_some()
-            || !captures.is_empty()
-            || value.as_ref().is_some_and(|v| !v.is_whole_body());
-        let mut texts = HttpStatusSet::default();
-        for status in 100..600 {
-            let successful = (200..300).contains(&status);
-            if rules.iter().any(|r| r.needs_body_text(status)) || (successful && may_lack_value) {
-                texts.insert(status);
+    /// Checks and remembers what applies to all requests.
+    fn adopt_shared_settings(&mut self, file: &ProtocolFile) {
+        self.version = file.version;
+        self.client_names = client_value_names(file);
+        self.keeps_cookies = file.cookies;
+        if file.cookies {
+            self.add_cookie_problem("cookies");
+        }
+
+        // The empty set must have the index 0.
+        self.intern_header_set(Vec::new(), Vec::new());
+        self.check_headers("headers", &file.headers);
+        self.common.clone_from(&file.headers);
+
+        if let Some(auth) = &file.auth {
+            self.check_header("auth.header", &auth.header, &auth.prefix);
+            if auth.basic && !auth.prefix.is_empty() {
+                self.add_problem(
+                    "auth.prefix",
+                    "has no effect together with “basic”: leave it out",
+                );
             }
         }
-        Some(Operation {
-            name: spec.name.clone(),
-            kind: spec.kind,
-            key,
-            takes_value: uses(TemplateVariable::Value),
-            has_version: version.is_some() || uses(TemplateVariable::Version),
-            sends_version: uses(TemplateVariable::Version),
-            linearizable: spec.linearizable,
-            fills_pool: spec.fills_named_pool(),
-            cleanup: CleanupRule::CreatesNothing,
-            create: CreateTraits::default(),
-            is_404_an_error: false,
-            is_client_step: false,
-            is_sent_to_admin: false,
-            pass_names: Vec::new(),
-            picks_at_random: false,
-            row_files: request.files_in_head(),
-            key_from: spec.key_from.clone(),
-            captures: spec.capture.clone(),
-            request,
-            rules,
-            statuses_needing_body: texts,
-            value,
-            version,
-        })
+    }
+
+    fn require_publisher(&mut self, file: &ProtocolFile, operations: &[Operation]) {
+        let publishes = operations.iter().any(|operation| operation.kind == OperationKind::Publish);
+        if file.events.is_some() && !publishes {
+            self.add_problem(
+                "events",
+                "nothing publishes: leave them out, or add a publish operation",
+            );
+        }
     }
 
     pub(super) fn compile_response_rules(
@@ -380,10 +232,9 @@ impl ProtocolCompiler {
         let mut rules = Vec::new();
         for (i, spec) in specs.iter().enumerate().take(MAX_RULES) {
             if let Some(header) = spec.when.as_ref().and_then(|when| when.header.as_ref()) {
-                let problems = super::header_problems(header, "");
-                problems.into_iter().for_each(|problem| {
+                for problem in header_problems(header, "") {
                     self.add_problem(&format!("{field_path}.{i}.when.header"), problem);
-                });
+                }
             }
             match ResponseRule::compile(spec) {
                 Ok(rule) => rules.push(rule),
@@ -395,22 +246,6 @@ impl ProtocolCompiler {
         rules
     }
 
-    fn compile_body_condition(
-        &mut self,
-        field_path: &str,
-        spec: Option<&BodyConditionSpec>,
-    ) -> Option<BodyCondition> {
-        spec.and_then(|spec| self.ok_or_report(field_path, BodyCondition::compile(spec)))
-    }
-
-    fn compile_extractor(
-        &mut self,
-        field_path: &str,
-        spec: &ValueExtractorSpec,
-    ) -> Option<ValueExtractor> {
-        self.ok_or_report(&format!("{field_path}.pointer"), ValueExtractor::compile(spec))
-    }
-
     pub(super) fn compile_pointer_extractor(
         &mut self,
         field_path: &str,
@@ -420,75 +255,25 @@ impl ProtocolCompiler {
             self.ok_or_report(field_path, ValueExtractor::from_pointer(pointer))
         })
     }
+}
 
-    fn compile_leader_discovery(&mut self, spec: &LeaderDiscoverySpec) -> Option<LeaderDiscovery> {
-        let request = self.compile_request("leader.request", &spec.request);
-        let redirected = spec.redirected.as_ref();
-        let redirected = redirected.map(|r| self.compile_request("leader.redirected", r));
-        // A condition that compares two values has the leader's ID at one of them.
-        let compared = spec.leads.iter().filter(|leads| leads.same_as.is_some());
-        let mut compared = compared.flat_map(|leads| [&leads.pointer, &leads.same_as]).flatten();
-        let leader_at = spec
-            .leader_at
-            .as_ref()
-            .or_else(|| compared.find(|at| at.to_ascii_lowercase().contains("leader")));
-        let leader = LeaderDiscovery {
-            request: request?,
-            is_following: self.compile_body_condition("leader.follows", spec.follows.as_ref()),
-            offers_faults: self
-                .compile_body_condition("leader.faults_when", spec.faults_when.as_ref()),
-            leader_id: self.compile_pointer_extractor("leader.leader_at", leader_at),
-            recognized: self.compile_body_condition("leader.recognized", spec.recognized.as_ref()),
-            name: self.compile_pointer_extractor("leader.name_at", spec.name_at.as_ref()),
-            is_leader: self.compile_body_condition("leader.leads", spec.leads.as_ref()),
-            url: self.compile_pointer_extractor("leader.url_at", spec.url_at.as_ref()),
-            host: self.compile_pointer_extractor("leader.host_at", spec.host_at.as_ref()),
-            term: self.compile_pointer_extractor("leader.term_at", spec.term_at.as_ref()),
-            id: self.compile_pointer_extractor("leader.id_at", spec.id_at.as_ref()),
-            redirect_probe: redirected.flatten(),
-        };
-        let requests = [&leader.request].into_iter().chain(&leader.redirect_probe);
-        if requests.flat_map(|r| [&r.path, &r.body]).any(TextTemplate::has_placeholders) {
-            self.add_problem("leader", "its requests have no key and no value: write them out");
-        }
-        Some(leader)
-    }
-
-    /// For a protocol without a leader, a request for `/` shows whether a node responds.
-    fn default_root_path_probe(&mut self) -> Option<LeaderDiscovery> {
-        let root = RequestSpec::new(HttpMethod::Get, "/");
-        Some(LeaderDiscovery {
-            request: self.compile_request("leader.request", &root)?,
-            recognized: None,
-            name: None,
-            is_leader: None,
-            is_following: None,
-            offers_faults: None,
-            leader_id: None,
-            url: None,
-            host: None,
-            term: None,
-            id: None,
-            redirect_probe: None,
-        })
+/// The file's version, raised to the one that its features need.
+fn required_version(name: &str, file: &ProtocolFile) -> u32 {
+    // No plan contains a built-in protocol, and another version would change its requests.
+    if needs_version_4(file) && name == CUSTOM_PROTOCOL {
+        file.version.max(4)
+    } else if needs_version_2(file) {
+        file.version.max(2)
+    } else {
+        file.version
     }
 }
 
 /// The names that only a client's own requests can fill.
-pub(super) fn client_value_names(file: &ProtocolFile) -> Vec<String> {
+fn client_value_names(file: &ProtocolFile) -> Vec<String> {
     let captured = file.client_setup.iter().flat_map(|step| step.capture.keys().cloned());
     let number = file.has_client_state().then(|| CLIENT_PLACEHOLDER.to_owned());
     number.into_iter().chain(captured).collect()
-}
-
-/// The names of all values that a pass of any flow can have.
-pub(super) fn pass_value_names(file: &ProtocolFile) -> Vec<String> {
-    let captured =
-        file.operations.iter().filter(|spec| !spec.has_named_pool() || file.is_in_flow(&spec.name));
-    let captured = captured.flat_map(|spec| spec.capture.keys());
-    let fixed =
-        file.flows.values().flatten().flat_map(FlowStepSpec::fixed_values).map(|(name, _)| name);
-    BTreeSet::from_iter(captured.chain(fixed).cloned()).into_iter().collect()
 }
 
 #[cfg(test)]

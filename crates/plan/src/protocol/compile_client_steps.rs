@@ -5,6 +5,7 @@ use super::file::ProtocolFile;
 use super::operation::Operation;
 use super::placeholder::{CLIENT_KEY_NAME, CLIENT_PLACEHOLDER};
 use super::response_rules::ResponseRule;
+
 impl ProtocolCompiler {
     /// Afterwards, requests may use what it captures.
     pub(super) fn compile_client_setup(

@@ -167,6 +167,36 @@ impl ProtocolCompiler {
         captures: &[&CaptureSpec],
     ) -> Option<RequestTemplate> {
         let path = self.compile_path(&format!("{field_path}.path"), &spec.path);
+        let mut headers = self.merge_headers(field_path, spec);
+        let body = if spec.multipart.is_empty() {
+            self.compile_single_body(&format!("{field_path}.body"), spec, &headers)
+        } else {
+            headers.retain(|name, _| !name.eq_ignore_ascii_case("content-type"));
+            let content_type = format!("multipart/form-data; boundary={MULTIPART_BOUNDARY}");
+            headers.insert("Content-Type".into(), content_type);
+            self.compile_multipart(&format!("{field_path}.multipart"), spec)
+        };
+        if (spec.body.is_some() || !spec.multipart.is_empty()) && !spec.method.has_body() {
+            let text = format!("a browser sends no body with {}", spec.method.name());
+            self.add_browser_problem(&format!("{field_path}.body"), &text);
+        }
+
+        let (templates, fixed): (Vec<_>, Vec<_>) =
+            headers.into_iter().partition(|(_, value)| self.is_header_template(value));
+        let header_templates = self.compile_header_templates(field_path, templates);
+        let captured = self.captured_header_names(captures);
+        let headers = self.intern_header_set(fixed, captured);
+        Some(RequestTemplate {
+            method: spec.method,
+            path: path?,
+            body: body?,
+            headers,
+            header_templates,
+        })
+    }
+
+    /// The shared headers, the request's own, and its content type. Later ones take precedence.
+    fn merge_headers(&mut self, field_path: &str, spec: &RequestSpec) -> BTreeMap<String, String> {
         self.check_headers(&format!("{field_path}.headers"), &spec.headers);
         let mut headers = self.common.clone();
         headers.extend(spec.headers.clone());
@@ -180,38 +210,20 @@ impl ProtocolCompiler {
         if self.version >= 3 && spec.has_untyped_json(&self.common) {
             headers.insert("Content-Type".into(), "application/json".into());
         }
-        let body = if spec.multipart.is_empty() {
-            let encoder = self.text_body_encoder(spec, &headers);
-            // curl sends JSON as a form, unless it is told otherwise.
-            let is_json = |text: &&str| {
-                self.version >= 3
-                    && self.escapes_text_bodies
-                    && text.trim_start().starts_with(['{', '['])
-                    && matches!(encoder, PlaceholderEncoding::Json | PlaceholderEncoding::Form)
-            };
-            let json_text = spec.body.as_ref().and_then(Value::as_str).filter(is_json);
-            let json_text = json_text.map(|text| Value::String(with_json_encoders(text)));
-            let body = json_text.as_ref().or(spec.body.as_ref());
-            self.compile_body(&format!("{field_path}.body"), body, encoder)
-        } else {
-            headers.retain(|name, _| !name.eq_ignore_ascii_case("content-type"));
-            headers.insert(
-                "Content-Type".into(),
-                format!("multipart/form-data; boundary={MULTIPART_BOUNDARY}"),
-            );
-            self.compile_multipart(&format!("{field_path}.multipart"), spec)
-        };
-        if (spec.body.is_some() || !spec.multipart.is_empty()) && !spec.method.has_body() {
-            let text = format!("a browser sends no body with {}", spec.method.name());
-            self.add_browser_problem(&format!("{field_path}.body"), &text);
-        }
-        let (templates, fixed): (Vec<_>, Vec<_>) =
-            headers.into_iter().partition(|(_, value)| self.is_header_template(value));
-        let mut header_templates = Vec::new();
+        headers
+    }
+
+    fn compile_header_templates(
+        &mut self,
+        field_path: &str,
+        headers: Vec<(String, String)>,
+    ) -> Vec<(String, TextTemplate)> {
         // Status requests and faults have no values to insert, so they are sent without these.
-        for (name, value) in
-            templates.into_iter().take(if self.scope.is_dynamic { usize::MAX } else { 0 })
-        {
+        if !self.scope.is_dynamic {
+            return Vec::new();
+        }
+        let mut templates = Vec::new();
+        for (name, value) in headers {
             let field_path = format!("{field_path}.headers.{name}");
             let Some(template) = self.compile_text(&field_path, &value, PlaceholderEncoding::Raw)
             else {
@@ -219,27 +231,49 @@ impl ProtocolCompiler {
             };
             self.reject_whole_file(&field_path, &template);
             self.reject_api_key_outside_login(&field_path, &template, "this header");
-            header_templates.push((name, template));
+            templates.push((name, template));
         }
-        let captured = captures.iter().filter_map(|place| match place {
-            CaptureSpec::Header(name) => Some(name.clone()),
-            CaptureSpec::Location(_) => Some(LOCATION.into()),
-            CaptureSpec::Cookie(_) => Some(SET_COOKIE.into()),
-            CaptureSpec::Pointer(_) | CaptureSpec::Regex(_) => None,
-        });
-        let mut captured = Vec::from_iter(captured);
-        if self.keeps_cookies && !captured.iter().any(|name| name.eq_ignore_ascii_case(SET_COOKIE))
-        {
-            captured.push(SET_COOKIE.into());
+        templates
+    }
+
+    /// The response headers that the transport must return.
+    fn captured_header_names(&self, captures: &[&CaptureSpec]) -> Vec<String> {
+        let mut names: Vec<String> = Vec::new();
+        for place in captures {
+            match place {
+                CaptureSpec::Header(name) => names.push(name.clone()),
+                CaptureSpec::Location(_) => names.push(LOCATION.into()),
+                CaptureSpec::Cookie(_) => names.push(SET_COOKIE.into()),
+                CaptureSpec::Pointer(_) | CaptureSpec::Regex(_) => {}
+            }
         }
-        let headers = self.intern_header_set(fixed, captured);
-        Some(RequestTemplate {
-            method: spec.method,
-            path: path?,
-            body: body?,
-            headers,
-            header_templates,
-        })
+        if self.keeps_cookies && !names.iter().any(|name| name.eq_ignore_ascii_case(SET_COOKIE)) {
+            names.push(SET_COOKIE.into());
+        }
+        names
+    }
+
+    /// Compiles a body that is not multipart, with the encoders that its content type needs.
+    fn compile_single_body(
+        &mut self,
+        field_path: &str,
+        spec: &RequestSpec,
+        headers: &BTreeMap<String, String>,
+    ) -> Option<TextTemplate> {
+        let encoder = self.text_body_encoder(spec, headers);
+        // curl sends JSON as a form, unless it is told otherwise.
+        let may_be_json = self.version >= 3
+            && self.escapes_text_bodies
+            && matches!(encoder, PlaceholderEncoding::Json | PlaceholderEncoding::Form);
+        match &spec.body {
+            Some(Value::String(text))
+                if may_be_json && text.trim_start().starts_with(['{', '[']) =>
+            {
+                let body = Value::String(with_json_encoders(text));
+                self.compile_body(field_path, Some(&body), encoder)
+            }
+            body => self.compile_body(field_path, body.as_ref(), encoder),
+        }
     }
 
     /// The default encoder of a text body, by its content type. Version 1 knows only forms.
@@ -267,31 +301,15 @@ impl ProtocolCompiler {
             self.add_problem(field_path, "can't be used with “body”: choose one");
         }
         let mut text = String::new();
-        for (i, MultipartSpec { name, value, filename, content_type }) in
-            spec.multipart.iter().enumerate()
-        {
-            let labels = [Some(name), filename.as_ref(), content_type.as_ref()];
+        for (i, part) in spec.multipart.iter().enumerate() {
+            let labels = [Some(&part.name), part.filename.as_ref(), part.content_type.as_ref()];
             if labels.into_iter().flatten().any(|label| label.contains(['"', '\r', '\n'])) {
                 self.add_problem(
                     &format!("{field_path}.{i}"),
                     "its name, filename and type can't contain quotes or line breaks",
                 );
             }
-            text += &format!(
-                "--{MULTIPART_BOUNDARY}\r\nContent-Disposition: form-data; name=\"{}\"",
-                with_url_encoder(name)
-            );
-            text.extend(
-                filename.iter().map(|name| format!("; filename=\"{}\"", with_url_encoder(name))),
-            );
-            text.extend(
-                content_type
-                    .iter()
-                    .map(|kind| format!("\r\nContent-Type: {}", with_url_encoder(kind))),
-            );
-            let is_json = content_type.as_ref().is_some_and(|kind| kind.contains("json"));
-            let value = if is_json { with_json_encoders(value) } else { value.clone() };
-            text += &format!("\r\n\r\n{value}\r\n");
+            text += &part_template(part);
         }
         let body = Value::String(format!("{text}--{MULTIPART_BOUNDARY}--\r\n"));
         self.compile_body(field_path, Some(&body), PlaceholderEncoding::Raw)
@@ -333,6 +351,21 @@ impl ProtocolCompiler {
             );
         }
     }
+}
+
+/// One part of a multipart body, with the boundary before it.
+fn part_template(part: &MultipartSpec) -> String {
+    let MultipartSpec { name, value, filename, content_type } = part;
+    let mut head = format!("Content-Disposition: form-data; name=\"{}\"", with_url_encoder(name));
+    if let Some(filename) = filename {
+        head += &format!("; filename=\"{}\"", with_url_encoder(filename));
+    }
+    if let Some(content_type) = content_type {
+        head += &format!("\r\nContent-Type: {}", with_url_encoder(content_type));
+    }
+    let is_json = content_type.as_ref().is_some_and(|kind| kind.contains("json"));
+    let value = if is_json { with_json_encoders(value) } else { value.clone() };
+    format!("--{MULTIPART_BOUNDARY}\r\n{head}\r\n\r\n{value}\r\n")
 }
 
 /// Makes `url` the encoder of a text's placeholders, so that no value can end a part's header.

@@ -1,26 +1,19 @@
-//! Compiles what connects the requests of a protocol: the login, setup and teardown, named pools
-//! with their captured values, and the rules of cleanup.
+//! Compiles what passes values between the requests of a protocol: named pools, captures, and the
+//! steps of setup and teardown.
 
 use std::collections::BTreeMap;
 
-use fwit_quantities::sample::RequestOutcome;
 use serde_json::Value;
 
 use super::compile::{NamedPool, ProtocolCompiler};
-use super::file::{
-    CaptureSpec, KeySelectionSpec, LoginSpec, NO_POOL, OperationSpec, ProtocolFile,
-    ResponseRuleSpec, StepAddress, StepSpec,
-};
-use super::login::Login;
-use super::operation::{CleanupRule, Operation};
+use super::file::{CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, StepAddress, StepSpec};
+use super::operation::Operation;
 use super::placeholder::{
-    CLIENT_SECRET_PLACEHOLDER, PASSWORD_PLACEHOLDER, Placeholder, PlaceholderScope,
-    RUN_PLACEHOLDER, TemplateVariable, USER_PLACEHOLDER, is_identifier, is_reserved_name,
+    PlaceholderScope, RUN_PLACEHOLDER, TemplateVariable, is_identifier, is_reserved_name,
 };
 use super::request::RequestTemplate;
 use super::response_rules::{JsonPointer, ResponseRule};
-use super::types::{HttpMethod, KeyPool, KeySelection, OperationKind};
-use crate::secret::is_credential_name;
+use super::types::{KeyPool, KeySelection, OperationKind};
 
 const MAX_STEPS: usize = 255;
 
@@ -41,21 +34,10 @@ impl ProtocolCompiler {
                 );
                 self.add_problem(&format!("operations.{i}.pool"), text);
             }
-            let captured = fillers.first().into_iter().flat_map(|first| first.capture.keys());
-            let captures = captured
-                .filter(|name| fillers.iter().all(|other| other.capture.contains_key(*name)));
-            let writes = members().filter(|other| {
-                other.kind == OperationKind::Write && other.key != KeySelectionSpec::Forget
-            });
-            let places: Vec<_> = writes
-                .map(|write| write.request.body.as_ref().and_then(find_value_pointer))
-                .collect();
             self.named_pools.push(NamedPool {
                 name: spec.pool.clone(),
-                captures: captures.cloned().collect(),
-                has_comparable_values: places
-                    .iter()
-                    .all(|place| place.is_some() && Some(place) == places.first()),
+                captures: names_captured_by_all(&fillers),
+                has_comparable_values: all_write_value_at_one_place(members()),
             });
         }
     }
@@ -130,7 +112,7 @@ impl ProtocolCompiler {
         }
     }
 
-    fn check_capture_place(&mut self, field_path: &str, place: &CaptureSpec) {
+    pub(super) fn check_capture_place(&mut self, field_path: &str, place: &CaptureSpec) {
         match place {
             CaptureSpec::Pointer(pointer) => {
                 drop(self.ok_or_report(field_path, JsonPointer::parse(pointer)));
@@ -194,49 +176,7 @@ impl ProtocolCompiler {
         }
     }
 
-    /// They are numbered after the operations.
-    pub(super) fn compile_cleanup_requests(
-        &mut self,
-        specs: &[OperationSpec],
-        operations: &mut [Operation],
-        shared_rules: &[ResponseRule],
-    ) -> Vec<Operation> {
-        let first_index = operations.len();
-        let mut compiled = Vec::new();
-        for (i, (spec, writer)) in specs.iter().zip(operations).enumerate() {
-            let Some(request) = &spec.cleanup else { continue };
-            let path = format!("operations.{i}.cleanup");
-            let delete = OperationSpec::new(
-                request.label(),
-                OperationKind::Write,
-                KeySelectionSpec::Any,
-                NO_POOL,
-                request.clone(),
-            );
-            let Some(delete) = self.compile_request_and_rules(
-                &path,
-                &delete,
-                KeySelection::Any(KeyPool::None),
-                shared_rules,
-            ) else {
-                continue;
-            };
-            if spec.kind != OperationKind::Write
-                || spec.pool != NO_POOL
-                || !request.contains("${key")
-                || !spec.request.contains("${key")
-                || delete.uses_key_number()
-                || writer.uses_key_number()
-            {
-                self.add_problem(&path, "is for a write with the pool “none”. Both requests must contain ${key}, and not as a number");
-            }
-            writer.cleanup = CleanupRule::DeleteWith(first_index + compiled.len());
-            compiled.push(delete);
-        }
-        compiled
-    }
-
-    fn reject_key_placeholders(&mut self, field_path: &str, request: &RequestTemplate) {
+    pub(super) fn reject_key_placeholders(&mut self, field_path: &str, request: &RequestTemplate) {
         if [TemplateVariable::Key, TemplateVariable::Value, TemplateVariable::Version]
             .into_iter()
             .any(|v| request.uses_variable(v))
@@ -244,154 +184,21 @@ impl ProtocolCompiler {
             self.add_problem(field_path, "only operations have a key, a value and a version. For a name that is new in each run, write ${run}");
         }
     }
-
-    pub(super) fn compile_login(&mut self, spec: &LoginSpec, file: &ProtocolFile) -> Option<Login> {
-        if spec.token.is_none() && !file.cookies {
-            self.add_problem("login.token", r#"is missing: write where the response has it, such as {"pointer": "/token"}, or set "cookies": true"#);
-        }
-        let is_cookie_enough =
-            file.cookies && matches!(spec.token, None | Some(CaptureSpec::Cookie(_)));
-        if file.auth.as_ref().is_none_or(|auth| auth.basic) && !is_cookie_enough {
-            self.add_problem("auth", r#"a login needs the token's header: write {"header": "Authorization", "prefix": "Bearer "}"#);
-        }
-        if let Some(place) = &spec.token {
-            self.check_capture_place("login.token", place);
-        }
-        let mut names =
-            [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, CLIENT_SECRET_PLACEHOLDER, RUN_PLACEHOLDER]
-                .map(String::from)
-                .to_vec();
-        names.extend_from_slice(&self.client_names);
-        self.scope =
-            PlaceholderScope { is_dynamic: true, has_repetitions: self.version >= 2, names };
-        self.escapes_text_bodies = true;
-        // Shared headers with placeholders may need values that exist only after the setup.
-        let common = self.common.clone();
-        self.common.retain(|_, value| !value.contains("${"));
-        let rules = self.compile_response_rules("login.answers", &spec.response_rules);
-        let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
-        let request = self.compile_capturing_request(
-            "login.request",
-            &spec.request,
-            &Vec::from_iter(spec.token.iter().chain(&tested_headers)),
-        );
-        self.common = common;
-        self.leave_scope();
-        let request = request?;
-        self.reject_key_placeholders("login.request", &request);
-        let is_password = |(found, _): &(&Placeholder, _)| matches!(found, Placeholder::Named(name) if name == PASSWORD_PLACEHOLDER || name == CLIENT_SECRET_PLACEHOLDER);
-        if request.path.placeholders().iter().any(is_password) {
-            self.add_problem("login.request.path", "a password is not allowed in a URL, because servers log it: send it in the body or a header");
-        }
-        if let Some(name) = find_literal_secret(spec) {
-            let text = format!(
-                "“{name}” would be saved with the plan: write ${{password}}, ${{client_secret}} or ${{api_key}} in its place, and pass the secret in the Credentials field or with --key-env"
-            );
-            self.add_problem("login.request", text);
-        }
-        let rejections = spec.renew_on.iter().map(|rejection| ResponseRuleSpec {
-            status: Some(rejection.status.clone()),
-            when: rejection.when.clone(),
-            class: RequestOutcome::Rejected.name().into(),
-        });
-        let token_rejections =
-            self.compile_response_rules("login.renew_on", &rejections.collect::<Vec<_>>());
-        Some(Login { spec: spec.clone(), request, rules, token_rejections })
-    }
-
-    /// Decides for each operation how cleanup deletes its keys.
-    pub(super) fn assign_cleanup_rules(
-        &mut self,
-        specs: &[OperationSpec],
-        operations: &mut [Operation],
-    ) {
-        if specs.len() != operations.len() {
-            return;
-        }
-        for (i, spec) in specs.iter().enumerate() {
-            let named = |name: &String| {
-                operations.iter().position(|other| other.name == *name && other.is_delete())
-            };
-            let explicit = spec.deleted_by.as_ref().map(named);
-            if explicit == Some(None) {
-                self.add_problem(
-                    &format!("operations.{i}.deleted_by"),
-                    "must name a write with the key “forget”",
-                );
-            }
-            let writer = &operations[i];
-            let pool = if writer.key == KeySelection::Counter {
-                Some(KeyPool::Values)
-            } else {
-                writer.key.pool()
-            };
-            let is_candidate = |(index, other): &(usize, &Operation)| match explicit {
-                Some(explicit) => explicit == Some(*index),
-                None => {
-                    other.is_delete() && other.key.pool() == pool && pool != Some(KeyPool::None)
-                }
-            };
-            let candidates: Vec<_> = operations.iter().enumerate().filter(is_candidate).collect();
-            let pool_captures = writer
-                .named_pool()
-                .and_then(|pool| self.named_pools.get(usize::from(pool)))
-                .map_or(&[][..], |pool| &pool.captures);
-            let usable = candidates
-                .iter()
-                .find(|(_, delete)| deletes_only_keys_of(writer, delete, pool_captures));
-            let creates = match writer.kind {
-                OperationKind::Read => false,
-                OperationKind::Publish => explicit.is_some(),
-                OperationKind::Write => {
-                    !writer.is_delete()
-                        && writer.request.method != HttpMethod::Delete
-                        && (writer.fills_pool || writer.named_pool().is_none())
-                }
-            };
-            operations[i].cleanup = match usable {
-                _ if !creates => CleanupRule::CreatesNothing,
-                _ if writer.uses_key_number() => CleanupRule::NumberedKeys,
-                _ if !writer.fills_pool && !writer.request.uses_variable(TemplateVariable::Key) => {
-                    CleanupRule::UnknownKeys
-                }
-                Some((index, _)) => CleanupRule::DeleteWith(*index),
-                None if candidates.iter().any(|(_, delete)| delete.uses_key_number()) => {
-                    CleanupRule::NumberedKeys
-                }
-                None => CleanupRule::NoDeleteOperation,
-            };
-        }
-    }
 }
 
-/// Whether a delete request addresses exactly the item that `writer` created: by its key or a
-/// captured value, and not by a number, a random value or another row of a data file.
-fn deletes_only_keys_of(writer: &Operation, delete: &Operation, pool_captures: &[String]) -> bool {
-    let target = || {
-        [&delete.request.path, &delete.request.body]
-            .into_iter()
-            .flat_map(|template| template.placeholders())
-            .map(|(found, _)| found)
-    };
-    let names_item = target().any(|found| match found {
-        Placeholder::Named(name) => pool_captures.contains(name),
-        found => *found == Placeholder::Variable(TemplateVariable::Key),
-    });
-    // A generated key has one row, as an item has. A key in the query may be only a parameter.
-    let key = Placeholder::Variable(TemplateVariable::Key);
-    let is_key_target = delete.request.path.placeholders_before_query().any(|found| *found == key)
-        || delete.request.body.uses_variable(TemplateVariable::Key);
-    let has_row_of_writer = |file: &str| {
-        let has_row_of_key =
-            writer.addresses_generated_key() && delete.addresses_row_of(file) && is_key_target;
-        writer.addresses_row_of(file) && (writer.fills_pool || has_row_of_key)
-    };
-    let may_name_other = target().any(|found| match found {
-        Placeholder::Column { file, .. } => !has_row_of_writer(file),
-        Placeholder::Generated(_) | Placeholder::File(_) => true,
-        _ => false,
-    });
-    names_item && !may_name_other && !delete.uses_key_number()
+fn names_captured_by_all(specs: &[&OperationSpec]) -> Vec<String> {
+    let Some(first) = specs.first() else { return Vec::new() };
+    let is_shared = |name: &&String| specs.iter().all(|spec| spec.capture.contains_key(*name));
+    first.capture.keys().filter(is_shared).cloned().collect()
+}
+
+/// Reads and deletes among the operations are ignored.
+fn all_write_value_at_one_place<'a>(specs: impl Iterator<Item = &'a OperationSpec>) -> bool {
+    let places: Vec<Option<String>> = specs
+        .filter(|spec| spec.kind == OperationKind::Write && spec.key != KeySelectionSpec::Forget)
+        .map(|write| write.request.body.as_ref().and_then(find_value_pointer))
+        .collect();
+    places.iter().all(|place| place.is_some() && Some(place) == places.first())
 }
 
 /// The place of the first `${value}` in a body, as the steps of a pointer.
@@ -407,41 +214,6 @@ fn find_value_pointer(body: &Value) -> Option<String> {
             .find_map(|(name, value)| Some(format!("/{name}{}", find_value_pointer(value)?))),
         _ => None,
     }
-}
-
-/// The name of a header or field of a login that has a secret instead of a placeholder.
-fn find_literal_secret(login: &LoginSpec) -> Option<String> {
-    let mut fields: Vec<(String, String)> = login.request.headers.clone().into_iter().collect();
-    fields
-        .extend(login.request.multipart.iter().map(|part| (part.name.clone(), part.value.clone())));
-    let form_fields = |text: &str| -> Vec<(String, String)> {
-        text.split(['?', '&'])
-            .filter_map(|field| field.split_once('='))
-            .map(|(name, value)| (name.into(), value.into()))
-            .collect()
-    };
-    fields.extend(form_fields(&login.request.path));
-    let mut pending: Vec<(&str, &Value)> =
-        login.request.body.iter().map(|body| ("", body)).collect();
-    while let Some((name, value)) = pending.pop() {
-        match value {
-            Value::String(text) if name.is_empty() => fields.extend(form_fields(text)),
-            Value::String(text) => fields.push((name.into(), text.clone())),
-            Value::Array(items) => pending.extend(items.iter().map(|item| (name, item))),
-            Value::Object(members) => {
-                pending.extend(members.iter().map(|(name, value)| (name.as_str(), value)));
-            }
-            _ => {}
-        }
-    }
-    let is_literal_secret = |(name, value): &(String, String)| {
-        // Plans have always been allowed these two. They get a warning instead.
-        !["jwt", "assertion"].iter().any(|end| name.to_ascii_lowercase().ends_with(end))
-            && is_credential_name(name)
-            && !value.is_empty()
-            && !value.contains("${")
-    };
-    fields.into_iter().find(is_literal_secret).map(|(name, _)| name)
 }
 
 #[cfg(test)]

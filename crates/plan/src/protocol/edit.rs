@@ -4,10 +4,9 @@
 use std::collections::BTreeSet;
 
 use super::file::{
-    AuthSpec, CaptureSpec, KeySelectionSpec, LoginSpec, OperationSpec, ProtocolFile, RequestSpec,
-    TokenRejectionSpec,
+    AuthSpec, BLOBS_POOL, CaptureSpec, KeySelectionSpec, LoginSpec, NO_POOL, OperationSpec,
+    ProtocolFile, RequestSpec, TokenRejectionSpec, VALUES_POOL,
 };
-use super::file::{BLOBS_POOL, NO_POOL, VALUES_POOL};
 use super::placeholder::is_identifier;
 use super::types::{HttpMethod, OperationKind};
 use crate::json::digits_of_placeholder;
@@ -31,11 +30,16 @@ const USER_FIELDS: [&str; 11] = [
 /// Final path segments of requests that remove an item without the method DELETE.
 pub(super) const REMOVING_ENDPOINTS: [&str; 4] = ["delete", "destroy", "remove", "revoke"];
 
+/// A shorter hexadecimal text may be a word, such as `facade`.
+const MIN_HEX_ID_CHARS: usize = 16;
+/// Leaves room in an operation's name for a prefix and a number.
+const MAX_NAME_STEM_CHARS: usize = 50;
+
 /// Whether a path segment looks like one item's ID: a number, a UUID, or a long hexadecimal text.
 pub fn is_literal_id(segment: &str) -> bool {
     let is_number = !segment.is_empty() && segment.bytes().all(|byte| byte.is_ascii_digit());
     is_number
-        || segment.len() >= 16
+        || segment.len() >= MIN_HEX_ID_CHARS
             && segment.bytes().all(|byte| byte.is_ascii_hexdigit() || byte == b'-')
 }
 
@@ -175,19 +179,14 @@ pub fn update_key_selection(file: &mut ProtocolFile, operation: usize) {
         .iter()
         .find(|provider| provider.pool == spec.pool && (has_key || has_captured_value(provider)));
     spec.pool = if has_key { VALUES_POOL } else { NO_POOL }.into();
-    match providers
-        .iter()
-        .find(|provider| has_key && item_id_in_path(provider, spec).is_some())
-        .or(current)
-    {
+    let of_collection =
+        providers.iter().find(|provider| has_key && item_id_in_path(provider, spec).is_some());
+    let needs_existing_key = spec.kind == OperationKind::Read
+        || spec.request.method == HttpMethod::Delete
+        || spec.request.contains("${version");
+    match of_collection.or(current) {
         Some(provider) => use_pool(spec, &provider.pool),
-        None if has_key
-            && (spec.kind == OperationKind::Read
-                || spec.request.method == HttpMethod::Delete
-                || spec.request.contains("${version")) =>
-        {
-            use_pool(spec, VALUES_POOL);
-        }
+        None if has_key && needs_existing_key => use_pool(spec, VALUES_POOL),
         None => spec.key = KeySelectionSpec::Any,
     }
 }
@@ -207,42 +206,7 @@ pub fn set_login(
     mut request: RequestSpec,
     token: CaptureSpec,
 ) -> Vec<String> {
-    let has_key_in_header = request.headers.values().any(|value| value.contains("${api_key"));
-    let mut names = Vec::new();
-    edit_body_fields(&mut request, &mut |name, _| names.push(name.to_string()));
-    let normalize = |name: &str| name.to_ascii_lowercase().replace(['_', '-'], "");
-    let user =
-        USER_FIELDS.iter().find_map(|known| names.iter().find(|name| normalize(name) == *known));
-    let secrets = || names.iter().filter(|name| is_credential_name(name) && Some(*name) != user);
-    let secret =
-        secrets().find(|name| normalize(name).contains("pass")).or_else(|| secrets().next());
-    // A client's credentials in a header may come with those of a user in the body.
-    let has_password =
-        user.is_some() && secret.is_some_and(|name| normalize(name).contains("pass"));
-    let secret = secret.filter(|_| !has_key_in_header || has_password);
-    let user = user.filter(|_| secret.is_some());
-    let second = secrets()
-        .find(|name| Some(*name) != secret)
-        .filter(|_| user.is_some() && !has_key_in_header);
-    for value in request.headers.values_mut().filter(|_| has_password) {
-        *value = value
-            .replace("${api_key|base64}", "${client_secret}")
-            .replace("${api_key}", "${client_secret}");
-    }
-    let mut emptied = Vec::new();
-    edit_body_fields(&mut request, &mut |name, value| {
-        let is = |field: Option<&String>| field.is_some_and(|field| field == name);
-        if is(secret) {
-            *value = if user.is_some() { "${password}" } else { "${api_key}" }.into();
-        } else if is(second) {
-            *value = "${client_secret}".into();
-        } else if is(user) {
-            *value = "${user}".into();
-        } else if is_credential_name(name) || value.contains("${key") || value.contains("${value") {
-            value.clear();
-            emptied.push(name.to_string());
-        }
-    });
+    let emptied = replace_credentials_by_placeholders(&mut request);
     // Vault responds to an expired token with 403.
     let is_vault = token == CaptureSpec::Pointer("/auth/client_token".into());
     let renew_on =
@@ -267,6 +231,87 @@ pub fn set_login(
     emptied
 }
 
+/// The names of the fields in a login's body that get a placeholder.
+struct CredentialFields<'a> {
+    user: Option<&'a String>,
+    /// The password, or without a user the API key.
+    secret: Option<&'a String>,
+    client_secret: Option<&'a String>,
+    /// Whether the body has both a user and a password.
+    has_password: bool,
+}
+
+impl<'a> CredentialFields<'a> {
+    /// `names` are those of all fields of the body.
+    fn find(names: &'a [String], has_key_in_header: bool) -> CredentialFields<'a> {
+        let normalize = |name: &str| name.to_ascii_lowercase().replace(['_', '-'], "");
+        let user = USER_FIELDS
+            .iter()
+            .find_map(|known| names.iter().find(|name| normalize(name) == *known));
+        let secrets: Vec<&'a String> =
+            names.iter().filter(|name| is_credential_name(name) && Some(*name) != user).collect();
+        let password = secrets.iter().copied().find(|name| normalize(name).contains("pass"));
+        let has_password = user.is_some() && password.is_some();
+
+        // A client's credentials in a header may come with those of a user in the body.
+        if secrets.is_empty() || has_key_in_header && !has_password {
+            return CredentialFields {
+                user: None,
+                secret: None,
+                client_secret: None,
+                has_password,
+            };
+        }
+        let secret = password.or(secrets.first().copied());
+        let client_secret = if user.is_some() && !has_key_in_header {
+            secrets.iter().copied().find(|name| Some(*name) != secret)
+        } else {
+            None
+        };
+        CredentialFields { user, secret, client_secret, has_password }
+    }
+
+    fn placeholder_for(&self, name: &str) -> Option<&'static str> {
+        let is = |field: Option<&String>| field.is_some_and(|field| field == name);
+        if is(self.secret) {
+            Some(if self.user.is_some() { "${password}" } else { "${api_key}" })
+        } else if is(self.client_secret) {
+            Some("${client_secret}")
+        } else if is(self.user) {
+            Some("${user}")
+        } else {
+            None
+        }
+    }
+}
+
+/// Other secrets, keys and values are emptied, because a login has none. Returns their names.
+fn replace_credentials_by_placeholders(request: &mut RequestSpec) -> Vec<String> {
+    let has_key_in_header = request.headers.values().any(|value| value.contains("${api_key"));
+    let mut names: Vec<String> = Vec::new();
+    edit_body_fields(request, &mut |name, _| names.push(name.to_string()));
+    let credentials = CredentialFields::find(&names, has_key_in_header);
+
+    if credentials.has_password {
+        for value in request.headers.values_mut() {
+            *value = value
+                .replace("${api_key|base64}", "${client_secret}")
+                .replace("${api_key}", "${client_secret}");
+        }
+    }
+
+    let mut emptied = Vec::new();
+    edit_body_fields(request, &mut |name, value| {
+        if let Some(placeholder) = credentials.placeholder_for(name) {
+            *value = placeholder.into();
+        } else if is_credential_name(name) || value.contains("${key") || value.contains("${value") {
+            value.clear();
+            emptied.push(name.to_string());
+        }
+    });
+    emptied
+}
+
 /// Calls `edit` with the name and the value of each field in a request's body.
 pub fn edit_body_fields(request: &mut RequestSpec, edit: fields::FieldEditor) {
     request.body.iter_mut().for_each(|body| fields::edit_body_fields(body, edit));
@@ -288,9 +333,24 @@ pub fn unique_operation_name(
     } else {
         source_name.to_string()
     };
+    let name: String = to_snake_case(&base).chars().take(MAX_NAME_STEM_CHARS).collect();
+    let name = if name.starts_with(|c: char| c.is_ascii_lowercase()) {
+        name
+    } else {
+        format!("op_{name}")
+    };
+    let numbered = (2..).map(|i| format!("{name}_{i}"));
+    let free = std::iter::once(name.clone()).chain(numbered).find(|n| !used_names.contains(n));
+    let free = free.unwrap_or(name);
+    used_names.insert(free.clone());
+    free
+}
+
+/// Keeps ASCII letters and digits, with one `_` between words.
+fn to_snake_case(text: &str) -> String {
     let mut name = String::new();
     let mut before = ' ';
-    for c in base.chars() {
+    for c in text.chars() {
         // `listPets` becomes `list_pets`.
         if c.is_ascii_uppercase() && before.is_ascii_lowercase() {
             name.push('_');
@@ -302,16 +362,5 @@ pub fn unique_operation_name(
             _ => {}
         }
     }
-    let name = name.trim_matches('_');
-    let name: String = name.chars().take(50).collect();
-    let name = if name.starts_with(|c: char| c.is_ascii_lowercase()) {
-        name
-    } else {
-        format!("op_{name}")
-    };
-    let numbered = (2..).map(|i| format!("{name}_{i}"));
-    let free = std::iter::once(name.clone()).chain(numbered).find(|n| !used_names.contains(n));
-    let free = free.unwrap_or(name);
-    used_names.insert(free.clone());
-    free
+    name.trim_matches('_').to_string()
 }

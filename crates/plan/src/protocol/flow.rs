@@ -11,7 +11,8 @@ use super::file::{FlowStepSpec, OperationSpec, ProtocolFile};
 use super::flow_records::{FlowRecords, IMPLIED_POOL_PREFIX, StepRecords};
 use super::operation::{CleanupRule, Operation};
 use super::placeholder::{
-    DynamicValues, Placeholder, PlaceholderScope, RUN_PLACEHOLDER, is_identifier,
+    DynamicValues, MAX_IDENTIFIER_CHARS, Placeholder, PlaceholderScope, RUN_PLACEHOLDER,
+    is_identifier,
 };
 use super::template::{TemplateValues, TextTemplate};
 use crate::plan::duration::parse_duration_to_millis;
@@ -113,7 +114,11 @@ impl ProtocolCompiler {
     ) -> Flow {
         let field_path = format!("flows.{name}");
         if !is_identifier(name) || name == "all" {
-            self.add_problem(&field_path, format!("“{name}” is not a valid name: up to 60 of a-z, 0-9 and _, a letter first, and not “all”"));
+            let text = format!(
+                "“{name}” is not a valid name: up to {MAX_IDENTIFIER_CHARS} of a-z, 0-9 and _, a \
+                 letter first, and not “all”"
+            );
+            self.add_problem(&field_path, text);
         } else if operations.iter().any(|operation| operation.name == name) {
             self.add_problem(&field_path, "an operation has the same name: rename one of them");
         }
@@ -129,36 +134,17 @@ impl ProtocolCompiler {
             else {
                 let names =
                     Vec::from_iter(operations.iter().map(|operation| operation.name.as_str()));
-                self.add_problem(
-                    &field_path,
-                    format!(
-                        "“{}” is not an operation; there are: {}",
-                        spec.operation(),
-                        names.join(", ")
-                    ),
+                let text = format!(
+                    "“{}” is not an operation; there are: {}",
+                    spec.operation(),
+                    names.join(", ")
                 );
+                self.add_problem(&field_path, text);
                 continue;
             };
             let operation = &operations[op];
             supplied.extend(spec.fixed_values().map(|(name, _)| name));
-            if let Some(missing) = operation.pass_names.iter().find(|name| !supplied.contains(name))
-            {
-                self.add_problem(
-                    &field_path,
-                    format!(
-                        "“{}” needs ${{{missing}}}, which no earlier step captures or sets",
-                        operation.name
-                    ),
-                );
-            } else if self.needs_item_of_own_pool(operation) && records.item_of.is_none() {
-                self.add_problem(
-                    &field_path,
-                    format!(
-                        "“{}” needs a key of its pool, which no earlier step supplies",
-                        operation.name
-                    ),
-                );
-            }
+            self.check_step_inputs(&field_path, operation, &supplied, *records);
             supplied.extend(operation.captures.keys());
             let think = spec.options().and_then(|options| options.think.as_ref());
             steps.push(FlowStep {
@@ -171,6 +157,25 @@ impl ProtocolCompiler {
             });
         }
         Flow { name: name.into(), steps }
+    }
+
+    /// `supplied` are the names of the values that the pass has at this step.
+    fn check_step_inputs(
+        &mut self,
+        field_path: &str,
+        operation: &Operation,
+        supplied: &BTreeSet<&String>,
+        records: StepRecords,
+    ) {
+        let name = &operation.name;
+        if let Some(missing) = operation.pass_names.iter().find(|name| !supplied.contains(name)) {
+            let text =
+                format!("“{name}” needs ${{{missing}}}, which no earlier step captures or sets");
+            self.add_problem(field_path, text);
+        } else if self.needs_item_of_own_pool(operation) && records.item_of.is_none() {
+            let text = format!("“{name}” needs a key of its pool, which no earlier step supplies");
+            self.add_problem(field_path, text);
+        }
     }
 
     fn needs_item_of_own_pool(&self, operation: &Operation) -> bool {

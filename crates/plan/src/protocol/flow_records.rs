@@ -68,6 +68,46 @@ enum Origin {
 /// The values of a pass, the latest last.
 type KnownValues = Vec<(String, Origin)>;
 
+/// What the steps of a flow have done so far.
+#[derive(Default)]
+struct Pass {
+    known: KnownValues,
+    /// By named pool, the operation whose item the pass holds.
+    pool_fillers: BTreeMap<String, usize>,
+    /// The reads that have values of the pass only in their path, with the names of those.
+    reads: Vec<(usize, Vec<String>)>,
+}
+
+impl Pass {
+    fn learn(&mut self, name: &str, origin: Origin) {
+        self.known.retain(|(other, _)| other != name);
+        self.known.push((name.to_string(), origin));
+    }
+
+    /// Notes the values that an operation captures, and the fixed values that it writes first.
+    fn learn_from_operation(&mut self, op: usize, spec: &OperationSpec) {
+        let is_write = spec.kind == OperationKind::Write;
+        if is_write && !is_delete_request(spec) {
+            let text = to_compact_string(&spec.request);
+            for (name, origin) in &mut self.known {
+                if let Origin::Fixed { writer, .. } = origin
+                    && placeholder_names(&text).any(|used| used == name.as_str())
+                {
+                    writer.get_or_insert(op);
+                }
+            }
+        }
+        for name in spec.capture.keys() {
+            self.learn(name, if is_write { Origin::Write(op) } else { Origin::Read });
+        }
+    }
+
+    /// The first read that has exactly these values in its path.
+    fn find_read_by(&self, names: &[String]) -> Option<usize> {
+        self.reads.iter().find(|(_, in_path)| in_path.as_slice() == names).map(|(op, _)| *op)
+    }
+}
+
 /// The names of a text's placeholders, without their encoders.
 fn placeholder_names(text: &str) -> impl Iterator<Item = &str> {
     text.split("${").skip(1).filter_map(|rest| rest.split(['}', '|']).next()).map(str::trim)
@@ -209,58 +249,53 @@ impl FlowRecords {
 
     fn follow_flow(&mut self, file: &ProtocolFile, steps: &[FlowStepSpec]) -> Vec<StepRecords> {
         let written = &file.operations[..];
-        let mut known = values_read_in_setup(file);
-        let mut pool_fillers = BTreeMap::new();
+        let mut pass = Pass { known: values_read_in_setup(file), ..Pass::default() };
         let mut found = Vec::new();
-        let mut reads = Vec::new();
-        let learn = |known: &mut KnownValues, name: &String, origin| {
-            known.retain(|(other, _)| other != name);
-            known.push((name.clone(), origin));
-        };
         for step in steps {
             let Some(op) = written.iter().position(|spec| spec.name == step.operation()) else {
                 found.push(StepRecords::default());
                 continue;
             };
-            let spec = &written[op];
             for (name, template) in step.fixed_values() {
-                learn(&mut known, name, Origin::Fixed { template: template.clone(), writer: None });
+                pass.learn(name, Origin::Fixed { template: template.clone(), writer: None });
             }
-            let mut records =
-                StepRecords { item_of: None, existing: existing_records_of(spec, &known) };
-            if spec.fills_named_pool() {
-                pool_fillers.insert(&spec.pool, op);
-            } else if spec.has_named_pool() {
-                records.item_of = pool_fillers.get(&spec.pool).copied();
-                pool_fillers
-                    .retain(|pool, _| **pool != spec.pool || spec.key != KeySelectionSpec::Forget);
-            } else if is_delete_request(spec) && !spec.request.contains("${key") {
-                self.link_delete(written, op, &known, &mut records);
-                if let Some(created) = records.item_of.and_then(|op| self.creates.get_mut(&op)) {
-                    let read = reads.iter().find(|(_, names)| *names == created.identifying_names);
-                    created.read = created.read.or(read.map(|(op, _)| *op));
-                }
-            } else if spec.kind == OperationKind::Read {
-                let Target { in_path, elsewhere } = Target::of(&spec.request, &known);
-                reads.extend(elsewhere.is_empty().then_some((op, in_path)));
-            } else if matches!(spec.request.method, HttpMethod::Put | HttpMethod::Patch) {
-                records.item_of = self.link_update(written, op, &known);
-            }
-            found.push(records);
-
-            let is_write = spec.kind == OperationKind::Write;
-            let text = to_compact_string(&spec.request);
-            for (name, origin) in known.iter_mut().filter(|_| is_write && !is_delete_request(spec))
-            {
-                if let Origin::Fixed { writer: writer @ None, .. } = origin {
-                    *writer = placeholder_names(&text).any(|used| used == name).then_some(op);
-                }
-            }
-            for name in spec.capture.keys() {
-                learn(&mut known, name, if is_write { Origin::Write(op) } else { Origin::Read });
-            }
+            found.push(self.follow_step(written, op, &mut pass));
+            pass.learn_from_operation(op, &written[op]);
         }
         found
+    }
+
+    /// `written` are the operations as the file has them, without implied pools.
+    fn follow_step(
+        &mut self,
+        written: &[OperationSpec],
+        op: usize,
+        pass: &mut Pass,
+    ) -> StepRecords {
+        let spec = &written[op];
+        let mut records =
+            StepRecords { item_of: None, existing: existing_records_of(spec, &pass.known) };
+        if spec.fills_named_pool() {
+            pass.pool_fillers.insert(spec.pool.clone(), op);
+        } else if spec.has_named_pool() {
+            records.item_of = pass.pool_fillers.get(&spec.pool).copied();
+            if spec.key == KeySelectionSpec::Forget {
+                pass.pool_fillers.remove(&spec.pool);
+            }
+        } else if is_delete_request(spec) && !spec.request.contains("${key") {
+            self.link_delete(written, op, &pass.known, &mut records);
+            if let Some(created) = records.item_of.and_then(|op| self.creates.get_mut(&op)) {
+                created.read = created.read.or(pass.find_read_by(&created.identifying_names));
+            }
+        } else if spec.kind == OperationKind::Read {
+            let Target { in_path, elsewhere } = Target::of(&spec.request, &pass.known);
+            if elsewhere.is_empty() {
+                pass.reads.push((op, in_path));
+            }
+        } else if matches!(spec.request.method, HttpMethod::Put | HttpMethod::Patch) {
+            records.item_of = self.link_update(written, op, &pass.known);
+        }
+        records
     }
 
     fn link_delete(
@@ -287,8 +322,9 @@ impl FlowRecords {
             || deleted.is_some_and(|created| created.id_name != *id_name)
         {
             // Nothing would show that the record with this further ID is new.
-            records.existing =
-                if is_generated { records.existing } else { Some(ExistingRecords::Listed) };
+            if !is_generated {
+                records.existing = Some(ExistingRecords::Listed);
+            }
             return;
         }
         if deleted.is_none() {
@@ -332,8 +368,10 @@ impl FlowRecords {
 
     fn share_pool(&mut self, create: usize, user: usize, key: KeySelectionSpec) {
         let pool = format!("{IMPLIED_POOL_PREFIX}{}", self.specs[create].name);
-        (self.specs[create].key, self.specs[create].pool) = (KeySelectionSpec::Fresh, pool.clone());
-        (self.specs[user].key, self.specs[user].pool) = (key, pool);
+        self.specs[create].key = KeySelectionSpec::Fresh;
+        self.specs[create].pool.clone_from(&pool);
+        self.specs[user].key = key;
+        self.specs[user].pool = pool;
     }
 }
 

@@ -6,6 +6,12 @@ use fwit_quantities::units::parse_decimal;
 const MAX_TEXT_CHARS: i64 = 16 * 1024 * 1024;
 /// Maximum offset of a time: 1,000 years, in milliseconds.
 const MAX_OFFSET_MS: f64 = 3.2e13;
+/// A text of this length is too random to occur in an existing record.
+const MIN_UNIQUE_TEXT_CHARS: i64 = 12;
+/// The length of a UUID. Integers, times and most floats are shorter.
+const UUID_CHARS: u64 = 36;
+/// An `f64` has no more significant digits.
+const MAX_DECIMALS: usize = 17;
 const TEXT_ALPHABET: &[u8; 62] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
 
 /// A value that is generated for each request. Ranges include both ends.
@@ -84,7 +90,10 @@ impl GeneratedValue {
 
     /// Whether it is too random to occur in an existing record.
     pub fn is_unique(&self) -> bool {
-        matches!(self, GeneratedValue::Uuid | GeneratedValue::Text { min_chars: 12.., .. })
+        matches!(
+            self,
+            GeneratedValue::Uuid | GeneratedValue::Text { min_chars: MIN_UNIQUE_TEXT_CHARS.., .. }
+        )
     }
 
     /// Whether JSON has it as a number.
@@ -104,9 +113,9 @@ impl GeneratedValue {
                 options.iter().map(String::len).max().unwrap_or_default() as u64
             }
             GeneratedValue::Float { min, max, .. } => {
-                min.abs().max(max.abs()).to_string().len().max(36) as u64
+                (min.abs().max(max.abs()).to_string().len() as u64).max(UUID_CHARS)
             }
-            _ => 36,
+            _ => UUID_CHARS,
         }
     }
 
@@ -127,6 +136,7 @@ impl GeneratedValue {
             }
             GeneratedValue::Integer { min, max } => between(*min, *max).to_string(),
             GeneratedValue::Float { min, max, decimals } => {
+                // Uniform from 0 to 1, with the 53 bits that an `f64` has.
                 let unit = (random_bits() >> 11) as f64 / (1_u64 << 53) as f64;
                 let value = min + unit * (max - min);
                 decimals.map_or_else(|| value.to_string(), |decimals| format!("{value:.decimals$}"))
@@ -163,7 +173,9 @@ fn parse_integer(arguments: &[&str]) -> Option<GeneratedValue> {
 fn parse_float(arguments: &[&str]) -> Option<GeneratedValue> {
     let (min, max, decimals) = match arguments {
         [min, max] => (min, max, None),
-        [min, max, decimals] => (min, max, Some(decimals.parse().ok().filter(|n| *n <= 17)?)),
+        [min, max, decimals] => {
+            (min, max, Some(decimals.parse().ok().filter(|n| *n <= MAX_DECIMALS)?))
+        }
         _ => return None,
     };
     let min = parse_decimal(min)?;

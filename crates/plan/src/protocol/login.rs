@@ -77,12 +77,8 @@ impl Login {
     /// The class that a rule of the login gives its response. The status 0 stands for a redirect
     /// that a browser hides.
     pub fn classify(&self, response: &ProtocolResponse) -> Option<RequestOutcome> {
-        let statuses =
-            if response.status == 0 { 301..=303 } else { response.status..=response.status };
         let body = &mut ResponseBody::of_response(response);
-        self.rules
-            .iter()
-            .find_map(|rule| statuses.clone().find_map(|status| rule.classify(status, body)))
+        self.rules.iter().find_map(|rule| rule.classify_possible_redirect(response.status, body))
     }
 
     /// Whether its request differs between clients, if these data files have a row for each.
@@ -107,11 +103,10 @@ impl Login {
     }
 
     pub fn credentials(&self) -> LoginCredentials {
-        let is_part = |found: &Placeholder| matches!(found, Placeholder::Named(name) if name == USER_PLACEHOLDER || name == PASSWORD_PLACEHOLDER);
-        let is_secret = |found: &Placeholder| matches!(found, Placeholder::Named(name) if name == CLIENT_SECRET_PLACEHOLDER);
-        if self.request.placeholders().any(|(found, _)| is_secret(found)) {
+        let uses = |name: &str| self.request.placeholders().any(|(found, _)| found.has_name(name));
+        if uses(CLIENT_SECRET_PLACEHOLDER) {
             LoginCredentials::UserPasswordAndSecret
-        } else if self.request.placeholders().any(|(found, _)| is_part(found)) {
+        } else if uses(USER_PLACEHOLDER) || uses(PASSWORD_PLACEHOLDER) {
             LoginCredentials::UserAndPassword
         } else if self.request.uses_variable(TemplateVariable::ApiKey) {
             LoginCredentials::Key

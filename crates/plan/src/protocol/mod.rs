@@ -9,10 +9,14 @@
 mod built_in;
 mod capture;
 mod capture_pattern;
+mod classification;
 mod client_steps;
 mod compile;
+mod compile_cleanup;
 mod compile_client_steps;
 mod compile_events;
+mod compile_login;
+mod compile_operation;
 mod compile_request;
 mod compile_workflow;
 pub mod edit;
@@ -28,6 +32,7 @@ mod generated;
 mod headers;
 mod json_lookup;
 mod json_text;
+mod leader;
 mod login;
 mod operation;
 mod placeholder;
@@ -40,15 +45,13 @@ pub mod stream_splitter;
 mod template;
 mod types;
 
-use crate::secret::{LiteralSecret, redact_plan_secrets};
 use std::fmt;
-
-use fwit_quantities::sample::RequestOutcome;
 
 pub use built_in::{
     BUILT_IN_PROTOCOLS, LEADERLESS_PROTOCOLS, built_in_protocol, with_key_per_client,
 };
 pub use capture::{CapturedValues, SET_COOKIE};
+pub use classification::outcome_for_http_status;
 pub use client_steps::{ClientSteps, ClientTeardownStep};
 use compile::NamedPool;
 pub use compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
@@ -66,6 +69,7 @@ pub use flow_records::existing_records_of_steps;
 pub use generated::GeneratedValue;
 pub use headers::{header_problems, is_forbidden_header};
 pub use json_text::with_json_encoders;
+use leader::LeaderDiscovery;
 pub use login::{Login, LoginCredentials};
 pub use operation::{CleanupRule, CreateTraits, Operation};
 pub use placeholder::{
@@ -74,8 +78,8 @@ pub use placeholder::{
 };
 pub use record_ids::{ExistingRecords, changes_selected_records, existing_records_addressed_by};
 use request::RequestTemplate;
+use response_rules::ResponseBody;
 pub use response_rules::ValueExtractor;
-use response_rules::{BodyCondition, ResponseBody};
 pub use server_metrics::DEFAULT_SERVER_METRIC_NAMES;
 pub use template::is_request_placeholder;
 use template::{TemplateValues, TextTemplate};
@@ -84,6 +88,8 @@ pub use types::{
     NodeStatus, OperationArgs, OperationKind, ProtocolRequest, ProtocolResponse, PublishedEvent,
     RequestHeaders,
 };
+
+use crate::secret::{LiteralSecret, redact_plan_secrets};
 
 /// The protocol name in files for a plan that embeds its own protocol.
 pub const CUSTOM_PROTOCOL: &str = "custom";
@@ -109,22 +115,6 @@ pub struct Protocol {
     faults: Vec<ProtocolFault>,
     metrics_request: Option<RequestTemplate>,
     browser_problems: Vec<(String, String)>,
-}
-
-#[derive(Clone, Debug)]
-struct LeaderDiscovery {
-    request: RequestTemplate,
-    recognized: Option<BodyCondition>,
-    name: Option<ValueExtractor>,
-    is_leader: Option<BodyCondition>,
-    is_following: Option<BodyCondition>,
-    offers_faults: Option<BodyCondition>,
-    leader_id: Option<ValueExtractor>,
-    url: Option<ValueExtractor>,
-    host: Option<ValueExtractor>,
-    term: Option<ValueExtractor>,
-    id: Option<ValueExtractor>,
-    redirect_probe: Option<RequestTemplate>,
 }
 
 impl fmt::Debug for Protocol {
@@ -323,80 +313,6 @@ impl Protocol {
             .or_else(|| find(KeySelection::Fresh(KeyPool::Blobs)))
     }
 
-    /// Whether the body text is needed to classify a response with this status.
-    pub fn needs_body_text(&self, operation: &Operation, status: u16) -> bool {
-        let checks_markup =
-            (200..300).contains(&status) && self.forbids_html_or_xml_response(operation);
-        status >= 400 || checks_markup || operation.statuses_needing_body.contains(status)
-    }
-
-    /// Classifies a response: by the operation's rules, then by the protocol's, then by the
-    /// standard meaning of the HTTP status.
-    pub fn classify_response(
-        &self,
-        operation: Option<&Operation>,
-        response: &ProtocolResponse,
-    ) -> RequestOutcome {
-        let mut body = ResponseBody::of_response(response);
-        let rules = operation.map(|o| o.rules.as_slice()).unwrap_or_default();
-        let plain = || match outcome_for_http_status(response.status) {
-            // The operation needs no existing key, so it is the path that does not exist.
-            RequestOutcome::NotFound
-                if operation.is_some_and(|op| op.is_404_an_error || op.may_create_key()) =>
-            {
-                RequestOutcome::Rejected
-            }
-            outcome => outcome,
-        };
-        let outcome = rules
-            .iter()
-            .find_map(|rule| rule.classify(response.status, &mut body))
-            .unwrap_or_else(plain);
-        match (outcome, operation) {
-            (RequestOutcome::Ok, Some(operation))
-                if self.is_unexpected_body(operation, &mut body) =>
-            {
-                RequestOutcome::WrongAnswer
-            }
-            _ => outcome,
-        }
-    }
-
-    /// The class that a rule gives a redirect, in a protocol without a leader. The status 0 stands
-    /// for any of 301 to 303, because a browser hides it.
-    pub fn classify_redirect(
-        &self,
-        operation: &Operation,
-        response: &ProtocolResponse,
-    ) -> Option<RequestOutcome> {
-        let statuses =
-            if response.status == 0 { 301..=303 } else { response.status..=response.status };
-        let mut body = ResponseBody::of_response(response);
-        let mut rules = operation
-            .rules
-            .iter()
-            .filter(|rule| rule.names_statuses() && !self.supports_leader_discovery());
-        rules.find_map(|rule| statuses.clone().find_map(|status| rule.classify(status, &mut body)))
-    }
-
-    /// Whether a response with a success status is not from this protocol: the value is missing, or
-    /// a write returned a web page.
-    fn is_unexpected_body(&self, operation: &Operation, body: &mut ResponseBody) -> bool {
-        let Some(text) = body.text() else { return false };
-        match &operation.value {
-            Some(value) => value.extract(body).is_none(),
-            None => {
-                self.forbids_html_or_xml_response(operation) && text.trim_start().starts_with('<')
-            }
-        }
-    }
-
-    /// Whether a response must not be HTML or XML. Built-in protocols respond to writes with JSON
-    /// or plain text.
-    fn forbids_html_or_xml_response(&self, operation: &Operation) -> bool {
-        self.name != CUSTOM_PROTOCOL && operation.kind != OperationKind::Read
-    }
-
     /// Whether a successful response to the operation contains the value.
     pub fn response_has_value(&self, op: usize) -> bool {
         self.operations.get(op).is_some_and(|o| o.value.is_some())
@@ -413,85 +329,9 @@ impl Protocol {
         version.extract(&mut ResponseBody::new(0, Some(text?)))
     }
 
-    /// The leader named in the body of a `not_leader` response: a URL, or host and port.
-    pub fn extract_leader_hint(&self, text: Option<&str>) -> Option<String> {
-        self.leader_hint.as_ref()?.extract(&mut ResponseBody::new(0, Some(text?)))
-    }
-
-    /// The header that names the leader in a `not_leader` response.
-    pub fn leader_hint_header(&self) -> Option<&str> {
-        self.file.hint.as_ref()?.header.as_deref()
-    }
-
     /// The response header with the request's ID.
     pub fn request_id_header(&self) -> &str {
         self.file.request_id.as_deref().unwrap_or("X-Request-Id")
-    }
-
-    /// Whether nodes report the leader. If not, fwit does not search for it.
-    pub fn supports_leader_discovery(&self) -> bool {
-        self.file.has_leader()
-    }
-
-    /// A request that changes nothing and that followers redirect to the leader, so the response
-    /// URL reveals the leader. It is sent without the API key, if the nodes' statuses do not show
-    /// the leader. `None` if the protocol has no such request.
-    pub fn leader_probe_request(&self) -> Option<ProtocolRequest<'_>> {
-        Some(self.leader.redirect_probe.as_ref()?.render_read_only())
-    }
-
-    /// The request that asks a node for its role and the leader.
-    pub fn status_request(&self) -> ProtocolRequest<'_> {
-        self.leader.request.render_read_only()
-    }
-
-    /// Whether a response to the protocol's own status request must be from another system: the
-    /// path does not exist there, or it is a web page.
-    pub fn is_foreign_status_response(&self, status: u16, text: Option<&str>) -> bool {
-        let start =
-            text.unwrap_or_default().trim_start().get(..5).unwrap_or_default().to_ascii_lowercase();
-        let is_web_page =
-            self.name != CUSTOM_PROTOCOL && ["<!doc", "<html"].contains(&start.as_str());
-        self.file.leader.is_some() && (matches!(status, 404 | 405 | 501) || is_web_page)
-    }
-
-    /// Parses the response to [`Protocol::status_request`]. `None` if it is not from this system.
-    pub fn parse_node_status(&self, text: &str) -> Option<NodeStatus> {
-        let leader = &self.leader;
-        let body = &mut ResponseBody::new(text.len() as u64, Some(text));
-        match &leader.recognized {
-            Some(recognized) if !recognized.matches(body) => return None,
-            None if self.supports_leader_discovery() && body.json().is_none() => return None,
-            _ => {}
-        }
-        let mut extract_field = |extract: &Option<ValueExtractor>| {
-            let text = extract.as_ref()?.extract(body)?;
-            // The whole body may be a string in quotes.
-            Some(text.trim().trim_matches('"').to_string()).filter(|text| !text.is_empty())
-        };
-        let name = extract_field(&leader.name);
-        let leader_url = extract_field(&leader.url);
-        let leader_host = extract_field(&leader.host);
-        let term = extract_field(&leader.term).and_then(|term| term.parse().ok());
-        let id = extract_field(&leader.id);
-        let leader_id = extract_field(&leader.leader_id);
-        let is_following =
-            leader.is_following.as_ref().is_some_and(|follows| follows.matches(body));
-        let leads = leader.is_leader.as_ref().and_then(|leads| leads.matches_if_present(body));
-        let names_leader = leader_url.is_some() || leader_host.is_some() || leader_id.is_some();
-        let has_role = leads.is_some() || is_following || names_leader;
-        Some(NodeStatus {
-            is_non_member: leader.term.is_some() && term.is_none() && !has_role,
-            name,
-            is_leader: leads,
-            is_following,
-            leader_id,
-            lacks_faults: leader.offers_faults.as_ref().is_some_and(|offers| !offers.matches(body)),
-            leader_url,
-            leader_host,
-            term,
-            id,
-        })
     }
 
     /// The request for a node's metrics, if nodes report them.
@@ -626,41 +466,5 @@ impl Protocol {
             .as_ref()
             .map(|events| events.extract_published_events(message))
             .unwrap_or_default()
-    }
-}
-
-/// The standard meaning of an HTTP status, for responses that match no rule.
-pub fn outcome_for_http_status(status: u16) -> RequestOutcome {
-    match status {
-        200..=299 | 304 => RequestOutcome::Ok,
-        404 => RequestOutcome::NotFound,
-        409 | 412 => RequestOutcome::Conflict,
-        421 => RequestOutcome::NotLeader,
-        429 => RequestOutcome::RateLimited,
-        400..=499 => RequestOutcome::Rejected,
-        500.. => RequestOutcome::Unavailable,
-        // Redirects that were not followed, and informational statuses: no node did the work.
-        _ => RequestOutcome::NotLeader,
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn maps_http_statuses_to_outcomes() {
-        for (status, outcome) in [
-            (200, RequestOutcome::Ok),
-            (202, RequestOutcome::Ok),
-            (307, RequestOutcome::NotLeader),
-            (401, RequestOutcome::Rejected),
-            (404, RequestOutcome::NotFound),
-            (409, RequestOutcome::Conflict),
-            (429, RequestOutcome::RateLimited),
-            (502, RequestOutcome::Unavailable),
-        ] {
-            assert_eq!(outcome_for_http_status(status), outcome);
-        }
     }
 }

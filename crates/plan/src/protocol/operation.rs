@@ -6,8 +6,7 @@ use super::capture::{CaptureSource, CapturedValues};
 use super::encoding::PlaceholderEncoding;
 use super::file::CaptureSpec;
 use super::generated::GeneratedValue;
-use super::placeholder::RUN_PLACEHOLDER;
-use super::placeholder::{DynamicValues, Placeholder, TemplateVariable};
+use super::placeholder::{DynamicValues, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
 use super::request::RequestTemplate;
 use super::response_rules::{ResponseBody, ResponseRule, ValueExtractor};
 use super::template::TemplateValues;
@@ -128,6 +127,11 @@ impl Operation {
         }
     }
 
+    /// Whether it adds keys to this named pool, and can be sent outside a flow.
+    pub(crate) fn provides_keys_of(&self, pool: u8) -> bool {
+        self.fills_pool && self.named_pool() == Some(pool) && self.pass_names.is_empty()
+    }
+
     pub fn is_delete(&self) -> bool {
         self.kind == OperationKind::Write && matches!(self.key, KeySelection::Forget(_))
     }
@@ -157,12 +161,16 @@ impl Operation {
             }
             _ => false,
         };
+        let is_random = |found: &Placeholder| match found {
+            Placeholder::Generated(value) => !matches!(value, GeneratedValue::Now { .. }),
+            _ => false,
+        };
         // A generated value in a header identifies the request.
         let mut outside_headers = [&self.request.path, &self.request.body]
             .into_iter()
             .flat_map(|template| template.placeholders());
         self.request.placeholders().any(|(found, _)| is_key_or_cell(found))
-|| outside_headers.any(|(found, _)| matches!(found, Placeholder::Generated(value) if !matches!(value, GeneratedValue::Now { .. })))
+            || outside_headers.any(|(found, _)| is_random(found))
     }
 
     /// `dynamic` is needed if the protocol [is dynamic](super::Protocol::is_dynamic).

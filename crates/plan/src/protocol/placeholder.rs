@@ -17,6 +17,9 @@ pub const PASSWORD_PLACEHOLDER: &str = "password";
 /// A login that has it takes a key `user:password:secret`.
 pub const CLIENT_SECRET_PLACEHOLDER: &str = "client_secret";
 
+/// Maximum length of a name for which [`is_identifier`] holds. Such a name is ASCII.
+pub(super) const MAX_IDENTIFIER_CHARS: usize = 60;
+
 /// A value that the caller of a template provides as text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TemplateVariable {
@@ -82,6 +85,11 @@ pub trait DynamicValues: Debug {
 }
 
 impl Placeholder {
+    /// Whether it is the [`Placeholder::Named`] with this name.
+    pub(super) fn has_name(&self, name: &str) -> bool {
+        matches!(self, Placeholder::Named(own) if own == name)
+    }
+
     /// Parses the text between `${` and `|` or `}`.
     pub fn parse(text: &str, scope: &PlaceholderScope) -> Result<Placeholder, String> {
         if let Some(variable) = parse_variable(text) {
@@ -142,7 +150,7 @@ pub(super) fn parse_dynamic(text: &str) -> Option<Result<Placeholder, String>> {
 
 /// Whether a text can name an operation, a pool, a captured value or a data file.
 pub fn is_identifier(name: &str) -> bool {
-    name.len() <= 60
+    name.len() <= MAX_IDENTIFIER_CHARS
         && name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_')
 }

@@ -44,6 +44,9 @@ const READING_WORDS: [&str; 20] = [
     "suggest",
 ];
 
+/// Shorter names, such as `v1beta2`, mix letters and digits too.
+const MIN_RANDOM_ID_CHARS: usize = 10;
+
 /// How a write addresses records that may have existed before the run. The first needs consent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ExistingRecords {
@@ -212,64 +215,130 @@ pub(super) fn is_delete_request(spec: &OperationSpec) -> bool {
 
 /// Whether an operation's own request may update or delete existing records.
 pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRecords> {
-    let RequestSpec { method, path, body, .. } = &spec.request;
-    let is_changing_call = is_changing_call(&spec.request);
-    if spec.kind != OperationKind::Write && !is_changing_call
-        || spec.always_creates
-        || path.contains("${run")
-    {
+    let request = &spec.request;
+    let is_changing_call = is_changing_call(request);
+    let may_write = spec.kind == OperationKind::Write || is_changing_call;
+    if !may_write || spec.always_creates || request.path.contains("${run") {
         return None;
     }
-    let segments: Vec<&str> =
-        strip_query(path).split(['/', ':']).filter(|segment| !segment.is_empty()).collect();
-    let is_foreign_id = |segment: &str| {
-        is_literal_id(segment.trim_end_matches(".json"))
-            || is_random_id(segment)
-            || source_of(segment) == ValueSource::Supplied
-    };
-    let last = segments.last().map_or("", |last| last.trim_start_matches('_'));
-    // `/users/5/ban` changes the user, but `/users/5/notes` adds a note.
-    let is_action = matches!(segments[..], [.., collection, id, _] if collection != "api" && is_foreign_id(id))
-        && !spec.fills_named_pool()
-        && (!last.ends_with('s') || last == "status");
-    let removes = is_delete_request(spec) || is_changing_call;
-    let overwrites = matches!(method, HttpMethod::Put | HttpMethod::Patch) && last != "create";
-    let changes = removes
-        || overwrites
-        || is_action
-        || ends_with_action(path, &UPDATING_ENDPOINTS)
-        || is_foreign_id(last);
-    let body = body.as_ref().map(crate::json::to_compact_string).unwrap_or_default();
-    let uses_items = spec.has_named_pool() && !spec.fills_named_pool();
-    let has_own_id = body.contains("${key")
-        || id_field_source(spec) == Some(ValueSource::Own)
-        || uses_items && source_of(&body) == ValueSource::Own
-        || removes && !is_action && source_of(&without_tokens(&body)) == ValueSource::Own;
-    // A server may ignore the parent in `/owners/${key}/pets/5`.
-    let (route, query) = path.split_at(strip_query(path).len());
-    let target = match segments[..] {
-        _ if (removes || overwrites) && is_foreign_id(last) => last.into(),
-        _ if uses_items || path.contains("${key") => path.clone(),
-        [.., id, _] if removes && is_action => id.into(),
-        _ => route.to_owned() + &without_tokens(query),
-    };
-    match source_of(&target) {
-        ValueSource::Own => None,
-        _ if spec.request.contains("${key|number") => Some(ExistingRecords::Numbered),
-        _ if supplies_id(spec) => Some(ExistingRecords::Supplied),
-        _ if !changes => {
-            let is_selection = *method == HttpMethod::Post
-                && !has_own_id
-                && changes_selected_records(path, &selector_names(&spec.request));
-            is_selection.then_some(ExistingRecords::Selected)
-        }
-        ValueSource::Supplied => Some(ExistingRecords::Supplied),
-        _ if has_own_id && !is_foreign_id(last) => None,
-        _ if source_of(&body) == ValueSource::Supplied && !is_foreign_id(last) => {
-            Some(ExistingRecords::Supplied)
-        }
-        ValueSource::Literal => Some(ExistingRecords::Fixed),
+
+    let write = WriteRequest::new(spec, is_changing_call);
+    let target = source_of(&write.target_template());
+    if target == ValueSource::Own {
+        return None;
     }
+    if request.contains("${key|number") {
+        return Some(ExistingRecords::Numbered);
+    }
+    if supplies_id(spec) {
+        return Some(ExistingRecords::Supplied);
+    }
+    if !write.changes_its_target() {
+        let is_selection = request.method == HttpMethod::Post
+            && !write.has_own_id()
+            && changes_selected_records(&request.path, &selector_names(request));
+        return is_selection.then_some(ExistingRecords::Selected);
+    }
+    if target == ValueSource::Supplied {
+        return Some(ExistingRecords::Supplied);
+    }
+
+    // The target is fixed text. Unless it ends with an ID, the body may name the record.
+    if !is_foreign_id(write.last_segment) {
+        if write.has_own_id() {
+            return None;
+        }
+        if source_of(&write.body) == ValueSource::Supplied {
+            return Some(ExistingRecords::Supplied);
+        }
+    }
+    Some(ExistingRecords::Fixed)
+}
+
+/// What the method, the path and the body of a write suggest that it does.
+struct WriteRequest<'a> {
+    spec: &'a OperationSpec,
+    /// Without leading underscores. Empty if the path has no segment.
+    last_segment: &'a str,
+    /// The ID of the record that an action changes. `/users/5/ban` changes the user, but
+    /// `/users/5/notes` only adds a note.
+    action_id: Option<&'a str>,
+    /// It is a delete, or a call that names an update or a delete outside its path.
+    removes: bool,
+    overwrites: bool,
+    /// It takes its key from a named pool.
+    uses_items: bool,
+    /// As JSON. Empty if there is none.
+    body: String,
+}
+
+impl<'a> WriteRequest<'a> {
+    fn new(spec: &'a OperationSpec, is_changing_call: bool) -> WriteRequest<'a> {
+        let RequestSpec { method, path, body, .. } = &spec.request;
+        let segments: Vec<&'a str> =
+            strip_query(path).split(['/', ':']).filter(|segment| !segment.is_empty()).collect();
+        let last_segment = segments.last().copied().unwrap_or_default().trim_start_matches('_');
+
+        let is_collection = last_segment.ends_with('s') && last_segment != "status";
+        let adds_record = is_collection || spec.fills_named_pool();
+        let action_id = match segments[..] {
+            [.., parent, id, _] if !adds_record && parent != "api" && is_foreign_id(id) => Some(id),
+            _ => None,
+        };
+        WriteRequest {
+            spec,
+            last_segment,
+            action_id,
+            removes: is_delete_request(spec) || is_changing_call,
+            overwrites: matches!(method, HttpMethod::Put | HttpMethod::Patch)
+                && last_segment != "create",
+            uses_items: spec.has_named_pool() && !spec.fills_named_pool(),
+            body: body.as_ref().map(crate::json::to_compact_string).unwrap_or_default(),
+        }
+    }
+
+    /// The part of the path and query that selects the record.
+    fn target_template(&self) -> String {
+        let path = &self.spec.request.path;
+        // A server may ignore the parent in `/owners/${key}/pets/5`.
+        if (self.removes || self.overwrites) && is_foreign_id(self.last_segment) {
+            return self.last_segment.into();
+        }
+        if self.uses_items || path.contains("${key") {
+            return path.clone();
+        }
+        if self.removes
+            && let Some(id) = self.action_id
+        {
+            return id.into();
+        }
+        let (route, query) = path.split_at(strip_query(path).len());
+        route.to_owned() + &without_tokens(query)
+    }
+
+    fn changes_its_target(&self) -> bool {
+        self.removes
+            || self.overwrites
+            || self.action_id.is_some()
+            || ends_with_action(&self.spec.request.path, &UPDATING_ENDPOINTS)
+            || is_foreign_id(self.last_segment)
+    }
+
+    /// Whether the body names a record of this run.
+    fn has_own_id(&self) -> bool {
+        let removes_by_body = self.removes && self.action_id.is_none();
+        self.body.contains("${key")
+            || id_field_source(self.spec) == Some(ValueSource::Own)
+            || self.uses_items && source_of(&self.body) == ValueSource::Own
+            || removes_by_body && source_of(&without_tokens(&self.body)) == ValueSource::Own
+    }
+}
+
+/// Whether a path segment is an ID that the run has not created.
+fn is_foreign_id(segment: &str) -> bool {
+    is_literal_id(segment.trim_end_matches(".json"))
+        || is_random_id(segment)
+        || source_of(segment) == ValueSource::Supplied
 }
 
 /// A template without the placeholders of CSRF tokens and credentials, which select no record.
@@ -346,7 +415,8 @@ fn is_random_id(segment: &str) -> bool {
     let numbers =
         tail.split(|c: char| !c.is_ascii_digit()).filter(|digits| !digits.is_empty()).count();
     let capitals = tail.bytes().filter(u8::is_ascii_uppercase).count();
-    tail.len() >= 10
+    // Words in camel case have at most one number, and capitals are up to a third of them.
+    tail.len() >= MIN_RANDOM_ID_CHARS
         && tail.bytes().all(|byte| byte.is_ascii_alphanumeric())
         && (numbers >= 2 || 3 * capitals > tail.len())
 }

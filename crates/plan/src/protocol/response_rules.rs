@@ -74,6 +74,99 @@ enum BodyPredicate {
     SmallerThan(u64),
 }
 
+impl BodyPredicate {
+    fn compile(spec: &BodyConditionSpec) -> Result<BodyPredicate, String> {
+        let same_as = spec.same_as.as_deref().map(JsonPointer::parse).transpose()?;
+        let candidates = [
+            spec.present.map(BodyPredicate::Present),
+            spec.is.clone().map(BodyPredicate::Is),
+            same_as.map(BodyPredicate::SameAs),
+            spec.starts_with.clone().map(BodyPredicate::StartsWith),
+            spec.contains.clone().map(BodyPredicate::Contains),
+            spec.empty.map(BodyPredicate::Empty),
+            spec.larger_than.map(BodyPredicate::LargerThan),
+            spec.smaller_than.map(BodyPredicate::SmallerThan),
+        ];
+        let mut given = candidates.into_iter().flatten();
+        match (given.next(), given.next()) {
+            (Some(only), None) => Ok(only),
+            _ => Err("needs one test: present, is, same_as, starts_with, contains, empty, \
+                      larger_than or smaller_than"
+                .into()),
+        }
+    }
+
+    fn applies_to_header(&self) -> bool {
+        matches!(
+            self,
+            BodyPredicate::Present(_)
+                | BodyPredicate::Is(Value::String(_) | Value::Number(_))
+                | BodyPredicate::StartsWith(_)
+                | BodyPredicate::Contains(_)
+        )
+    }
+
+    /// Some tests of a body need a pointer, and others allow none.
+    fn check_use_of_pointer(&self, has_pointer: bool) -> Result<(), &'static str> {
+        match self {
+            BodyPredicate::LargerThan(_) | BodyPredicate::SmallerThan(_) if has_pointer => {
+                Err("a size is that of the whole body: leave out the pointer")
+            }
+            BodyPredicate::Empty(_) if has_pointer => {
+                Err("“empty” looks at the whole body: leave out the pointer")
+            }
+            BodyPredicate::Present(_) | BodyPredicate::SameAs(_) if !has_pointer => {
+                Err("“present” and “same_as” need a pointer")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn matches_header(&self, value: Option<&str>) -> bool {
+        match (self, value) {
+            (BodyPredicate::Present(present), _) => value.is_some() == *present,
+            (BodyPredicate::Is(expected), Some(value)) => {
+                let (expected, _) = crate::json::text_of_value(expected);
+                expected == value
+            }
+            (BodyPredicate::StartsWith(start), Some(value)) => value.starts_with(start.as_str()),
+            (BodyPredicate::Contains(part), Some(value)) => value.contains(part.as_str()),
+            _ => false,
+        }
+    }
+
+    fn matches_whole_body(&self, body: &ResponseBody) -> bool {
+        match (self, body.text) {
+            (BodyPredicate::LargerThan(bytes), _) => body.bytes > *bytes,
+            (BodyPredicate::SmallerThan(bytes), _) => body.bytes < *bytes,
+            (BodyPredicate::Empty(empty), _) => (body.bytes == 0) == *empty,
+            (BodyPredicate::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
+            (BodyPredicate::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
+            (BodyPredicate::Contains(part), Some(text)) => text.contains(part.as_str()),
+            _ => false,
+        }
+    }
+
+    /// If a pointer with `*` finds several values, one that matches is enough.
+    fn matches_at(&self, pointer: &JsonPointer, json: &Value) -> bool {
+        let found = pointer.find_all(json);
+        let mut texts = found.iter().filter_map(|value| value.as_str());
+        match self {
+            BodyPredicate::Present(present) => found.is_empty() != *present,
+            BodyPredicate::Is(Value::Null) => found.is_empty(),
+            BodyPredicate::Is(value) => found.contains(&value),
+            BodyPredicate::SameAs(other) => {
+                other.find_all(json).iter().any(|value| found.contains(value))
+            }
+            BodyPredicate::StartsWith(start) => texts.any(|text| text.starts_with(start.as_str())),
+            BodyPredicate::Contains(part) => texts.any(|text| text.contains(part.as_str())),
+            BodyPredicate::Empty(_)
+            | BodyPredicate::LargerThan(_)
+            | BodyPredicate::SmallerThan(_) => false,
+        }
+    }
+}
+
 /// A condition on a body or a header.
 #[derive(Clone, Debug, PartialEq)]
 pub struct BodyCondition {
@@ -131,37 +224,17 @@ impl BodyCondition {
 
     fn compile_for_rule(spec: &BodyConditionSpec) -> Result<BodyCondition, String> {
         let pointer = spec.pointer.as_deref().map(JsonPointer::parse).transpose()?;
-        let mut tests = Vec::new();
-        tests.extend(spec.present.map(BodyPredicate::Present));
-        tests.extend(spec.is.clone().map(BodyPredicate::Is));
-        if let Some(other) = &spec.same_as {
-            tests.push(BodyPredicate::SameAs(JsonPointer::parse(other)?));
+        let test = BodyPredicate::compile(spec)?;
+        if spec.header.is_some() {
+            if pointer.is_some() || !test.applies_to_header() {
+                let message = "a header has no pointer, and one of these tests: present, is, \
+                               starts_with or contains";
+                return Err(message.into());
+            }
+        } else {
+            test.check_use_of_pointer(pointer.is_some())?;
         }
-        tests.extend(spec.starts_with.clone().map(BodyPredicate::StartsWith));
-        tests.extend(spec.contains.clone().map(BodyPredicate::Contains));
-        tests.extend(spec.empty.map(BodyPredicate::Empty));
-        tests.extend(spec.larger_than.map(BodyPredicate::LargerThan));
-        tests.extend(spec.smaller_than.map(BodyPredicate::SmallerThan));
-        let (Some(test), true) = (tests.pop(), tests.is_empty()) else {
-            return Err(
-                "needs one test: present, is, same_as, starts_with, contains, empty, larger_than or smaller_than".into()
-            );
-        };
-        let header = spec.header.clone();
-        match (&pointer, &test) {
-            (None, BodyPredicate::Present(_) | BodyPredicate::Is(Value::String(_) | Value::Number(_)) | BodyPredicate::StartsWith(_) | BodyPredicate::Contains(_)) if header.is_some() => Ok(BodyCondition { pointer, header, test }),
-            _ if header.is_some() => Err("a header has no pointer, and one of these tests: present, is, starts_with or contains".into()),
-            (Some(_), BodyPredicate::LargerThan(_) | BodyPredicate::SmallerThan(_)) => {
-                Err("a size is that of the whole body: leave out the pointer".into())
-            }
-            (Some(_), BodyPredicate::Empty(_)) => {
-                Err("“empty” looks at the whole body: leave out the pointer".into())
-            }
-            (None, BodyPredicate::Present(_) | BodyPredicate::SameAs(_)) => {
-                Err("“present” and “same_as” need a pointer".into())
-            }
-            _ => Ok(BodyCondition { pointer, header, test }),
-        }
+        Ok(BodyCondition { pointer, header: spec.header.clone(), test })
     }
 
     /// Whether the condition needs the body's text. A size does, because the body is not
@@ -170,60 +243,22 @@ impl BodyCondition {
         self.header.is_none() && !matches!(self.test, BodyPredicate::Empty(_))
     }
 
-    fn matches_header(&self, value: Option<&str>) -> bool {
-        match (&self.test, value) {
-            (BodyPredicate::Present(present), _) => value.is_some() == *present,
-            (BodyPredicate::Is(expected), Some(value)) => {
-                crate::json::text_of_value(expected).0 == value
-            }
-            (BodyPredicate::StartsWith(start), Some(value)) => value.starts_with(start.as_str()),
-            (BodyPredicate::Contains(part), Some(value)) => value.contains(part.as_str()),
-            _ => false,
-        }
-    }
-
     /// Whether the condition is met. If the body is not JSON, no condition with a pointer is met.
     pub fn matches(&self, body: &mut ResponseBody) -> bool {
         if let Some(name) = &self.header {
             let found = body.headers.iter().find(|(other, _)| other.eq_ignore_ascii_case(name));
-            return self.matches_header(found.map(|(_, value)| value.as_str()));
+            return self.test.matches_header(found.map(|(_, value)| value.as_str()));
         }
         match &self.pointer {
-            None => match (&self.test, body.text) {
-                (BodyPredicate::LargerThan(bytes), _) => body.bytes > *bytes,
-                (BodyPredicate::SmallerThan(bytes), _) => body.bytes < *bytes,
-                (BodyPredicate::Empty(empty), _) => (body.bytes == 0) == *empty,
-                (BodyPredicate::Is(value), Some(text)) => value.as_str() == Some(text.trim_end()),
-                (BodyPredicate::StartsWith(start), Some(text)) => text.starts_with(start.as_str()),
-                (BodyPredicate::Contains(part), Some(text)) => text.contains(part.as_str()),
-                _ => false,
-            },
-            Some(pointer) => body.json().is_some_and(|json| {
-                let found = pointer.find_all(json);
-                let mut texts = found.iter().filter_map(|value| value.as_str());
-                match &self.test {
-                    BodyPredicate::Present(present) => found.is_empty() != *present,
-                    BodyPredicate::Is(Value::Null) => found.is_empty(),
-                    BodyPredicate::Is(value) => found.contains(&value),
-                    BodyPredicate::SameAs(other) => {
-                        other.find_all(json).iter().any(|value| found.contains(value))
-                    }
-                    BodyPredicate::StartsWith(start) => {
-                        texts.any(|text| text.starts_with(start.as_str()))
-                    }
-                    BodyPredicate::Contains(part) => texts.any(|text| text.contains(part.as_str())),
-                    BodyPredicate::Empty(_)
-                    | BodyPredicate::LargerThan(_)
-                    | BodyPredicate::SmallerThan(_) => false,
-                }
-            }),
+            None => self.test.matches_whole_body(body),
+            Some(pointer) => body.json().is_some_and(|json| self.test.matches_at(pointer, json)),
         }
     }
 
     /// Like [`BodyCondition::matches`], but `None` if there is no value at the pointer.
     pub fn matches_if_present(&self, body: &mut ResponseBody) -> Option<bool> {
-        if let (Some(pointer), false) =
-            (&self.pointer, matches!(self.test, BodyPredicate::Present(_)))
+        if let Some(pointer) = &self.pointer
+            && !matches!(self.test, BodyPredicate::Present(_))
         {
             let found = *pointer.find_all(body.json()?).first()?;
             if found.as_str() == Some("") {
@@ -234,13 +269,16 @@ impl BodyCondition {
     }
 }
 
+/// Only a rule without `status` matches this one, because a file can name none above 599.
+const MAX_STATUS: u16 = 999;
+
 /// Ranges of statuses, both ends included.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct HttpStatusRanges(Vec<(u16, u16)>);
 
 impl HttpStatusRanges {
     fn parse(text: Option<&str>) -> Result<HttpStatusRanges, String> {
-        let Some(text) = text else { return Ok(HttpStatusRanges(vec![(100, 999)])) };
+        let Some(text) = text else { return Ok(HttpStatusRanges(vec![(100, MAX_STATUS)])) };
         let number = |text: &str| {
             text.trim().parse::<u16>().ok().filter(|status| (100..=599).contains(status))
         };
@@ -314,13 +352,24 @@ impl ResponseRule {
     }
 
     pub fn names_statuses(&self) -> bool {
-        !self.statuses.contains(999)
+        !self.statuses.contains(MAX_STATUS)
     }
 
     /// The rule's outcome, if the response matches.
     pub fn classify(&self, status: u16, body: &mut ResponseBody) -> Option<RequestOutcome> {
         (self.statuses.contains(status) && self.when.as_ref().is_none_or(|when| when.matches(body)))
             .then_some(self.class)
+    }
+
+    /// Like [`ResponseRule::classify`]. The status 0 is a redirect that a browser hides, and stands
+    /// for any of 301 to 303.
+    pub(super) fn classify_possible_redirect(
+        &self,
+        status: u16,
+        body: &mut ResponseBody,
+    ) -> Option<RequestOutcome> {
+        let mut statuses = if status == 0 { 301..=303 } else { status..=status };
+        statuses.find_map(|status| self.classify(status, body))
     }
 }
 

@@ -132,23 +132,7 @@ impl TextTemplate {
             Value::Object(members)
                 if scope.has_repetitions && members.contains_key(REPEAT_MEMBER) =>
             {
-                let Some((count, item)) = parse_repetition(members) else {
-                    return Err(format!(
-                        "“{REPEAT_MEMBER}” needs a count of up to {MAX_REPETITIONS} and an item: write \
-                         {{\"{REPEAT_MEMBER}\": 3, \"item\": \"${{uuid}}\"}}"
-                    ));
-                };
-                let item = TextTemplate::from_json(item, scope)?;
-                if item
-                    .placeholders()
-                    .iter()
-                    .any(|(found, _)| matches!(found, Placeholder::File(_)))
-                {
-                    return Err("a whole file can't be repeated: use its columns".into());
-                }
-                self.push_text("[");
-                self.segments.push(TemplateSegment::Repeat(count, item));
-                self.push_text("]");
+                self.push_repetition(members, scope)?;
             }
             Value::Object(members) => {
                 self.push_text("{");
@@ -165,6 +149,27 @@ impl TextTemplate {
         Ok(())
     }
 
+    fn push_repetition(
+        &mut self,
+        members: &serde_json::Map<String, Value>,
+        scope: &PlaceholderScope,
+    ) -> Result<(), String> {
+        let Some((count, item)) = parse_repetition(members) else {
+            return Err(format!(
+                "“{REPEAT_MEMBER}” needs a count of up to {MAX_REPETITIONS} and an item: write \
+                 {{\"{REPEAT_MEMBER}\": 3, \"item\": \"${{uuid}}\"}}"
+            ));
+        };
+        let item = TextTemplate::from_json(item, scope)?;
+        if item.placeholders().iter().any(|(found, _)| matches!(found, Placeholder::File(_))) {
+            return Err("a whole file can't be repeated: use its columns".into());
+        }
+        self.push_text("[");
+        self.segments.push(TemplateSegment::Repeat(count, item));
+        self.push_text("]");
+        Ok(())
+    }
+
     /// If the string `is_value` and consists of one placeholder, it may become another JSON type.
     fn push_json_string(
         &mut self,
@@ -172,26 +177,16 @@ impl TextTemplate {
         scope: &PlaceholderScope,
         is_value: bool,
     ) -> Result<(), String> {
-        use PlaceholderEncoding::{Json, Raw, Typed};
+        use PlaceholderEncoding::{Json, Typed};
         let parsed = TextTemplate::parse_in_scope(text, Json, scope)?.segments;
-        if let (true, [TemplateSegment::Placeholder(only, encoder)]) = (is_value, parsed.as_slice())
+        if is_value
+            && let [TemplateSegment::Placeholder(only, encoder)] = parsed.as_slice()
+            && let Some(segment) = TemplateSegment::unquoted(only, *encoder, text.contains('|'))
         {
-            let has_encoder = text.contains('|');
-            let unquoted = match only {
-                _ if *encoder == Typed => Some(TemplateSegment::Placeholder(only.clone(), Typed)),
-                Placeholder::Generated(value) if value.is_number() && !has_encoder => {
-                    Some(TemplateSegment::Placeholder(only.clone(), Raw))
-                }
-                Placeholder::Column { .. } if !has_encoder => {
-                    Some(TemplateSegment::JsonCell(only.clone()))
-                }
-                _ => None,
-            };
-            if let Some(segment) = unquoted {
-                self.segments.push(segment);
-                return Ok(());
-            }
+            self.segments.push(segment);
+            return Ok(());
         }
+
         self.push_text("\"");
         for segment in parsed {
             match segment {
@@ -257,7 +252,10 @@ impl TextTemplate {
 
     /// The placeholders of a path that are not in its query.
     pub fn placeholders_before_query(&self) -> impl Iterator<Item = &Placeholder> {
-        let is_in_path = |segment: &&TemplateSegment| !matches!(segment, TemplateSegment::Text(text) if text.contains('?'));
+        let is_in_path = |segment: &&TemplateSegment| match segment {
+            TemplateSegment::Text(text) => !text.contains('?'),
+            _ => true,
+        };
         self.segments.iter().take_while(is_in_path).filter_map(|segment| match segment {
             TemplateSegment::Placeholder(found, _) => Some(found),
             _ => None,
@@ -350,6 +348,26 @@ impl TextTemplate {
 }
 
 impl TemplateSegment {
+    /// The segment for a placeholder that is a whole JSON value, unless it is rendered as a string.
+    /// `is_explicit`: whether the template names the encoder.
+    fn unquoted(
+        placeholder: &Placeholder,
+        encoder: PlaceholderEncoding,
+        is_explicit: bool,
+    ) -> Option<TemplateSegment> {
+        match placeholder {
+            _ if encoder == PlaceholderEncoding::Typed => {
+                Some(TemplateSegment::Placeholder(placeholder.clone(), encoder))
+            }
+            _ if is_explicit => None,
+            Placeholder::Generated(value) if value.is_number() => {
+                Some(TemplateSegment::Placeholder(placeholder.clone(), PlaceholderEncoding::Raw))
+            }
+            Placeholder::Column { .. } => Some(TemplateSegment::JsonCell(placeholder.clone())),
+            _ => None,
+        }
+    }
+
     fn raw_file_name(&self) -> Option<&str> {
         match self {
             TemplateSegment::Placeholder(Placeholder::File(name), PlaceholderEncoding::Raw) => {

@@ -1,18 +1,28 @@
 //! The protocol file format: JSON, described in docs/reference/protocols.md.
 
+mod cluster;
+mod events;
+mod responses;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+pub use self::cluster::{FaultSpec, LeaderDiscoverySpec, LeaderHintSpec, ServerMetricsSpec};
+pub use self::events::{EventStreamSpec, StreamResumeSpec};
+pub use self::responses::{
+    BodyConditionSpec, CaptureSpec, ResponseRuleSpec, ValueEncoding, ValueExtractorSpec,
+};
 pub use super::capture_pattern::CapturePattern;
 pub use super::flow_file::{FlowStepOptions, FlowStepSpec};
-use super::types::{EventStreamKind, HttpMethod, OperationKind};
+use super::types::{HttpMethod, OperationKind};
 
 /// The newest version of the format.
 pub const PROTOCOL_FORMAT_VERSION: u32 = 4;
 /// The version of new protocols. Version 4 only adds fields, so they need it only if they use those.
 pub const BASE_PROTOCOL_VERSION: u32 = 3;
+pub(super) const MAX_TITLE_CHARS: usize = 60;
 /// The names of the pools that every protocol has.
 pub const VALUES_POOL: &str = "values";
 pub(super) const BLOBS_POOL: &str = "blobs";
@@ -92,47 +102,6 @@ pub struct ProtocolFile {
     /// Faults that can be injected at a node, to see how the cluster reacts.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub faults: Vec<FaultSpec>,
-}
-
-/// A Prometheus endpoint, and the names of its metrics. Names that are left out are those of
-/// Prometheus's own process collector.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct ServerMetricsSpec {
-    /// Path and query.
-    pub path: String,
-    /// A counter of CPU seconds.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cpu_seconds: Option<String>,
-    /// A gauge of resident bytes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub memory_bytes: Option<String>,
-    /// A gauge of threads or goroutines.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tasks: Option<String>,
-    /// A gauge of open files, sockets among them.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub open_files: Option<String>,
-}
-
-/// A fault that can be injected.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct FaultSpec {
-    pub name: String,
-    /// The request goes to the current leader.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub at_leader: bool,
-    /// The node does not respond to this request.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub unanswered: bool,
-    /// Sent to the node. `${target}` is the ID of another node.
-    pub request: RequestSpec,
-    /// Undoes the fault.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub undo: Option<RequestSpec>,
 }
 
 /// How the API key is sent.
@@ -262,37 +231,6 @@ impl OperationSpec {
     /// Whether it adds keys to a named pool.
     pub fn fills_named_pool(&self) -> bool {
         self.has_named_pool() && (self.key_from.is_some() || self.key == KeySelectionSpec::Fresh)
-    }
-}
-
-/// Where a response has a value to capture.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "snake_case")]
-pub enum CaptureSpec {
-    /// A JSON pointer; empty for the body's whole text.
-    Pointer(String),
-    Header(String),
-    /// The first group of a regular expression's first match in the body.
-    Regex(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
-    /// The value of the cookie with this name.
-    Cookie(String),
-    /// The first group of a regular expression's first match in the header `Location`.
-    Location(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
-}
-
-impl std::fmt::Display for CaptureSpec {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            CaptureSpec::Pointer(pointer) if pointer.is_empty() => f.write_str("the whole body"),
-            CaptureSpec::Pointer(pointer) => f.write_str(pointer),
-            CaptureSpec::Header(name) => write!(f, "the header {name}"),
-            CaptureSpec::Regex(pattern) => write!(f, "the pattern {}", pattern.as_str()),
-            CaptureSpec::Location(pattern) => {
-                write!(f, "the pattern {} of the header Location", pattern.as_str())
-            }
-            CaptureSpec::Cookie(name) => write!(f, "the cookie {name}"),
-        }
     }
 }
 
@@ -451,7 +389,7 @@ impl ProtocolFile {
         ProtocolFile {
             format: protocol_format_name(),
             version: BASE_PROTOCOL_VERSION,
-            title: title.chars().take(60).collect(),
+            title: title.chars().take(MAX_TITLE_CHARS).collect(),
             tested: String::new(),
             notes: String::new(),
             headers: BTreeMap::new(),
@@ -510,184 +448,6 @@ impl ProtocolFile {
     }
 }
 
-/// Assigns its class to the responses that match it. The first matching rule is used.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct ResponseRuleSpec {
-    /// `200`, `2xx`, `500-503`, several with commas; left out for all statuses.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub status: Option<String>,
-    /// A condition that the body must meet.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub when: Option<BodyConditionSpec>,
-    /// The class: `ok`, `not_found`, `conflict`, …
-    pub class: String,
-}
-
-/// A condition on a body's whole text, on the value at a pointer in its JSON, or on a header.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields, default)]
-pub struct BodyConditionSpec {
-    /// A JSON pointer (RFC 6901).
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub pointer: Option<String>,
-    /// Whether there must be a value, which is not null.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub present: Option<bool>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub is: Option<Value>,
-    /// A pointer to a value that must be the same.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub same_as: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub starts_with: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub contains: Option<String>,
-    /// Whether the body must be empty.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub empty: Option<bool>,
-    /// The name of a header, which is tested instead of the body.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub header: Option<String>,
-    /// The uncompressed body must have more bytes than this.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub larger_than: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub smaller_than: Option<u64>,
-}
-
-/// Where a value is in a response.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct ValueExtractorSpec {
-    /// A JSON pointer; empty for the body's whole text.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub pointer: String,
-    /// How the value is encoded.
-    #[serde(default, skip_serializing_if = "is_plain_encoding")]
-    pub decode: ValueEncoding,
-}
-
-/// How a text is encoded in a response.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(rename_all = "snake_case")]
-pub enum ValueEncoding {
-    /// Not encoded. JSON that is not a string is returned as JSON text.
-    #[default]
-    Plain,
-    Base64,
-}
-
-/// Where a response has the leader's address. Exactly one field is set.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct LeaderHintSpec {
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub pointer: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub header: Option<String>,
-}
-
-/// How a node reports the leader.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct LeaderDiscoverySpec {
-    /// The request for a node's status.
-    pub request: RequestSpec,
-    /// A condition that only responses of this system meet.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub recognized: Option<BodyConditionSpec>,
-    /// A pointer to the node's own name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name_at: Option<String>,
-    /// A condition that the leader's response meets.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub leads: Option<BodyConditionSpec>,
-    /// A condition that a follower's response meets only while it is connected to a leader.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub follows: Option<BodyConditionSpec>,
-    /// A condition that a status meets if its node offers the protocol's faults.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub faults_when: Option<BodyConditionSpec>,
-    /// A pointer to any name of the leader that is the same at all nodes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub leader_at: Option<String>,
-    /// A pointer to the leader's URL.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub url_at: Option<String>,
-    /// A pointer to an address of the leader with another port. Its host shows which node leads.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub host_at: Option<String>,
-    /// A pointer to the node's ID, as the requests of faults need it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub id_at: Option<String>,
-    /// A pointer to the node's term: a whole number, also as a string.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub term_at: Option<String>,
-    /// A request that followers redirect to the leader, and that changes nothing.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub redirected: Option<RequestSpec>,
-}
-
-/// How to subscribe to events.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct EventStreamSpec {
-    pub stream: EventStreamKind,
-    /// Path and query; `${key}` is the topic.
-    pub path: String,
-    /// Added to the path if there is an API key, because a WebSocket can't send it in a header.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub path_with_key: String,
-    /// The nodes also read the key from the header, so clients that can send it omit
-    /// `path_with_key`.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub accepts_key_header: bool,
-    /// The WebSocket can't be authenticated, so a run with a key uses the stream `json` instead.
-    #[serde(default, skip_serializing_if = "is_false")]
-    pub http_with_key: bool,
-    /// For `websocket` the first message, otherwise the body of a POST.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub send: Option<Value>,
-    /// Where a message has the event's JSON. `*` in the pointer matches all items of a list.
-    pub event: ValueExtractorSpec,
-    /// How to get missed events after an interruption.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub resume: Option<StreamResumeSpec>,
-}
-
-/// How to resume listening after an interruption. `${position}` is the last position seen, and
-/// `${version}` the one after it, if positions are whole numbers.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-#[serde(deny_unknown_fields)]
-pub struct StreamResumeSpec {
-    /// A pointer to the positions of the events in a message. Left out if the stream has them
-    /// outside its messages: server-sent events in their `id`, long polling in `position_header`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub position_at: Option<String>,
-    /// `poll`: the response header that has the position.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub position_header: Option<String>,
-    /// A pointer to the stream's current position in the first message, which has no events.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub begins_at: Option<String>,
-    /// Sent instead of `send`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub send: Option<Value>,
-    /// Requested instead of `path`. Without it, server-sent events are requested with the header
-    /// `Last-Event-ID`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub path: Option<String>,
-}
-
 pub(super) fn protocol_format_name() -> String {
     "fwit-dialect".into()
 }
@@ -702,10 +462,6 @@ fn default_pool() -> String {
 }
 fn is_default_pool(pool: &str) -> bool {
     pool == VALUES_POOL
-}
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
-fn is_plain_encoding(decode: &ValueEncoding) -> bool {
-    *decode == ValueEncoding::Plain
 }
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
 fn is_false(flag: &bool) -> bool {

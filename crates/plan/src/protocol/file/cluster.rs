@@ -1,0 +1,99 @@
+//! The parts of a protocol file that are about nodes: their leader, metrics and faults.
+
+use serde::{Deserialize, Serialize};
+
+use super::{BodyConditionSpec, RequestSpec, is_false};
+
+/// Where a response has the leader's address. Exactly one field is set.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct LeaderHintSpec {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pointer: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+}
+
+/// How a node reports the leader.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct LeaderDiscoverySpec {
+    /// The request for a node's status.
+    pub request: RequestSpec,
+    /// A condition that only responses of this system meet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recognized: Option<BodyConditionSpec>,
+    /// A pointer to the node's own name.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name_at: Option<String>,
+    /// A condition that the leader's response meets.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leads: Option<BodyConditionSpec>,
+    /// A condition that a follower's response meets only while it is connected to a leader.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follows: Option<BodyConditionSpec>,
+    /// A condition that a status meets if its node offers the protocol's faults.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub faults_when: Option<BodyConditionSpec>,
+    /// A pointer to any name of the leader that is the same at all nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub leader_at: Option<String>,
+    /// A pointer to the leader's URL.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub url_at: Option<String>,
+    /// A pointer to an address of the leader with another port. Its host shows which node leads.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub host_at: Option<String>,
+    /// A pointer to the node's ID, as the requests of faults need it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id_at: Option<String>,
+    /// A pointer to the node's term: a whole number, also as a string.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub term_at: Option<String>,
+    /// A request that followers redirect to the leader, and that changes nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub redirected: Option<RequestSpec>,
+}
+
+/// A Prometheus endpoint, and the names of its metrics. Names that are left out are those of
+/// Prometheus's own process collector.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ServerMetricsSpec {
+    /// Path and query.
+    pub path: String,
+    /// A counter of CPU seconds.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cpu_seconds: Option<String>,
+    /// A gauge of resident bytes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory_bytes: Option<String>,
+    /// A gauge of threads or goroutines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tasks: Option<String>,
+    /// A gauge of open files, sockets among them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub open_files: Option<String>,
+}
+
+/// A fault that can be injected.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct FaultSpec {
+    pub name: String,
+    /// The request goes to the current leader.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub at_leader: bool,
+    /// The node does not respond to this request.
+    #[serde(default, skip_serializing_if = "is_false")]
+    pub unanswered: bool,
+    /// Sent to the node. `${target}` is the ID of another node.
+    pub request: RequestSpec,
+    /// Undoes the fault.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub undo: Option<RequestSpec>,
+}

@@ -1,0 +1,114 @@
+//! The parts of a protocol file that classify responses and find values in them.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::CapturePattern;
+
+/// Where a response has a value to capture.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum CaptureSpec {
+    /// A JSON pointer; empty for the body's whole text.
+    Pointer(String),
+    Header(String),
+    /// The first group of a regular expression's first match in the body.
+    Regex(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
+    /// The value of the cookie with this name.
+    Cookie(String),
+    /// The first group of a regular expression's first match in the header `Location`.
+    Location(#[cfg_attr(test, schemars(with = "String"))] CapturePattern),
+}
+
+impl std::fmt::Display for CaptureSpec {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            CaptureSpec::Pointer(pointer) if pointer.is_empty() => f.write_str("the whole body"),
+            CaptureSpec::Pointer(pointer) => f.write_str(pointer),
+            CaptureSpec::Header(name) => write!(f, "the header {name}"),
+            CaptureSpec::Regex(pattern) => write!(f, "the pattern {}", pattern.as_str()),
+            CaptureSpec::Location(pattern) => {
+                write!(f, "the pattern {} of the header Location", pattern.as_str())
+            }
+            CaptureSpec::Cookie(name) => write!(f, "the cookie {name}"),
+        }
+    }
+}
+
+/// Assigns its class to the responses that match it. The first matching rule is used.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ResponseRuleSpec {
+    /// `200`, `2xx`, `500-503`, several with commas; left out for all statuses.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub status: Option<String>,
+    /// A condition that the body must meet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub when: Option<BodyConditionSpec>,
+    /// The class: `ok`, `not_found`, `conflict`, …
+    pub class: String,
+}
+
+/// A condition on a body's whole text, on the value at a pointer in its JSON, or on a header.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields, default)]
+pub struct BodyConditionSpec {
+    /// A JSON pointer (RFC 6901).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pointer: Option<String>,
+    /// Whether there must be a value, which is not null.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub present: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub is: Option<Value>,
+    /// A pointer to a value that must be the same.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub same_as: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub starts_with: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub contains: Option<String>,
+    /// Whether the body must be empty.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub empty: Option<bool>,
+    /// The name of a header, which is tested instead of the body.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub header: Option<String>,
+    /// The uncompressed body must have more bytes than this.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub larger_than: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub smaller_than: Option<u64>,
+}
+
+/// Where a value is in a response.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ValueExtractorSpec {
+    /// A JSON pointer; empty for the body's whole text.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub pointer: String,
+    /// How the value is encoded.
+    #[serde(default, skip_serializing_if = "is_plain_encoding")]
+    pub decode: ValueEncoding,
+}
+
+/// How a text is encoded in a response.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum ValueEncoding {
+    /// Not encoded. JSON that is not a string is returned as JSON text.
+    #[default]
+    Plain,
+    Base64,
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "as serde calls it")]
+fn is_plain_encoding(decode: &ValueEncoding) -> bool {
+    *decode == ValueEncoding::Plain
+}
