@@ -13,13 +13,16 @@
 use fwit_quantities::units::{Micros, parse_decimal};
 
 use super::{Plan, ValidationProblem};
-use crate::protocol::{Protocol, validate_fault_name};
+use crate::protocol::{Protocol, ProtocolFault, validate_fault_name};
 
 /// Upper limit of times and durations: one day.
 const MAX_TIME_S: f64 = 86_400.0;
 /// Maximum length of a `say` message.
 const MAX_MESSAGE_CHARS: usize = 200;
 
+/// The shortest time between the repetitions of an action.
+const MIN_INTERVAL: Micros = Micros(1_000_000);
+/// How long the cluster may take to recover from each step of a rolling fault without `within`.
 const DEFAULT_ROLLING_TIMEOUT: Micros = Micros(120_000_000);
 
 /// One line: an action, and when to do it.
@@ -131,7 +134,7 @@ fn parse_schedule(text: &str) -> Result<ChaosSchedule, String> {
         }
     };
     let every = parse_duration(time)?;
-    if every < Micros(1_000_000) {
+    if every < MIN_INTERVAL {
         return Err("the shortest interval is one second".into());
     }
     Ok(ChaosSchedule::Every(every, probability))
@@ -163,12 +166,9 @@ pub fn parse_chaos_action(
 ) -> Result<ChaosAction, String> {
     let text = text.trim();
     if let Some(message) = text.strip_prefix("say ") {
-        let message = message.trim();
-        if message.is_empty() || message.chars().count() > MAX_MESSAGE_CHARS {
-            return Err(format!("say needs 1 to {MAX_MESSAGE_CHARS} characters"));
-        }
-        return Ok(ChaosAction::Prompt(message.into()));
+        return parse_prompt(message.trim());
     }
+
     let (text, timeout) = split_time_suffix(text, " within ")?;
     let (command, duration) = split_time_suffix(text, " for ")?;
     // A fault may itself be named “rolling”. It is then followed by its target.
@@ -180,6 +180,7 @@ pub fn parse_chaos_action(
     if timeout.is_some() && rolling_fault.is_none() {
         return Err("only a rolling fault takes “within”".into());
     }
+
     let command = rolling_fault.unwrap_or(command);
     if matches!(command, "remove a client" | "remove client" | "remove an entity" | "remove entity")
     {
@@ -188,54 +189,85 @@ pub fn parse_chaos_action(
     if matches!(command, "revoke a client" | "revoke client") {
         return parse_revocation(protocol, duration.is_some() || rolling_fault.is_some());
     }
-    let (name, target_name) = command
-        .split_once(' ')
-        .map_or((command, ""), |(name, target_name)| (name, target_name.trim()));
-    let found = protocol.faults().iter().position(|f| f.name == name);
-    let protocol_fault = found.and_then(|fault| protocol.faults().get(fault));
-    let fault = match found {
-        Some(fault) => FaultId::Protocol(fault),
-        None if validate_fault_name(name).is_ok() => FaultId::External(name.into()),
-        None => return Err(unknown_fault_message(name, protocol)),
+
+    let (name, target_name) = command.split_once(' ').unwrap_or((command, ""));
+    let target_name = target_name.trim();
+    let fault = find_fault(name, protocol)?;
+    let definition = match &fault {
+        FaultId::Protocol(index) => protocol.faults().get(*index),
+        FaultId::External(_) => None,
     };
-    let at_leader = protocol_fault.is_some_and(|f| f.at_leader);
-    let target = match target_name {
-        _ if rolling_fault.is_some() && (at_leader || !target_name.is_empty()) => {
-            return Err("a rolling fault is sent to every node: write “rolling NAME”, with a fault that any node accepts".into());
-        }
-        _ if rolling_fault.is_some() => {
-            FaultTarget::Rolling(timeout.unwrap_or(DEFAULT_ROLLING_TIMEOUT))
-        }
-        "" | "leader" if at_leader => FaultTarget::Leader,
-        _ if at_leader => {
-            return Err(format!(
-                "“{name}” is always sent to the leader: leave “{target_name}” out"
-            ));
-        }
-        "leader" => FaultTarget::Leader,
-        "follower" => FaultTarget::Follower,
-        "any" | "" => FaultTarget::Any,
-        name => match nodes.iter().position(|node| node == name) {
-            Some(node) => FaultTarget::Node(node as u16),
-            None => {
-                return Err(format!(
-                    "“{name}” is not a node: write leader, follower, any, or one of {}",
-                    nodes.join(", ")
-                ));
-            }
-        },
+
+    let target = if rolling_fault.is_some() {
+        parse_rolling_target(target_name, definition, timeout)?
+    } else {
+        parse_target(target_name, definition, nodes)?
     };
-    if matches!(target, FaultTarget::Leader | FaultTarget::Follower)
-        && !protocol.supports_leader_discovery()
-    {
+    let needs_leader = matches!(target, FaultTarget::Leader | FaultTarget::Follower);
+    if needs_leader && !protocol.supports_leader_discovery() {
         return Err(
             "nodes of this protocol do not report the leader: name a node, or write any".into()
         );
     }
-    if duration.is_some() && protocol_fault.is_some_and(|f| !f.has_undo()) {
+    if duration.is_some() && definition.is_some_and(|fault| !fault.has_undo()) {
         return Err(format!("“{name}” can't be undone: leave “for …” out"));
     }
     Ok(ChaosAction::Fault { fault, target, duration })
+}
+
+fn parse_prompt(message: &str) -> Result<ChaosAction, String> {
+    if message.is_empty() || message.chars().count() > MAX_MESSAGE_CHARS {
+        return Err(format!("say needs 1 to {MAX_MESSAGE_CHARS} characters"));
+    }
+    Ok(ChaosAction::Prompt(message.into()))
+}
+
+fn find_fault(name: &str, protocol: &Protocol) -> Result<FaultId, String> {
+    match protocol.faults().iter().position(|fault| fault.name == name) {
+        Some(index) => Ok(FaultId::Protocol(index)),
+        None if validate_fault_name(name).is_ok() => Ok(FaultId::External(name.into())),
+        None => Err(unknown_fault_message(name, protocol)),
+    }
+}
+
+/// `text` follows the fault's name, and may be empty. An external fault has no `definition`.
+fn parse_target(
+    text: &str,
+    definition: Option<&ProtocolFault>,
+    nodes: &[String],
+) -> Result<FaultTarget, String> {
+    if let Some(fault) = definition.filter(|fault| fault.at_leader) {
+        return match text {
+            "" | "leader" => Ok(FaultTarget::Leader),
+            _ => Err(format!("“{}” is always sent to the leader: leave “{text}” out", fault.name)),
+        };
+    }
+    match text {
+        "leader" => Ok(FaultTarget::Leader),
+        "follower" => Ok(FaultTarget::Follower),
+        "any" | "" => Ok(FaultTarget::Any),
+        name => match nodes.iter().position(|node| node == name) {
+            Some(index) => Ok(FaultTarget::Node(index as u16)),
+            None => Err(format!(
+                "“{name}” is not a node: write leader, follower, any, or one of {}",
+                nodes.join(", ")
+            )),
+        },
+    }
+}
+
+/// Like [`parse_target`], for a fault after `rolling`.
+fn parse_rolling_target(
+    text: &str,
+    definition: Option<&ProtocolFault>,
+    timeout: Option<Micros>,
+) -> Result<FaultTarget, String> {
+    if !text.is_empty() || definition.is_some_and(|fault| fault.at_leader) {
+        let message = "a rolling fault is sent to every node: write “rolling NAME”, with a fault \
+                       that any node accepts";
+        return Err(message.into());
+    }
+    Ok(FaultTarget::Rolling(timeout.unwrap_or(DEFAULT_ROLLING_TIMEOUT)))
 }
 
 fn parse_revocation(protocol: &Protocol, has_options: bool) -> Result<ChaosAction, String> {

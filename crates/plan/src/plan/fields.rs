@@ -6,7 +6,9 @@ use std::borrow::Cow;
 use fwit_quantities::units::parse_decimal;
 use serde_json::{Value, json};
 
+use self::PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
 use super::address_list::{AddressListEntry, parse_address_list};
+use super::duration;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct PlanField {
@@ -45,10 +47,6 @@ pub enum PlanFieldKind {
     Choice(&'static [(&'static str, &'static str)]),
 }
 
-use PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
-
-use super::duration;
-
 /// The sections of the form.
 pub const SECTION_LOAD: &str = "Load";
 pub const SECTION_LOAD_MODEL: &str = "Load model";
@@ -62,266 +60,238 @@ pub const OPEN_MODEL: &str = "open";
 /// The range of fields without numbers.
 const NO_RANGE: [f64; 2] = [0.0, 0.0];
 
-const fn define_field(
-    (path, group, model): (&'static str, &'static str, &'static str),
-    (label, unit, description): (&'static str, &'static str, &'static str),
-    kind: PlanFieldKind,
-    default: &'static str,
-    range: [f64; 2],
-) -> PlanField {
-    let path = Cow::Borrowed(path);
-    let label = Cow::Borrowed(label);
-    PlanField { path, group, model, label, unit, description, kind, default, range }
+/// The builder of the table's entries.
+impl PlanField {
+    /// A field for both load models, which is in no section of the form.
+    const fn new(path: &'static str, label: &'static str, kind: PlanFieldKind) -> PlanField {
+        PlanField {
+            path: Cow::Borrowed(path),
+            group: "",
+            model: "",
+            label: Cow::Borrowed(label),
+            unit: "",
+            description: "",
+            kind,
+            default: "",
+            range: NO_RANGE,
+        }
+    }
+
+    const fn in_section(mut self, section: &'static str) -> PlanField {
+        self.group = section;
+        self
+    }
+
+    const fn for_model(mut self, model: &'static str) -> PlanField {
+        self.model = model;
+        self
+    }
+
+    const fn with_unit(mut self, unit: &'static str) -> PlanField {
+        self.unit = unit;
+        self
+    }
+
+    const fn with_default(mut self, default: &'static str) -> PlanField {
+        self.default = default;
+        self
+    }
+
+    const fn with_description(mut self, description: &'static str) -> PlanField {
+        self.description = description;
+        self
+    }
+
+    const fn with_range(mut self, min: f64, max: f64) -> PlanField {
+        self.range = [min, max];
+        self
+    }
 }
 
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
 static FIELDS: [PlanField; 28] = [
-    define_field(
-        ("load.entities", SECTION_LOAD, ""),
-        ("Clients", "", "Concurrent clients. Each picks a node at random."),
-        Integer,
-        "50",
-        [1.0, 10_000.0],
-    ),
-    define_field(
-        ("load.duration_s", SECTION_LOAD, ""),
-        ("Duration", "s", "The measured window, after the warm-up."),
-        Seconds,
-        "600",
-        [1.0, 86_400.0],
-    ),
-    define_field(
-        ("name", SECTION_LOAD, ""),
-        ("Name", "", "Shown wherever the run is shown."),
-        Text,
-        "",
-        NO_RANGE,
-    ),
-    define_field(
-        ("disable_leader_stickiness", SECTION_LOAD, ""),
-        (
-            "Leader-sticky",
-            "",
-            "When true, clients keep sending to their own node, and are redirected each time.",
-        ),
+    PlanField::new("load.entities", "Clients", Integer)
+        .in_section(SECTION_LOAD)
+        .with_default("50")
+        .with_range(1.0, 10_000.0)
+        .with_description("Concurrent clients. Each picks a node at random."),
+    PlanField::new("load.duration_s", "Duration", Seconds)
+        .in_section(SECTION_LOAD)
+        .with_unit("s")
+        .with_default("600")
+        .with_range(1.0, 86_400.0)
+        .with_description("The measured window, after the warm-up."),
+    PlanField::new("name", "Name", Text)
+        .in_section(SECTION_LOAD)
+        .with_description("Shown wherever the run is shown."),
+    PlanField::new(
+        "disable_leader_stickiness",
+        "Leader-sticky",
         Choice(&[("false", "on"), ("true", "off")]),
-        "false",
-        NO_RANGE,
+    )
+    .in_section(SECTION_LOAD)
+    .with_default("false")
+    .with_description(
+        "When true, clients keep sending to their own node, and are redirected each time.",
     ),
-    define_field(
-        ("send_to_leader", "", ""),
-        (
-            "Send to the leader",
-            "",
+    PlanField::new("send_to_leader", "Send to the leader", Switch)
+        .with_default("false")
+        .with_description(
             "When true, leader-sticky clients send everything to the leader that the nodes name, \
              also if no node redirects them.",
         ),
-        Switch,
-        "false",
-        NO_RANGE,
-    ),
-    define_field(
-        ("load.think_ms", SECTION_LOAD_MODEL, CLOSED_MODEL),
-        ("Think time", "ms", "Pause after each response."),
-        Number,
-        "10",
-        [0.0, 3_600_000.0],
-    ),
-    define_field(
-        ("load.think_jitter_ms", SECTION_LOAD_MODEL, CLOSED_MODEL),
-        ("Think time, jitter", "ms", "Up to this much more, at random."),
-        Number,
-        "10",
-        [0.0, 3_600_000.0],
-    ),
-    define_field(
-        ("load.rate_per_s", SECTION_LOAD_MODEL, OPEN_MODEL),
-        ("Rate", "/s", "Total requests per second across all nodes."),
-        Number,
-        "100",
-        [0.01, 100_000.0],
-    ),
-    define_field(
-        ("load.queue_max", SECTION_LOAD_MODEL, OPEN_MODEL),
-        (
-            "Queue",
-            "requests",
+    PlanField::new("load.think_ms", "Think time", Number)
+        .in_section(SECTION_LOAD_MODEL)
+        .for_model(CLOSED_MODEL)
+        .with_unit("ms")
+        .with_default("10")
+        .with_range(0.0, 3_600_000.0)
+        .with_description("Pause after each response."),
+    PlanField::new("load.think_jitter_ms", "Think time, jitter", Number)
+        .in_section(SECTION_LOAD_MODEL)
+        .for_model(CLOSED_MODEL)
+        .with_unit("ms")
+        .with_default("10")
+        .with_range(0.0, 3_600_000.0)
+        .with_description("Up to this much more, at random."),
+    PlanField::new("load.rate_per_s", "Rate", Number)
+        .in_section(SECTION_LOAD_MODEL)
+        .for_model(OPEN_MODEL)
+        .with_unit("/s")
+        .with_default("100")
+        .with_range(0.01, 100_000.0)
+        .with_description("Total requests per second across all nodes."),
+    PlanField::new("load.queue_max", "Queue", Integer)
+        .in_section(SECTION_LOAD_MODEL)
+        .for_model(OPEN_MODEL)
+        .with_unit("requests")
+        .with_default("100000")
+        .with_range(1.0, 1_000_000.0)
+        .with_description(
             "Maximum number of queued requests. Further ones are dropped and counted.",
         ),
-        Integer,
-        "100000",
-        [1.0, 1_000_000.0],
-    ),
-    define_field(
-        ("load.arrivals", SECTION_LOAD_MODEL, OPEN_MODEL),
-        ("Arrivals", "", "How the requests are spaced."),
+    PlanField::new(
+        "load.arrivals",
+        "Arrivals",
         Choice(&[("poisson", "Poisson (independent)"), ("constant", "constant (equal gaps)")]),
-        "poisson",
-        NO_RANGE,
-    ),
-    define_field(
-        ("load.warmup_s", SECTION_LOAD_MODEL, ""),
-        ("Warm-up", "s", "Load before measuring starts. Not in the results."),
-        Seconds,
-        "10",
-        [0.0, 86_400.0],
-    ),
-    define_field(
-        ("load.requests", SECTION_LOAD_MODEL, ""),
-        (
-            "Requests",
-            "",
-            "The load ends after exactly this many requests, unless the duration ends first. 0 is no limit.",
+    )
+    .in_section(SECTION_LOAD_MODEL)
+    .for_model(OPEN_MODEL)
+    .with_default("poisson")
+    .with_description("How the requests are spaced."),
+    PlanField::new("load.warmup_s", "Warm-up", Seconds)
+        .in_section(SECTION_LOAD_MODEL)
+        .with_unit("s")
+        .with_default("10")
+        .with_range(0.0, 86_400.0)
+        .with_description("Load before measuring starts. Not in the results."),
+    PlanField::new("load.requests", "Requests", Integer)
+        .in_section(SECTION_LOAD_MODEL)
+        .with_default("0")
+        .with_range(0.0, 1e9)
+        .with_description(
+            "The load ends after exactly this many requests, unless the duration ends first. 0 \
+             is no limit.",
         ),
-        Integer,
-        "0",
-        [0.0, 1e9],
-    ),
-    define_field(
-        ("load.timeout_ms", SECTION_LOAD_MODEL, ""),
-        ("Timeout", "ms", "Requests without a response within this time count as failed."),
-        Number,
-        "10000",
-        [1.0, 600_000.0],
-    ),
-    define_field(
-        ("load.failover", "", ""),
-        (
-            "Failover",
-            "",
-            "When true, clients pause after a failed connection, for up to a second. If the \
+    PlanField::new("load.timeout_ms", "Timeout", Number)
+        .in_section(SECTION_LOAD_MODEL)
+        .with_unit("ms")
+        .with_default("10000")
+        .with_range(1.0, 600_000.0)
+        .with_description("Requests without a response within this time count as failed."),
+    PlanField::new("load.failover", "Failover", Switch).with_default("true").with_description(
+        "When true, clients pause after a failed connection, for up to a second. If the \
              protocol has no leader, they use another node until their own responds again.",
-        ),
-        Switch,
-        "true",
-        NO_RANGE,
     ),
-    define_field(
-        ("keys.space", SECTION_KEYS, ""),
-        ("Keys", "", "Number of distinct keys for set and cache operations."),
-        Integer,
-        "1000",
-        [1.0, 1_000_000.0],
-    ),
-    define_field(
-        ("keys.known", SECTION_KEYS, ""),
-        ("Known keys", "", "Keys a client remembers for get and delete."),
-        Integer,
-        "100",
-        [1.0, 10_000.0],
-    ),
-    define_field(
-        ("keys.value_bytes", SECTION_KEYS, ""),
-        ("Value size", "bytes", "Size of each value that is written."),
-        Integer,
-        "18",
-        [1.0, 1_048_576.0],
-    ),
-    define_field(
-        ("keys.distribution", SECTION_KEYS, ""),
-        ("Key distribution", "", "How often each key is used. Zipfian makes the first keys hot."),
+    PlanField::new("keys.space", "Keys", Integer)
+        .in_section(SECTION_KEYS)
+        .with_default("1000")
+        .with_range(1.0, 1_000_000.0)
+        .with_description("Number of distinct keys for set and cache operations."),
+    PlanField::new("keys.known", "Known keys", Integer)
+        .in_section(SECTION_KEYS)
+        .with_default("100")
+        .with_range(1.0, 10_000.0)
+        .with_description("Keys a client remembers for get and delete."),
+    PlanField::new("keys.value_bytes", "Value size", Integer)
+        .in_section(SECTION_KEYS)
+        .with_unit("bytes")
+        .with_default("18")
+        .with_range(1.0, 1_048_576.0)
+        .with_description("Size of each value that is written."),
+    PlanField::new(
+        "keys.distribution",
+        "Key distribution",
         Choice(&[
             ("uniform", "uniform"),
             ("zipfian", "Zipfian (hot keys)"),
             ("scrambled_zipfian", "scrambled Zipfian (YCSB)"),
         ]),
-        "uniform",
-        NO_RANGE,
-    ),
-    define_field(
-        ("keys.exponent", SECTION_KEYS, ""),
-        ("Zipfian exponent", "", "Higher values concentrate the load on fewer keys."),
-        Number,
-        "0.99",
-        [0.01, 10.0],
-    ),
-    define_field(
-        ("keys.preload", SECTION_KEYS, ""),
-        ("Preload keys", "", "Every key is written before the load, and reads use all keys."),
-        Switch,
-        "false",
-        NO_RANGE,
-    ),
-    define_field(
-        ("keys.first", "", ""),
-        (
-            "First key",
-            "",
-            "Number of the first key and counter, so that browsers that share a plan use different \
-             ones.",
+    )
+    .in_section(SECTION_KEYS)
+    .with_default("uniform")
+    .with_description("How often each key is used. Zipfian makes the first keys hot."),
+    PlanField::new("keys.exponent", "Zipfian exponent", Number)
+        .in_section(SECTION_KEYS)
+        .with_default("0.99")
+        .with_range(0.01, 10.0)
+        .with_description("Higher values concentrate the load on fewer keys."),
+    PlanField::new("keys.preload", "Preload keys", Switch)
+        .in_section(SECTION_KEYS)
+        .with_default("false")
+        .with_description("Every key is written before the load, and reads use all keys."),
+    PlanField::new("keys.first", "First key", Integer)
+        .with_default("0")
+        .with_range(0.0, 1e9)
+        .with_description(
+            "Number of the first key and counter, so that browsers that share a plan use \
+             different ones.",
         ),
-        Integer,
-        "0",
-        [0.0, 1e9],
-    ),
-    define_field(
-        ("subscribers", SECTION_KEYS, ""),
-        ("Subscribers", "", "Clients that receive events and check that each one arrives."),
-        Integer,
-        "0",
-        [0.0, 100.0],
-    ),
-    define_field(
-        ("seed", SECTION_KEYS, ""),
-        ("Seed", "", "The same seed gives the same operations, keys and think times."),
-        Integer,
-        "1",
-        [0.0, u64::MAX as f64],
-    ),
-    define_field(
-        ("verify", SECTION_LOAD, ""),
-        (
-            "Check correctness",
-            "",
+    PlanField::new("subscribers", "Subscribers", Integer)
+        .in_section(SECTION_KEYS)
+        .with_default("0")
+        .with_range(0.0, 100.0)
+        .with_description("Clients that receive events and check that each one arrives."),
+    PlanField::new("seed", "Seed", Integer)
+        .in_section(SECTION_KEYS)
+        .with_default("1")
+        .with_range(0.0, u64::MAX as f64)
+        .with_description("The same seed gives the same operations, keys and think times."),
+    PlanField::new("verify", "Check correctness", Switch)
+        .in_section(SECTION_LOAD)
+        .with_default("false")
+        .with_description(
             "Each read is compared with the writes acknowledged before it, and every key and \
              counter is read back after the load. Finds lost writes, stale reads and wrong \
              counters.",
         ),
-        Switch,
-        "false",
-        NO_RANGE,
-    ),
-    define_field(
-        ("cleanup", SECTION_LOAD, ""),
-        ("Clean up", "", "Afterwards, fwit deletes the keys and items that this run created."),
-        Switch,
-        "false",
-        NO_RANGE,
-    ),
-    define_field(
-        ("key_per_client", SECTION_KEYS, ""),
-        (
-            "An API key per client",
-            "",
-            "For insi: fwit creates a key for each client through the admin API, raises its limits, and deletes it afterwards.",
+    PlanField::new("cleanup", "Clean up", Switch)
+        .in_section(SECTION_LOAD)
+        .with_default("false")
+        .with_description("Afterwards, fwit deletes the keys and items that this run created."),
+    PlanField::new("key_per_client", "An API key per client", Switch)
+        .in_section(SECTION_KEYS)
+        .with_default("false")
+        .with_description(
+            "For insi: fwit creates a key for each client through the admin API, raises its \
+             limits, and deletes it afterwards.",
         ),
-        Switch,
-        "false",
-        NO_RANGE,
-    ),
-    define_field(
-        ("cluster.traceparent", SECTION_KEYS, ""),
-        (
-            "Trace requests",
-            "",
+    PlanField::new("cluster.traceparent", "Trace requests", Switch)
+        .in_section(SECTION_KEYS)
+        .with_default("false")
+        .with_description(
             "Each request has a traceparent header, so that your tracing system finds it. The \
              nodes must allow the header: check the connections first.",
         ),
-        Switch,
-        "false",
-        NO_RANGE,
-    ),
-    define_field(
-        ("load.model", "", ""),
-        (
-            "Load model",
-            "",
-            "Fixed clients (closed): each client sends its next request after a response. Fixed \
-             rate (open): requests are sent on a schedule.",
-        ),
+    PlanField::new(
+        "load.model",
+        "Load model",
         Choice(&[(CLOSED_MODEL, "Fixed clients"), (OPEN_MODEL, "Fixed rate")]),
-        CLOSED_MODEL,
-        NO_RANGE,
+    )
+    .with_default(CLOSED_MODEL)
+    .with_description(
+        "Fixed clients (closed): each client sends its next request after a response. Fixed \
+             rate (open): requests are sent on a schedule.",
     ),
 ];
 
@@ -351,13 +321,9 @@ pub(super) fn numeric_field_default(path: &str) -> f64 {
 }
 
 /// All nodes in one field, to replace the plan's cluster by another.
-static NODES_FIELD: PlanField = define_field(
-    ("cluster.nodes", "Cluster", ""),
-    ("Nodes", "", "Addresses of another cluster, in any list."),
-    Nodes,
-    "",
-    NO_RANGE,
-);
+static NODES_FIELD: PlanField = PlanField::new("cluster.nodes", "Nodes", Nodes)
+    .in_section("Cluster")
+    .with_description("Addresses of another cluster, in any list.");
 
 /// The field for the weight of an operation.
 fn mix_weight_field(operation: &str) -> PlanField {
@@ -530,12 +496,13 @@ mod tests {
                 model => format!("{} model. ", fwit_quantities::units::capitalize(model)),
             };
             let spellings = super::super::spellings::PLAN_SPELLINGS.iter();
-            let mut spellings = spellings.filter(|(object, ..)| *object == "load");
-            let spelling = spellings.find(|(_, _, saved, _)| field.path == format!("load.{saved}"));
+            let mut spellings = spellings.filter(|spelling| spelling.object == "load");
+            let spelling =
+                spellings.find(|spelling| field.path == format!("load.{}", spelling.saved));
             let unit =
                 if field.unit.ends_with('s') && field.unit.len() < 3 { field.unit } else { "" };
             let (path, saved, default, description) = match spelling {
-                Some((_, written, saved, _)) => (
+                Some(super::super::spellings::Spelling { written, saved, .. }) => (
                     format!("load.{written}"),
                     *saved,
                     format!("{}{unit}", field.default),

@@ -14,6 +14,8 @@ mod fields;
 mod file;
 mod line_rules;
 mod link;
+mod load;
+mod mix;
 pub mod name;
 mod nodes;
 mod presets;
@@ -29,6 +31,7 @@ pub mod spellings;
 mod spellings_tests;
 pub mod split;
 pub mod stages;
+mod subscribers;
 pub mod threshold;
 mod trusted_origins;
 mod validate;
@@ -56,12 +59,12 @@ pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
 pub use validate::validate_plan;
 
-use crate::protocol::{ExistingRecords, Flow, FlowStep, KeyPool, Login, OperationKind};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::protocol::{Operation, Protocol};
 use fwit_quantities::units::Micros;
+
+use crate::protocol::{Login, Protocol};
 
 /// Shorter values repeat, so a read can't be traced to one write.
 pub const MIN_UNIQUE_VALUE_BYTES: u32 = 8;
@@ -102,112 +105,6 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// The operations that the load sends: those with a weight above zero, those that provide
-    /// their keys, and the steps of flows.
-    pub fn operations_in_mix(&self) -> impl Iterator<Item = &Operation> {
-        let operations = self.cluster.protocol.operations();
-        let pools = operations
-            .iter()
-            .enumerate()
-            .filter(|(op, _)| self.has_weight(*op))
-            .filter_map(|(_, operation)| operation.named_pool());
-        let providers: Vec<usize> = pools.filter_map(|pool| self.key_provider(pool)).collect();
-        let is_sent = move |(op, _): &(usize, &Operation)| {
-            self.has_weight(*op)
-                || providers.contains(op)
-                || self.steps_in_mix().any(|step| step.op == *op)
-        };
-        operations.iter().enumerate().filter(is_sent).map(|(_, operation)| operation)
-    }
-
-    /// The flows with a weight above zero, and their indices.
-    pub fn flows_in_mix(&self) -> impl Iterator<Item = (usize, &Flow)> {
-        let protocol = &self.cluster.protocol;
-        protocol
-            .flows()
-            .iter()
-            .enumerate()
-            .filter(|(index, _)| self.has_weight(protocol.operations().len() + index))
-    }
-
-    pub fn steps_in_mix(&self) -> impl Iterator<Item = &FlowStep> {
-        self.flows_in_mix().flat_map(|(_, flow)| &flow.steps)
-    }
-
-    /// The names of the load's operations that may update or delete existing records.
-    pub fn operations_changing_existing_records(&self) -> Vec<(&str, ExistingRecords)> {
-        let protocol = &self.cluster.protocol;
-        let sent = Vec::from_iter(self.operations_in_mix());
-        let operations = protocol
-            .operations()
-            .iter()
-            .enumerate()
-            .filter(|(_, operation)| sent.iter().any(|other| other.name == operation.name));
-        operations
-            .filter_map(|(op, operation)| {
-                let steps = self.steps_in_mix().filter(|step| step.op == op);
-                let in_flows = steps.filter_map(|step| step.records.existing).min();
-                let records = in_flows
-                    .into_iter()
-                    .chain(protocol.existing_records_changed_by(op, &sent))
-                    .min()?;
-                Some((operation.name.as_str(), records))
-            })
-            .collect()
-    }
-
-    /// Whether the load or the cleanup deletes the items that an operation creates.
-    pub fn deletes_items_of(&self, create: &Operation) -> bool {
-        let mut operations = self.cluster.protocol.operations().iter().enumerate();
-        self.cleanup && matches!(create.cleanup, crate::protocol::CleanupRule::DeleteWith(_))
-            || operations.any(|(op, other)| {
-                other.is_delete()
-                    && other.named_pool() == create.named_pool()
-                    && self.has_weight(op)
-            })
-            || self.steps_in_mix().any(|step| {
-                let operations = self.cluster.protocol.operations();
-                operations[step.op].is_delete()
-                    && step.records.item_of.is_some_and(|op| operations[op].name == create.name)
-            })
-    }
-
-    /// `op` is an index of the mix.
-    pub fn has_weight(&self, op: usize) -> bool {
-        self.mix.get(op).is_some_and(|(_, weight)| *weight > 0)
-    }
-
-    /// The operation that a client sends when it needs a key of this named pool and has none. One
-    /// with a weight is preferred, and then a write.
-    pub fn key_provider(&self, pool: u8) -> Option<usize> {
-        let operations = self.cluster.protocol.operations().iter().enumerate();
-        let providers = operations.filter(|(_, operation)| {
-            operation.fills_pool
-                && operation.named_pool() == Some(pool)
-                && operation.pass_names.is_empty()
-        });
-        providers
-            .min_by_key(|(op, operation)| {
-                (!self.has_weight(*op), operation.kind == OperationKind::Read)
-            })
-            .map(|(op, _)| op)
-    }
-
-    /// The pool whose keys are written before the load, if the plan preloads them.
-    pub fn preloaded_pool(&self) -> Option<KeyPool> {
-        self.keys
-            .preload
-            .then(|| self.cluster.protocol.preload_operation())
-            .flatten()
-            .map(|(_, pool)| pool)
-    }
-
-    /// Whether the load or the preloading stores values in this pool.
-    pub fn stores_in_pool(&self, pool: KeyPool) -> bool {
-        self.preloaded_pool() == Some(pool)
-            || self.operations_in_mix().any(|op| op.written_key_pool() == Some(pool))
-    }
-
     /// Whether requests follow the load and its verification.
     pub fn has_cleanup_or_teardown(&self) -> bool {
         let protocol = &self.cluster.protocol;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::file::NodeEntry;
-use super::problem::{MAX_NAME_CHARS, ProblemCollector};
+use super::problem::ProblemCollector;
 use super::{BaseUrl, NodeConfig};
 
 pub const MAX_NODES: usize = 64;
@@ -47,6 +47,33 @@ impl UsedAddresses {
         same.push((url.clone(), node_name.to_string()));
         Some(url)
     }
+
+    /// A node's `own_url` may be repeated once among its extra addresses. Then it is one of them.
+    fn parse_extra_addresses(
+        &mut self,
+        field: &str,
+        texts: &[String],
+        node_name: &str,
+        own_url: Option<&BaseUrl>,
+        problems: &mut ProblemCollector,
+    ) -> Vec<BaseUrl> {
+        if texts.len() > MAX_EXTRA_ADDRESSES {
+            let count = texts.len();
+            problems
+                .add(field, format!("{count} addresses are too many: up to {MAX_EXTRA_ADDRESSES}"));
+        }
+        let mut urls: Vec<BaseUrl> = Vec::new();
+        for (i, text) in texts.iter().enumerate() {
+            match BaseUrl::parse(text) {
+                Ok(url) if Some(&url) == own_url && !urls.contains(&url) => urls.push(url),
+                _ => {
+                    let field = format!("{field}.{i}");
+                    urls.extend(self.parse_and_register(&field, text, node_name, problems));
+                }
+            }
+        }
+        urls
+    }
 }
 
 pub(super) fn validate_nodes(
@@ -60,72 +87,58 @@ pub(super) fn validate_nodes(
         let text = format!("{} nodes are too many: up to {MAX_NODES}", entries.len());
         problems.add("cluster.nodes", text);
     }
+
     let mut names = BTreeSet::new();
     let mut addresses = UsedAddresses::default();
     let mut nodes = Vec::new();
-    for (i, file) in entries.iter().enumerate() {
+    for (i, entry) in entries.iter().enumerate() {
         let path = format!("cluster.nodes.{i}");
-        let name = if file.name.trim().is_empty() {
-            format!("n{}", i + 1)
-        } else {
-            file.name.trim().to_string()
+        let name = match entry.name.trim() {
+            "" => format!("n{}", i + 1),
+            name => name.to_string(),
         };
-        if name.chars().count() > MAX_NAME_CHARS {
-            problems.add(
-                &format!("{path}.name"),
-                format!("is longer than {MAX_NAME_CHARS} characters"),
-            );
+        problems.check_node_name(&format!("{path}.name"), &name, &mut names);
+
+        let url = addresses.parse_and_register(&format!("{path}.url"), &entry.url, &name, problems);
+        let extra_addresses = addresses.parse_extra_addresses(
+            &format!("{path}.lanes"),
+            &entry.extra_addresses,
+            &name,
+            url.as_ref(),
+            problems,
+        );
+        let raft = validate_raft_address(&format!("{path}.raft"), entry, &entries[..i], problems);
+        let admin = validate_admin_address(&format!("{path}.admin"), entry, problems);
+        if let Some(url) = url {
+            nodes.push(NodeConfig { name, url, extra_addresses, raft, admin });
         }
-        if !names.insert(name.clone()) {
-            problems
-                .add(&format!("{path}.name"), format!("“{name}” is the name of another node too"));
-        }
-        let url = addresses.parse_and_register(&format!("{path}.url"), &file.url, &name, problems);
-        if file.extra_addresses.len() > MAX_EXTRA_ADDRESSES {
-            let text = format!(
-                "{} addresses are too many: up to {MAX_EXTRA_ADDRESSES}",
-                file.extra_addresses.len()
-            );
-            problems.add(&format!("{path}.lanes"), text);
-        }
-        let mut extra_addresses = Vec::new();
-        for (j, text) in file.extra_addresses.iter().enumerate() {
-            // A node's own address may be repeated among its extra addresses. Then it is one of
-            // them.
-            let repeated = BaseUrl::parse(text).ok().filter(|l| Some(l) == url.as_ref());
-            match repeated.filter(|l| !extra_addresses.contains(l)) {
-                Some(repeated) => extra_addresses.push(repeated),
-                None => {
-                    let field = format!("{path}.lanes.{j}");
-                    extra_addresses
-                        .extend(addresses.parse_and_register(&field, text, &name, problems));
-                }
-            }
-        }
-        let raft = file
-            .raft
-            .as_ref()
-            .map(|address| address.trim().to_string())
-            .filter(|address| !address.is_empty());
-        if raft.as_ref().is_some_and(|address| {
-            address.contains('/')
-                || BaseUrl::parse(address).is_err()
-                || entries[..i].iter().any(|other| other.raft == file.raft)
-        }) {
-            problems.add(
-                &format!("{path}.raft"),
-                "must be a host and port that no other node has, such as 10.0.0.1:2222",
-            );
-        }
-        let admin = file.admin.as_deref().map(str::trim).filter(|text| !text.is_empty());
-        let admin = admin.and_then(|text| {
-            BaseUrl::parse(text)
-                .map_err(|message| problems.add(&format!("{path}.admin"), message))
-                .ok()
-        });
-        nodes.extend(url.map(|url| NodeConfig { name, url, extra_addresses, raft, admin }));
     }
     nodes
+}
+
+fn validate_raft_address(
+    field: &str,
+    entry: &NodeEntry,
+    earlier_entries: &[NodeEntry],
+    problems: &mut ProblemCollector,
+) -> Option<String> {
+    let address = entry.raft.as_deref().map(str::trim).filter(|text| !text.is_empty())?;
+    let is_host_and_port = !address.contains('/') && BaseUrl::parse(address).is_ok();
+    let is_taken = earlier_entries.iter().any(|other| other.raft == entry.raft);
+    if !is_host_and_port || is_taken {
+        problems
+            .add(field, "must be a host and port that no other node has, such as 10.0.0.1:2222");
+    }
+    Some(address.to_string())
+}
+
+fn validate_admin_address(
+    field: &str,
+    entry: &NodeEntry,
+    problems: &mut ProblemCollector,
+) -> Option<BaseUrl> {
+    let address = entry.admin.as_deref().map(str::trim).filter(|text| !text.is_empty())?;
+    BaseUrl::parse(address).map_err(|message| problems.add(field, message)).ok()
 }
 
 #[cfg(test)]

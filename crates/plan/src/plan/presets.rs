@@ -4,14 +4,15 @@ use std::collections::BTreeMap;
 
 use fwit_quantities::units::Micros;
 
-use super::KeyDistribution;
 use super::sim::LOSES_VALUES_PRESET;
 use super::{
-    BaseUrl, ClusterConfig, KeyValueConfig, LoadConfig, LoadModel, NodeConfig, Plan,
-    preset_sim_cluster,
+    BaseUrl, ClusterConfig, KeyDistribution, KeyValueConfig, LoadConfig, LoadModel, NodeConfig,
+    Plan, SimCluster, preset_sim_cluster,
 };
-use crate::protocol::{KeyPool, KeySelection, Operation, OperationKind, Protocol};
-use crate::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
+use crate::protocol::{
+    KeyPool, KeySelection, Operation, OperationKind, Protocol, SIMULATED_PROTOCOL,
+    built_in_protocol,
+};
 
 /// The nine operations of fwit-t, in its order.
 const FWIT_T_OPERATIONS: [&str; 9] =
@@ -81,11 +82,7 @@ const fn ycsb_preset(
 pub fn preset_mix_for_protocol(name: &str, protocol: &Protocol) -> Option<Vec<(String, u32)>> {
     let operations = protocol.operations();
     let mut mix: Vec<(String, u32)> = operations.iter().map(|op| (op.name.clone(), 1)).collect();
-    let Some(reads) = PLAN_PRESETS
-        .iter()
-        .find(|preset| preset.name == name)
-        .and_then(|preset| preset.read_percent)
-    else {
+    let Some(reads) = find_preset(name).and_then(|preset| preset.read_percent) else {
         return Some(mix);
     };
     let (preload, pool) = protocol.preload_operation()?;
@@ -93,9 +90,17 @@ pub fn preset_mix_for_protocol(name: &str, protocol: &Protocol) -> Option<Vec<(S
         |op: &Operation| op.kind == OperationKind::Write && op.key == KeySelection::Known(pool);
     let update =
         if pool == KeyPool::Values { preload } else { operations.iter().position(updates_blob)? };
-    mix.iter_mut().for_each(|(_, weight)| *weight = 0);
-    mix[protocol.read_back_operation_index(pool)?].1 = reads;
-    mix[update].1 = 100 - reads;
+    let read = protocol.read_back_operation_index(pool)?;
+
+    for (op, (_, weight)) in mix.iter_mut().enumerate() {
+        *weight = if op == update {
+            100 - reads
+        } else if op == read {
+            reads
+        } else {
+            0
+        };
+    }
     Some(mix)
 }
 
@@ -119,66 +124,12 @@ pub fn default_nodes() -> Vec<NodeConfig> {
 /// cluster, the preset `fwit-t` with that cluster.
 pub fn preset_plan(name: &str) -> Option<Plan> {
     let sim = preset_sim_cluster(name);
-    // This preset demonstrates write verification. Lost writes show best when many clients share a
-    // few keys.
-    let loses = name == LOSES_VALUES_PRESET;
-    let space = if loses { 100 } else { 1_000 };
-    let weight = |op: &str| match op {
-        _ if !loses => 1,
-        "set" => 1,
-        "get" => 9,
-        _ => 0,
-    };
-    let load = if sim.is_some() { "fwit-t" } else { name };
-    let preset = PLAN_PRESETS.iter().find(|p| p.name == load)?;
-    let cluster = match sim {
-        Some(sim) => ClusterConfig {
-            protocol: built_in_protocol(SIMULATED_PROTOCOL)?,
-            nodes: sim.to_plan_nodes(),
-            trusted_origins: Vec::new(),
-            traceparent: false,
-            sim: Some(sim),
-        },
-        None => ClusterConfig {
-            protocol: built_in_protocol("insi")?,
-            nodes: default_nodes(),
-            trusted_origins: Vec::new(),
-            traceparent: false,
-            sim: None,
-        },
-    };
-    let mut plan = Plan {
-        name: PRESET_PLAN_NAME.into(),
-        seed: 1,
-        cluster,
-        load: LoadConfig {
-            model: LoadModel::Closed { think: Micros(10_000), jitter: Micros(10_000) },
-            clients: 50,
-            warmup: Micros::from_secs(preset.warmup_s),
-            duration: Micros::from_secs(preset.duration_s),
-            requests: None,
-            timeout: Micros(10_000_000),
-            queue_max: super::DEFAULT_QUEUE_CAPACITY,
-            failover: true,
-            stages: Vec::new(),
-        },
-        mix: FWIT_T_OPERATIONS.iter().map(|op| ((*op).to_string(), weight(op))).collect(),
-        keys: KeyValueConfig {
-            space,
-            first: 0,
-            known: 100,
-            value_bytes: 18,
-            ..KeyValueConfig::default()
-        },
-        disable_leader_stickiness: false,
-        send_to_leader: false,
-        subscribers: 2,
-        verify: loses,
-        cleanup: false,
-        data: BTreeMap::new(),
-        thresholds: Vec::new(),
-        chaos: Vec::new(),
-    };
+    let preset = find_preset(if sim.is_some() { "fwit-t" } else { name })?;
+    let mut plan = base_plan(preset, preset_cluster(sim)?);
+
+    if name == LOSES_VALUES_PRESET {
+        demonstrate_verification(&mut plan);
+    }
     if name == KEY_PER_CLIENT_PRESET {
         plan.cluster.protocol = crate::protocol::with_key_per_client(&plan.cluster.protocol)?;
         plan.keys.space *= plan.load.clients;
@@ -197,6 +148,68 @@ pub fn preset_plan(name: &str) -> Option<Plan> {
         plan.subscribers = 0;
     }
     Some(plan)
+}
+
+fn find_preset(name: &str) -> Option<PlanPreset> {
+    PLAN_PRESETS.into_iter().find(|preset| preset.name == name)
+}
+
+/// The simulated cluster, or else the local one.
+fn preset_cluster(sim: Option<SimCluster>) -> Option<ClusterConfig> {
+    let (protocol, nodes) = match &sim {
+        Some(sim) => (built_in_protocol(SIMULATED_PROTOCOL)?, sim.to_plan_nodes()),
+        None => (built_in_protocol("insi")?, default_nodes()),
+    };
+    Some(ClusterConfig { protocol, nodes, trusted_origins: Vec::new(), traceparent: false, sim })
+}
+
+/// The workload of fwit-t, with the preset's durations.
+fn base_plan(preset: PlanPreset, cluster: ClusterConfig) -> Plan {
+    Plan {
+        name: PRESET_PLAN_NAME.into(),
+        seed: 1,
+        cluster,
+        load: LoadConfig {
+            model: LoadModel::Closed { think: Micros(10_000), jitter: Micros(10_000) },
+            clients: 50,
+            warmup: Micros::from_secs(preset.warmup_s),
+            duration: Micros::from_secs(preset.duration_s),
+            requests: None,
+            timeout: Micros(10_000_000),
+            queue_max: super::DEFAULT_QUEUE_CAPACITY,
+            failover: true,
+            stages: Vec::new(),
+        },
+        mix: FWIT_T_OPERATIONS.iter().map(|op| ((*op).to_string(), 1)).collect(),
+        keys: KeyValueConfig {
+            space: 1_000,
+            first: 0,
+            known: 100,
+            value_bytes: 18,
+            ..KeyValueConfig::default()
+        },
+        disable_leader_stickiness: false,
+        send_to_leader: false,
+        subscribers: 2,
+        verify: false,
+        cleanup: false,
+        data: BTreeMap::new(),
+        thresholds: Vec::new(),
+        chaos: Vec::new(),
+    }
+}
+
+/// Lost writes show best when many clients share a few keys.
+fn demonstrate_verification(plan: &mut Plan) {
+    plan.verify = true;
+    plan.keys.space = 100;
+    for (op, weight) in &mut plan.mix {
+        *weight = match op.as_str() {
+            "set" => 1,
+            "get" => 9,
+            _ => 0,
+        };
+    }
 }
 
 #[cfg(test)]

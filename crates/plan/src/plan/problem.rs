@@ -1,5 +1,6 @@
 //! Validation errors of a plan.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// One validation error: a field (its path in the file, such as `load.entities` or
@@ -42,6 +43,25 @@ pub(super) struct ProblemCollector {
 impl ProblemCollector {
     pub(super) fn add(&mut self, field: &str, message: impl Into<String>) {
         self.list.push(ValidationProblem::new(field, message));
+    }
+
+    pub(super) fn check_name_length(&mut self, field: &str, name: &str) {
+        if name.chars().count() > MAX_NAME_CHARS {
+            self.add(field, format!("is longer than {MAX_NAME_CHARS} characters"));
+        }
+    }
+
+    /// Checks the name of a node, and adds it to the names that are `taken`.
+    pub(super) fn check_node_name(
+        &mut self,
+        field: &str,
+        name: &str,
+        taken: &mut BTreeSet<String>,
+    ) {
+        self.check_name_length(field, name);
+        if !taken.insert(name.to_string()) {
+            self.add(field, format!("“{name}” is the name of another node too"));
+        }
     }
 
     /// Checks a value against the field's range in [`super::fields`].

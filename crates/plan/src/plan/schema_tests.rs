@@ -55,7 +55,12 @@ fn generate_schema() -> Value {
             json!({ "type": ["string", "object"], "minProperties": 1, "maxProperties": 1 });
     }
     for spelling in PLAN_SPELLINGS {
-        add_spelling(object_at(&mut schema, spelling.0), spelling.1, spelling.2, spelling.3);
+        add_spelling(
+            object_at(&mut schema, spelling.object),
+            spelling.written,
+            spelling.saved,
+            spelling.conversion,
+        );
     }
     schema
 }

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
+use super::fields::{CLOSED_MODEL, OPEN_MODEL};
 use super::file::plan_format_name;
 pub use super::file::*;
 use super::spellings::WrittenFile;
 use super::{
-    ArrivalDistribution, BaseUrl, DEFAULT_QUEUE_CAPACITY, LoadModel, LoadStage, Plan, StageRamp,
-    ValidationProblem, validate_plan,
+    ArrivalDistribution, BaseUrl, ClusterConfig, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel,
+    LoadStage, NodeConfig, Plan, StageRamp, ValidationProblem, validate_plan,
 };
 use crate::protocol::CUSTOM_PROTOCOL;
 
@@ -19,34 +20,36 @@ use crate::protocol::CUSTOM_PROTOCOL;
 /// All problems, each with the field's path in the file.
 pub fn parse_plan(json: &str) -> Result<Plan, Vec<ValidationProblem>> {
     let json = &*crate::json::keep_digits_in_bodies(json);
-    let problem = |field: &str, message: String| vec![ValidationProblem::new(field, message)];
-    let head: FormatHeader = crate::json::parse_object(json.as_bytes())
-        .map_err(|e| problem("", format!("This is not JSON: {e}.")))?;
-    let format = head.format.as_ref().map_or("fwit-plan", |f| f.as_str().unwrap_or("?"));
-    if format != "fwit-plan" {
-        return Err(problem("format", format!("This file is a “{format}”, not a “fwit-plan”.")));
-    }
-    match head.version.as_ref().map(|v| (v.as_u64(), v)) {
-        Some((None | Some(0), v)) => {
-            let text = crate::json::to_compact_string(v);
-            return Err(problem(
-                "version",
-                format!(
-                    "{text} is not a version: this fwit reads versions 1 to {PLAN_FORMAT_VERSION}."
-                ),
-            ));
-        }
-        Some((Some(v), _)) if v > u64::from(PLAN_FORMAT_VERSION) => {
-            let text = format!(
-                "This plan has version {v}; this fwit reads up to {PLAN_FORMAT_VERSION}. Use a newer fwit."
-            );
-            return Err(problem("version", text));
-        }
-        _ => {}
-    }
+    check_format_and_version(json).map_err(|problem| vec![problem])?;
     let mut written = WrittenFile::new(json.as_bytes());
     let file: PlanFile = written.read_plan()?;
     validate_plan(&file).map_err(|problems| written.locate(problems))
+}
+
+/// Both fields may be left out. If they are wrong, the other problems of a file mean nothing.
+fn check_format_and_version(json: &str) -> Result<(), ValidationProblem> {
+    let head: FormatHeader = crate::json::parse_object(json.as_bytes())
+        .map_err(|error| ValidationProblem::new("", format!("This is not JSON: {error}.")))?;
+
+    let format = head.format.as_ref().map_or("fwit-plan", |f| f.as_str().unwrap_or("?"));
+    if format != "fwit-plan" {
+        let message = format!("This file is a “{format}”, not a “fwit-plan”.");
+        return Err(ValidationProblem::new("format", message));
+    }
+
+    let Some(version) = &head.version else { return Ok(()) };
+    let message = match version.as_u64() {
+        None | Some(0) => format!(
+            "{} is not a version: this fwit reads versions 1 to {PLAN_FORMAT_VERSION}.",
+            crate::json::to_compact_string(version)
+        ),
+        Some(newer) if newer > u64::from(PLAN_FORMAT_VERSION) => format!(
+            "This plan has version {newer}; this fwit reads up to {PLAN_FORMAT_VERSION}. Use a \
+             newer fwit."
+        ),
+        Some(_) => return Ok(()),
+    };
+    Err(ValidationProblem::new("version", message))
 }
 
 /// The fields that every file of fwit has.
@@ -57,64 +60,13 @@ struct FormatHeader {
 }
 
 pub fn to_plan_file(plan: &Plan) -> PlanFile {
-    let (model, think, jitter, rate, arrivals) = match plan.load.model {
-        LoadModel::Closed { think, jitter } => {
-            ("closed", Some(think.as_millis()), Some(jitter.as_millis()), None, None)
-        }
-        LoadModel::Open { rate_per_s, arrivals } => {
-            let name = match arrivals {
-                ArrivalDistribution::Poisson => "poisson",
-                ArrivalDistribution::Constant => "constant",
-            };
-            ("open", None, None, Some(rate_per_s), Some(name.to_string()))
-        }
-    };
     let file = PlanFile {
         format: plan_format_name(),
         version: PLAN_FORMAT_VERSION,
         name: plan.name.clone(),
         seed: plan.seed,
-        cluster: ClusterSection {
-            protocol: plan.cluster.protocol.name().into(),
-            nodes: plan
-                .cluster
-                .nodes
-                .iter()
-                .map(|n| NodeEntry {
-                    name: n.name.clone(),
-                    url: n.url.to_string(),
-                    raft: n.raft.clone(),
-                    admin: n.admin.as_ref().map(ToString::to_string),
-                    extra_addresses: n.extra_addresses.iter().map(ToString::to_string).collect(),
-                })
-                .collect(),
-            trusted_origins: plan.cluster.trusted_origins.iter().map(BaseUrl::origin).collect(),
-            traceparent: plan.cluster.traceparent,
-            sim: plan.cluster.sim.clone(),
-            custom: (plan.cluster.protocol.name() == CUSTOM_PROTOCOL)
-                .then(|| plan.cluster.protocol.source_file().clone()),
-        },
-        load: LoadSection {
-            model: model.into(),
-            clients: plan.load.clients,
-            think_ms: think,
-            think_jitter_ms: jitter,
-            rate_per_s: rate,
-            arrivals,
-            warmup_s: plan.load.warmup.as_secs(),
-            duration_s: plan.load.duration.as_secs(),
-            requests: plan.load.requests.unwrap_or(0),
-            timeout_ms: plan.load.timeout.as_millis(),
-            queue_max: Some(plan.load.queue_max)
-                .filter(|queue| model == "open" && *queue != DEFAULT_QUEUE_CAPACITY),
-            failover: Some(plan.load.failover),
-            stages: plan
-                .load
-                .stages
-                .iter()
-                .map(|s| StageEntry::from_stage(s, model == "open"))
-                .collect(),
-        },
+        cluster: to_cluster_section(&plan.cluster),
+        load: to_load_section(&plan.load),
         mix: BTreeMap::from_iter(plan.mix.iter().cloned()),
         keys: plan.keys,
         disable_leader_stickiness: plan.disable_leader_stickiness,
@@ -129,6 +81,64 @@ pub fn to_plan_file(plan: &Plan) -> PlanFile {
         thresholds: plan.thresholds.iter().map(|t| t.text.clone()).collect(),
     };
     PlanFile { version: file.min_format_version(), ..file }
+}
+
+fn to_cluster_section(cluster: &ClusterConfig) -> ClusterSection {
+    let is_custom = cluster.protocol.name() == CUSTOM_PROTOCOL;
+    ClusterSection {
+        protocol: cluster.protocol.name().into(),
+        nodes: cluster.nodes.iter().map(to_node_entry).collect(),
+        trusted_origins: cluster.trusted_origins.iter().map(BaseUrl::origin).collect(),
+        traceparent: cluster.traceparent,
+        sim: cluster.sim.clone(),
+        custom: is_custom.then(|| cluster.protocol.source_file().clone()),
+    }
+}
+
+fn to_node_entry(node: &NodeConfig) -> NodeEntry {
+    NodeEntry {
+        name: node.name.clone(),
+        url: node.url.to_string(),
+        raft: node.raft.clone(),
+        admin: node.admin.as_ref().map(ToString::to_string),
+        extra_addresses: node.extra_addresses.iter().map(ToString::to_string).collect(),
+    }
+}
+
+/// The fields of the other load model are left out.
+fn to_load_section(load: &LoadConfig) -> LoadSection {
+    let is_open = matches!(load.model, LoadModel::Open { .. });
+    let mut section = LoadSection {
+        model: if is_open { OPEN_MODEL } else { CLOSED_MODEL }.into(),
+        clients: load.clients,
+        think_ms: None,
+        think_jitter_ms: None,
+        rate_per_s: None,
+        arrivals: None,
+        queue_max: None,
+        failover: Some(load.failover),
+        warmup_s: load.warmup.as_secs(),
+        duration_s: load.duration.as_secs(),
+        requests: load.requests.unwrap_or(0),
+        timeout_ms: load.timeout.as_millis(),
+        stages: load.stages.iter().map(|stage| StageEntry::from_stage(stage, is_open)).collect(),
+    };
+    match load.model {
+        LoadModel::Closed { think, jitter } => {
+            section.think_ms = Some(think.as_millis());
+            section.think_jitter_ms = Some(jitter.as_millis());
+        }
+        LoadModel::Open { rate_per_s, arrivals } => {
+            let arrivals = match arrivals {
+                ArrivalDistribution::Poisson => "poisson",
+                ArrivalDistribution::Constant => "constant",
+            };
+            section.rate_per_s = Some(rate_per_s);
+            section.arrivals = Some(arrivals.to_string());
+            section.queue_max = Some(load.queue_max).filter(|max| *max != DEFAULT_QUEUE_CAPACITY);
+        }
+    }
+    section
 }
 
 /// The plan as indented JSON text.

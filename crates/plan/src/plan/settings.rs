@@ -1,12 +1,11 @@
 //! Changes fields of a plan by their paths or short names, for flags, `--set`, `--vary` and the
 //! form's sweeps.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::name::GeneratedNameParts;
 use super::serialization::{parse_plan, to_plan_file};
-use super::spellings::implied_load_fields;
-use super::spellings::{saved_path, written_path};
+use super::spellings::{implied_load_fields, saved_path, written_path};
 use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, find_plan_field};
 use crate::json;
 use crate::secret::redact_setting;
@@ -63,23 +62,17 @@ impl Setting {
     /// One setting for each of its comma-separated values. Commas inside JSON values don't
     /// separate.
     pub fn split_values(&self) -> Vec<Setting> {
-        let json = json::parse_json::<Vec<Value>>(format!("[{}]", self.value).as_bytes())
-            .ok()
-            .filter(|_| self.value.contains(['[', '{', '"']));
-        match json {
-            Some(values) => values
-                .iter()
-                .map(|value| {
-                    Setting::new(
-                        &self.name,
-                        &value
-                            .as_str()
-                            .map_or_else(|| json::to_compact_string(value), String::from),
-                    )
-                })
-                .collect(),
-            None => self.value.split(',').map(|value| Setting::new(&self.name, value)).collect(),
+        if self.value.contains(['[', '{', '"'])
+            && let Ok(values) =
+                json::parse_json::<Vec<Value>>(format!("[{}]", self.value).as_bytes())
+        {
+            let to_setting = |value: &Value| match value {
+                Value::String(text) => Setting::new(&self.name, text),
+                other => Setting::new(&self.name, &json::to_compact_string(other)),
+            };
+            return values.iter().map(to_setting).collect();
         }
+        self.value.split(',').map(|value| Setting::new(&self.name, value)).collect()
     }
 
     /// Whether it sets the field with this short name.
@@ -117,24 +110,35 @@ impl Setting {
             return Err("the plan's stages decide this. Remove them".into());
         }
         if let Some(load) = plan["load"].as_object_mut() {
-            if path == "load.rate_per_s" {
-                load.retain(|field, _| !field.starts_with("think"));
-            }
-            let shorthand = if self.name == "think" { "think" } else { path };
-            if path != "load.requests" || value != 0 {
-                load.extend(
-                    implied_load_fields(shorthand)
-                        .into_iter()
-                        .map(|(field, value)| (field.into(), value)),
-                );
-            }
-            if path.starts_with("load.think")
-                && load.get("model").is_some_and(|model| model == OPEN_MODEL)
-            {
-                return Err("a fixed rate has no think time".into());
-            }
+            self.adjust_related_load_fields(load, path, &value)?;
         }
         set_value_at_path(plan, path, &value)
+    }
+
+    /// Changes the other fields of `load`, so that they fit the new `value` at `path`.
+    fn adjust_related_load_fields(
+        &self,
+        load: &mut Map<String, Value>,
+        path: &str,
+        value: &Value,
+    ) -> Result<(), String> {
+        if path == "load.rate_per_s" {
+            load.retain(|field, _| !field.starts_with("think"));
+        }
+
+        let removes_request_limit = path == "load.requests" && *value == 0;
+        if !removes_request_limit {
+            let shorthand = if self.name == "think" { "think" } else { path };
+            for (field, implied) in implied_load_fields(shorthand) {
+                load.insert(field.into(), implied);
+            }
+        }
+
+        let is_open = load.get("model").is_some_and(|model| model == OPEN_MODEL);
+        if is_open && path.starts_with("load.think") {
+            return Err("a fixed rate has no think time".into());
+        }
+        Ok(())
     }
 }
 
@@ -163,17 +167,16 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
     };
     let mut changed = parse_plan(&json::to_compact_string(&file))
         .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))?;
-    if settings.iter().any(|setting| setting.name == "sticky")
-        && settings.iter().all(|setting| setting.name != "send_to_leader")
-    {
+
+    let is_set = |name: &str| settings.iter().any(|setting| setting.name == name);
+    if is_set("sticky") && !is_set("send_to_leader") {
         changed.send_to_leader = changed.needs_sending_to_leader();
     }
+
     let generated_name = |plan: &Plan| GeneratedNameParts::from_plan(plan).name_with_stickiness();
-    if changed
-        .name
-        .split(", ")
-        .all(|part| generated_name(plan).split(", ").any(|known| known == part))
-    {
+    let old_name = generated_name(plan);
+    let is_generated = |part: &str| old_name.split(", ").any(|known| known == part);
+    if changed.name.split(", ").all(is_generated) {
         changed.name = generated_name(&changed);
     }
     Ok(changed)

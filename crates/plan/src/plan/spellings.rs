@@ -23,29 +23,47 @@ pub enum Conversion {
     Negation,
 }
 
-/// The object that has the field (`*` is any item of a list), the written name, and the saved name.
-pub type Spelling = (&'static str, &'static str, &'static str, Conversion);
+/// Another name for a field.
+#[derive(Clone, Copy, Debug)]
+pub struct Spelling {
+    /// The path of the object that has the field. `*` is any item of a list.
+    pub object: &'static str,
+    /// The name that people write.
+    pub written: &'static str,
+    /// The name that fwit saves.
+    pub saved: &'static str,
+    pub conversion: Conversion,
+}
+
+const fn define_spelling(
+    object: &'static str,
+    written: &'static str,
+    saved: &'static str,
+    conversion: Conversion,
+) -> Spelling {
+    Spelling { object, written, saved, conversion }
+}
 
 pub const PLAN_SPELLINGS: [Spelling; 13] = [
-    ("", "sticky", "disable_leader_stickiness", Conversion::Negation),
-    ("cluster", "protocol", "dialect", Conversion::None),
-    ("cluster.nodes.*", "extra_addresses", "lanes", Conversion::None),
-    ("load", "clients", "entities", Conversion::None),
-    ("load", "rate", "rate_per_s", Conversion::Rate),
-    ("load", "duration", "duration_s", Conversion::Seconds),
-    ("load", "warmup", "warmup_s", Conversion::Seconds),
-    ("load", "timeout", "timeout_ms", Conversion::Milliseconds),
-    ("load", "think", "think_ms", Conversion::Milliseconds),
-    ("load", "think_jitter", "think_jitter_ms", Conversion::Milliseconds),
-    ("load.stages.*", "clients", "entities", Conversion::None),
-    ("load.stages.*", "rate", "rate_per_s", Conversion::Rate),
-    ("load.stages.*", "duration", "duration_s", Conversion::Seconds),
+    define_spelling("", "sticky", "disable_leader_stickiness", Conversion::Negation),
+    define_spelling("cluster", "protocol", "dialect", Conversion::None),
+    define_spelling("cluster.nodes.*", "extra_addresses", "lanes", Conversion::None),
+    define_spelling("load", "clients", "entities", Conversion::None),
+    define_spelling("load", "rate", "rate_per_s", Conversion::Rate),
+    define_spelling("load", "duration", "duration_s", Conversion::Seconds),
+    define_spelling("load", "warmup", "warmup_s", Conversion::Seconds),
+    define_spelling("load", "timeout", "timeout_ms", Conversion::Milliseconds),
+    define_spelling("load", "think", "think_ms", Conversion::Milliseconds),
+    define_spelling("load", "think_jitter", "think_jitter_ms", Conversion::Milliseconds),
+    define_spelling("load.stages.*", "clients", "entities", Conversion::None),
+    define_spelling("load.stages.*", "rate", "rate_per_s", Conversion::Rate),
+    define_spelling("load.stages.*", "duration", "duration_s", Conversion::Seconds),
 ];
 
 const EXPERIMENT_SPELLINGS: [Spelling; 3] = [
-    ("", "variants", "arms", Conversion::None),
-    ("design", "period", "period_s", Conversion::Seconds),
-    ("design", "settle", "settle_s", Conversion::Seconds),
+    define_spelling("", "variants", "arms", Conversion::None),
+    define_spelling("design", "period", "period_s", Conversion::Seconds),
+    define_spelling("design", "settle", "settle_s", Conversion::Seconds),
 ];
 
 /// Names that other tools use, and the paths of the fields that fwit has for them.
@@ -95,19 +113,24 @@ fn find_spelling(path: &str) -> Option<(String, Conversion)> {
     let pattern =
         Vec::from_iter(parent.split('.').map(|step| if is_index(step) { "*" } else { step }))
             .join(".");
-    let found = PLAN_SPELLINGS.iter().find(|(object, written, ..)| {
-        *written == name && (*object == pattern || parent.is_empty() && !object.contains('*'))
+
+    let found = PLAN_SPELLINGS.iter().find(|spelling| {
+        let is_short_name = parent.is_empty() && !spelling.object.contains('*');
+        spelling.written == name && (spelling.object == pattern || is_short_name)
     });
-    let parent = |object| if parent.is_empty() { object } else { parent };
-    match (found, path) {
-        (Some((object, _, saved, conversion)), _) => {
-            Some((join_path(parent(*object), saved), *conversion))
-        }
-        (None, "nodes") => Some(("cluster.nodes".into(), Conversion::None)),
-        (None, "requests") => Some(("load.requests".into(), Conversion::None)),
-        (None, "value_bytes") => Some(("keys.value_bytes".into(), Conversion::None)),
-        _ => None,
+    if let Some(spelling) = found {
+        let parent = if parent.is_empty() { spelling.object } else { parent };
+        return Some((join_path(parent, spelling.saved), spelling.conversion));
     }
+
+    // These short names differ from their paths only by the prefix.
+    let saved = match path {
+        "nodes" => "cluster.nodes",
+        "requests" => "load.requests",
+        "value_bytes" => "keys.value_bytes",
+        _ => return None,
+    };
+    Some((saved.into(), Conversion::None))
 }
 
 /// The path in a saved plan of a path or short name, as in `--set` and an experiment's changes.
@@ -117,16 +140,17 @@ pub fn saved_path(path: &str) -> String {
 
 /// A saved path in the manual's words: `load.clients` for `load.entities`.
 pub fn written_path(path: &str) -> String {
-    let written = |step| {
-        PLAN_SPELLINGS.iter().find(|(_, _, saved, _)| *saved == step).map_or(step, |found| found.1)
-    };
-    match path.starts_with("cluster.sim")
-        || path.starts_with("cluster.custom")
-        || path.starts_with("mix")
-    {
-        true => path.into(),
-        false => Vec::from_iter(path.split('.').map(written)).join("."),
+    // The names below these are the user's own, or belong to another format.
+    if ["cluster.sim", "cluster.custom", "mix"].iter().any(|start| path.starts_with(start)) {
+        return path.into();
     }
+    let steps = path.split('.').map(|step| written_name(step, &PLAN_SPELLINGS));
+    Vec::from_iter(steps).join(".")
+}
+
+fn written_name<'a>(saved: &'a str, spellings: &[Spelling]) -> &'a str {
+    let found = spellings.iter().find(|spelling| spelling.saved == saved);
+    found.map_or(saved, |spelling| spelling.written)
 }
 
 fn join_path(parent: &str, name: &str) -> String {
@@ -236,7 +260,20 @@ impl<'t> WrittenFile<'t> {
                 self.normalize_list(path, list);
             }
         }
-        // Programs may write a whole number as `10.0`.
+        self.normalize_whole_numbers(plan);
+
+        let Some(Value::Object(load)) = plan.get_mut("load") else { return };
+        let has_requests = load.get("requests").is_some_and(|requests| requests != 0);
+        if has_rate {
+            self.add_implied_fields(load, "load.rate_per_s");
+        }
+        if has_requests {
+            self.add_implied_fields(load, "load.requests");
+        }
+    }
+
+    /// Programs may write a whole number as `10.0`.
+    fn normalize_whole_numbers(&mut self, plan: &mut Value) {
         for field in scalar_fields().filter(|field| field.kind == PlanFieldKind::Integer) {
             let value = plan.pointer_mut(&format!("/{}", field.path.replace('.', "/")));
             if let Some(value) = value.filter(|value| value.is_f64())
@@ -246,15 +283,13 @@ impl<'t> WrittenFile<'t> {
                 self.is_changed = true;
             }
         }
-        let Some(Value::Object(load)) = plan.get_mut("load") else { return };
-        let has_requests = load.get("requests").is_some_and(|requests| requests != 0);
-        let shorthands = [("load.rate_per_s", has_rate), ("load.requests", has_requests)];
-        for (shorthand, _) in shorthands.into_iter().filter(|(_, is_given)| *is_given) {
-            for (field, value) in implied_load_fields(shorthand) {
-                load.entry(field).or_insert(value);
-            }
-            self.is_changed = true;
+    }
+
+    fn add_implied_fields(&mut self, load: &mut Map<String, Value>, shorthand: &str) {
+        for (field, value) in implied_load_fields(shorthand) {
+            load.entry(field).or_insert(value);
         }
+        self.is_changed = true;
     }
 
     /// A node may be a URL. YAML reads an unquoted `at 5s: pause leader` as an object.
@@ -275,7 +310,7 @@ impl<'t> WrittenFile<'t> {
     }
 
     fn respell(&mut self, root: &mut Value, prefix: &str, spelling: &Spelling) {
-        let (pattern, written, saved, conversion) = *spelling;
+        let Spelling { object: pattern, written, saved, conversion } = *spelling;
         for_each_object(root, prefix, pattern, &mut |object, path| {
             self.rename(object, path, written, saved, conversion);
             // The saved name may have a unit in its value too: `"duration_s": "2m"`.
@@ -359,39 +394,50 @@ fn to_dotted(path: &str) -> String {
 /// For an unknown field, suggests the spelling that the manual uses.
 fn describe_json_error(error: JsonError) -> ValidationProblem {
     let field = to_dotted(&error.path);
-    let spellings = || PLAN_SPELLINGS.iter().chain(&EXPERIMENT_SPELLINGS);
-    if error.valid_fields.is_empty() {
-        let message = spellings().find_map(|(_, written, saved, _)| {
-            (error.message == format!("missing field “{saved}”"))
-                .then(|| format!("missing field “{written}”"))
-        });
-        return ValidationProblem::new(field, message.unwrap_or(error.message));
+    let spellings = [PLAN_SPELLINGS.as_slice(), EXPERIMENT_SPELLINGS.as_slice()].concat();
+    if !error.valid_fields.is_empty() {
+        let advice = advise_on_unknown_field(&field, &error.valid_fields, &spellings);
+        return ValidationProblem::new(field, format!("is not a field: {advice}"));
     }
-    let (parent, name) = field.rsplit_once('.').unwrap_or(("", &field));
-    let written = Vec::from_iter(error.valid_fields.iter().map(|valid| {
-        spellings().find(|(_, _, saved, _)| saved == valid).map_or(valid.as_str(), |found| found.1)
-    }));
-    let all = written.iter().copied().chain(error.valid_fields.iter().map(String::as_str));
-    let synonym =
-        SYNONYMS.iter().find(|(names, _)| names.contains(&name)).map(|(_, path)| path.to_string());
-    let elsewhere = spellings()
-        .find(|(object, written, saved, _)| {
-            !object.contains('*') && [written, saved].contains(&&name)
-        })
-        .map(|(object, written, ..)| join_path(object, written));
-    let is_in_plan = ["", "load", "cluster"]
-        .contains(&parent.trim_start_matches("base").trim_start_matches('.'));
-    let advice = match (synonym.or(elsewhere).filter(|_| is_in_plan), json::closest_name(name, all))
+
+    let missing = |name: &str| format!("missing field “{name}”");
+    match spellings.iter().find(|spelling| error.message == missing(spelling.saved)) {
+        Some(spelling) => ValidationProblem::new(field, missing(spelling.written)),
+        None => ValidationProblem::new(field, error.message),
+    }
+}
+
+/// What to write instead of `field`. `valid_fields` are the saved names that its object may have.
+fn advise_on_unknown_field(field: &str, valid_fields: &[String], spellings: &[Spelling]) -> String {
+    let (parent, name) = field.rsplit_once('.').unwrap_or(("", field));
+    let section = parent.trim_start_matches("base").trim_start_matches('.');
+    if ["", "load", "cluster"].contains(&section)
+        && let Some(path) = find_intended_path(name, spellings)
     {
-        (Some(path), _) => match path.rsplit_once('.') {
+        return match path.rsplit_once('.') {
             Some((object, name)) if parent.ends_with(object) => format!("write “{name}”"),
             Some((object, name)) => format!("write “{name}” inside “{object}”"),
             None => format!("write “{path}” at the top level"),
-        },
-        (None, Some(closest)) => format!("write “{closest}”"),
-        (None, None) => format!("choose one of: {}", written.join(", ")),
-    };
-    ValidationProblem::new(&field, format!("is not a field: {advice}"))
+        };
+    }
+
+    let written = Vec::from_iter(valid_fields.iter().map(|saved| written_name(saved, spellings)));
+    let all = written.iter().copied().chain(valid_fields.iter().map(String::as_str));
+    match json::closest_name(name, all) {
+        Some(closest) => format!("write “{closest}”"),
+        None => format!("choose one of: {}", written.join(", ")),
+    }
+}
+
+/// The written path for a name that another tool uses, or that belongs into another object.
+fn find_intended_path(name: &str, spellings: &[Spelling]) -> Option<String> {
+    if let Some((_, path)) = SYNONYMS.iter().find(|(names, _)| names.contains(&name)) {
+        return Some(path.to_string());
+    }
+    let misplaced = spellings.iter().find(|spelling| {
+        !spelling.object.contains('*') && (spelling.written == name || spelling.saved == name)
+    })?;
+    Some(join_path(misplaced.object, misplaced.written))
 }
 
 /// The fields of `load` that a shorthand sets besides its own, by its short name or saved path.
@@ -400,7 +446,8 @@ pub(super) fn implied_load_fields(shorthand: &str) -> Vec<(&'static str, Value)>
     match shorthand {
         "load.rate_per_s" => vec![("model", OPEN_MODEL.into())],
         "load.requests" => {
-            vec![("warmup_s", 0.into()), ("duration_s", field_range("load.duration_s")[1].into())]
+            let [_, max_duration_s] = field_range("load.duration_s");
+            vec![("warmup_s", 0.into()), ("duration_s", max_duration_s.into())]
         }
         "think" => vec![("think_jitter_ms", 0.into())],
         _ => Vec::new(),

@@ -10,10 +10,16 @@ use std::fmt;
 use fwit_quantities::units::{Micros, parse_decimal};
 
 use super::duration::parse_duration_to_seconds;
-use super::file::LoadSection;
+use super::file::{LoadSection, StageEntry};
 use super::problem::ProblemCollector;
 
 const MAX_STAGES: usize = 100;
+// The same limits as for a load without stages.
+const MAX_CLIENTS: f64 = 10_000.0;
+const MAX_RATE_PER_S: f64 = 100_000.0;
+const MAX_DURATION_S: f64 = 86_400.0;
+
+const MICROS_PER_MINUTE: u64 = 60_000_000;
 
 /// How a stage reaches its target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,25 +41,29 @@ pub struct LoadStage {
     pub ramp: StageRamp,
 }
 
-/// Yields `(start time, start level, stage)` for each stage.
-fn stage_start_times_and_levels(
-    stages: &[LoadStage],
-) -> impl Iterator<Item = (Micros, f64, &LoadStage)> {
-    let mut at = Micros::ZERO;
+/// A stage, with the time and the level at which it starts.
+struct ScheduledStage<'a> {
+    start: Micros,
+    from: f64,
+    stage: &'a LoadStage,
+}
+
+fn schedule(stages: &[LoadStage]) -> impl Iterator<Item = ScheduledStage<'_>> {
+    let mut start = Micros::ZERO;
     let mut level = 0.0;
     stages.iter().map(move |stage| {
         let from = if stage.ramp == StageRamp::Step { stage.target } else { level };
-        let here = (at, from, stage);
-        at += stage.duration;
+        let scheduled = ScheduledStage { start, from, stage };
+        start += stage.duration;
         level = stage.target;
-        here
+        scheduled
     })
 }
 
 /// The level at a moment after the start. After the last stage, it is that stage's target.
 pub fn load_level_at(stages: &[LoadStage], at: Micros) -> f64 {
     let mut current_level = 0.0;
-    for (start, from, stage) in stage_start_times_and_levels(stages) {
+    for ScheduledStage { start, from, stage } in schedule(stages) {
         if at < start {
             break;
         }
@@ -71,7 +81,7 @@ pub fn total_duration(stages: &[LoadStage]) -> Micros {
 /// have a fraction. This is the inverse of the rate's integral. `None` if there are fewer arrivals.
 pub fn nth_arrival_time_s(stages: &[LoadStage], count: f64) -> Option<f64> {
     let mut left = count;
-    for (start, from, stage) in stage_start_times_and_levels(stages) {
+    for ScheduledStage { start, from, stage } in schedule(stages) {
         let length = stage.duration.as_secs();
         let area = (from + stage.target) / 2.0 * length;
         if left <= area && length > 0.0 && area > 0.0 {
@@ -90,66 +100,69 @@ pub fn nth_arrival_time_s(stages: &[LoadStage], count: f64) -> Option<f64> {
 /// `in` is a ramp; `for` is a step to a constant level.
 pub fn parse_stages(text: &str) -> Result<Vec<LoadStage>, String> {
     let mut stages: Vec<LoadStage> = Vec::new();
-    let parts = text.split([',', ';', '\n']).map(str::trim).filter(|p| !p.is_empty());
-    for part in parts {
-        let bad = |message: &str| format!("“{part}”: {message}");
-        let normalized = part.replace("->", "→");
-        let (levels, duration, ramp) = if let Some((a, b)) = normalized.split_once(" in ") {
-            (a, b, StageRamp::Linear)
-        } else if let Some((a, b)) = normalized.split_once(" for ") {
-            (a, b, StageRamp::Step)
-        } else {
-            return Err(bad("write a ramp as “0→50 in 30s” or a level as “50 for 2m”"));
-        };
-        let before = stages.last().map_or(0.0, |s| s.target);
-        let number = |text: &str| {
-            let n = parse_decimal(text.trim().trim_end_matches("/s"));
-            n.filter(|n| *n >= 0.0).ok_or_else(|| bad("its level is not a number from 0 up"))
-        };
-        let target = match levels.split_once('→') {
-            None => number(levels)?,
-            Some(_) if ramp == StageRamp::Step => {
-                return Err(bad("a constant level has no arrow"));
-            }
-            Some((from, to)) => {
-                if number(from)? != before {
-                    let text = format!(
-                        "it must start at {before}, where the stage before ends; “{} for 0s” jumps",
-                        from.trim()
-                    );
-                    return Err(bad(&text));
-                }
-                number(to)?
-            }
-        };
-        let duration = parse_duration_to_seconds(duration.trim())
-            .ok_or_else(|| bad("its length is not a time such as 30s, 2m or 1h"))?;
-        stages.push(LoadStage { duration: Micros::from_secs(duration), target, ramp });
+    for part in text.split([',', ';', '\n']).map(str::trim).filter(|part| !part.is_empty()) {
+        let before = stages.last().map_or(0.0, |stage| stage.target);
+        stages.push(parse_stage(part, before).map_err(|message| format!("“{part}”: {message}"))?);
     }
     Ok(stages)
 }
 
+/// `before` is the level at the end of the previous stage.
+fn parse_stage(text: &str, before: f64) -> Result<LoadStage, String> {
+    let text = text.replace("->", "→");
+    let (ramp, (levels, duration)) = if let Some(parts) = text.split_once(" in ") {
+        (StageRamp::Linear, parts)
+    } else if let Some(parts) = text.split_once(" for ") {
+        (StageRamp::Step, parts)
+    } else {
+        return Err("write a ramp as “0→50 in 30s” or a level as “50 for 2m”".into());
+    };
+
+    let target = match levels.split_once('→') {
+        None => parse_level(levels)?,
+        Some(_) if ramp == StageRamp::Step => return Err("a constant level has no arrow".into()),
+        Some((from, to)) => {
+            if parse_level(from)? != before {
+                return Err(format!(
+                    "it must start at {before}, where the stage before ends; “{} for 0s” jumps",
+                    from.trim()
+                ));
+            }
+            parse_level(to)?
+        }
+    };
+    let duration_s = parse_duration_to_seconds(duration.trim())
+        .ok_or("its length is not a time such as 30s, 2m or 1h")?;
+    Ok(LoadStage { duration: Micros::from_secs(duration_s), target, ramp })
+}
+
+fn parse_level(text: &str) -> Result<f64, &'static str> {
+    let level = parse_decimal(text.trim().trim_end_matches("/s"));
+    level.filter(|level| *level >= 0.0).ok_or("its level is not a number from 0 up")
+}
+
 /// Formats stages in the notation that [`parse_stages`] reads.
 pub fn format_stages(stages: &[LoadStage]) -> String {
-    let part = |(_, from, stage): (Micros, f64, &LoadStage)| {
+    let part = |ScheduledStage { from, stage, .. }: ScheduledStage<'_>| {
         let length = StageDurationDisplay(stage.duration);
         match stage.ramp {
             StageRamp::Linear => format!("{from}→{} in {length}", stage.target),
             StageRamp::Step => format!("{} for {length}", stage.target),
         }
     };
-    stage_start_times_and_levels(stages).map(part).collect::<Vec<_>>().join(", ")
+    schedule(stages).map(part).collect::<Vec<_>>().join(", ")
 }
 
 struct StageDurationDisplay(Micros);
 
 impl fmt::Display for StageDurationDisplay {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let us = self.0.0;
-        if us >= 60_000_000 && us.is_multiple_of(60_000_000) {
-            write!(f, "{}m", us / 60_000_000)
+        let StageDurationDisplay(duration) = *self;
+        let Micros(us) = duration;
+        if us >= MICROS_PER_MINUTE && us.is_multiple_of(MICROS_PER_MINUTE) {
+            write!(f, "{}m", us / MICROS_PER_MINUTE)
         } else {
-            write!(f, "{}s", self.0.as_secs())
+            write!(f, "{}s", duration.as_secs())
         }
     }
 }
@@ -160,61 +173,65 @@ pub(super) fn validate_stages(
     load: &LoadSection,
     problems: &mut ProblemCollector,
 ) -> Vec<LoadStage> {
-    let open = load.is_open();
-    let mut stages = Vec::new();
+    if load.stages.is_empty() {
+        return Vec::new();
+    }
     let mut report = |text: String| problems.add("load.stages", text);
     if load.stages.len() > MAX_STAGES {
         report(format!("{} stages are too many: up to {MAX_STAGES}", load.stages.len()));
     }
-    let max_level = if open { 100_000.0 } else { 10_000.0 };
-    for (i, stage) in load.stages.iter().enumerate() {
-        let n = i + 1;
-        let (provided, other) = if open {
-            (stage.rate_per_s, stage.clients)
-        } else {
-            (stage.clients, stage.rate_per_s)
-        };
-        if provided.is_none() || other.is_some() {
-            let advice = match open {
-                true => "give only “rate”, because the load has a rate",
-                false => "give only “clients”, or give the load a rate",
-            };
-            report(format!("stage {n}: {advice}"));
-        }
-        let target = provided.unwrap_or_default();
-        if !(0.0..=max_level).contains(&target) || (!open && target.fract() != 0.0) {
-            let whole = if open { "a number" } else { "a whole number" };
-            report(format!(
-                "stage {n}: its level {target} is out of range: {whole} from 0 to {max_level}"
-            ));
-        }
-        if !(0.0..=86_400.0).contains(&stage.duration_s) {
-            report(format!("stage {n}: {} s is out of range: from 0 to 86400 s", stage.duration_s));
-        }
-        let ramp = match stage.ramp.as_str() {
-            "linear" => StageRamp::Linear,
-            "step" => StageRamp::Step,
-            other => {
-                report(format!("stage {n}: “{other}” is not known; choose linear or step"));
-                StageRamp::Linear
-            }
-        };
-        stages.push(LoadStage { duration: Micros::from_secs(stage.duration_s), target, ramp });
+
+    let mut stages = Vec::new();
+    for (i, entry) in load.stages.iter().enumerate() {
+        let report_for_stage = |text: String| report(format!("stage {}: {text}", i + 1));
+        stages.push(validate_stage(entry, load.is_open(), report_for_stage));
     }
-    if !stages.is_empty() {
-        let total = total_duration(&stages).as_secs();
-        if !(load.warmup_s + 1.0..=86_400.0).contains(&total) {
-            report(format!(
-                "the stages total {total} s: at least the warm-up ({} s) and one second more, at \
-                 most a day",
-                load.warmup_s
-            ));
-        }
-        if stages.iter().all(|s| s.target <= 0.0) {
-            report("no stage has any load".into());
-        }
+
+    let total = total_duration(&stages).as_secs();
+    if !(load.warmup_s + 1.0..=MAX_DURATION_S).contains(&total) {
+        report(format!(
+            "the stages total {total} s: at least the warm-up ({} s) and one second more, at \
+             most a day",
+            load.warmup_s
+        ));
+    }
+    if stages.iter().all(|stage| stage.target <= 0.0) {
+        report("no stage has any load".into());
     }
     stages
+}
+
+fn validate_stage(entry: &StageEntry, is_open: bool, mut report: impl FnMut(String)) -> LoadStage {
+    let (level, level_of_other_model) =
+        if is_open { (entry.rate_per_s, entry.clients) } else { (entry.clients, entry.rate_per_s) };
+    if level.is_none() || level_of_other_model.is_some() {
+        let advice = if is_open {
+            "give only “rate”, because the load has a rate"
+        } else {
+            "give only “clients”, or give the load a rate"
+        };
+        report(advice.into());
+    }
+
+    let target = level.unwrap_or_default();
+    let max_level = if is_open { MAX_RATE_PER_S } else { MAX_CLIENTS };
+    if !(0.0..=max_level).contains(&target) || (!is_open && target.fract() != 0.0) {
+        let kind = if is_open { "a number" } else { "a whole number" };
+        report(format!("its level {target} is out of range: {kind} from 0 to {max_level}"));
+    }
+    if !(0.0..=MAX_DURATION_S).contains(&entry.duration_s) {
+        report(format!("{} s is out of range: from 0 to {MAX_DURATION_S} s", entry.duration_s));
+    }
+
+    let ramp = match entry.ramp.as_str() {
+        "linear" => StageRamp::Linear,
+        "step" => StageRamp::Step,
+        other => {
+            report(format!("“{other}” is not known; choose linear or step"));
+            StageRamp::Linear
+        }
+    };
+    LoadStage { duration: Micros::from_secs(entry.duration_s), target, ramp }
 }
 
 #[cfg(test)]
@@ -293,12 +310,12 @@ mod tests {
                     ramp: if *step { StageRamp::Step } else { StageRamp::Linear },
                 })
                 .collect();
-            let whole: f64 = stage_start_times_and_levels(&stages).map(|(_, from, s)| (from + s.target) / 2.0 * s.duration.as_secs()).sum();
+            let whole: f64 = schedule(&stages).map(|ScheduledStage { from, stage: s, .. }| (from + s.target) / 2.0 * s.duration.as_secs()).sum();
             let count = whole * share;
             if count > 1e-6 {
                 let due = nth_arrival_time_s(&stages, count).unwrap();
                 let mut area = 0.0;
-                for (start, from, s) in stage_start_times_and_levels(&stages) {
+                for ScheduledStage { start, from, stage: s } in schedule(&stages) {
                     let t = (due - start.as_secs()).clamp(0.0, s.duration.as_secs());
                     let to = from + (s.target - from) * t / s.duration.as_secs().max(1e-9);
                     area += (from + to) / 2.0 * t;

@@ -101,6 +101,15 @@ const HEALTH_LEVELS: [&str; 3] = ["healthy", "doubtful", "client-limited"];
 const PERCENTILES: [(&str, f64); 5] =
     [("p50", 0.5), ("p90", 0.9), ("p95", 0.95), ("p99", 0.99), ("p99.9", 0.999)];
 
+/// `<=` and `>=` come first, because they begin like `<` and `>`.
+const OPERATORS: [(&str, ComparisonOperator); 5] = [
+    ("<=", ComparisonOperator::AtMost),
+    (">=", ComparisonOperator::AtLeast),
+    ("<", ComparisonOperator::Less),
+    (">", ComparisonOperator::More),
+    ("=", ComparisonOperator::Equal),
+];
+
 /// Parses a threshold. `ops`: the protocol's operations.
 pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdError> {
     let text = text.trim();
@@ -114,28 +123,11 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
         Some(rest) => (true, rest.trim_start()),
         None => (false, text),
     };
-    let operators = [
-        ("<=", ComparisonOperator::AtMost),
-        (">=", ComparisonOperator::AtLeast),
-        ("<", ComparisonOperator::Less),
-        (">", ComparisonOperator::More),
-        ("=", ComparisonOperator::Equal),
-    ];
-    let Some(at) = rest.find(['<', '>', '=']) else {
-        return Err(error_at(
-            &rest[rest.len()..],
-            "there is no comparison: write <, >, <=, >= or =".into(),
-        ));
+    let Some(Comparison { left, operator, value }) = split_comparison(rest) else {
+        let reason = "there is no comparison: write <, >, <=, >= or =";
+        return Err(error_at(&rest[rest.len()..], reason.into()));
     };
-    let left = rest[..at].trim();
-    let right = &rest[at..];
-    let (mark, sign) = operators
-        .into_iter()
-        .find(|(m, _)| right.starts_with(m))
-        .unwrap_or(("=", ComparisonOperator::Equal));
-    let value = right[mark.len()..].trim();
-    // `==` is accepted too.
-    let value = if mark == "=" { value.strip_prefix('=').unwrap_or(value).trim() } else { value };
+
     let (op, metric) =
         parse_operation_and_metric(left, ops).map_err(|(part, reason)| error_at(part, reason))?;
     if abort && metric.is_event_metric() {
@@ -147,12 +139,33 @@ pub fn parse_threshold(text: &str, ops: &[&str]) -> Result<Threshold, ThresholdE
         metric => metric,
     };
     let limit = parse_limit(metric, value).map_err(|reason| error_at(value, reason))?;
+
     // Files and reports have the full name of the metric.
     let text = match expand_latency_shorthand(left, ops) {
         Some(full) => text.replacen(left, &full, 1),
         _ => text.to_string(),
     };
-    Ok(Threshold { text, abort, op, metric, operator: sign, limit })
+    Ok(Threshold { text, abort, op, metric, operator, limit })
+}
+
+/// The parts of `get.p95 < 50ms`. Its texts are slices of the threshold's.
+struct Comparison<'t> {
+    left: &'t str,
+    operator: ComparisonOperator,
+    value: &'t str,
+}
+
+fn split_comparison(text: &str) -> Option<Comparison<'_>> {
+    let (left, right) = text.split_at(text.find(['<', '>', '='])?);
+    let (operator, value) = OPERATORS
+        .into_iter()
+        .find_map(|(sign, operator)| Some((operator, right.strip_prefix(sign)?.trim())))?;
+    // `==` is accepted too.
+    let value = match operator {
+        ComparisonOperator::Equal => value.strip_prefix('=').unwrap_or(value).trim(),
+        _ => value,
+    };
+    Some(Comparison { left: left.trim(), operator, value })
 }
 
 /// `get.cluster.p95` for `get.p95`. k6's `p(95)`, `avg` and `med` are accepted too.

@@ -2,109 +2,108 @@
 
 use std::sync::Arc;
 
-use fwit_quantities::units::Micros;
-
-use super::fields::numeric_field_default;
-use super::file::{ClusterSection, LoadSection, PlanFile};
+use super::file::{ClusterSection, PlanFile};
+use super::load::validate_load;
 use super::nodes::validate_nodes;
-use super::problem::{MAX_NAME_CHARS, ProblemCollector, ValidationProblem};
+use super::problem::{ProblemCollector, ValidationProblem};
+use super::subscribers::validate_subscribers;
 use super::trusted_origins::validate_trusted_origins;
-use super::{
-    ArrivalDistribution, BaseUrl, ClusterConfig, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel,
-    NodeConfig, Plan, SimCluster, line_rules, stages,
-};
-use crate::protocol::ExistingRecords;
+use super::{BaseUrl, ClusterConfig, KeyValueConfig, NodeConfig, Plan, SimCluster, line_rules};
 use crate::protocol::{
-    self, BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol,
+    self, BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ExistingRecords, Operation, Protocol,
+    SIMULATED_PROTOCOL, built_in_protocol,
 };
 
-/// Number of connections that a browser opens to an origin over HTTP/1.1.
-const CONNECTIONS_PER_ORIGIN: usize = 6;
-
+/// # Errors
+/// All problems, each with the path of its field.
 pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     let mut problems = ProblemCollector::default();
-    if file.name.chars().count() > MAX_NAME_CHARS {
-        problems.add("name", format!("is longer than {MAX_NAME_CHARS} characters"));
-    }
+    problems.check_name_length("name", &file.name);
+
     let mut protocol = resolve_protocol(&file.cluster, &mut problems);
-    if let Some(protocol) = protocol.as_mut().filter(|_| file.key_per_client) {
-        match protocol::with_key_per_client(protocol) {
-            Some(with_keys) => *protocol = with_keys,
-            None => problems.add("key_per_client", "is for the protocol insi. In your own protocol, capture “client_key” in “client_setup” instead"),
-        }
+    if file.key_per_client {
+        protocol = protocol.map(|protocol| add_key_per_client(protocol, &mut problems));
     }
+    let (nodes, sim) = resolve_nodes(file, &mut problems);
     let is_simulated = file.cluster.protocol == SIMULATED_PROTOCOL;
-    let (nodes, sim) = if is_simulated {
-        resolve_simulated_cluster(file, &mut problems)
-    } else {
-        (validate_nodes(&file.cluster.nodes, &mut problems), None)
-    };
-    if !is_simulated && file.cluster.sim.is_some() {
+    let trusted_origins = validate_trusted_origins(&file.cluster, is_simulated, &mut problems);
+
+    let load = validate_load(&file.load, &mut problems);
+    let mix = validate_mix(file, protocol.as_deref(), &mut problems);
+    validate_keys(&file.keys, &mut problems);
+    if let Some(protocol) = &protocol {
+        validate_workload(file, protocol, &mut problems);
+    }
+    validate_subscribers(file.subscribers, protocol.as_deref(), &nodes, &mut problems);
+
+    let thresholds =
+        line_rules::parse_thresholds(&file.thresholds, protocol.as_deref(), &mut problems);
+    let chaos = line_rules::parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
+
+    let Some(protocol) = protocol else { return Err(problems.list) };
+    if file.send_to_leader && !protocol.supports_leader_discovery() {
+        problems.add("send_to_leader", "nodes of this protocol do not name a leader: leave it out");
+    }
+    if !problems.list.is_empty() {
+        return Err(problems.list);
+    }
+
+    let traceparent = file.cluster.traceparent;
+    require_consent_for_listed_records(Plan {
+        name: file.name.trim().to_string(),
+        seed: file.seed,
+        cluster: ClusterConfig { protocol, nodes, trusted_origins, traceparent, sim },
+        load,
+        mix,
+        keys: file.keys,
+        disable_leader_stickiness: file.disable_leader_stickiness,
+        send_to_leader: file.send_to_leader,
+        subscribers: file.subscribers,
+        verify: file.verify,
+        cleanup: file.cleanup,
+        data: file.data.clone(),
+        thresholds,
+        chaos,
+    })
+}
+
+/// A protocol that can't create keys is returned unchanged, so that the rest of the plan is checked.
+fn add_key_per_client(protocol: Arc<Protocol>, problems: &mut ProblemCollector) -> Arc<Protocol> {
+    if let Some(with_keys) = protocol::with_key_per_client(&protocol) {
+        return with_keys;
+    }
+    problems.add(
+        "key_per_client",
+        "is for the protocol insi. In your own protocol, capture “client_key” in “client_setup” \
+         instead",
+    );
+    protocol
+}
+
+/// The nodes that clients use, and the simulated cluster, if the plan is for one.
+fn resolve_nodes(
+    file: &PlanFile,
+    problems: &mut ProblemCollector,
+) -> (Vec<NodeConfig>, Option<SimCluster>) {
+    if file.cluster.protocol == SIMULATED_PROTOCOL {
+        return resolve_simulated_cluster(file, problems);
+    }
+    let nodes = validate_nodes(&file.cluster.nodes, problems);
+    if file.cluster.sim.is_some() {
         problems.add(
             "cluster.sim",
             "belongs to a simulated cluster: set \"protocol\": \"sim\", or leave it out",
         );
     }
-    let trusted_origins = validate_trusted_origins(&file.cluster, is_simulated, &mut problems);
-    let load = validate_load(&file.load, &mut problems);
-    let mix = validate_mix(file, protocol.as_deref(), &mut problems);
-    let keys = file.keys;
+    (nodes, None)
+}
+
+fn validate_keys(keys: &KeyValueConfig, problems: &mut ProblemCollector) {
     problems.check_field_range("keys.space", f64::from(keys.space));
     problems.check_field_range("keys.first", f64::from(keys.first));
     problems.check_field_range("keys.known", f64::from(keys.known));
     problems.check_field_range("keys.value_bytes", f64::from(keys.value_bytes));
     problems.check_field_range("keys.exponent", keys.exponent);
-    if let Some(protocol) = &protocol {
-        validate_workload(file, protocol, &mut problems);
-    }
-    problems.check_field_range("subscribers", f64::from(file.subscribers));
-    if file.subscribers > 0 && protocol.as_ref().is_some_and(|d| !d.supports_event_subscriptions())
-    {
-        problems.add("subscribers", "this protocol has no event stream to listen to: write 0");
-    }
-    let subscriber_limit = max_subscribers_within_connection_limit(&nodes);
-    if protocol.as_ref().is_some_and(|d| d.stream_occupies_connection())
-        && file.subscribers > subscriber_limit
-    {
-        problems.add(
-            "subscribers",
-            format!(
-                "each uses one of the browser's six connections to an address: up to \
-                 {subscriber_limit} here"
-            ),
-        );
-    }
-    let thresholds =
-        line_rules::parse_thresholds(&file.thresholds, protocol.as_deref(), &mut problems);
-    let chaos = line_rules::parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
-    if file.send_to_leader && protocol.as_ref().is_some_and(|d| !d.supports_leader_discovery()) {
-        problems.add("send_to_leader", "nodes of this protocol do not name a leader: leave it out");
-    }
-    match (protocol, problems.list.is_empty()) {
-        (Some(protocol), true) => require_consent_for_listed_records(Plan {
-            name: file.name.trim().to_string(),
-            seed: file.seed,
-            cluster: ClusterConfig {
-                protocol,
-                nodes,
-                trusted_origins,
-                traceparent: file.cluster.traceparent,
-                sim,
-            },
-            load,
-            mix,
-            keys,
-            disable_leader_stickiness: file.disable_leader_stickiness,
-            send_to_leader: file.send_to_leader,
-            subscribers: file.subscribers,
-            verify: file.verify,
-            cleanup: file.cleanup,
-            data: file.data.clone(),
-            thresholds,
-            chaos,
-        }),
-        _ => Err(problems.list),
-    }
 }
 
 /// A larger preload is probably a mistake, and could fill the disks of a shared system.
@@ -139,37 +138,6 @@ fn validate_workload(file: &PlanFile, protocol: &Protocol, problems: &mut Proble
             ),
         );
     }
-}
-
-/// The maximum number of subscribers if each stream occupies a connection. Subscribers are assigned
-/// round-robin to nodes, and within a node to its addresses. Each address keeps one connection for
-/// requests. Addresses with the same origin share its six connections.
-fn max_subscribers_within_connection_limit(nodes: &[NodeConfig]) -> u32 {
-    let extra_addresses: Vec<Vec<&BaseUrl>> =
-        nodes.iter().map(|n| n.request_target_urls().collect()).collect();
-    let sharing = |extra_address: &BaseUrl| {
-        extra_addresses
-            .iter()
-            .flatten()
-            .filter(|other| other.without_path() == extra_address.without_path())
-            .count()
-            .max(1)
-    };
-    let mut taken: Vec<Vec<usize>> = extra_addresses.iter().map(|l| vec![0; l.len()]).collect();
-    for listener in 0..1_000 {
-        let node = listener % nodes.len().max(1);
-        let Some(node_addresses) = extra_addresses.get(node).filter(|l| !l.is_empty()) else {
-            return 0;
-        };
-        let address_index = listener / nodes.len().max(1) % node_addresses.len();
-        taken[node][address_index] += 1;
-        if taken[node][address_index]
-            >= (CONNECTIONS_PER_ORIGIN / sharing(node_addresses[address_index])).max(1)
-        {
-            return listener as u32;
-        }
-    }
-    1_000
 }
 
 /// The protocol that a plan refers to, or contains.
@@ -247,99 +215,6 @@ fn resolve_simulated_cluster(
     (selected, sim)
 }
 
-fn validate_load(file: &LoadSection, problems: &mut ProblemCollector) -> LoadConfig {
-    problems.check_field_range("load.entities", f64::from(file.clients));
-    problems.check_field_range("load.warmup_s", file.warmup_s);
-    problems.check_field_range("load.duration_s", file.duration_s);
-    problems.check_field_range("load.timeout_ms", file.timeout_ms);
-    problems.check_field_range("load.queue_max", f64::from(file.queue_max.unwrap_or(1)));
-    problems.check_field_range("load.requests", f64::from(file.requests));
-    if file.requests > 0 && file.warmup_s > 0.0 {
-        problems.add(
-            "load.warmup_s",
-            "must be 0 with a number of requests, because all of them are measured",
-        );
-    }
-    let model = match file.model.as_str() {
-        "open" => {
-            for (field, value) in
-                [("think_ms", file.think_ms), ("think_jitter_ms", file.think_jitter_ms)]
-            {
-                if value.is_some() {
-                    problems.add(
-                        &format!("load.{field}"),
-                        "belongs to the closed model: the open one has no think time",
-                    );
-                }
-            }
-            let rate_per_s =
-                file.rate_per_s.unwrap_or_else(|| numeric_field_default("load.rate_per_s"));
-            problems.check_field_range("load.rate_per_s", rate_per_s);
-            let arrivals = match file.arrivals.as_deref() {
-                None | Some("poisson") => ArrivalDistribution::Poisson,
-                Some("constant") => ArrivalDistribution::Constant,
-                Some(other) => {
-                    problems.add(
-                        "load.arrivals",
-                        format!("“{other}” is not known; choose poisson or constant"),
-                    );
-                    ArrivalDistribution::Poisson
-                }
-            };
-            LoadModel::Open { rate_per_s, arrivals }
-        }
-        model => {
-            if model != "closed" {
-                problems
-                    .add("load.model", format!("“{model}” is not known; choose closed or open"));
-            }
-            if file.queue_max.is_some() {
-                problems.add(
-                    "load.queue_max",
-                    "belongs to the open model: in the closed one, the number of clients limits \
-                     the queue",
-                );
-            }
-            if file.rate_per_s.is_some() || file.arrivals.is_some() {
-                problems
-                    .add("load.rate_per_s", "belongs to the open model: set \"model\": \"open\"");
-            }
-            let [think, jitter] =
-                [("load.think_ms", file.think_ms), ("load.think_jitter_ms", file.think_jitter_ms)]
-                    .map(|(path, ms)| {
-                        let ms = ms.unwrap_or_else(|| numeric_field_default(path));
-                        problems.check_field_range(path, ms);
-                        ms
-                    });
-            LoadModel::Closed {
-                think: Micros::from_millis(think),
-                jitter: Micros::from_millis(jitter),
-            }
-        }
-    };
-    let mut load = LoadConfig {
-        model,
-        clients: file.clients,
-        warmup: Micros::from_secs(file.warmup_s),
-        duration: Micros::from_secs(file.duration_s),
-        requests: Some(file.requests).filter(|count| *count > 0),
-        timeout: Micros::from_millis(file.timeout_ms),
-        queue_max: file.queue_max.unwrap_or(DEFAULT_QUEUE_CAPACITY),
-        failover: file.failover.unwrap_or(true),
-        stages: stages::validate_stages(file, problems),
-    };
-    if !load.stages.is_empty() {
-        // Stages determine the duration, and the number of clients or the rate.
-        let peak_level = load.stages.iter().map(|s| s.target).fold(0.0, f64::max);
-        load.duration = stages::total_duration(&load.stages) - load.warmup;
-        match &mut load.model {
-            LoadModel::Closed { .. } => load.clients = peak_level as u32,
-            LoadModel::Open { rate_per_s, .. } => *rate_per_s = peak_level,
-        }
-    }
-    load
-}
-
 fn validate_mix(
     file: &PlanFile,
     protocol: Option<&Protocol>,
@@ -356,24 +231,23 @@ fn validate_mix(
         }
         problems.check_field_range(&format!("mix.{name}"), f64::from(*weight));
     }
-    for (name, weight) in weights.iter_mut().filter(|_| !file.mix.is_empty()) {
-        *weight = file.mix.get(name).copied().unwrap_or_default();
+    if !file.mix.is_empty() {
+        for (name, weight) in &mut weights {
+            *weight = file.mix.get(name).copied().unwrap_or_default();
+        }
     }
+
     let operations = protocol.operations();
-    for (operation, (name, _)) in
-        operations.iter().zip(&weights).filter(|(_, (_, weight))| *weight > 0)
-    {
-        let has_provider = operations.iter().any(|other| {
-            other.fills_pool
-                && other.named_pool() == operation.named_pool()
-                && other.pass_names.is_empty()
-        });
-        let missing = match operation.pass_names.first() {
-            Some(value) => format!("${{{value}}}"),
-            None if operation.named_pool().is_some() && !has_provider => "a key of its pool".into(),
-            None => continue,
-        };
-        problems.add(&format!("mix.{name}"), format!("“{name}” needs {missing} from an earlier step: put it into a flow, and give only that a weight"));
+    for (operation, (name, weight)) in operations.iter().zip(&weights) {
+        if *weight > 0
+            && let Some(missing) = describe_missing_input(operation, operations)
+        {
+            let text = format!(
+                "“{name}” needs {missing} from an earlier step: put it into a flow, and give only \
+                 that a weight"
+            );
+            problems.add(&format!("mix.{name}"), text);
+        }
     }
     if weights.iter().all(|(_, weight)| *weight == 0) {
         problems.add("mix", "every weight is 0: give at least one operation a weight");
@@ -381,23 +255,38 @@ fn validate_mix(
     weights
 }
 
+/// What an operation lacks if it is sent outside a flow.
+fn describe_missing_input(operation: &Operation, operations: &[Operation]) -> Option<String> {
+    if let Some(value) = operation.pass_names.first() {
+        return Some(format!("${{{value}}}"));
+    }
+    let pool = operation.named_pool()?;
+    let has_provider = operations.iter().any(|other| other.provides_keys_of(pool));
+    if has_provider { None } else { Some("a key of its pool".into()) }
+}
+
+/// From version 3, a protocol must state that an operation may change records from a list.
 fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
     let protocol = plan.cluster.protocol.source_file();
+    if protocol.version < 3 {
+        return Ok(plan);
+    }
+
+    let changing = plan.operations_changing_existing_records();
     let mut problems = ProblemCollector::default();
-    let changing = if protocol.version >= 3 {
-        plan.operations_changing_existing_records()
-    } else {
-        Vec::new()
-    };
     for (index, spec) in protocol.operations.iter().enumerate() {
         let has_listed_value = plan
             .steps_in_mix()
             .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
-        if changing.contains(&(&spec.name, ExistingRecords::Listed))
-            && (spec.changes_pool_item() || has_listed_value)
-            && !spec.changes_listed_records
-        {
-            problems.add(&format!("cluster.custom.operations.{index}"), format!(r#"“{}” would update or delete existing records, whose IDs come from a list. Add "changes_listed_records": true to allow that, or take the IDs from a create"#, spec.name));
+        let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
+            && (spec.changes_pool_item() || has_listed_value);
+        if needs_consent && !spec.changes_listed_records {
+            let text = format!(
+                "“{}” would update or delete existing records, whose IDs come from a list. Add \
+                 \"changes_listed_records\": true to allow that, or take the IDs from a create",
+                spec.name
+            );
+            problems.add(&format!("cluster.custom.operations.{index}"), text);
         }
     }
     if problems.list.is_empty() { Ok(plan) } else { Err(problems.list) }
@@ -405,9 +294,13 @@ fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<Validation
 
 #[cfg(test)]
 mod tests {
+    use fwit_quantities::units::Micros;
     use proptest::prelude::*;
 
-    use super::super::{KeyValueConfig, preset_plan, serialization};
+    use super::super::{
+        ArrivalDistribution, DEFAULT_QUEUE_CAPACITY, LoadConfig, LoadModel, preset_plan,
+        serialization,
+    };
     use super::*;
 
     fn problem_field_paths(problems: &[ValidationProblem]) -> Vec<&str> {

@@ -4,7 +4,7 @@ use serde_json::{Map, Value};
 
 use super::Plan;
 use super::serialization::{parse_plan, to_plan_file};
-use super::spellings::{Conversion, PLAN_SPELLINGS, for_each_object};
+use super::spellings::{Conversion, PLAN_SPELLINGS, Spelling, for_each_object};
 use crate::{json, yaml};
 
 /// Each field that may be a default costs one reading of the plan.
@@ -35,7 +35,7 @@ pub fn plan_to_yaml(plan: &Plan) -> Result<String, String> {
 }
 
 fn use_written_names(root: &mut Value) {
-    for (parent, written, saved, conversion) in PLAN_SPELLINGS {
+    for Spelling { object: parent, written, saved, conversion } in PLAN_SPELLINGS {
         let convert = |value: Value| match (conversion, value.as_f64()) {
             (Conversion::Negation, _) => (value == false).into(),
             (Conversion::Seconds, Some(s)) => format!("{s}s").into(),

@@ -50,91 +50,103 @@ pub(in crate::plan) const LOSES_VALUES_PRESET: &str = "loses values";
 
 /// The simulated cluster with this name.
 pub fn preset_sim_cluster(name: &str) -> Option<SimCluster> {
-    let delay = |mean_ms, jitter_ms| SimRoundTrip { mean_ms, jitter_ms };
-    let lognormal = |mean_ms, sigma| ServiceTime {
-        shape: DistributionShape::Lognormal,
-        sigma,
-        ..ServiceTime::exponential(mean_ms)
+    let cluster = match name {
+        "three regions" => three_regions(),
+        "busy leader" => busy_leader(),
+        "drifting" => SimCluster {
+            drift: ServiceTimeDrift { per_minute: 1.02, sigma: 0.01, persistence: 0.98 },
+            ..busy_leader()
+        },
+        "no difference" => SimCluster {
+            nodes: vec![node("n1", round_trip(5.0, 1.0))],
+            fsync: lognormal(2.0, 0.5),
+            ..shared_parameters()
+        },
+        LOSES_VALUES_PRESET => loses_values(),
+        _ => return None,
     };
-    let node = |name: &str, distance, read, write| SimNode {
+    Some(cluster)
+}
+
+fn three_regions() -> SimCluster {
+    let regional_node = |name: &str, distance| SimNode {
+        read: lognormal(1.0, 0.4),
+        write: lognormal(3.0, 0.4),
+        ..node(name, distance)
+    };
+    SimCluster {
+        nodes: vec![
+            regional_node("leader-far", round_trip(80.0, 4.0)),
+            regional_node("near-1", round_trip(40.0, 2.0)),
+            regional_node("near-2", round_trip(40.0, 2.0)),
+        ],
+        between: round_trip(95.0, 5.0),
+        fsync: lognormal(5.0, 0.3),
+        ..shared_parameters()
+    }
+}
+
+fn busy_leader() -> SimCluster {
+    SimCluster {
+        nodes: three_nearby_nodes(),
+        between: round_trip(2.0, 0.5),
+        fsync: lognormal(2.0, 0.5),
+        ..shared_parameters()
+    }
+}
+
+fn loses_values() -> SimCluster {
+    const CRASH_INTERVAL_S: f64 = 20.0;
+    const DOWNTIME_S: f64 = 10.0;
+    /// Enough for the ten minutes of the preset's plan.
+    const CRASHES: i32 = 30;
+
+    // The nodes crash in turn.
+    let outage = |number: i32| {
+        let at_s = CRASH_INTERVAL_S * f64::from(number);
+        let node = format!("n{}", (number - 1) % 3 + 1);
+        SimOutage { node, at_s, back_s: Some(at_s + DOWNTIME_S) }
+    };
+    SimCluster {
+        nodes: three_nearby_nodes(),
+        between: round_trip(60.0, 10.0),
+        fsync: lognormal(5.0, 0.5),
+        uncommitted_reads: true,
+        outages: (1..=CRASHES).map(outage).collect(),
+        ..shared_parameters()
+    }
+}
+
+fn shared_parameters() -> SimCluster {
+    // Blobs take longer than values, the cache is faster.
+    let factors = [("blob_set", 1.5), ("blob_get", 1.5), ("cache_set", 0.8)];
+    SimCluster {
+        factors: BTreeMap::from(factors.map(|(op, factor)| (op.to_string(), factor))),
+        events: SimEventDelivery { delay: round_trip(2.0, 1.0), ..SimEventDelivery::default() },
+        ..SimCluster::default()
+    }
+}
+
+fn three_nearby_nodes() -> Vec<SimNode> {
+    (1..=3).map(|i| node(&format!("n{i}"), round_trip(1.0, 0.3))).collect()
+}
+
+fn node(name: &str, distance: SimRoundTrip) -> SimNode {
+    SimNode {
         name: name.into(),
         distance,
-        read,
-        write,
+        read: ServiceTime::exponential(0.4),
+        write: ServiceTime::exponential(2.0),
         redirect: ServiceTime::exponential(0.15),
-    };
-    // Blobs take longer than values, the cache is faster.
-    let factors: BTreeMap<String, f64> = [("blob_set", 1.5), ("blob_get", 1.5), ("cache_set", 0.8)]
-        .map(|(op, f)| (op.to_string(), f))
-        .into();
-    let events = SimEventDelivery { delay: delay(2.0, 1.0), ..SimEventDelivery::default() };
-    let base = SimCluster { factors, events, ..SimCluster::default() };
-    let side_by_side = || {
-        (1..=3)
-            .map(|i| {
-                node(
-                    &format!("n{i}"),
-                    delay(1.0, 0.3),
-                    ServiceTime::exponential(0.4),
-                    ServiceTime::exponential(2.0),
-                )
-            })
-            .collect()
-    };
-    match name {
-        "three regions" => {
-            let read = lognormal(1.0, 0.4);
-            let write = lognormal(3.0, 0.4);
-            Some(SimCluster {
-                nodes: vec![
-                    node("leader-far", delay(80.0, 4.0), read, write),
-                    node("near-1", delay(40.0, 2.0), read, write),
-                    node("near-2", delay(40.0, 2.0), read, write),
-                ],
-                between: delay(95.0, 5.0),
-                fsync: lognormal(5.0, 0.3),
-                ..base
-            })
-        }
-        "busy leader" => Some(SimCluster {
-            nodes: side_by_side(),
-            between: delay(2.0, 0.5),
-            fsync: lognormal(2.0, 0.5),
-            ..base
-        }),
-        "drifting" => Some(SimCluster {
-            nodes: side_by_side(),
-            between: delay(2.0, 0.5),
-            fsync: lognormal(2.0, 0.5),
-            drift: ServiceTimeDrift { per_minute: 1.02, sigma: 0.01, persistence: 0.98 },
-            ..base
-        }),
-        "no difference" => Some(SimCluster {
-            nodes: vec![node(
-                "n1",
-                delay(5.0, 1.0),
-                ServiceTime::exponential(0.4),
-                ServiceTime::exponential(2.0),
-            )],
-            fsync: lognormal(2.0, 0.5),
-            ..base
-        }),
-        LOSES_VALUES_PRESET => Some(SimCluster {
-            nodes: side_by_side(),
-            between: delay(60.0, 10.0),
-            fsync: lognormal(5.0, 0.5),
-            uncommitted_reads: true,
-            outages: (1..=30)
-                .map(|i| SimOutage {
-                    node: format!("n{}", (i - 1) % 3 + 1),
-                    at_s: 20.0 * f64::from(i),
-                    back_s: Some(20.0 * f64::from(i) + 10.0),
-                })
-                .collect(),
-            ..base
-        }),
-        _ => None,
     }
+}
+
+fn round_trip(mean_ms: f64, jitter_ms: f64) -> SimRoundTrip {
+    SimRoundTrip { mean_ms, jitter_ms }
+}
+
+fn lognormal(mean_ms: f64, sigma: f64) -> ServiceTime {
+    ServiceTime { shape: DistributionShape::Lognormal, sigma, ..ServiceTime::exponential(mean_ms) }
 }
 
 #[cfg(test)]

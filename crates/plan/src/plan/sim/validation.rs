@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::super::problem::{MAX_NAME_CHARS, ProblemCollector};
+use super::super::problem::ProblemCollector;
 use super::{
     DistributionShape, SIM_PRESETS, ServiceTime, SimCluster, SimRoundTrip, preset_sim_cluster,
 };
@@ -10,6 +10,13 @@ use super::{
 const MAX_SIM_NODES: usize = 64;
 /// Upper limit of every duration parameter.
 const MAX_DURATION_MS: f64 = 600_000.0;
+const MAX_OUTAGES: usize = 1_000;
+
+// The other limits only reject values that must be mistakes.
+const MAX_OUTAGE_TIME_S: f64 = 1e6;
+/// Of a rate per second, a burst, and the connections.
+const MAX_REQUESTS: f64 = 1e6;
+const MAX_OPERATION_FACTOR: f64 = 1_000.0;
 
 /// The parameters of a plan's simulated cluster, or those of the first preset if the plan has none.
 pub fn validate_sim_cluster(
@@ -38,90 +45,93 @@ pub fn validate_sim_cluster(
 }
 
 fn validate_parameters(sim: &SimCluster, operations: &[&str], problems: &mut ProblemCollector) {
-    let path = |part: String| format!("cluster.sim.{part}");
+    validate_nodes(sim, problems);
+    if !sim.leader.trim().is_empty() {
+        require_node(sim, "cluster.sim.leader", &sim.leader, problems);
+    }
+    validate_network(sim, problems);
+    validate_service_time("cluster.sim.fsync", sim.fsync, problems);
+    validate_round_trip("cluster.sim.election", sim.election, problems);
+    validate_outages(sim, problems);
+
+    if let Some(limit) = sim.rate_limit {
+        problems.check_range("cluster.sim.rate_limit.per_s", limit.per_s, 0.01, MAX_REQUESTS);
+        problems.check_range("cluster.sim.rate_limit.burst", limit.burst, 1.0, MAX_REQUESTS);
+    }
+    if let Some(connections) = sim.connections {
+        problems.check_range("cluster.sim.connections", f64::from(connections), 1.0, MAX_REQUESTS);
+    }
+
+    validate_round_trip("cluster.sim.events.delay", sim.events.delay, problems);
+    problems.check_range("cluster.sim.events.loss", sim.events.loss, 0.0, 1.0);
+    problems.check_range("cluster.sim.events.duplication", sim.events.duplication, 0.0, 1.0);
+
+    problems.check_range("cluster.sim.drift.per_minute", sim.drift.per_minute, 0.5, 2.0);
+    problems.check_range("cluster.sim.drift.sigma", sim.drift.sigma, 0.0, 1.0);
+    problems.check_range("cluster.sim.drift.persistence", sim.drift.persistence, 0.0, 1.0);
+
+    validate_factors(sim, operations, problems);
+}
+
+fn validate_nodes(sim: &SimCluster, problems: &mut ProblemCollector) {
     if sim.nodes.is_empty() {
         problems.add("cluster.sim.nodes", "there is no node: describe at least one");
     }
     if sim.nodes.len() > MAX_SIM_NODES {
-        problems.add(
-            "cluster.sim.nodes",
-            format!("{} nodes are too many: up to {MAX_SIM_NODES}", sim.nodes.len()),
-        );
+        let text = format!("{} nodes are too many: up to {MAX_SIM_NODES}", sim.nodes.len());
+        problems.add("cluster.sim.nodes", text);
     }
     let mut names = BTreeSet::new();
     for (i, node) in sim.nodes.iter().enumerate() {
-        let name = sim.node_name(i);
-        let field_path = path(format!("nodes.{i}"));
-        if name.chars().count() > MAX_NAME_CHARS {
-            problems.add(
-                &format!("{field_path}.name"),
-                format!("is longer than {MAX_NAME_CHARS} characters"),
-            );
-        }
-        if !names.insert(name.clone()) {
-            problems.add(
-                &format!("{field_path}.name"),
-                format!("“{name}” is the name of another node too"),
-            );
-        }
-        validate_round_trip(&format!("{field_path}.distance"), node.distance, problems);
-        validate_service_time(&format!("{field_path}.read"), node.read, problems);
-        validate_service_time(&format!("{field_path}.write"), node.write, problems);
-        validate_service_time(&format!("{field_path}.redirect"), node.redirect, problems);
+        let path = format!("cluster.sim.nodes.{i}");
+        problems.check_node_name(&format!("{path}.name"), &sim.node_name(i), &mut names);
+        validate_round_trip(&format!("{path}.distance"), node.distance, problems);
+        validate_service_time(&format!("{path}.read"), node.read, problems);
+        validate_service_time(&format!("{path}.write"), node.write, problems);
+        validate_service_time(&format!("{path}.redirect"), node.redirect, problems);
     }
-    let check_node_name = |field: String, name: &str, problems: &mut ProblemCollector| {
-        if sim.node_index(name).is_none() {
-            problems.add(&path(field), format!("“{name}” is not a node of this cluster"));
-        }
-    };
-    if !sim.leader.trim().is_empty() {
-        check_node_name("leader".into(), &sim.leader, problems);
-    }
+}
+
+fn validate_network(sim: &SimCluster, problems: &mut ProblemCollector) {
     validate_round_trip("cluster.sim.between", sim.between, problems);
     for (i, link) in sim.links.iter().enumerate() {
-        check_node_name(format!("links.{i}.from"), &link.from, problems);
-        check_node_name(format!("links.{i}.to"), &link.to, problems);
-        validate_round_trip(&path(format!("links.{i}.delay")), link.delay, problems);
+        let path = format!("cluster.sim.links.{i}");
+        require_node(sim, &format!("{path}.from"), &link.from, problems);
+        require_node(sim, &format!("{path}.to"), &link.to, problems);
+        validate_round_trip(&format!("{path}.delay"), link.delay, problems);
     }
-    validate_service_time("cluster.sim.fsync", sim.fsync, problems);
-    validate_round_trip("cluster.sim.election", sim.election, problems);
+}
+
+fn validate_outages(sim: &SimCluster, problems: &mut ProblemCollector) {
     for (i, outage) in sim.outages.iter().enumerate() {
-        check_node_name(format!("outages.{i}.node"), &outage.node, problems);
-        problems.check_range(&path(format!("outages.{i}.at_s")), outage.at_s, 0.0, 1e6);
-        if let Some(back) = outage.back_s {
-            problems.check_range(
-                &path(format!("outages.{i}.back_s")),
-                back,
-                outage.at_s.max(0.0),
-                1e6,
-            );
+        let path = format!("cluster.sim.outages.{i}");
+        require_node(sim, &format!("{path}.node"), &outage.node, problems);
+        problems.check_range(&format!("{path}.at_s"), outage.at_s, 0.0, MAX_OUTAGE_TIME_S);
+        if let Some(back_s) = outage.back_s {
+            let earliest_s = outage.at_s.max(0.0);
+            problems.check_range(&format!("{path}.back_s"), back_s, earliest_s, MAX_OUTAGE_TIME_S);
         }
     }
-    if sim.outages.len() > 1_000 {
-        problems.add("cluster.sim.outages", "more than 1000 outages are too many");
+    if sim.outages.len() > MAX_OUTAGES {
+        problems
+            .add("cluster.sim.outages", format!("more than {MAX_OUTAGES} outages are too many"));
     }
-    if let Some(limit) = sim.rate_limit {
-        problems.check_range("cluster.sim.rate_limit.per_s", limit.per_s, 0.01, 1e6);
-        problems.check_range("cluster.sim.rate_limit.burst", limit.burst, 1.0, 1e6);
-    }
-    if let Some(connections) = sim.connections {
-        problems.check_range("cluster.sim.connections", f64::from(connections), 1.0, 1e6);
-    }
-    validate_round_trip("cluster.sim.events.delay", sim.events.delay, problems);
-    problems.check_range("cluster.sim.events.loss", sim.events.loss, 0.0, 1.0);
-    problems.check_range("cluster.sim.events.duplication", sim.events.duplication, 0.0, 1.0);
-    problems.check_range("cluster.sim.drift.per_minute", sim.drift.per_minute, 0.5, 2.0);
-    problems.check_range("cluster.sim.drift.sigma", sim.drift.sigma, 0.0, 1.0);
-    problems.check_range("cluster.sim.drift.persistence", sim.drift.persistence, 0.0, 1.0);
+}
+
+fn validate_factors(sim: &SimCluster, operations: &[&str], problems: &mut ProblemCollector) {
     for (op, factor) in &sim.factors {
-        let field_path = path(format!("factors.{op}"));
+        let path = format!("cluster.sim.factors.{op}");
         if !operations.contains(&op.as_str()) {
-            problems.add(
-                &field_path,
-                format!("is not an operation; there are: {}", operations.join(", ")),
-            );
+            problems
+                .add(&path, format!("is not an operation; there are: {}", operations.join(", ")));
         }
-        problems.check_range(&field_path, *factor, 0.0, 1_000.0);
+        problems.check_range(&path, *factor, 0.0, MAX_OPERATION_FACTOR);
+    }
+}
+
+fn require_node(sim: &SimCluster, field_path: &str, name: &str, problems: &mut ProblemCollector) {
+    if sim.node_index(name).is_none() {
+        problems.add(field_path, format!("“{name}” is not a node of this cluster"));
     }
 }
 

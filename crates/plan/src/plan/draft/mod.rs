@@ -1,17 +1,20 @@
 //! The unparsed contents of the plan form. All fields are validated together, so that every invalid
 //! one can be marked at once.
 
+mod stored;
+mod to_file;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::DataFileEntry;
-use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, find_plan_field, scalar_fields};
-use super::serialization::{self, ClusterSection, LoadSection, NodeEntry, PlanFile, StageEntry};
-use super::{Plan, SimCluster, ValidationProblem, sim_node_index, stages, validate_plan};
-use crate::protocol::file::ProtocolFile;
+use self::stored::StoredDraft;
+use super::fields::{CLOSED_MODEL, OPEN_MODEL, PlanField, scalar_fields};
+use super::serialization::{self, NodeEntry, PlanFile};
+use super::{DataFileEntry, Plan, SimCluster, ValidationProblem, stages, validate_plan};
+use crate::json::to_pretty_string;
 use crate::protocol::{CUSTOM_PROTOCOL, Protocol, SIMULATED_PROTOCOL, built_in_protocol};
 
 pub const KEY_PER_CLIENT_FIELD: &str = "key_per_client";
@@ -67,11 +70,18 @@ pub struct NodeDraft {
     pub admin: Option<String>,
 }
 
+impl NodeDraft {
+    fn from_entry(entry: NodeEntry) -> NodeDraft {
+        let NodeEntry { name, url, extra_addresses, raft, admin } = entry;
+        NodeDraft { name, url, extra_addresses: extra_addresses.join("\n"), raft, admin }
+    }
+}
+
 impl PlanDraft {
     /// The form for a plan.
     pub fn from_plan(plan: &Plan) -> PlanDraft {
         let file = serialization::to_plan_file(plan);
-        let values = serde_json::to_value(&file).unwrap_or_default();
+        let texts = scalar_field_texts(&file);
         // A simulated cluster determines its nodes. They are only listed if the plan uses some of
         // them.
         let nodes_are_implied =
@@ -80,37 +90,17 @@ impl PlanDraft {
         let mut draft = PlanDraft {
             name: file.name,
             protocol: file.cluster.protocol,
-            nodes: nodes
-                .into_iter()
-                .map(|n| NodeDraft {
-                    name: n.name,
-                    raft: n.raft,
-                    admin: n.admin,
-                    url: n.url,
-                    extra_addresses: n.extra_addresses.join("\n"),
-                })
-                .collect(),
+            nodes: nodes.into_iter().map(NodeDraft::from_entry).collect(),
             trusted_origins: file.cluster.trusted_origins.join("\n"),
             sim: file.cluster.sim.as_ref().map(sim_cluster_to_json).unwrap_or_default(),
-            custom: file
-                .cluster
-                .custom
-                .as_ref()
-                .map(crate::json::to_pretty_string)
-                .unwrap_or_default(),
+            custom: file.cluster.custom.as_ref().map(to_pretty_string).unwrap_or_default(),
             mix: plan.mix.iter().map(|(op, weight)| (op.clone(), weight.to_string())).collect(),
             stages: stages::format_stages(&plan.load.stages),
             thresholds: file.thresholds.join("\n"),
             data: file.data,
             native: None,
             chaos: file.chaos.as_deref().unwrap_or_default().join("\n"),
-            texts: scalar_fields_except_name()
-                .map(|field| {
-                    let value = values.pointer(&to_json_pointer(&field.path));
-                    let text = value.map_or_else(|| field.default.into(), value_to_form_text);
-                    (field.path.to_string(), text)
-                })
-                .collect(),
+            texts,
         };
         if plan.send_to_leader && plan.needs_sending_to_leader() {
             draft.send_sticky_clients_to_leader();
@@ -257,96 +247,6 @@ impl PlanDraft {
         let is_built_in = self.protocol != CUSTOM_PROTOCOL && !self.is_simulated();
         self.set_field_text("cleanup", is_built_in.to_string());
     }
-
-    /// The draft keeps the entries of other files, in case an edit makes the protocol use them
-    /// again.
-    fn used_data_entries(&self) -> BTreeMap<String, DataFileEntry> {
-        let mut data = self.data.clone();
-        if !data.is_empty() {
-            let protocol = self.resolve_protocol();
-            let used = protocol.as_deref().map(Protocol::data_file_names).unwrap_or_default();
-            data.retain(|name, _| used.contains(name.as_str()));
-        }
-        data
-    }
-
-    fn to_plan_file(&self, problems: &mut Vec<ValidationProblem>) -> PlanFile {
-        let simulated = self.is_simulated();
-        let mut parser = DraftFieldParser { problems };
-        let nodes = self
-            .nodes
-            .iter()
-            // The draft keeps the addresses of a real cluster until that is selected again.
-            .filter(|n| !simulated || sim_node_index(&n.url).is_some())
-            .map(|n| NodeEntry {
-                name: n.name.clone(),
-                url: n.url.clone(),
-                raft: n.raft.clone(),
-                admin: n.admin.clone(),
-                // They only serve to get more connections from a browser.
-                extra_addresses: if self.native.is_some() {
-                    Vec::new()
-                } else {
-                    split_on_whitespace(&n.extra_addresses)
-                },
-            });
-        let weights = self.mix.iter().map(|(op, weight)| {
-            let value =
-                parser.parse_field(&format!("mix.{op}"), weight).and_then(|value| value.as_u64());
-            (op.clone(), value.and_then(|weight| u32::try_from(weight).ok()).unwrap_or(1))
-        });
-        let mix = weights.collect();
-        let file = PlanFile {
-            name: self.name.clone(),
-            cluster: ClusterSection {
-                protocol: self.protocol.clone(),
-                nodes: nodes.collect(),
-                traceparent: false,
-                trusted_origins: if simulated {
-                    Vec::new()
-                } else {
-                    split_on_whitespace(&self.trusted_origins)
-                },
-                sim: if simulated { parser.parse_sim_cluster(&self.sim) } else { None },
-                custom: if self.protocol == CUSTOM_PROTOCOL {
-                    parser.parse_custom_protocol(&self.custom)
-                } else {
-                    None
-                },
-            },
-            load: LoadSection {
-                stages: parser.parse_stages(&self.stages, self.is_open_model()),
-                ..LoadSection::default()
-            },
-            mix,
-            chaos: (!self.chaos.trim().is_empty())
-                .then(|| self.chaos.lines().map(ToString::to_string).collect()),
-            thresholds: self.thresholds.lines().map(ToString::to_string).collect(),
-            data: self.used_data_entries(),
-            ..PlanFile::default()
-        };
-        let mut values = serde_json::to_value(&file).unwrap_or_default();
-        for field in
-            scalar_fields_except_name().filter(|field| field.applies_to_model(self.load_model()))
-        {
-            let text = self.texts.get(&*field.path).map_or(field.default, String::as_str);
-            if field.path == SEND_TO_LEADER_FIELD && text == FOLLOWS_STICKINESS {
-                continue;
-            }
-            if let Some(value) = parser.parse_field(&field.path, text) {
-                let (section, name) = field.path.rsplit_once('.').unwrap_or(("", &field.path));
-                let section =
-                    if section.is_empty() { Some(&mut values) } else { values.get_mut(section) };
-                if let Some(Value::Object(section)) = section {
-                    section.insert(name.to_string(), value);
-                }
-            }
-        }
-        serde_json::from_value(values).unwrap_or_else(|error| {
-            problems.push(ValidationProblem::new("", error.to_string()));
-            file
-        })
-    }
 }
 
 /// The fields whose texts are in [`PlanDraft::texts`].
@@ -354,8 +254,16 @@ fn scalar_fields_except_name() -> impl Iterator<Item = &'static PlanField> {
     scalar_fields().filter(|field| field.path != "name")
 }
 
-fn to_json_pointer(path: &str) -> String {
-    format!("/{}", path.replace('.', "/"))
+/// The contents of [`PlanDraft::texts`] for a plan file.
+fn scalar_field_texts(file: &PlanFile) -> BTreeMap<String, String> {
+    let json = serde_json::to_value(file).unwrap_or_default();
+    let mut texts = BTreeMap::new();
+    for field in scalar_fields_except_name() {
+        let value = json.pointer(&format!("/{}", field.path.replace('.', "/")));
+        let text = value.map_or_else(|| field.default.into(), value_to_form_text);
+        texts.insert(field.path.to_string(), text);
+    }
+    texts
 }
 
 /// A value of a plan file as text.
@@ -368,124 +276,9 @@ fn value_to_form_text(value: &Value) -> String {
     }
 }
 
-fn split_on_whitespace(text: &str) -> Vec<String> {
-    text.split_whitespace().map(ToString::to_string).collect()
-}
-
-/// A draft from a tab's session storage, possibly written by an earlier version.
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct StoredDraft {
-    name: String,
-    dialect: String,
-    nodes: Vec<NodeDraft>,
-    trusted_origins: String,
-    sim: String,
-    custom: String,
-    mix: Vec<(String, String)>,
-    stages: String,
-    thresholds: String,
-    chaos: String,
-    data: BTreeMap<String, DataFileEntry>,
-    texts: BTreeMap<String, String>,
-    /// Fields that earlier versions stored under individual names.
-    #[serde(flatten)]
-    legacy_fields: BTreeMap<String, Value>,
-}
-
-impl From<StoredDraft> for PlanDraft {
-    fn from(stored: StoredDraft) -> PlanDraft {
-        let earlier = |field: &PlanField| {
-            let name = match &*field.path {
-                "load.model" => {
-                    let open = stored.legacy_fields.get("open")? == &Value::Bool(true);
-                    return Some(if open { OPEN_MODEL } else { CLOSED_MODEL }.to_string());
-                }
-                "load.failover" => {
-                    return Some(
-                        (stored.legacy_fields.get("no_failover")? == &Value::Bool(false))
-                            .to_string(),
-                    );
-                }
-                "keys.space" => "key_space",
-                "keys.known" => "known_keys",
-                "keys.first" => "first_key",
-                path => path.rsplit('.').next()?,
-            };
-            stored.legacy_fields.get(name).map(value_to_form_text)
-        };
-        let text = |field: &PlanField| {
-            let known = stored.texts.get(&*field.path).cloned().or_else(|| earlier(field));
-            (field.path.to_string(), known.unwrap_or_else(|| field.default.into()))
-        };
-        PlanDraft {
-            texts: scalar_fields_except_name().map(text).collect(),
-            name: stored.name,
-            protocol: stored.dialect,
-            nodes: stored.nodes,
-            trusted_origins: stored.trusted_origins,
-            sim: stored.sim,
-            custom: stored.custom,
-            mix: stored.mix,
-            stages: stored.stages,
-            thresholds: stored.thresholds,
-            chaos: stored.chaos,
-            data: stored.data,
-            native: None,
-        }
-    }
-}
-
 /// A simulated cluster's parameters, as text for the form.
 pub fn sim_cluster_to_json(sim: &SimCluster) -> String {
-    crate::json::to_pretty_string(sim)
-}
-
-struct DraftFieldParser<'a> {
-    problems: &'a mut Vec<ValidationProblem>,
-}
-
-impl DraftFieldParser<'_> {
-    /// The value of a field in the plan file.
-    fn parse_field(&mut self, path: &str, text: &str) -> Option<Value> {
-        let read = find_plan_field(path)?.parse_value(text);
-        read.map_err(|message| self.problems.push(ValidationProblem::new(path, message))).ok()
-    }
-
-    fn parse_stages(&mut self, text: &str, is_open_model: bool) -> Vec<StageEntry> {
-        match stages::parse_stages(text) {
-            Ok(list) => list.iter().map(|s| StageEntry::from_stage(s, is_open_model)).collect(),
-            Err(message) => {
-                self.problems.push(ValidationProblem::new("load.stages", message));
-                Vec::new()
-            }
-        }
-    }
-
-    fn parse_sim_cluster(&mut self, text: &str) -> Option<SimCluster> {
-        if text.trim().is_empty() {
-            return None;
-        }
-        match crate::json::parse_json(text.as_bytes()) {
-            Ok(sim) => Some(sim),
-            Err(e) => {
-                self.problems
-                    .push(ValidationProblem::new("cluster.sim", format!("can't be read: {e}")));
-                None
-            }
-        }
-    }
-
-    fn parse_custom_protocol(&mut self, text: &str) -> Option<ProtocolFile> {
-        match crate::json::parse_object(text.as_bytes()) {
-            Ok(custom) => Some(custom),
-            Err(e) => {
-                self.problems
-                    .push(ValidationProblem::new("cluster.custom", format!("can't be read: {e}")));
-                None
-            }
-        }
-    }
+    to_pretty_string(sim)
 }
 
 #[cfg(test)]

@@ -1,0 +1,107 @@
+//! What a plan's mix implies: the operations that the load sends, and the records that they touch.
+
+use super::Plan;
+use crate::protocol::{
+    CleanupRule, ExistingRecords, Flow, FlowStep, KeyPool, Operation, OperationKind,
+};
+
+impl Plan {
+    /// The operations that the load sends: those with a weight above zero, those that provide
+    /// their keys, and the steps of flows.
+    pub fn operations_in_mix(&self) -> impl Iterator<Item = &Operation> {
+        let operations = self.cluster.protocol.operations();
+        let pools = operations
+            .iter()
+            .enumerate()
+            .filter(|(op, _)| self.has_weight(*op))
+            .filter_map(|(_, operation)| operation.named_pool());
+        let providers: Vec<usize> = pools.filter_map(|pool| self.key_provider(pool)).collect();
+        let is_sent = move |(op, _): &(usize, &Operation)| {
+            self.has_weight(*op)
+                || providers.contains(op)
+                || self.steps_in_mix().any(|step| step.op == *op)
+        };
+        operations.iter().enumerate().filter(is_sent).map(|(_, operation)| operation)
+    }
+
+    /// The flows with a weight above zero, and their indices.
+    pub fn flows_in_mix(&self) -> impl Iterator<Item = (usize, &Flow)> {
+        let protocol = &self.cluster.protocol;
+        protocol
+            .flows()
+            .iter()
+            .enumerate()
+            .filter(|(index, _)| self.has_weight(protocol.operations().len() + index))
+    }
+
+    pub fn steps_in_mix(&self) -> impl Iterator<Item = &FlowStep> {
+        self.flows_in_mix().flat_map(|(_, flow)| &flow.steps)
+    }
+
+    /// The names of the load's operations that may update or delete existing records.
+    pub fn operations_changing_existing_records(&self) -> Vec<(&str, ExistingRecords)> {
+        let protocol = &self.cluster.protocol;
+        let sent = Vec::from_iter(self.operations_in_mix());
+        let mut changing = Vec::new();
+        for (op, operation) in protocol.operations().iter().enumerate() {
+            if sent.iter().all(|other| other.name != operation.name) {
+                continue;
+            }
+            let steps = self.steps_in_mix().filter(|step| step.op == op);
+            let in_flows = steps.filter_map(|step| step.records.existing);
+            let by_itself = protocol.existing_records_changed_by(op, &sent);
+            if let Some(records) = in_flows.chain(by_itself).min() {
+                changing.push((operation.name.as_str(), records));
+            }
+        }
+        changing
+    }
+
+    /// Whether the load or the cleanup deletes the items that an operation creates.
+    pub fn deletes_items_of(&self, create: &Operation) -> bool {
+        let operations = self.cluster.protocol.operations();
+        let is_cleaned_up = self.cleanup && matches!(create.cleanup, CleanupRule::DeleteWith(_));
+        let deletes_from_pool = |(op, other): (usize, &Operation)| {
+            other.is_delete() && other.named_pool() == create.named_pool() && self.has_weight(op)
+        };
+        let deletes_in_flow = |step: &FlowStep| {
+            operations[step.op].is_delete()
+                && step.records.item_of.is_some_and(|op| operations[op].name == create.name)
+        };
+        is_cleaned_up
+            || operations.iter().enumerate().any(deletes_from_pool)
+            || self.steps_in_mix().any(deletes_in_flow)
+    }
+
+    /// `op` is an index of the mix.
+    pub fn has_weight(&self, op: usize) -> bool {
+        self.mix.get(op).is_some_and(|(_, weight)| *weight > 0)
+    }
+
+    /// The operation that a client sends when it needs a key of this named pool and has none. One
+    /// with a weight is preferred, and then a write.
+    pub fn key_provider(&self, pool: u8) -> Option<usize> {
+        let operations = self.cluster.protocol.operations().iter().enumerate();
+        let providers = operations.filter(|(_, operation)| operation.provides_keys_of(pool));
+        providers
+            .min_by_key(|(op, operation)| {
+                (!self.has_weight(*op), operation.kind == OperationKind::Read)
+            })
+            .map(|(op, _)| op)
+    }
+
+    /// The pool whose keys are written before the load, if the plan preloads them.
+    pub fn preloaded_pool(&self) -> Option<KeyPool> {
+        if !self.keys.preload {
+            return None;
+        }
+        let (_, pool) = self.cluster.protocol.preload_operation()?;
+        Some(pool)
+    }
+
+    /// Whether the load or the preloading stores values in this pool.
+    pub fn stores_in_pool(&self, pool: KeyPool) -> bool {
+        self.preloaded_pool() == Some(pool)
+            || self.operations_in_mix().any(|op| op.written_key_pool() == Some(pool))
+    }
+}
