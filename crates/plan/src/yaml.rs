@@ -12,6 +12,8 @@ const MAX_VALUES: usize = 500_000;
 /// Limit of the text that anchors and aliases copy.
 const MAX_COPIED_BYTES: usize = 128 * 1024 * 1024;
 const MAX_NESTING_DEPTH: usize = 100;
+/// The parser's anchor for a value without one.
+const NO_ANCHOR: usize = 0;
 
 /// A list or a map that is not closed yet.
 enum UnclosedYamlCollection {
@@ -20,18 +22,32 @@ enum UnclosedYamlCollection {
     Map(Map<String, Value>, Option<String>),
 }
 
+struct OpenCollection {
+    content: UnclosedYamlCollection,
+    anchor: usize,
+    /// The hash of its path.
+    path: u64,
+}
+
+/// A value that aliases may copy.
+#[derive(Clone)]
+struct AnchoredValue {
+    value: Value,
+    /// The number of values in it, including itself.
+    size: usize,
+}
+
 #[derive(Default)]
 struct YamlToJsonBuilder {
-    open: Vec<(UnclosedYamlCollection, usize)>,
-    anchors: HashMap<usize, (Value, usize)>,
+    /// The outermost first.
+    open: Vec<OpenCollection>,
+    anchors: HashMap<usize, AnchoredValue>,
     value_count: usize,
     copied_bytes: usize,
     root: Option<Value>,
     /// Only for a file of fwit's own, which is read strictly: the line of each value, by the hash
     /// of its path.
     lines: Option<HashMap<u64, usize>>,
-    /// The hashes of the open collections' paths.
-    open_paths: Vec<u64>,
 }
 
 fn child_path(parent: u64, step: impl Hash) -> u64 {
@@ -80,8 +96,9 @@ pub fn to_json_text(text: &str) -> Result<String, String> {
             ));
         }
         // A field is on the line of its key.
-        if let (true, Some(path), Some(lines)) =
-            (is_value, reader.path_of_next_value(&event), &mut reader.lines)
+        if is_value
+            && let Some(path) = reader.path_of_next_value(&event)
+            && let Some(lines) = &mut reader.lines
         {
             lines.entry(path).or_insert(line);
         }
@@ -101,33 +118,49 @@ struct LineKeepingWriter {
 
 impl LineKeepingWriter {
     fn write(&mut self, value: &Value, path: u64) {
-        let (brackets, children): (_, Vec<_>) = match value {
-            Value::Array(list) => (['[', ']'], list.iter().map(|item| (None, item)).collect()),
+        match value {
+            Value::Array(list) => {
+                self.text.push('[');
+                for (index, item) in list.iter().enumerate() {
+                    let path = child_path(path, index);
+                    self.begin_child(index, path);
+                    self.write(item, path);
+                }
+                self.text.push(']');
+            }
             Value::Object(map) => {
-                (['{', '}'], map.iter().map(|(key, item)| (Some(key), item)).collect())
+                self.text.push('{');
+                for (index, (key, item)) in map.iter().enumerate() {
+                    let path = child_path(path, key);
+                    self.begin_child(index, path);
+                    self.text.push_str(&crate::json::to_compact_string(key));
+                    self.text.push(':');
+                    self.write(item, path);
+                }
+                self.text.push('}');
             }
-            scalar => return self.text.push_str(&scalar.to_string()),
-        };
-        self.text.push(brackets[0]);
-        for (index, (key, child)) in children.into_iter().enumerate() {
-            self.text.extend((index > 0).then_some(','));
-            let path = key.map_or_else(|| child_path(path, index), |key| child_path(path, key));
-            while self.lines.get(&path).is_some_and(|line| self.line < *line) {
-                self.text.push('\n');
-                self.line += 1;
-            }
-            self.text.extend(key.map(|key| crate::json::to_compact_string(key) + ":"));
-            self.write(child, path);
+            scalar => self.text.push_str(&scalar.to_string()),
         }
-        self.text.push(brackets[1]);
+    }
+
+    /// Writes the comma and the line breaks that precede an item or a field.
+    fn begin_child(&mut self, index: usize, path: u64) {
+        if index > 0 {
+            self.text.push(',');
+        }
+        while self.lines.get(&path).is_some_and(|line| self.line < *line) {
+            self.text.push('\n');
+            self.line += 1;
+        }
     }
 }
 
 impl YamlToJsonBuilder {
     /// The path of the value that an event begins, or names as a key.
     fn path_of_next_value(&self, event: &Event<'_>) -> Option<u64> {
-        let parent = *self.open_paths.last()?;
-        match (&self.open.last()?.0, event) {
+        let innermost = self.open.last()?;
+        let parent = innermost.path;
+        match (&innermost.content, event) {
             (UnclosedYamlCollection::List(list), _) => Some(child_path(parent, list.len())),
             (UnclosedYamlCollection::Map(_, Some(key)), _) => Some(child_path(parent, key)),
             (UnclosedYamlCollection::Map(..), Event::Scalar(key, ..)) => {
@@ -137,83 +170,91 @@ impl YamlToJsonBuilder {
         }
     }
 
+    fn is_strict(&self) -> bool {
+        self.lines.is_some()
+    }
+
     fn handle_event(&mut self, event: Event<'_>) -> Result<(), String> {
-        let is_strict = self.lines.is_some();
-        match event {
-            Event::SequenceStart(..) | Event::MappingStart(..) => {
-                self.open_paths.push(self.path_of_next_value(&event).unwrap_or_default());
-            }
-            Event::SequenceEnd | Event::MappingEnd => drop(self.open_paths.pop()),
-            _ => {}
-        }
-        let begin = |reader: &mut YamlToJsonBuilder, open, anchor| {
-            reader.open.push((open, anchor));
-            let deep = reader.open.len() > MAX_NESTING_DEPTH;
-            if deep {
-                Err(format!("it is more than {MAX_NESTING_DEPTH} levels deep"))
-            } else {
-                Ok(())
-            }
-        };
         match event {
             Event::Scalar(text, style, anchor, tag) => {
-                let value = match style {
-                    _ if tag.is_some_and(|tag| tag.suffix == "str") => {
-                        Value::String(text.into_owned())
-                    }
-                    ScalarStyle::Plain if is_strict && text.parse::<Number>().is_ok() => {
-                        let is_in_body = self.open.iter().rev().skip(1).any(|(outer, _)| {
-                            matches!(outer, UnclosedYamlCollection::Map(_, Some(key)) if key == "body")
-                        });
-                        let json = if is_in_body {
-                            crate::json::keep_digits_of_body(&text)
-                        } else {
-                            (*text).into()
-                        };
-                        crate::json::parse_json(json.as_bytes()).unwrap_or_default()
-                    }
-                    ScalarStyle::Plain => parse_plain_scalar(&text),
-                    _ => Value::String(text.into_owned()),
+                let is_tagged_string = tag.is_some_and(|tag| tag.suffix == "str");
+                let value = if matches!(style, ScalarStyle::Plain) && !is_tagged_string {
+                    self.convert_plain_scalar(&text)
+                } else {
+                    Value::String(text.into_owned())
                 };
-                // A key keeps its notation: `200`, `yes`.
-                if let Some((UnclosedYamlCollection::Map(map, key @ None), _)) =
-                    self.open.last_mut()
-                {
-                    let name = key.insert(match value {
-                        Value::String(text) => text,
-                        other => other.to_string(),
-                    });
-                    if is_strict && map.contains_key(name) {
-                        return Err(format!("“{name}” is given twice: remove one"));
-                    }
-                    return Ok(());
-                }
-                self.add_value(value, anchor, 1)
+                self.add_key_or_scalar(value, anchor)
             }
             Event::Alias(anchor) => {
                 // An alias inside its own value is not known yet.
                 let known = self.anchors.get(&anchor).cloned();
-                let (value, size) = known.ok_or("an alias refers to what it is a part of")?;
+                let AnchoredValue { value, size } =
+                    known.ok_or("an alias refers to what it is a part of")?;
                 self.count_copy(&value)?;
-                self.add_value(value, 0, size)
+                self.add_value(value, NO_ANCHOR, size)
             }
             Event::SequenceStart(anchor, _) => {
-                begin(self, UnclosedYamlCollection::List(Vec::new()), anchor)
+                self.open_collection(UnclosedYamlCollection::List(Vec::new()), anchor, &event)
             }
             Event::MappingStart(anchor, _) => {
-                begin(self, UnclosedYamlCollection::Map(Map::new(), None), anchor)
+                self.open_collection(UnclosedYamlCollection::Map(Map::new(), None), anchor, &event)
             }
-            Event::SequenceEnd | Event::MappingEnd => match self.open.pop() {
-                Some((UnclosedYamlCollection::List(list), anchor)) => {
-                    self.add_value(Value::Array(list), anchor, 1)
-                }
-                Some((UnclosedYamlCollection::Map(map, _), anchor)) => {
-                    self.add_value(Value::Object(apply_merge_key(map)), anchor, 1)
-                }
-                None => Ok(()),
-            },
+            Event::SequenceEnd | Event::MappingEnd => self.close_collection(),
             _ => Ok(()),
         }
+    }
+
+    fn open_collection(
+        &mut self,
+        content: UnclosedYamlCollection,
+        anchor: usize,
+        event: &Event<'_>,
+    ) -> Result<(), String> {
+        let path = self.path_of_next_value(event).unwrap_or_default();
+        self.open.push(OpenCollection { content, anchor, path });
+        if self.open.len() > MAX_NESTING_DEPTH {
+            return Err(format!("it is more than {MAX_NESTING_DEPTH} levels deep"));
+        }
+        Ok(())
+    }
+
+    fn close_collection(&mut self) -> Result<(), String> {
+        let Some(OpenCollection { content, anchor, .. }) = self.open.pop() else { return Ok(()) };
+        let value = match content {
+            UnclosedYamlCollection::List(list) => Value::Array(list),
+            UnclosedYamlCollection::Map(map, _) => Value::Object(apply_merge_key(map)),
+        };
+        self.add_value(value, anchor, 1)
+    }
+
+    /// In fwit's own files, numbers are read as in JSON, and those in a body keep their digits.
+    fn convert_plain_scalar(&self, text: &str) -> Value {
+        if !self.is_strict() || text.parse::<Number>().is_err() {
+            return parse_plain_scalar(text);
+        }
+        let is_in_body = self.open.iter().rev().skip(1).any(|outer| {
+            matches!(&outer.content, UnclosedYamlCollection::Map(_, Some(key)) if key == "body")
+        });
+        let json = if is_in_body { crate::json::keep_digits_of_body(text) } else { text.into() };
+        crate::json::parse_json(json.as_bytes()).unwrap_or_default()
+    }
+
+    /// A scalar is a key if the open map waits for one.
+    fn add_key_or_scalar(&mut self, value: Value, anchor: usize) -> Result<(), String> {
+        let is_strict = self.is_strict();
+        let innermost = self.open.last_mut().map(|open| &mut open.content);
+        let Some(UnclosedYamlCollection::Map(map, key @ None)) = innermost else {
+            return self.add_value(value, anchor, 1);
+        };
+        // A key keeps its notation: `200`, `yes`.
+        let name = key.insert(match value {
+            Value::String(text) => text,
+            other => other.to_string(),
+        });
+        if is_strict && map.contains_key(name) {
+            return Err(format!("“{name}” is given twice: remove one"));
+        }
+        Ok(())
     }
 
     fn count_copy(&mut self, value: &Value) -> Result<(), String> {
@@ -232,15 +273,15 @@ impl YamlToJsonBuilder {
                 "it has more than {MAX_VALUES} values, counting each use of an alias. Remove what is not needed"
             ));
         }
-        if anchor > 0 {
+        if anchor != NO_ANCHOR {
             self.count_copy(&value)?;
             let size = count_values(&value);
-            self.anchors.insert(anchor, (value.clone(), size));
+            self.anchors.insert(anchor, AnchoredValue { value: value.clone(), size });
         }
-        match self.open.last_mut() {
+        match self.open.last_mut().map(|open| &mut open.content) {
             None => self.root = Some(value),
-            Some((UnclosedYamlCollection::List(list), _)) => list.push(value),
-            Some((UnclosedYamlCollection::Map(map, key), _)) => {
+            Some(UnclosedYamlCollection::List(list)) => list.push(value),
+            Some(UnclosedYamlCollection::Map(map, key)) => {
                 // JSON allows only strings as keys.
                 let key = key.take().ok_or("a key is not a string")?;
                 map.insert(key, value);

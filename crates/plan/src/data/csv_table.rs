@@ -1,6 +1,7 @@
 //! Reads a CSV data file as spreadsheets save it: with any common delimiter, a title above the
 //! header, and empty rows.
 
+use std::cmp::Reverse;
 use std::io::Read;
 
 use csv::{Reader, ReaderBuilder, StringRecord};
@@ -25,40 +26,66 @@ struct Header {
     names: StringRecord,
 }
 
+impl Header {
+    /// For each column of the table, its position in the file's rows.
+    fn column_positions(&self, table: &DataTable) -> Result<Vec<usize>, String> {
+        let used = table.columns.iter().map(|column| column.name.as_str());
+        let has_header =
+            used.chain(COMMON_COLUMN_NAMES).any(|name| find_column(&self.names, name).is_some());
+
+        let mut positions = Vec::new();
+        for column in &table.columns {
+            match find_column(&self.names, &column.name) {
+                Some(position) => positions.push(position),
+                None => return Err(column.missing_message("", has_header, self.names.iter())),
+            }
+        }
+        Ok(positions)
+    }
+}
+
+/// Finds the line in which each row begins. A row may span several lines.
+struct LineCounter<'a> {
+    text: &'a [u8],
+    /// The line at the offset `counted_bytes`, from 1.
+    line: u64,
+    counted_bytes: usize,
+}
+
+impl LineCounter<'_> {
+    /// Must be called for the rows in their order.
+    fn first_line_of(&mut self, row: &StringRecord) -> u64 {
+        // The reader's position is before the line breaks that precede a row.
+        let position = row.position().map_or(0, |position| position.byte() as usize);
+        let breaks = self.text.iter().skip(position).take_while(|byte| b"\r\n".contains(byte));
+        let start = position + breaks.count();
+
+        let skipped = self.text.get(self.counted_bytes..start).unwrap_or_default();
+        self.line += skipped.iter().filter(|byte| **byte == b'\n').count() as u64;
+        self.counted_bytes = start;
+        self.line
+    }
+}
+
 pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String> {
     let header = find_header(&text[..text.floor_char_boundary(MAX_HEADER_BYTES)], table);
-    let used = table.columns.iter().map(|column| column.name.as_str());
-    let has_header =
-        used.chain(COMMON_COLUMN_NAMES).any(|name| find_column(&header.names, name).is_some());
-    let mut positions = Vec::new();
-    for column in &table.columns {
-        let position = find_column(&header.names, &column.name);
-        positions.push(
-            position.ok_or_else(|| column.missing_message("", has_header, header.names.iter()))?,
-        );
-    }
-    let mut reader =
-        open_reader(text, if header.names.len() == 1 { NO_DELIMITER } else { header.delimiter });
+    let positions = header.column_positions(table)?;
+
+    let delimiter = if header.names.len() == 1 { NO_DELIMITER } else { header.delimiter };
+    let mut reader = open_reader(text, delimiter);
+    let mut lines = LineCounter { text: text.as_bytes(), line: 1, counted_bytes: 0 };
     let mut row = StringRecord::new();
     let mut rows_read = 0;
-    let (mut line, mut counted_bytes) = (1, 0);
     while reader.read_record(&mut row).map_err(|error| format!("is not valid CSV: {error}"))? {
         rows_read += 1;
-        // The reader's position is before the line breaks that precede a row.
-        let start = row.position().map_or(0, |position| position.byte() as usize);
-        let breaks = text.bytes().skip(start).take_while(|byte| b"\r\n".contains(byte)).count();
-        let skipped = text.as_bytes().get(counted_bytes..start + breaks).unwrap_or_default();
-        line += skipped.iter().filter(|byte| **byte == b'\n').count() as u64;
-        counted_bytes = start + breaks;
+        let line = lines.first_line_of(&row);
         if row.as_slice().ends_with(END_ROW) {
             return Err(format!(
                 "has a quote that is not closed, in the row that begins in line {line}"
             ));
         }
-        if rows_read <= header.row_count
-            || row.as_slice().trim().is_empty()
-            || row.as_slice() == END_ROW.trim_start()
-        {
+        let is_empty = row.as_slice().trim().is_empty() || row.as_slice() == END_ROW.trim_start();
+        if rows_read <= header.row_count || is_empty {
             continue;
         }
         if row.iter().skip(header.names.len()).any(|cell| !cell.trim().is_empty()) {
@@ -66,12 +93,22 @@ pub(super) fn read_rows(text: &str, table: &mut DataTable) -> Result<(), String>
                 "has more cells than columns in line {line}: put text that contains the delimiter in quotes"
             ));
         }
-        for (index, position) in positions.iter().enumerate() {
-            let missing =
-                || format!("has no cell for “{}” in line {line}", table.columns[index].name);
-            let text = row.get(*position).ok_or_else(missing)?;
-            table.push_cell(text, false, line)?;
-        }
+        push_row(&row, &positions, line, table)?;
+    }
+    Ok(())
+}
+
+fn push_row(
+    row: &StringRecord,
+    positions: &[usize],
+    line: u64,
+    table: &mut DataTable,
+) -> Result<(), String> {
+    for (index, position) in positions.iter().enumerate() {
+        let Some(text) = row.get(*position) else {
+            return Err(format!("has no cell for “{}” in line {line}", table.columns[index].name));
+        };
+        table.push_cell(text, false, line)?;
     }
     Ok(())
 }
@@ -95,18 +132,13 @@ fn find_header(text: &str, table: &DataTable) -> Header {
             names,
         })
     });
+    // Among equals, the earliest row wins, and then the delimiter that yields the most cells.
     let rank = |header: &Header| {
-        let found = table
-            .columns
-            .iter()
-            .filter(|column| find_column(&header.names, &column.name).is_some())
-            .count();
-        let is_first = header.row_count == 1;
-        (
-            std::cmp::Reverse((found, found == 0 && is_first)),
-            header.row_count,
-            std::cmp::Reverse(header.names.len()),
-        )
+        let used = table.columns.iter();
+        let found =
+            used.filter(|column| find_column(&header.names, &column.name).is_some()).count();
+        let is_fallback = found == 0 && header.row_count == 1;
+        (Reverse(found), Reverse(is_fallback), header.row_count, Reverse(header.names.len()))
     };
     candidates.min_by_key(rank).unwrap_or_else(|| Header {
         delimiter: b',',

@@ -15,11 +15,12 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+use self::decimal_comma::Doubt;
 pub use self::table::DataTable;
+use self::table::UnclearNumber;
 use crate::json::to_compact_string;
 use crate::plan::split::PartIndex;
-use crate::plan::{BaseUrl, DataFileEntry};
-use crate::plan::{Plan, RowOrder};
+use crate::plan::{BaseUrl, DataFileEntry, Plan, RowOrder};
 use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, Protocol, ProtocolFeature};
 use crate::secret::redact_header;
 use crate::text_encoding::decode_text_file;
@@ -201,18 +202,13 @@ impl RunInputs {
 
     /// Warnings about cells that are not sent as their requests intend. They quote no cell.
     pub fn warnings(&self) -> Vec<String> {
-        let tables =
-            self.files.iter().filter_map(|(name, file)| Some((name, file.table.as_ref()?)));
-        let warnings = tables.flat_map(|(name, table)| {
-            table.unclear_numbers().map(move |(column, doubt, line)| {
-                let problem = match doubt {
-                    decimal_comma::Doubt::SentAsString => "is empty or not clearly a number, so “typed” sends a string",
-                    decimal_comma::Doubt::PointMaySeparateThousands => "has a point before three digits, which “typed” sends as a decimal point, although another column has decimal commas",
-                };
-                format!("In line {line} of the data file “{name}”, “{column}” {problem}. Write numbers like 1250.75, and null for no value.")
-            })
-        });
-        warnings.collect()
+        let mut warnings = Vec::new();
+        for (name, file) in &self.files {
+            let Some(table) = &file.table else { continue };
+            warnings
+                .extend(table.unclear_numbers().map(|cell| describe_unclear_number(name, &cell)));
+        }
+        warnings
     }
 
     pub fn is_confirmed(&self, origin: &BaseUrl) -> bool {
@@ -241,6 +237,21 @@ impl RunInputs {
             *entry = DataFileEntry { order: entry.order, ..file.entry.clone() };
         }
     }
+}
+
+fn describe_unclear_number(file: &str, cell: &UnclearNumber<'_>) -> String {
+    let UnclearNumber { column, line, doubt } = cell;
+    let problem = match doubt {
+        Doubt::SentAsString => "is empty or not clearly a number, so “typed” sends a string",
+        Doubt::PointMaySeparateThousands => {
+            "has a point before three digits, which “typed” sends as a decimal point, although \
+             another column has decimal commas"
+        }
+    };
+    format!(
+        "In line {line} of the data file “{file}”, “{column}” {problem}. Write numbers like \
+         1250.75, and null for no value."
+    )
 }
 
 /// An error continues the sentence “The data file …”.
@@ -281,15 +292,15 @@ fn check_table_size(text: &str) -> Result<(), String> {
         return Err("has more than 25 million lines: use a part of it".into());
     }
     let mut start = 0;
-    let mut lengths =
-        line_ends().chain([text.len()]).map(|end| end - std::mem::replace(&mut start, end));
-    match lengths.position(|length| length > MAX_LINE_BYTES) {
-        Some(index) => Err(format!(
-            "has more than 16 MiB in line {}: write one row per line, or send the whole file with ${{file(NAME)}}",
-            index + 1
-        )),
-        None => Ok(()),
+    for (line, end) in (1_usize..).zip(line_ends().chain([text.len()])) {
+        if end - start > MAX_LINE_BYTES {
+            return Err(format!(
+                "has more than 16 MiB in line {line}: write one row per line, or send the whole file with ${{file(NAME)}}"
+            ));
+        }
+        start = end;
     }
+    Ok(())
 }
 
 fn read_table(text: &str, uses: &[&DataFileUse]) -> Result<DataTable, String> {

@@ -7,6 +7,8 @@ use crate::protocol::{DataCell, DataFileUse, is_unsafe_path_segment};
 
 /// Maximum number of columns that an error lists.
 const MAX_LISTED_COLUMNS: usize = 20;
+/// A longer text in the first row is probably data, and not the name of a column.
+const MAX_LISTED_NAME_BYTES: usize = 40;
 
 /// A column that a request uses.
 #[derive(Debug)]
@@ -20,13 +22,28 @@ pub(super) struct UsedColumn {
     notation: Option<NumberNotation>,
 }
 
+/// A cell's text begins where that of the previous cell ends.
+#[derive(Clone, Copy)]
+struct StoredCell {
+    /// Its end in [`DataTable::text`].
+    end: u32,
+    /// Whether it is JSON other than a string.
+    is_json: bool,
+}
+
+/// A cell that `typed` may not send as the number that it is meant to be.
+pub(super) struct UnclearNumber<'a> {
+    pub column: &'a str,
+    pub line: u64,
+    pub doubt: Doubt,
+}
+
 #[allow(missing_debug_implementations, reason = "rows may contain secrets")]
 pub struct DataTable {
     pub(super) columns: Vec<UsedColumn>,
     /// The texts of all cells, row by row.
     text: String,
-    /// For each cell, its end in `text`, and whether it is JSON other than a string.
-    cells: Vec<(u32, bool)>,
+    cells: Vec<StoredCell>,
     /// The rows that are used, if not all are.
     used_rows: Option<Range<usize>>,
 }
@@ -83,7 +100,7 @@ impl DataTable {
         }
         self.text.push_str(text);
         let end = u32::try_from(self.text.len()).map_err(|_| "is too large: use a part of it")?;
-        self.cells.push((end, is_json));
+        self.cells.push(StoredCell { end, is_json });
         Ok(())
     }
 
@@ -110,8 +127,8 @@ impl DataTable {
         let position = self.columns.iter().position(|other| other.name == column)?;
         let row = row + self.used_rows.as_ref().map_or(0, |rows| rows.start);
         let index = row * self.columns.len() + position;
-        let (end, is_json) = *self.cells.get(index)?;
-        let start = index.checked_sub(1).map_or(0, |before| self.cells[before].0);
+        let StoredCell { end, is_json } = *self.cells.get(index)?;
+        let start = index.checked_sub(1).map_or(0, |before| self.cells[before].end);
         let notation = self.columns[position].notation.as_ref();
         let has_decimal_comma = !is_json && notation.is_some_and(NumberNotation::is_decimal_comma);
         Some(DataCell {
@@ -122,15 +139,19 @@ impl DataTable {
     }
 
     /// The columns with `typed` that have a doubtful cell, each with such a line.
-    pub(super) fn unclear_numbers(&self) -> impl Iterator<Item = (&str, Doubt, u64)> {
+    pub(super) fn unclear_numbers(&self) -> impl Iterator<Item = UnclearNumber<'_>> {
         let typed = || {
             self.columns
                 .iter()
                 .filter_map(|column| Some((column.name.as_str(), column.notation.as_ref()?)))
         };
         let has_decimal_comma = typed().any(|(_, notation)| notation.is_decimal_comma());
-        typed().flat_map(move |(name, notation)| {
-            notation.doubts(has_decimal_comma).map(move |(doubt, line)| (name, doubt, line))
+        typed().flat_map(move |(column, notation)| {
+            notation.doubts(has_decimal_comma).map(move |(doubt, line)| UnclearNumber {
+                column,
+                line,
+                doubt,
+            })
         })
     }
 }
@@ -146,16 +167,13 @@ impl UsedColumn {
         let present: Vec<&str> =
             present.filter(|name| !name.is_empty()).take(MAX_LISTED_COLUMNS).collect();
         // Without a header, the first row is data, which may be secret.
-        let advice = match has_header && present.iter().all(|name| name.len() <= 40) {
-            true => format!(
-                "It has {}",
-                present
-                    .iter()
-                    .map(|name| format!("“{}”", name.escape_debug()))
-                    .collect::<Vec<_>>()
-                    .join(", ")
-            ),
-            false => "Its first row must have the names of the columns".into(),
+        let are_names =
+            has_header && present.iter().all(|name| name.len() <= MAX_LISTED_NAME_BYTES);
+        let advice = if are_names {
+            let quoted = present.iter().map(|name| format!("“{}”", name.escape_debug()));
+            format!("It has {}", Vec::from_iter(quoted).join(", "))
+        } else {
+            "Its first row must have the names of the columns".to_string()
         };
         format!("has no column “{}”{location}, which {} uses. {advice}", self.name, self.place)
     }

@@ -7,15 +7,22 @@ use serde_json::{Number, Value};
 
 use super::positions::end_of_string;
 
+/// The texts around the digits of such a number, inside its string.
+#[derive(Clone, Copy)]
+struct Affixes {
+    prefix: &'static str,
+    suffix: &'static str,
+}
+
 /// A request's body has such a number as `"${number(19.90)}"`.
-const PLACEHOLDER: [&str; 2] = ["${number(", ")}"];
+const PLACEHOLDER: Affixes = Affixes { prefix: "${number(", suffix: ")}" };
 /// Marks such a number in other documents. It is a private-use character.
 const MARKER: &str = "\u{e002}";
 
 /// With `member`, only the numbers within members of that name are quoted.
 fn quote_inexact_numbers<'a>(
     text: &'a str,
-    [prefix, suffix]: [&str; 2],
+    Affixes { prefix, suffix }: Affixes,
     member: Option<&str>,
 ) -> Cow<'a, str> {
     let bytes = text.as_bytes();
@@ -39,7 +46,9 @@ fn quote_inexact_numbers<'a>(
             b'{' | b'[' => depth += 1,
             b',' | b'}' | b']' => {
                 member_depth = member_depth.filter(|outer| *outer < depth);
-                depth = depth.saturating_sub(usize::from(*byte != b','));
+                if *byte != b',' {
+                    depth = depth.saturating_sub(1);
+                }
             }
             b'-' | b'0'..=b'9' => {
                 at += bytes[at..].iter().take_while(|b| b"0123456789+-.eE".contains(b)).count();
@@ -57,6 +66,7 @@ fn quote_inexact_numbers<'a>(
 }
 
 fn is_inexact(digits: &str) -> bool {
+    /// Every whole number with this many digits fits into 64 bits.
     const MAX_EXACT_DIGITS: usize = 18;
     (digits.len() > MAX_EXACT_DIGITS || !digits.bytes().all(|byte| byte.is_ascii_digit()))
         && digits.parse::<Number>().is_ok_and(|number| number.to_string() != digits)
@@ -74,13 +84,14 @@ pub(crate) fn keep_digits_in_bodies(text: &str) -> Cow<'_, str> {
 
 /// The number of a string that is such a placeholder.
 pub fn digits_of_placeholder(text: &str) -> Option<&str> {
-    let digits = text.strip_prefix(PLACEHOLDER[0])?.strip_suffix(PLACEHOLDER[1])?;
+    let digits = text.strip_prefix(PLACEHOLDER.prefix)?.strip_suffix(PLACEHOLDER.suffix)?;
     digits.parse::<Number>().is_ok().then_some(digits)
 }
 
 /// Parses a document whose values are then read with [`text_of_value`].
 pub fn parse_keeping_digits(text: &str) -> Option<Value> {
-    super::parse_json(quote_inexact_numbers(text, [MARKER, ""], None).as_bytes()).ok()
+    let marked = quote_inexact_numbers(text, Affixes { prefix: MARKER, suffix: "" }, None);
+    super::parse_json(marked.as_bytes()).ok()
 }
 
 /// The content of a string, or else the JSON text. Also returns whether it is the latter.

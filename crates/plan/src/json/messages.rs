@@ -1,13 +1,24 @@
 //! Rewrites serde's error messages, which name Rust's types, in the terms of a file.
 
+/// The time to compare a name grows with its length, and a file may have any.
+const MAX_COMPARED_CHARS: usize = 100;
+/// A misspelling has at most one edit for this many bytes of the valid name.
+const BYTES_PER_EDIT: usize = 3;
+/// Shorter names begin alike by chance.
+const MIN_PREFIX_BYTES: usize = 4;
+/// Maximum length of a wrong value in a message.
+const MAX_QUOTED_CHARS: usize = 60;
+
 /// The candidate that `name` is probably a misspelling of.
 pub fn closest_name<'a>(name: &str, valid: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
-    let name = name.chars().take(100).collect::<String>().to_lowercase();
+    let name = name.chars().take(MAX_COMPARED_CHARS).collect::<String>().to_lowercase();
     let distance = |known: &'a str| {
         let edits = strsim::osa_distance(&name, known);
         let shorter = name.len().min(known.len());
-        let is_prefix = shorter >= 4 && (known.starts_with(&name) || name.starts_with(known));
-        (3 * edits <= known.len().max(3) || is_prefix).then_some((edits, known))
+        let is_prefix =
+            shorter >= MIN_PREFIX_BYTES && (known.starts_with(&name) || name.starts_with(known));
+        let is_close = BYTES_PER_EDIT * edits <= known.len().max(BYTES_PER_EDIT);
+        (is_close || is_prefix).then_some((edits, known))
     };
     valid.into_iter().filter_map(distance).min_by_key(|(edits, _)| *edits).map(|(_, known)| known)
 }
@@ -22,31 +33,34 @@ pub fn suggest_name(name: &str, valid: &[&str]) -> String {
 
 /// The message, and for an unknown field the valid names.
 pub(super) fn describe_serde_error(text: &str) -> (String, Vec<String>) {
-    for (prefix, noun) in [("unknown field `", "field"), ("unknown variant `", "value")] {
-        if let Some((name, list)) =
-            text.strip_prefix(prefix).and_then(|rest| rest.rsplit_once("`, expected "))
-        {
-            let valid = Vec::from_iter(list.split('`').skip(1).step_by(2));
-            let message = format!("unknown {noun} “{name}” ({})", suggest_name(name, &valid));
-            return (
-                message,
-                valid.into_iter().filter(|_| noun == "field").map(Into::into).collect(),
-            );
-        }
+    if let Some((name, valid)) = parse_unknown_name(text, "unknown field `") {
+        let message = format!("unknown field “{name}” ({})", suggest_name(name, &valid));
+        return (message, valid.into_iter().map(String::from).collect());
     }
-    let mismatch = ["invalid type: ", "invalid value: ", "invalid length "]
-        .into_iter()
-        .find_map(|prefix| Some((prefix, text.strip_prefix(prefix)?.rsplit_once(", expected ")?)));
-    let message = match mismatch {
-        Some(("invalid length ", (length, expected))) => {
-            format!("expected {}, not a list of {length}", describe_expected(expected))
-        }
-        Some((_, (found, expected))) => {
-            format!("expected {}, not {}", describe_expected(expected), describe_found(found))
-        }
-        None => text.replacen('`', "“", 1).replacen('`', "”", 1),
-    };
+    if let Some((name, valid)) = parse_unknown_name(text, "unknown variant `") {
+        return (format!("unknown value “{name}” ({})", suggest_name(name, &valid)), Vec::new());
+    }
+    let message =
+        describe_mismatch(text).unwrap_or_else(|| text.replacen('`', "“", 1).replacen('`', "”", 1));
     (message, Vec::new())
+}
+
+/// The unknown name and the valid ones, if serde's message begins with `prefix`.
+fn parse_unknown_name<'a>(text: &'a str, prefix: &str) -> Option<(&'a str, Vec<&'a str>)> {
+    let (name, list) = text.strip_prefix(prefix)?.rsplit_once("`, expected ")?;
+    let between_backticks = list.split('`').skip(1).step_by(2);
+    Some((name, between_backticks.collect()))
+}
+
+/// `None` unless serde's message is about a wrong type, value or length.
+fn describe_mismatch(text: &str) -> Option<String> {
+    let split_after = |prefix: &str| text.strip_prefix(prefix)?.rsplit_once(", expected ");
+    if let Some((length, expected)) = split_after("invalid length ") {
+        return Some(format!("expected {}, not a list of {length}", describe_expected(expected)));
+    }
+    let (found, expected) =
+        split_after("invalid type: ").or_else(|| split_after("invalid value: "))?;
+    Some(format!("expected {}, not {}", describe_expected(expected), describe_found(found)))
 }
 
 fn describe_expected(expected: &str) -> &str {
@@ -75,7 +89,9 @@ fn describe_found(found: &str) -> String {
         "sequence" => "a list".into(),
         "unit variant" => "a name".into(),
         _ => match found.strip_prefix("string ") {
-            Some(text) => format!("the text {}", text.chars().take(60).collect::<String>()),
+            Some(text) => {
+                format!("the text {}", text.chars().take(MAX_QUOTED_CHARS).collect::<String>())
+            }
             None => found.split('`').nth(1).unwrap_or(found).into(),
         },
     }

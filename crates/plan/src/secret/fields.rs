@@ -117,21 +117,11 @@ fn edit_document(text: &str, is_whole_body: bool, depth: u32, edit: FieldEditor)
     let mut at = 0;
     while let Some(start) = text[at..].find(is_name_char).map(|offset| at + offset) {
         at = text[start..].find(|c| !is_name_char(c)).map_or(text.len(), |length| start + length);
-        let before = &text[..start];
-        let word = &text[start..at];
         let rest = &text[at..];
-        let field = multipart_field(before, rest)
-            .or_else(|| element_text(before, word, rest))
-            .or_else(|| Some((word, quoted_value(rest).filter(|_| !is_in_part_header(before))?)))
-            .or_else(|| {
-                Some((
-                    word,
-                    line_value(before, rest).filter(|_| {
-                        is_whole_body && !word.eq_ignore_ascii_case("content-disposition")
-                    })?,
-                ))
-            });
+        let field = find_field(&text[..start], &text[start..at], rest, is_whole_body);
         let Some((name, range)) = field else { continue };
+
+        // A value in double quotes may have the escapes of JSON.
         let literal = rest
             .get(range.start.saturating_sub(1)..=range.end)
             .filter(|literal| literal.starts_with('"'));
@@ -149,6 +139,28 @@ fn edit_document(text: &str, is_whole_body: bool, depth: u32, edit: FieldEditor)
         }
     }
     out + &text[copied..]
+}
+
+/// The name of the field that `word` introduces, and the range of its value in `rest`.
+fn find_field<'a>(
+    before: &str,
+    word: &'a str,
+    rest: &'a str,
+    is_whole_body: bool,
+) -> Option<(&'a str, Range<usize>)> {
+    if let Some(field) = multipart_field(before, rest).or_else(|| element_text(before, word, rest))
+    {
+        return Some(field);
+    }
+    if let Some(range) = quoted_value(rest)
+        && !is_in_part_header(before)
+    {
+        return Some((word, range));
+    }
+    if !is_whole_body || word.eq_ignore_ascii_case("content-disposition") {
+        return None;
+    }
+    Some((word, line_value(before, rest)?))
 }
 
 fn markup_prefix(text: &str) -> &str {

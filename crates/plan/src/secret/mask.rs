@@ -117,7 +117,7 @@ impl SecretMask {
     /// The length of the longest indexed secret, or of its long beginning, that a text begins with.
     fn indexed_match_length(&self, text: &[u8]) -> Option<usize> {
         let matched = |pattern: &Vec<u8>| {
-            let length = pattern.iter().zip(text).take_while(|(a, b)| a == b).count();
+            let length = common_prefix_length(pattern, text);
             (length >= pattern.len().min(MIN_PREFIX_BYTES)).then_some(length)
         };
         self.indexed.get(text.first_chunk()?)?.iter().filter_map(matched).max()
@@ -130,19 +130,8 @@ impl SecretMask {
             return ranges;
         }
         let lower = text.to_ascii_lowercase();
-        let is_in_word = |at: usize| text.get(at).is_some_and(u8::is_ascii_alphanumeric);
         for pattern in &self.patterns {
-            let prefix = pattern.get(..MIN_PREFIX_BYTES).unwrap_or(pattern);
-            let mut from = 0;
-            while let Some(start) = memmem::find(&lower[from..], prefix).map(|at| from + at) {
-                let length =
-                    pattern.iter().zip(&lower[start..]).take_while(|(a, b)| a == b).count();
-                let is_word = !is_in_word(start.wrapping_sub(1)) && !is_in_word(start + length);
-                if is_word || length >= MIN_DISTINCTIVE_BYTES {
-                    ranges.push(start..start + length);
-                }
-                from = start + if length == pattern.len() { length } else { 1 };
-            }
+            find_pattern(pattern, &lower, &mut ranges);
         }
         if !self.indexed.is_empty() {
             ranges.extend((0..lower.len()).filter_map(|start| {
@@ -160,6 +149,27 @@ impl SecretMask {
         }
         ranges
     }
+}
+
+/// Adds the ranges at which a text in lower case has the pattern, or a long beginning of it.
+fn find_pattern(pattern: &[u8], text: &[u8], ranges: &mut Vec<Range<usize>>) {
+    let is_in_word = |at: usize| text.get(at).is_some_and(u8::is_ascii_alphanumeric);
+    let prefix = pattern.get(..MIN_PREFIX_BYTES).unwrap_or(pattern);
+    let mut from = 0;
+    while let Some(start) = memmem::find(&text[from..], prefix).map(|at| from + at) {
+        let length = common_prefix_length(pattern, &text[start..]);
+        let begins_in_word = start > 0 && is_in_word(start - 1);
+        let is_word = !begins_in_word && !is_in_word(start + length);
+        if is_word || length >= MIN_DISTINCTIVE_BYTES {
+            ranges.push(start..start + length);
+        }
+        // A whole match may begin inside a partial one.
+        from = start + if length == pattern.len() { length } else { 1 };
+    }
+}
+
+fn common_prefix_length(a: &[u8], b: &[u8]) -> usize {
+    a.iter().zip(b).take_while(|(a, b)| a == b).count()
 }
 
 /// What a server may quote of a header or field: its whole value, a token without its scheme, the
@@ -189,6 +199,7 @@ fn secret_forms(secret: &str) -> Vec<Vec<u8>> {
         forms.push(secret.bytes().map(char::from).collect::<String>().into());
         forms.extend([String::from_utf8_lossy(&latin1).into_owned().into(), latin1]);
     }
+    // Base64 encodes groups of three bytes, and the secret may begin at any of them.
     for offset in (0..3).filter(|_| secret.len() >= MIN_DISTINCTIVE_BYTES) {
         let bytes = [&[0; 2][..offset], secret.as_bytes()].concat();
         for text in [STANDARD_NO_PAD.encode(&bytes), URL_SAFE_NO_PAD.encode(&bytes)] {

@@ -45,6 +45,22 @@ const NON_SECRET_QUALIFIERS: [&str; 30] = [
     "to",
 ];
 
+const SECRET_WORD_STARTS: [&str; 4] = ["credential", "secret", "signature", "password"];
+/// For names whose words are not separated, such as `PHPSESSID` and `accesstoken`.
+const SECRET_WORD_ENDS: [&str; 9] = [
+    "sessid",
+    "sessionid",
+    "apikey",
+    "accesskey",
+    "authkey",
+    "secretkey",
+    "token",
+    "secret",
+    "password",
+];
+/// A field whose name ends like this only describes a secret.
+const DESCRIBING_NAME_ENDS: [&str; 7] = ["type", "method", "flow", "mode", "name", "url", "ttl"];
+
 /// Whether a header or a parameter with this name contains a secret.
 pub fn is_secret_name(name: &str) -> bool {
     let words = split_into_lowercase_words(name);
@@ -58,35 +74,22 @@ pub fn is_secret_name(name: &str) -> bool {
         "skiptoken" | "deltatoken" => false,
         "jwt" | "pass" | "passphrase" | "pwd" | "passwd" | "sig" | "session" => true,
         word => {
-            word.starts_with("auth")
-                && (!word.starts_with("author") || word.starts_with("authoriz"))
-                || ["credential", "secret", "signature", "password"]
-                    .iter()
-                    .any(|start| word.starts_with(start))
-                || [
-                    "sessid",
-                    "sessionid",
-                    "apikey",
-                    "accesskey",
-                    "authkey",
-                    "secretkey",
-                    "token",
-                    "secret",
-                    "password",
-                ]
-                .iter()
-                .any(|end| word.ends_with(end))
+            is_auth_word(word)
+                || SECRET_WORD_STARTS.iter().any(|start| word.starts_with(start))
+                || SECRET_WORD_ENDS.iter().any(|end| word.ends_with(end))
         }
     })
+}
+
+/// `auth` and `authorization` are, but `author` and `authority` are not.
+fn is_auth_word(word: &str) -> bool {
+    word.starts_with("authoriz") || word.starts_with("auth") && !word.starts_with("author")
 }
 
 /// Whether a field has a secret. Fields such as `auth_type` only describe one.
 pub(crate) fn is_credential_name(name: &str) -> bool {
     let lower = name.to_ascii_lowercase();
-    is_secret_name(name)
-        && !["type", "method", "flow", "mode", "name", "url", "ttl"]
-            .iter()
-            .any(|end| lower.ends_with(end))
+    is_secret_name(name) && !DESCRIBING_NAME_ENDS.iter().any(|end| lower.ends_with(end))
 }
 
 /// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
