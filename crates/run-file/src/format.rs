@@ -1,17 +1,25 @@
 //! The file format of runs, described in docs/reference/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
+mod series;
+mod totals;
+
 use std::collections::BTreeMap;
 
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::split::PartKind;
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::{BodyByteCounts, RequestOutcome};
-use fwit_quantities::sample::{Measure, TimeSourceCounts};
+use fwit_quantities::sample::{RequestOutcome, TimeSourceCounts};
 use fwit_stats::error_groups::ErrorSample;
-use fwit_stats::sparse::SparseHistogram;
-use serde::{Deserialize, Serialize, Serializer};
+use serde::{Deserialize, Serialize};
 
+pub use self::series::{
+    FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, SeriesResolution,
+    TimeSeriesRecord,
+};
+pub use self::totals::{
+    CensoredLatencyRecord, LatencyBreakdownRecord, LatencyRecord, NodeCountsRecord, OutcomeCounts,
+};
 use crate::browsers::BrowserResult;
 use crate::capacity::CapacityResult;
 use crate::checks::Check;
@@ -21,15 +29,13 @@ use crate::health::{GeneratorHealth, ThresholdResult};
 use crate::import_source::{ImportSource, ReportedSummary};
 use crate::labels::UserLabels;
 use crate::latencies::EncodedHistogram;
-use crate::latency_breakdown::LatencyBreakdownSums;
 use crate::leadership::LeadershipHistory;
 use crate::parts::{JoinedParts, PartOfRun};
 use crate::server_metrics::ServerMetrics;
 use crate::shared_view::SharedView;
-use crate::slowest::{SlowRequest, SlowestRequestOfSecond};
+use crate::slowest::SlowRequest;
 use crate::subscribers::SubscriberResults;
-use crate::timeline::RunEndReason;
-use crate::timeline::TimelineEvent;
+use crate::timeline::{RunEndReason, TimelineEvent};
 use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
 use crate::workload::{CleanupResult, LoginResult};
@@ -343,400 +349,6 @@ impl NodeRecord {
     }
 }
 
-/// `issued` is the sum of the rest.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OutcomeCounts {
-    pub issued: u64,
-    pub ok: u64,
-    pub not_found: u64,
-    pub conflict: u64,
-    pub not_leader: u64,
-    pub rate_limited: u64,
-    pub rejected: u64,
-    pub unavailable: u64,
-    pub network: u64,
-    pub timeout: u64,
-    pub aborted: u64,
-    /// Omitted if 0, as in older files.
-    #[serde(default, skip_serializing_if = "is_zero_count")]
-    pub wrong_answer: u64,
-}
-
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde asks so")]
-fn is_zero_count(count: &u64) -> bool {
-    *count == 0
-}
-
-impl OutcomeCounts {
-    /// From counts in the order of `RequestOutcome::ALL`.
-    pub fn new(issued: u64, c: [u64; RequestOutcome::COUNT]) -> OutcomeCounts {
-        OutcomeCounts {
-            issued,
-            ok: c[0],
-            not_found: c[1],
-            conflict: c[2],
-            not_leader: c[3],
-            rate_limited: c[4],
-            rejected: c[5],
-            unavailable: c[6],
-            network: c[7],
-            timeout: c[8],
-            aborted: c[9],
-            wrong_answer: c[10],
-        }
-    }
-
-    /// In the order of `RequestOutcome::ALL`.
-    pub fn counts_by_outcome(&self) -> [u64; RequestOutcome::COUNT] {
-        [
-            self.ok,
-            self.not_found,
-            self.conflict,
-            self.not_leader,
-            self.rate_limited,
-            self.rejected,
-            self.unavailable,
-            self.network,
-            self.timeout,
-            self.aborted,
-            self.wrong_answer,
-        ]
-    }
-
-    /// Adds other counts to these.
-    pub fn merge(&mut self, more: &OutcomeCounts) {
-        let mut outcomes = self.counts_by_outcome();
-        outcomes
-            .iter_mut()
-            .zip(more.counts_by_outcome())
-            .for_each(|(a, b)| *a = a.saturating_add(b));
-        *self = OutcomeCounts::new(self.issued.saturating_add(more.issued), outcomes);
-    }
-
-    pub fn successes(&self) -> u64 {
-        let all = RequestOutcome::ALL.into_iter().zip(self.counts_by_outcome());
-        all.filter(|(o, _)| o.is_success()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
-    }
-
-    pub fn errors(&self) -> u64 {
-        let all = RequestOutcome::ALL.into_iter().zip(self.counts_by_outcome());
-        all.filter(|(o, _)| o.is_error()).fold(0_u64, |sum, (_, n)| sum.saturating_add(n))
-    }
-
-    /// Whether the outcomes add up to `issued`.
-    pub fn outcomes_sum_to_issued(&self) -> bool {
-        self.counts_by_outcome().iter().fold(0_u64, |a, b| a.saturating_add(*b)) == self.issued
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NodeCountsRecord {
-    pub op: String,
-    pub node: String,
-    pub redirected: u64,
-    /// CORS preflights of these requests' hops, by the rules of browsers.
-    #[serde(default)]
-    pub preflights: u64,
-    /// Successful responses that arrived in the measured window, whenever their requests were
-    /// issued. Without this field, the successes among the requests issued in the window are used.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub completed: Option<u64>,
-    /// Size of the bodies of those responses and their requests. Absent in older files.
-    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "known_bytes")]
-    pub bytes: Option<BodyByteCounts>,
-    /// The requests whose last hop was to this node. Absent in older files, and if no request
-    /// changed its node.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub last_hop: Option<OutcomeCounts>,
-    #[serde(flatten)]
-    pub counts: OutcomeCounts,
-}
-
-/// Omits the unknown counts. [`BodyByteCounts`] itself can't, because postcard needs all fields.
-#[allow(clippy::ref_option, reason = "serde asks so")]
-fn known_bytes<S: Serializer>(
-    bytes: &Option<BodyByteCounts>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    let BodyByteCounts { sent, received, transferred } = bytes.unwrap_or_default();
-    let counts = [("sent", Some(sent)), ("received", received), ("transferred", transferred)];
-    serializer.collect_map(counts.into_iter().filter_map(|(name, count)| Some((name, count?))))
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct LatencyRecord {
-    pub op: String,
-    /// The node of the first hop.
-    pub node: String,
-    pub redirected: bool,
-    pub measure: Measure,
-    pub count: u64,
-    pub mean_us: f64,
-    pub max_us: u64,
-    pub hist: EncodedHistogram,
-    /// For service times: request start to first byte. Absent in older files.
-    #[serde(default, skip_serializing_if = "EncodedHistogram::is_empty")]
-    pub first_byte: EncodedHistogram,
-}
-
-impl LatencyRecord {
-    /// Its histograms: its own measure, and the time to first byte.
-    pub fn histograms(&self) -> impl Iterator<Item = (Measure, &EncodedHistogram)> {
-        let all = [(self.measure, &self.hist), (Measure::FirstByte, &self.first_byte)];
-        all.into_iter().filter(|(_, latencies)| !latencies.is_empty())
-    }
-}
-
-impl NodeCountsRecord {
-    /// The successful requests that the rate of the measured window is computed from.
-    pub fn successes_for_rate(&self) -> u64 {
-        self.completed.unwrap_or_else(|| self.counts.successes())
-    }
-}
-
-/// Censored latencies: timeouts, requests aborted by Stop, and requests that never got a
-/// connection.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct CensoredLatencyRecord {
-    pub op: String,
-    /// The node of the first hop.
-    pub node: String,
-    pub redirected: bool,
-    pub measure: Measure,
-    pub count: u64,
-    /// Lower bounds.
-    pub hist: EncodedHistogram,
-}
-
-/// Sums over successful requests, in microseconds. The five parts add up to the response times.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct LatencyBreakdownRecord {
-    pub op: String,
-    /// The node of the first hop.
-    pub node: String,
-    pub redirected: bool,
-    #[serde(flatten)]
-    pub sums: LatencyBreakdownSums,
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct TimeSeriesRecord {
-    /// Always 1.
-    pub interval_s: u32,
-    /// Present if the run came from a link that has coarser histograms.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub coarse: Option<SeriesResolution>,
-    pub seconds: Vec<PerSecondRecord>,
-}
-
-impl TimeSeriesRecord {
-    pub fn new(seconds: Vec<PerSecondRecord>) -> TimeSeriesRecord {
-        TimeSeriesRecord { interval_s: 1, coarse: None, seconds }
-    }
-
-    pub fn resolution(&self) -> SeriesResolution {
-        self.coarse.unwrap_or(SeriesResolution::FULL)
-    }
-}
-
-/// The resolution of the seconds' histograms. Each second's total of requests is always exact.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SeriesResolution {
-    /// The histograms of up to this many seconds are merged into the first of them.
-    pub histogram_s: u32,
-    /// This many adjacent buckets are merged into the middle one.
-    pub bucket_step: u16,
-}
-
-impl SeriesResolution {
-    pub const FULL: SeriesResolution = SeriesResolution { histogram_s: 1, bucket_step: 1 };
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct PerSecondRecord {
-    /// Since the start, warm-up included.
-    pub t_s: u32,
-    pub in_flight: f32,
-    pub waiting: f32,
-    /// Little's law over the five seconds that end with this one.
-    #[serde(rename = "closure", default, skip_serializing_if = "Option::is_none")]
-    pub littles_law_ratio: Option<f32>,
-    /// With stages: the number of clients, or arrivals per second, that the plan wants in the
-    /// middle of this second.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub target: Option<f32>,
-    /// p50 and p99 of the second, µs, if another tool reported them without a distribution.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "given_us")]
-    pub reported_us: Option<[u32; 2]>,
-    /// Operations with requests that ended in this second.
-    pub ops: BTreeMap<String, OperationSecondStats>,
-    /// The passes that were completed in this second, by flow.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub flows: BTreeMap<String, FlowSecondStats>,
-    /// Requests that ended in this second, by the node of their first hop: successes, failures, and
-    /// mean latency at the cluster, µs. Absent in older files.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub nodes: BTreeMap<String, [u32; 3]>,
-    /// Its slowest request. Absent in older files.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub slowest: Option<SlowestRequestOfSecond>,
-    /// The latency breakdown of its successful requests: [`LatencyBreakdownSums`] as an array.
-    /// Zeros in older files.
-    #[serde(default, skip_serializing_if = "is_all_zeros")]
-    pub parts: [u64; 9],
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FlowSecondStats {
-    #[serde(with = "gap_encoding")]
-    pub durations: SparseHistogram,
-}
-
-impl PerSecondRecord {
-    /// All operations together.
-    pub fn sum_over_operations(&self) -> OperationSecondStats {
-        self.ops.values().fold(OperationSecondStats::default(), |mut sum, op| {
-            sum.merge(op);
-            sum
-        })
-    }
-}
-
-/// One second of the requests to one node, while it is added up.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct NodeSecondStats {
-    pub successes: u32,
-    /// Failed requests.
-    pub errors: u32,
-    /// Sum of the successful requests' latencies at the cluster, µs.
-    pub cluster_us: u64,
-}
-
-impl NodeSecondStats {
-    /// From the numbers in a file.
-    pub fn from_array([successes, errors, mean_us]: [u32; 3]) -> NodeSecondStats {
-        NodeSecondStats { successes, errors, cluster_us: u64::from(successes) * u64::from(mean_us) }
-    }
-
-    /// The numbers in a file: successes, failures, and mean latency, µs.
-    pub fn to_array(self) -> [u32; 3] {
-        let mean_us = self.cluster_us / u64::from(self.successes.max(1));
-        [self.successes, self.errors, u32::try_from(mean_us).unwrap_or(u32::MAX)]
-    }
-
-    /// Adds other requests of the same second.
-    pub fn merge(&mut self, more: NodeSecondStats) {
-        self.successes = self.successes.saturating_add(more.successes);
-        self.errors = self.errors.saturating_add(more.errors);
-        self.cluster_us = self.cluster_us.saturating_add(more.cluster_us);
-    }
-}
-
-/// One second of an operation.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct OperationSecondStats {
-    #[serde(rename = "answers")]
-    pub successes: u32,
-    /// These two are included in `successes`. Absent in older files.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub not_found: u32,
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub conflict: u32,
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub errors: u32,
-    /// The failures by kind. Absent in older files.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub kinds: BTreeMap<RequestOutcome, u32>,
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub aborted: u32,
-    /// Latency at the cluster. Version 1 called it `service`.
-    #[serde(
-        default,
-        alias = "service",
-        with = "gap_encoding",
-        skip_serializing_if = "SparseHistogram::is_empty"
-    )]
-    pub cluster: SparseHistogram,
-    /// Response times.
-    #[serde(default, with = "gap_encoding", skip_serializing_if = "SparseHistogram::is_empty")]
-    pub response: SparseHistogram,
-}
-
-impl OperationSecondStats {
-    /// Counts a request that ended in this second.
-    pub fn count_outcome(&mut self, outcome: RequestOutcome) {
-        if outcome.is_error() {
-            self.errors += 1;
-            *self.kinds.entry(outcome).or_default() += 1;
-        } else if outcome.is_success() {
-            self.successes += 1;
-            self.not_found += u32::from(outcome == RequestOutcome::NotFound);
-            self.conflict += u32::from(outcome == RequestOutcome::Conflict);
-        } else {
-            self.aborted += 1;
-        }
-    }
-
-    /// Adds other requests of the same second.
-    pub fn merge(&mut self, more: &OperationSecondStats) {
-        for (sum, more) in [
-            (&mut self.successes, more.successes),
-            (&mut self.not_found, more.not_found),
-            (&mut self.conflict, more.conflict),
-            (&mut self.errors, more.errors),
-            (&mut self.aborted, more.aborted),
-        ] {
-            *sum = sum.saturating_add(more);
-        }
-        for (kind, count) in &more.kinds {
-            let sum = self.kinds.entry(*kind).or_default();
-            *sum = sum.saturating_add(*count);
-        }
-        self.cluster.merge(&more.cluster);
-        self.response.merge(&more.response);
-    }
-
-    /// Whether no request ended.
-    pub fn is_empty(&self) -> bool {
-        self.successes + self.errors + self.aborted == 0
-    }
-}
-
-/// The format of histograms in files: see docs/reference/format.md, "Sparse histograms".
-mod gap_encoding {
-    use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-
-    use super::SparseHistogram;
-
-    pub(super) fn serialize<S: Serializer>(
-        sparse: &SparseHistogram,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        sparse.to_delta_encoded().serialize(serializer)
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<SparseHistogram, D::Error> {
-        let gaps = Vec::deserialize(deserializer)?;
-        let message = "its numbers are not a sparse histogram";
-        SparseHistogram::from_delta_encoded(&gaps).ok_or_else(|| de::Error::custom(message))
-    }
-}
-
-fn is_zero_u64(n: &u64) -> bool {
-    *n == 0
-}
-
-fn is_all_zeros(list: &[u64; 9]) -> bool {
-    *list == [0; 9]
-}
-
-fn is_zero(n: &u32) -> bool {
-    *n == 0
-}
-
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct ClientRecord {
     pub name: String,
@@ -769,7 +381,7 @@ pub struct ConcurrencyStats {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub due: Option<u64>,
     /// Open model: arrivals that were dropped in the whole run, because the queue was full.
-    #[serde(default, skip_serializing_if = "is_zero_u64")]
+    #[serde(default, skip_serializing_if = "is_zero_count")]
     pub dropped: u64,
     /// Open model: arrivals per second that were due in the measured window.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -815,4 +427,9 @@ impl ErrorGroup {
     pub fn failing_node(&self) -> &String {
         self.last_node.as_ref().unwrap_or(&self.node)
     }
+}
+
+#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde asks so")]
+fn is_zero_count(count: &u64) -> bool {
+    *count == 0
 }

@@ -17,6 +17,18 @@ const COOKIE_PLAIN: u32 = 0x1c84_9313;
 /// 40 kB at most.
 const MAX_DECOMPRESSED_BYTES: u64 = 4 * 1024 * 1024;
 
+/// The compressed format begins with its magic number and its length.
+const DEFLATE_HEADER_BYTES: usize = 8;
+// The header of the format inside it. Its numbers are big-endian.
+const PLAIN_HEADER_BYTES: usize = 40;
+const PAYLOAD_LENGTH_OFFSET: usize = 4;
+const DIGITS_OFFSET: usize = 12;
+const HIGHEST_VALUE_OFFSET: usize = 24;
+
+const MAX_SIGNIFICANT_DIGITS: u32 = 3;
+/// About twelve days.
+const MAX_HIGHEST_VALUE_US: u64 = 1 << 40;
+
 /// Rounds to three decimals, the precision of means in files. Such numbers survive JSON unchanged.
 pub fn round_to_three_decimals(value: f64) -> f64 {
     (value * 1e3).round() / 1e3
@@ -29,14 +41,11 @@ pub fn encode_histogram(histogram: &Histogram<u64>) -> String {
 
 pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
     let bytes = STANDARD.decode(text.trim()).map_err(|e| format!("its base64 is broken ({e})"))?;
-    let read_u32 = |bytes: &[u8], at: usize| {
-        bytes.get(at..at + 4).and_then(|b| b.try_into().ok()).map(u32::from_be_bytes)
-    };
     if read_u32(&bytes, 0) != Some(COOKIE_DEFLATE) {
         return Err("it does not start like an HdrHistogram V2 (deflate)".into());
     }
     let mut plain = Vec::new();
-    let packed = bytes.get(8..).unwrap_or_default();
+    let packed = bytes.get(DEFLATE_HEADER_BYTES..).unwrap_or_default();
     ZlibDecoder::new(packed)
         .take(MAX_DECOMPRESSED_BYTES + 1)
         .read_to_end(&mut plain)
@@ -44,19 +53,27 @@ pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
     if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
         return Err("it decompresses to more than 4 MB".into());
     }
-    // Header: cookie, payload length, normalizing offset, digits, lowest, highest: the range
-    // determines how much memory the histogram takes.
-    let digits = read_u32(&plain, 12);
-    let highest = plain.get(24..32).and_then(|b| b.try_into().ok()).map(u64::from_be_bytes);
-    let payload = read_u32(&plain, 4);
-    if read_u32(&plain, 0) != Some(COOKIE_PLAIN)
-        || payload.is_none_or(|n| n as usize > plain.len().saturating_sub(40))
-        || digits.is_none_or(|d| d > 3)
-        || highest.is_none_or(|h| h > 1 << 40)
-    {
+    if !has_latency_header(&plain) {
         return Err("its header is not one of a latency histogram".into());
     }
     deserialize_histogram(&plain).map_err(|e| format!("its counts can't be read ({e})"))
+}
+
+/// Checks the precision and the range, which determine how much memory the histogram takes.
+fn has_latency_header(plain: &[u8]) -> bool {
+    let max_payload_bytes = plain.len().saturating_sub(PLAIN_HEADER_BYTES);
+    read_u32(plain, 0) == Some(COOKIE_PLAIN)
+        && read_u32(plain, PAYLOAD_LENGTH_OFFSET).is_some_and(|n| n as usize <= max_payload_bytes)
+        && read_u32(plain, DIGITS_OFFSET).is_some_and(|digits| digits <= MAX_SIGNIFICANT_DIGITS)
+        && read_u64(plain, HIGHEST_VALUE_OFFSET).is_some_and(|us| us <= MAX_HIGHEST_VALUE_US)
+}
+
+fn read_u32(bytes: &[u8], at: usize) -> Option<u32> {
+    Some(u32::from_be_bytes(*bytes.get(at..)?.first_chunk::<4>()?))
+}
+
+fn read_u64(bytes: &[u8], at: usize) -> Option<u64> {
+    Some(u64::from_be_bytes(*bytes.get(at..)?.first_chunk::<8>()?))
 }
 
 /// p50 and p99 of one second's latencies.

@@ -2,6 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
+/// A write gap belongs to an election if it ends at most this long before the old leader was last
+/// seen, s. That leader may have failed up to one poll before that was noticed.
+const GAP_MARGIN_BEFORE_S: f64 = 2.0;
+/// The gap must also begin at most this long after the election's end, s.
+const GAP_MARGIN_AFTER_S: f64 = 1.0;
+
 /// Which node led when, and how that affected writes.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LeadershipHistory {
@@ -95,9 +101,10 @@ impl LeadershipHistory {
         to: Option<&String>,
         term: Option<u64>,
     ) -> LeaderElection {
-        // The old leader may have failed up to one poll before that was noticed.
-        let around =
-            |gap: &&WriteGap| gap.from_s <= until_s + 1.0 && gap.until_s >= before.until_s - 2.0;
+        let around = |gap: &&WriteGap| {
+            gap.from_s <= until_s + GAP_MARGIN_AFTER_S
+                && gap.until_s >= before.until_s - GAP_MARGIN_BEFORE_S
+        };
         let longest = self.gaps.iter().filter(around).map(|gap| gap.until_s - gap.from_s);
         LeaderElection {
             at_s: before.until_s,

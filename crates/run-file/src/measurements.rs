@@ -343,76 +343,88 @@ impl Measurements {
         run.latency = Vec::new();
         run.censored = Vec::new();
         run.parts = Vec::new();
-        let has_last_hops =
-            self.iter_stats().any(|(.., OperationNodeStats { counts: [_, measured], .. })| {
-                measured.last_hop_outcomes != measured.outcomes
-            }) && self.total_counts(RunPhase::Measured, &|_, _| true).redirected > 0;
+
+        let has_last_hops = self.has_requests_that_changed_node();
         for (op, node, stats) in self.iter_stats() {
-            let key = || (op.to_string(), node.to_string());
             let [warmup, measured] = &stats.counts;
             for (totals, more) in [(&mut run.warmup_totals, warmup), (&mut run.totals, measured)] {
                 let more = OutcomeCounts::new(more.issued, more.outcomes);
                 totals.entry(op.to_string()).or_default().merge(&more);
             }
-            let last_hops = measured.last_hop_outcomes.into_iter().fold(0, u64::saturating_add);
-            if measured.issued + measured.completed > 0 || last_hops > 0 {
-                let (op, node) = key();
-                run.counts.push(NodeCountsRecord {
-                    op,
-                    node,
-                    redirected: measured.redirected,
-                    preflights: measured.preflights,
-                    completed: Some(measured.completed),
-                    last_hop: has_last_hops
-                        .then(|| OutcomeCounts::new(last_hops, measured.last_hop_outcomes)),
-                    bytes: (!measured.lacks_bytes).then_some(measured.bytes),
-                    counts: OutcomeCounts::new(measured.issued, measured.outcomes),
-                });
-            }
+            run.counts.extend(counts_record(op, node, measured, has_last_hops));
             for (redirected, times) in stats.latencies_by_redirect() {
-                run.latency.extend(latency_records(key(), redirected, times));
-                run.censored.extend(Measure::ALL.into_iter().filter_map(|measure| {
-                    let times = times.censored_histogram(measure)?;
-                    let (op, node) = key();
-                    let count = times.len();
-                    let hist = EncodedHistogram::from_histogram(times);
-                    Some(CensoredLatencyRecord { op, node, redirected, measure, count, hist })
-                }));
-                if times.breakdown.successes > 0 {
-                    let (op, node) = key();
-                    run.parts.push(LatencyBreakdownRecord {
-                        op,
-                        node,
-                        redirected,
-                        sums: times.breakdown,
-                    });
-                }
+                let group = LatencyGroup { op, node, redirected, times };
+                run.latency.extend(
+                    Measure::ALL.into_iter().filter_map(|measure| group.latency_record(measure)),
+                );
+                run.censored.extend(
+                    Measure::ALL.into_iter().filter_map(|measure| group.censored_record(measure)),
+                );
+                run.parts.extend(group.breakdown_record());
             }
         }
         run.set_required_version();
     }
+
+    /// If not, the counts by last hop equal those by first hop, and a file leaves them out.
+    fn has_requests_that_changed_node(&self) -> bool {
+        let counts_differ = self.iter_stats().any(|(.., stats)| {
+            let measured = &stats.counts[RunPhase::Measured as usize];
+            measured.last_hop_outcomes != measured.outcomes
+        });
+        counts_differ && self.total_counts(RunPhase::Measured, &|_, _| true).redirected > 0
+    }
 }
 
-/// The entries of a run for these latencies. Times to first byte belong to the entry of their
-/// service times.
-fn latency_records(
-    (op, node): (String, String),
+/// `None` if the node had no request of the operation.
+fn counts_record(
+    op: &str,
+    node: &str,
+    counts: &RequestCounts,
+    has_last_hops: bool,
+) -> Option<NodeCountsRecord> {
+    let last_hops = counts.last_hop_outcomes.into_iter().fold(0, u64::saturating_add);
+    if counts.issued == 0 && counts.completed == 0 && last_hops == 0 {
+        return None;
+    }
+    Some(NodeCountsRecord {
+        op: op.into(),
+        node: node.into(),
+        redirected: counts.redirected,
+        preflights: counts.preflights,
+        completed: Some(counts.completed),
+        last_hop: has_last_hops.then(|| OutcomeCounts::new(last_hops, counts.last_hop_outcomes)),
+        bytes: (!counts.lacks_bytes).then_some(counts.bytes),
+        counts: OutcomeCounts::new(counts.issued, counts.outcomes),
+    })
+}
+
+/// The latencies of the direct or the redirected requests of one operation and node.
+struct LatencyGroup<'a> {
+    op: &'a str,
+    node: &'a str,
     redirected: bool,
-    times: &LatencyHistograms,
-) -> impl Iterator<Item = LatencyRecord> {
-    let histogram_of = |measure| times.observed_histogram(measure).filter(|h| !h.is_empty());
-    let measures = Measure::ALL.into_iter().filter(|measure| *measure != Measure::FirstByte);
-    measures.filter_map(move |measure| {
+    times: &'a LatencyHistograms,
+}
+
+impl LatencyGroup<'_> {
+    /// Times to first byte have no record of their own: they belong to that of the service times.
+    fn latency_record(&self, measure: Measure) -> Option<LatencyRecord> {
+        if measure == Measure::FirstByte {
+            return None;
+        }
+        let histogram_of =
+            |measure| self.times.observed_histogram(measure).filter(|h| !h.is_empty());
         let histogram = histogram_of(measure)?;
         let first_byte = histogram_of(Measure::FirstByte).filter(|_| measure == Measure::Service);
-        let (mean_us, max_us) = match times.exact_sum_and_max(measure) {
+        let (mean_us, max_us) = match self.times.exact_sum_and_max(measure) {
             Some((sum_us, max_us)) => (sum_us / histogram.len() as f64, max_us),
             None => (histogram_mean(histogram), histogram.max()),
         };
         Some(LatencyRecord {
-            op: op.clone(),
-            node: node.clone(),
-            redirected,
+            op: self.op.into(),
+            node: self.node.into(),
+            redirected: self.redirected,
             measure,
             count: histogram.len(),
             mean_us: histogram_codec::round_to_three_decimals(mean_us),
@@ -420,7 +432,29 @@ fn latency_records(
             hist: EncodedHistogram::from_histogram(histogram),
             first_byte: first_byte.map(EncodedHistogram::from_histogram).unwrap_or_default(),
         })
-    })
+    }
+
+    fn censored_record(&self, measure: Measure) -> Option<CensoredLatencyRecord> {
+        let histogram = self.times.censored_histogram(measure)?;
+        Some(CensoredLatencyRecord {
+            op: self.op.into(),
+            node: self.node.into(),
+            redirected: self.redirected,
+            measure,
+            count: histogram.len(),
+            hist: EncodedHistogram::from_histogram(histogram),
+        })
+    }
+
+    fn breakdown_record(&self) -> Option<LatencyBreakdownRecord> {
+        let sums = self.times.breakdown;
+        (sums.successes > 0).then(|| LatencyBreakdownRecord {
+            op: self.op.into(),
+            node: self.node.into(),
+            redirected: self.redirected,
+            sums,
+        })
+    }
 }
 
 /// Not inlined, because every request looks its cell up, and only the first creates it.

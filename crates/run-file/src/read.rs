@@ -17,6 +17,11 @@ const RUN_FORMAT_NAME: &str = "fwit-run";
 /// Size limit of a run file after decompression.
 pub const MAX_RUN_FILE_BYTES: usize = 256 * 1024 * 1024;
 
+/// A damaged file counts as a run if it names the format within this many bytes.
+const MAX_HEAD_BYTES: usize = 4096;
+/// Messages may quote a file's text, which can have any length.
+const MAX_QUOTED_CHARS: usize = 200;
+
 /// Why a file can't be opened as a run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RunFileError {
@@ -156,10 +161,11 @@ struct FormatHeader {
 }
 
 fn looks_like_a_run(bytes: &[u8]) -> bool {
-    let head = bytes.get(..bytes.len().min(4096)).unwrap_or_default();
-    head.windows(10).any(|w| w == b"\"fwit-run\"")
+    let head = bytes.get(..bytes.len().min(MAX_HEAD_BYTES)).unwrap_or_default();
+    let quoted_name = format!("\"{RUN_FORMAT_NAME}\"");
+    head.windows(quoted_name.len()).any(|window| window == quoted_name.as_bytes())
 }
 
 fn truncate_for_message(text: &str) -> String {
-    text.chars().take(200).collect()
+    text.chars().take(MAX_QUOTED_CHARS).collect()
 }

@@ -1,6 +1,8 @@
 //! Changes the name, id or labels of a saved run or experiment without parsing all of it. Also
 //! detects whether two files are the same run.
 
+use std::ops::Range;
+
 use crate::format::RunFile;
 use crate::labels::UserLabels;
 
@@ -8,6 +10,11 @@ const NAME_KEY: &[u8] = b"\"name\"";
 const ID_KEY: &[u8] = b"\"id\"";
 const OPENED_FROM_KEY: &[u8] = b"\"opened_from\"";
 const LABELS_KEY: &[u8] = b"\"labels\"";
+
+/// Leaves room for a number within the 100 characters that an id may have.
+const MAX_ID_STEM_CHARS: usize = 90;
+/// A longer number at the end of an id is part of its name, and does not count copies.
+const MAX_COPY_NUMBER_DIGITS: usize = 2;
 
 /// The run file with another top-level `name`; all other bytes stay the same. `None` if the text is
 /// not a JSON object with a string as its top-level `name`.
@@ -27,7 +34,7 @@ pub fn replace_labels_in_json(json: &str, labels: &UserLabels) -> Option<String>
     if labels.is_empty() {
         return Some(json);
     }
-    let (_, end) = find_top_level_member(&json, NAME_KEY)?.string_value_range(&json)?;
+    let end = find_top_level_member(&json, NAME_KEY)?.into_string_range(&json)?.end;
     let new = fwit_plan::json::to_compact_string(labels);
     Some(format!("{},\"labels\":{new}{}", json.get(..end)?, json.get(end..)?))
 }
@@ -43,12 +50,12 @@ pub fn set_opened_from_in_json(json: &str, path: &str) -> Option<String> {
 }
 
 fn remove_member(json: &str, name: &[u8]) -> Option<String> {
-    let Some(JsonMemberSpan { key, value: (_, end) }) = find_top_level_member(json, name) else {
+    let Some(JsonMemberSpan { key, value }) = find_top_level_member(json, name) else {
         return Some(json.to_string());
     };
     // Removes one comma too: the one before the key, or the one after it if it is the first key.
     let before = json.get(..key)?;
-    let behind = json.get(end..)?;
+    let behind = json.get(value.end..)?;
     Some(match before.trim_end().strip_suffix(',') {
         Some(before) => format!("{before}{behind}"),
         None => {
@@ -89,20 +96,21 @@ fn parse_imported_run_without_names(json: &str) -> Option<RunFile> {
 
 /// A similar id that is not taken: `r1-2`, `r1-3`, …
 pub fn unused_run_id(id: &str, taken: impl Fn(&str) -> bool) -> String {
-    // A copy of a copy is numbered like a copy of the original. Ids have at most 100 characters.
+    // A copy of a copy is numbered like a copy of the original.
+    let is_copy_number = |text: &str| {
+        text.len() <= MAX_COPY_NUMBER_DIGITS && text.parse::<u32>().is_ok_and(|number| number > 1)
+    };
     let stem = match id.rsplit_once('-') {
-        Some((stem, n)) if n.len() < 3 && n.parse::<u32>().is_ok_and(|n| n > 1) && taken(stem) => {
-            stem
-        }
+        Some((stem, number)) if is_copy_number(number) && taken(stem) => stem,
         _ => id,
     };
-    let stem: String = stem.chars().take(90).collect();
+    let stem: String = stem.chars().take(MAX_ID_STEM_CHARS).collect();
     let free = (2_u32..).map(|n| format!("{stem}-{n}")).find(|id| !taken(id));
     free.unwrap_or(stem)
 }
 
 fn replace_top_level_string(json: &str, key: &[u8], value: &str) -> Option<String> {
-    let (start, end) = find_top_level_member(json, key)?.string_value_range(json)?;
+    let Range { start, end } = find_top_level_member(json, key)?.into_string_range(json)?;
     let new = fwit_plan::json::to_compact_string(value);
     Some(format!("{}{new}{}", json.get(..start)?, json.get(end..)?))
 }
@@ -110,13 +118,14 @@ fn replace_top_level_string(json: &str, key: &[u8], value: &str) -> Option<Strin
 /// Where a top-level key begins, and where its value begins and ends.
 struct JsonMemberSpan {
     key: usize,
-    value: (usize, usize),
+    value: Range<usize>,
 }
 
 impl JsonMemberSpan {
     /// The range of the value, quotes included, if it is a string.
-    fn string_value_range(&self, json: &str) -> Option<(usize, usize)> {
-        (json.as_bytes().get(self.value.0) == Some(&b'"')).then_some(self.value)
+    fn into_string_range(self, json: &str) -> Option<Range<usize>> {
+        let is_string = json.as_bytes().get(self.value.start) == Some(&b'"');
+        is_string.then_some(self.value)
     }
 }
 
@@ -143,7 +152,7 @@ fn find_top_level_member(json: &str, key: &[u8]) -> Option<JsonMemberSpan> {
                     let start = skip_space(bytes, colon + 1);
                     return Some(JsonMemberSpan {
                         key: at,
-                        value: (start, value_end(bytes, start)?),
+                        value: start..value_end(bytes, start)?,
                     });
                 }
                 is_key = false;

@@ -3,6 +3,7 @@
 use crate::count_format::format_integer;
 use crate::format::RunFile;
 use crate::traffic::TrafficCounts;
+
 /// A run that left a larger share of its scheduled requests unsent did not apply its load.
 const MAX_UNSENT_SHARE: f64 = 0.05;
 

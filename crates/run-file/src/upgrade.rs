@@ -84,18 +84,18 @@ fn parse_failed_fault(description: &str) -> Option<FaultResult> {
         "no process of the build",
     ];
     let (text, error) = description.split_once(": ")?;
-    let failed = u32::from(FAULT_ERROR_PREFIXES.iter().any(|start| error.starts_with(start)));
-    let not_undone = u32::from(error.contains("could not be undone"));
-    (failed + not_undone > 0).then(|| FaultResult {
-        overlapped: None,
-        rolling: None,
-        revocations: Vec::new(),
+    let has_failed = FAULT_ERROR_PREFIXES.iter().any(|start| error.starts_with(start));
+    let is_still_active = error.contains("could not be undone");
+    if !has_failed && !is_still_active {
+        return None;
+    }
+    Some(FaultResult {
         text: text.into(),
-        injected: 1 - failed,
-        failed,
-        not_undone,
+        injected: u32::from(!has_failed),
+        failed: u32::from(has_failed),
+        not_undone: u32::from(is_still_active),
         error: Some(error.into()),
-        is_random: false,
+        ..FaultResult::default()
     })
 }
 
@@ -103,10 +103,10 @@ fn parse_failed_fault(description: &str) -> Option<FaultResult> {
 /// requests the service time of the last hop is unknown, so both measures get the same values, and
 /// `parts` stays empty.
 fn upgrade_from_v1(file: &mut RunFile) {
-    let cluster = |entry: &LatencyRecord| {
-        let of_service = entry.measure == Measure::Service;
-        of_service.then(|| LatencyRecord { measure: Measure::Cluster, ..entry.clone() })
-    };
-    let latency = std::mem::take(&mut file.latency);
-    file.latency = latency.into_iter().flat_map(|e| cluster(&e).into_iter().chain([e])).collect();
+    for entry in std::mem::take(&mut file.latency) {
+        if entry.measure == Measure::Service {
+            file.latency.push(LatencyRecord { measure: Measure::Cluster, ..entry.clone() });
+        }
+        file.latency.push(entry);
+    }
 }

@@ -3,6 +3,9 @@
 
 use crate::format::{OutcomeCounts, RunFile};
 use crate::import_source::ReportedSummary;
+use crate::latencies::EncodedHistogram;
+use crate::leadership::LeadershipHistory;
+use crate::server_metrics::ServerMetrics;
 
 /// An impossible number: where it is, and what is wrong with it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +23,14 @@ const MAX_OVERRUN_S: f64 = 3_700.0;
 /// Largest count: JavaScript can't represent all integers above it.
 const MAX_COUNT: u64 = 1 << 53;
 
+// Each of these is above what a run keeps, and bounds the work of showing a file.
+const MAX_LEADER_SPANS: usize = 5_000;
+const MAX_WRITE_GAPS: usize = 1_000;
+const MAX_TIMELINE_EVENTS: usize = 2_000;
+const MAX_METRIC_READINGS: usize = 5_000;
+const MAX_METRIC_NODES: usize = 200;
+const MAX_REPORTED_PERCENTILES: usize = 10_000;
+
 /// Checks a run's times and counts.
 pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
     if let Some(problem) = file.labels.exceeded_limit_message() {
@@ -30,6 +41,30 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
     let longest = if file.source.is_some() { MAX_IMPORTED_WINDOW_S } else { MAX_WINDOW_S };
     validate_seconds("window.warmup_s", window.warmup_s, MAX_WINDOW_S)?;
     validate_seconds("window.measured_s", window.measured_s, longest)?;
+
+    // The latest time that anything in the run can have.
+    let end = window.warmup_s + window.measured_s + MAX_OVERRUN_S;
+    validate_series(file, end)?;
+    validate_totals(file)?;
+    validate_latencies(file)?;
+    validate_nodes_and_clients(file)?;
+    for (i, group) in file.errors.iter().enumerate() {
+        if group.first_us > group.last_us {
+            return implausible_error(&format!("errors[{i}]"), "it ends before it begins");
+        }
+    }
+    if let Some(leadership) = &file.leadership {
+        validate_leadership(leadership, end)?;
+    }
+    validate_timeline(file, end)?;
+    if let Some(metrics) = &file.vitals {
+        validate_server_metrics(metrics)?;
+    }
+    validate_non_negative("concurrency.effective", file.concurrency.effective)?;
+    validate_non_negative("concurrency.waiting", file.concurrency.waiting)
+}
+
+fn validate_series(file: &RunFile, end: f64) -> Result<(), ImplausibleValueError> {
     if file.series.interval_s != 1 {
         return implausible_error("series.interval_s", "it is not 1");
     }
@@ -42,7 +77,7 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
             "histogram_s is not 1 to 3600, or bucket_step not 1 to 128",
         );
     }
-    let end = window.warmup_s + window.measured_s + MAX_OVERRUN_S;
+
     let mut last = None;
     for (i, second) in file.series.seconds.iter().enumerate() {
         let location = |field: &str| format!("series.seconds[{i}].{field}");
@@ -57,6 +92,10 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
             validate_non_negative(&location(field), f64::from(value))?;
         }
     }
+    Ok(())
+}
+
+fn validate_totals(file: &RunFile) -> Result<(), ImplausibleValueError> {
     for (name, list) in [("totals", &file.totals), ("warmup_totals", &file.warmup_totals)] {
         for (op, counts) in list {
             validate_counts(&format!("{name}.{op}"), counts)?;
@@ -65,6 +104,10 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
     for (i, entry) in file.counts.iter().enumerate() {
         validate_counts(&format!("counts[{i}]"), &entry.counts)?;
     }
+    Ok(())
+}
+
+fn validate_latencies(file: &RunFile) -> Result<(), ImplausibleValueError> {
     for (i, entry) in file.latency.iter().enumerate() {
         validate_non_negative(&format!("latency[{i}].mean_us"), entry.mean_us)?;
     }
@@ -72,6 +115,10 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
     for (i, summary) in file.reported.iter().enumerate() {
         validate_reported_summary(&format!("given[{i}]"), summary)?;
     }
+    Ok(())
+}
+
+fn validate_nodes_and_clients(file: &RunFile) -> Result<(), ImplausibleValueError> {
     for (i, node) in file.nodes.iter().enumerate() {
         validate_non_negative(&format!("nodes[{i}].in_flight"), node.in_flight)?;
     }
@@ -82,56 +129,72 @@ pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
             validate_non_negative(&location("sd_us"), m.sd_us)?;
         }
     }
-    for (i, group) in file.errors.iter().enumerate() {
-        if group.first_us > group.last_us {
-            return implausible_error(&format!("errors[{i}]"), "it ends before it begins");
-        }
+    Ok(())
+}
+
+fn validate_leadership(
+    leadership: &LeadershipHistory,
+    end: f64,
+) -> Result<(), ImplausibleValueError> {
+    if leadership.spans.len() > MAX_LEADER_SPANS || leadership.gaps.len() > MAX_WRITE_GAPS {
+        return implausible_error("leadership", "has more spans or gaps than a run keeps");
     }
-    if let Some(leadership) = &file.leadership {
-        if leadership.spans.len() > 5_000 || leadership.gaps.len() > 1_000 {
-            return implausible_error("leadership", "has more spans or gaps than a run keeps");
-        }
-        for (i, span) in leadership.spans.iter().enumerate() {
-            validate_time_range(&format!("leadership.spans[{i}]"), span.from_s, span.until_s, end)?;
-        }
-        for (i, gap) in leadership.gaps.iter().enumerate() {
-            validate_time_range(&format!("leadership.gaps[{i}]"), gap.from_s, gap.until_s, end)?;
-        }
+    for (i, span) in leadership.spans.iter().enumerate() {
+        validate_time_range(&format!("leadership.spans[{i}]"), span.from_s, span.until_s, end)?;
     }
-    if file.timeline.len() > 2_000 {
+    for (i, gap) in leadership.gaps.iter().enumerate() {
+        validate_time_range(&format!("leadership.gaps[{i}]"), gap.from_s, gap.until_s, end)?;
+    }
+    Ok(())
+}
+
+fn validate_timeline(file: &RunFile, end: f64) -> Result<(), ImplausibleValueError> {
+    if file.timeline.len() > MAX_TIMELINE_EVENTS {
         return implausible_error("timeline", "has more events than a run keeps");
     }
     for (i, event) in file.timeline.iter().enumerate() {
         validate_time_range(&format!("timeline[{i}]"), event.at_s, event.until_s, end)?;
     }
-    let long =
-        |v: &crate::server_metrics::ServerMetrics| v.t_s.len() > 5_000 || v.nodes.len() > 200;
-    if file.vitals.as_ref().is_some_and(long) {
+    Ok(())
+}
+
+fn validate_server_metrics(metrics: &ServerMetrics) -> Result<(), ImplausibleValueError> {
+    if metrics.t_s.len() > MAX_METRIC_READINGS || metrics.nodes.len() > MAX_METRIC_NODES {
         return implausible_error("vitals", "has more readings than a run keeps");
     }
-    if file.vitals.as_ref().is_some_and(|vitals| !vitals.is_well_formed()) {
+    if !metrics.is_well_formed() {
         return implausible_error(
             "vitals",
             "its lists are not of one length, or its times do not rise",
         );
     }
-    validate_non_negative("concurrency.effective", file.concurrency.effective)?;
-    validate_non_negative("concurrency.waiting", file.concurrency.waiting)
+    Ok(())
 }
 
 /// Checks that each histogram has as many values as its entry's count.
 pub fn validate_histogram_counts(file: &RunFile) -> Result<(), ImplausibleValueError> {
-    let latency = file.latency.iter().map(|e| (&e.op, &e.node, e.count, &e.hist)).enumerate();
-    let censored = file.censored.iter().map(|e| (&e.op, &e.node, e.count, &e.hist)).enumerate();
-    let all = latency.map(|entry| ("latency", entry)).chain(censored.map(|e| ("censored", e)));
-    for (list, (i, (op, node, count, hist))) in all {
-        let histogram_count = hist.count();
-        if histogram_count != count {
-            let message = format!("it counts {count} but its histogram contains {histogram_count}");
-            return implausible_error(&format!("{list}[{i}] ({op}, {node})"), message);
-        }
+    for (i, entry) in file.latency.iter().enumerate() {
+        let location = || format!("latency[{i}] ({}, {})", entry.op, entry.node);
+        validate_histogram_count(location, entry.count, &entry.hist)?;
+    }
+    for (i, entry) in file.censored.iter().enumerate() {
+        let location = || format!("censored[{i}] ({}, {})", entry.op, entry.node);
+        validate_histogram_count(location, entry.count, &entry.hist)?;
     }
     Ok(())
+}
+
+fn validate_histogram_count(
+    location: impl FnOnce() -> String,
+    count: u64,
+    histogram: &EncodedHistogram,
+) -> Result<(), ImplausibleValueError> {
+    let histogram_count = histogram.count();
+    if histogram_count == count {
+        return Ok(());
+    }
+    let message = format!("it counts {count} but its histogram contains {histogram_count}");
+    implausible_error(&location(), message)
 }
 
 /// Checks that percentiles are between 0 and 1 and rise, and that counts are within their limits.
@@ -141,11 +204,12 @@ fn validate_reported_summary(
 ) -> Result<(), ImplausibleValueError> {
     validate_non_negative(&format!("{location}.mean_us"), summary.mean_us.unwrap_or_default())?;
     let between = |p: &f64| (0.0..=1.0).contains(p);
-    let rises = summary.percentiles.windows(2).all(|w| w[0].0 < w[1].0 && w[0].1 <= w[1].1);
+    let rises =
+        summary.percentiles.is_sorted_by(|(p, us), (next_p, next_us)| p < next_p && us <= next_us);
     if !rises || !summary.percentiles.iter().all(|(p, _)| between(p)) {
         return implausible_error(location, "its percentiles do not rise from 0 to 1");
     }
-    if summary.percentiles.len() > 10_000 || summary.count > MAX_COUNT {
+    if summary.percentiles.len() > MAX_REPORTED_PERCENTILES || summary.count > MAX_COUNT {
         return implausible_error(location, "it has more than a run has");
     }
     Ok(())
