@@ -9,7 +9,14 @@ const MAX_CACHE_BYTES: usize = 24 * 1024 * 1024;
 /// A least-recently-used cache of runs. The last entry was used most recently.
 #[derive(Debug)]
 pub struct RunCache<T> {
-    entries: Vec<(RunKey, usize, T)>,
+    entries: Vec<CachedRun<T>>,
+}
+
+#[derive(Debug)]
+struct CachedRun<T> {
+    key: RunKey,
+    file_bytes: usize,
+    value: T,
 }
 
 impl<T> Default for RunCache<T> {
@@ -23,25 +30,26 @@ impl<T> RunCache<T> {
     /// runs if the cache is full.
     pub fn insert(&mut self, key: RunKey, file_bytes: usize, value: T) {
         self.remove(&key);
-        self.entries.push((key, file_bytes, value));
-        while self.entries.len() > 1
-            && self.entries.iter().map(|(_, file_bytes, _)| file_bytes).sum::<usize>()
-                > MAX_CACHE_BYTES
-        {
+        self.entries.push(CachedRun { key, file_bytes, value });
+        while self.entries.len() > 1 && self.total_file_bytes() > MAX_CACHE_BYTES {
             self.entries.remove(0);
         }
     }
 
+    fn total_file_bytes(&self) -> usize {
+        self.entries.iter().map(|entry| entry.file_bytes).sum()
+    }
+
     /// Returns the value of a run, which becomes the most recently used one.
     pub fn get(&mut self, key: &RunKey) -> Option<&T> {
-        let index = self.entries.iter().position(|(known, ..)| known == key)?;
+        let index = self.entries.iter().position(|entry| entry.key == *key)?;
         let used = self.entries.remove(index);
         self.entries.push(used);
-        self.entries.last().map(|(.., value)| value)
+        self.entries.last().map(|entry| &entry.value)
     }
 
     pub fn remove(&mut self, key: &RunKey) {
-        self.entries.retain(|(known, ..)| known != key);
+        self.entries.retain(|entry| entry.key != *key);
     }
 }
 

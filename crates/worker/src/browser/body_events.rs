@@ -48,6 +48,74 @@ struct StreamInbox {
 /// Maximum number of unread events. A page that is further behind has lost the stream.
 const MAX_QUEUED_ITEMS: usize = 100_000;
 
+impl StreamInbox {
+    fn push_error(&mut self, reason: String) {
+        self.items.push_back(Err(TransportError::Network(reason)));
+    }
+
+    /// Adds the parts of a chunk. An error follows the first part that exceeds the limit.
+    fn push_parts(&mut self, parts: Vec<MessageOrResumePosition>, now: Micros) {
+        let items = parts.into_iter().map(|part| match part {
+            MessageOrResumePosition::Message(text) => Ok(EventStreamItem::Message(text, now)),
+            MessageOrResumePosition::Position(text) => Ok(EventStreamItem::Position(text)),
+        });
+        let count_before = self.items.len();
+        let capacity = MAX_QUEUED_ITEMS.saturating_sub(count_before);
+        self.items.extend(items.take(capacity + 1));
+        if count_before <= MAX_QUEUED_ITEMS && self.items.len() > MAX_QUEUED_ITEMS {
+            self.push_error(format!("more than {MAX_QUEUED_ITEMS} events wait to be counted"));
+        }
+    }
+
+    /// Adds the response to a long poll. `position` is empty if the response names none.
+    fn push_completed_poll(&mut self, message: Option<String>, position: String, now: Micros) {
+        if let Some(message) = message {
+            self.items.push_back(Ok(EventStreamItem::Message(message, now)));
+        }
+        if !position.is_empty() {
+            self.items.push_back(Ok(EventStreamItem::Position(position)));
+        }
+        self.items.push_back(Ok(EventStreamItem::PollCompleted));
+    }
+}
+
+/// Turns the events of `fetch.js` into items of the inbox.
+struct BodyDecoder {
+    splitter: StreamSplitter,
+    /// The end of a long poll's body is normal. That of any other stream is an error.
+    is_poll: bool,
+    performance: Performance,
+    inbox: Rc<RefCell<StreamInbox>>,
+}
+
+impl BodyDecoder {
+    /// Depending on `kind`, `text` is a chunk, a resume position, an HTTP status or an error.
+    fn handle_event(&mut self, kind: u8, text: String) {
+        let now = Micros::from_millis(self.performance.now());
+        let mut inbox = self.inbox.borrow_mut();
+        match kind {
+            EVENT_OPENED => inbox.items.push_back(Ok(EventStreamItem::Open)),
+            EVENT_CHUNK => inbox.push_parts(self.splitter.push_chunk(&text), now),
+            EVENT_COMPLETE if self.is_poll => match self.splitter.finish_response() {
+                Ok(message) => inbox.push_completed_poll(message, text, now),
+                Err(reason) => inbox.push_error(reason),
+            },
+            EVENT_REFUSED => {
+                let status = text.parse().unwrap_or_default();
+                inbox.items.push_back(Err(TransportError::StreamRefused(status)));
+            }
+            _ => {
+                let was_closed = kind == EVENT_COMPLETE || text.is_empty();
+                let reason = if was_closed { "the node closed it" } else { text.as_str() };
+                inbox.push_error(format!("the event stream ended: {reason}"));
+            }
+        }
+        if let Some(waker) = inbox.waker.take() {
+            waker.wake();
+        }
+    }
+}
+
 /// A body as a stream of events.
 #[allow(missing_debug_implementations, reason = "the closure has none")]
 pub struct HttpBodyEventStream {
@@ -73,63 +141,25 @@ impl HttpBodyEventStream {
                 return HttpBodyEventStream { stream: None, _on_event: None, inbox };
             }
         };
-        let shared_inbox = inbox.clone();
-        let mut splitter = StreamSplitter::new(stream.kind);
-        let poll = stream.kind == EventStreamKind::Poll;
+        let is_poll = stream.kind == EventStreamKind::Poll;
+        let splitter = StreamSplitter::new(stream.kind);
+        let mut decoder = BodyDecoder { splitter, is_poll, performance, inbox: inbox.clone() };
         let on_event = Closure::<dyn FnMut(u8, String)>::new(move |kind: u8, text: String| {
-            let now = Micros::from_millis(performance.now());
-            let mut inbox = shared_inbox.borrow_mut();
-            match kind {
-                EVENT_OPENED => inbox.items.push_back(Ok(EventStreamItem::Open)),
-                EVENT_CHUNK => {
-                    let items = splitter.push_chunk(&text).into_iter().map(|part| match part {
-                        MessageOrResumePosition::Message(text) => {
-                            Ok(EventStreamItem::Message(text, now))
-                        }
-                        MessageOrResumePosition::Position(text) => {
-                            Ok(EventStreamItem::Position(text))
-                        }
-                    });
-                    let capacity = MAX_QUEUED_ITEMS.saturating_sub(inbox.items.len());
-                    let before = inbox.items.len();
-                    inbox.items.extend(items.take(capacity + 1));
-                    if before <= MAX_QUEUED_ITEMS && inbox.items.len() > MAX_QUEUED_ITEMS {
-                        let reason =
-                            format!("more than {MAX_QUEUED_ITEMS} events wait to be counted");
-                        inbox.items.push_back(Err(TransportError::Network(reason)));
-                    }
-                }
-                EVENT_COMPLETE if poll => match splitter.finish_response() {
-                    Ok(message) => {
-                        inbox.items.extend(message.map(|m| Ok(EventStreamItem::Message(m, now))));
-                        let position = Some(text).filter(|text| !text.is_empty());
-                        inbox.items.extend(position.map(|at| Ok(EventStreamItem::Position(at))));
-                        inbox.items.push_back(Ok(EventStreamItem::PollCompleted));
-                    }
-                    Err(reason) => inbox.items.push_back(Err(TransportError::Network(reason))),
-                },
-                EVENT_REFUSED => {
-                    let status = text.parse().unwrap_or_default();
-                    inbox.items.push_back(Err(TransportError::StreamRefused(status)));
-                }
-                _ => {
-                    let closed = kind == EVENT_COMPLETE || text.is_empty();
-                    let reason = if closed { "the node closed it".into() } else { text };
-                    let reason = format!("the event stream ended: {reason}");
-                    inbox.items.push_back(Err(TransportError::Network(reason)));
-                }
-            }
-            if let Some(waker) = inbox.waker.take() {
-                waker.wake();
-            }
+            decoder.handle_event(kind, text);
         });
+
         let body = Some(stream.send.as_str()).filter(|send| !send.is_empty());
-        let headers = headers.as_ref();
-        let post = body.is_some();
-        let position = poll.then_some(stream.position_header.as_str());
-        let last = stream.last_event_id.as_str();
-        let callback = on_event.as_ref();
-        let js = BodyStream::new(url, post, headers, body, last, position, callback);
+        let is_post = body.is_some();
+        let position_header = is_poll.then_some(stream.position_header.as_str());
+        let js = BodyStream::new(
+            url,
+            is_post,
+            headers.as_ref(),
+            body,
+            stream.last_event_id.as_str(),
+            position_header,
+            on_event.as_ref(),
+        );
         HttpBodyEventStream { stream: Some(js), _on_event: Some(on_event), inbox }
     }
 }

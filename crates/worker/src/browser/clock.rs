@@ -7,10 +7,14 @@ use fwit_quantities::units::Micros;
 use gloo_timers::future::TimeoutFuture;
 use web_sys::Performance;
 
-use super::shared_timer::SharedTimer;
+use super::shared_timer::{SharedTimer, to_timer_delay_ms};
 
 /// Waits of this length or longer share one timer. Each shorter wait has its own, to be on time.
 const SHARED_TIMER_THRESHOLD: Micros = Micros(500_000);
+/// The clock's resolution is the smallest of this many steps.
+const MEASURED_STEPS: u32 = 5;
+/// Bounds the wait for a step, so that a clock that does not advance can't block the worker.
+const MAX_READINGS_PER_STEP: u32 = 200_000;
 
 /// The worker's clock, in microseconds since its time origin.
 #[derive(Clone, Debug)]
@@ -29,10 +33,9 @@ impl BrowserClock {
     /// an isolated page.
     pub fn measure_resolution(&self) -> Micros {
         let mut min_step_ms = f64::INFINITY;
-        for _ in 0..5 {
+        for _ in 0..MEASURED_STEPS {
             let start = self.performance.now();
-            // Bounded, so that a clock that does not advance can't block the worker.
-            for _ in 0..200_000 {
+            for _ in 0..MAX_READINGS_PER_STEP {
                 let now = self.performance.now();
                 if now > start {
                     min_step_ms = min_step_ms.min(now - start);
@@ -57,10 +60,7 @@ impl Clock for BrowserClock {
             if let Some(shared_sleep) = shared_sleep {
                 shared_sleep.await;
             } else if remaining > Micros::ZERO {
-                // Timers take whole milliseconds. Rounded up, because waking early would mean
-                // another sleep.
-                let ms = remaining.0.div_ceil(1_000).min(i32::MAX as u64) as u32;
-                TimeoutFuture::new(ms).await;
+                TimeoutFuture::new(to_timer_delay_ms(remaining)).await;
             }
         }
     }

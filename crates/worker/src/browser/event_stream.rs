@@ -78,17 +78,7 @@ impl EventStream for WebSocketEventStream {
             // A refused connection is also ready. The loop below reads its error.
             if matches!(socket.state(), State::Open) {
                 if !self.subscribe_message.is_empty() {
-                    let first = Message::Text(self.subscribe_message.clone());
-                    socket.send(first).await.map_err(|e| websocket_close_error(&e))?;
-                    // The subscription is active when the node has received this message. Most
-                    // nodes confirm it.
-                    let confirmation = pin!(socket.next());
-                    let timeout = pin!(TimeoutFuture::new(CONFIRMATION_TIMEOUT_MS));
-                    if let Either::Left((Some(Ok(Message::Text(text))), _)) =
-                        select(confirmation, timeout).await
-                    {
-                        self.buffered_message = Some(text);
-                    }
+                    self.buffered_message = subscribe(socket, &self.subscribe_message).await?;
                 }
                 return Ok(EventStreamItem::Open);
             }
@@ -112,6 +102,21 @@ impl EventStream for WebSocketEventStream {
                 }
             }
         }
+    }
+}
+
+/// Sends the first message. The subscription is active when the node has received it, which most
+/// nodes confirm. Returns the node's first message, if that comes in time.
+async fn subscribe(
+    socket: &mut WebSocket,
+    message: &str,
+) -> Result<Option<String>, TransportError> {
+    socket.send(Message::Text(message.into())).await.map_err(|e| websocket_close_error(&e))?;
+    let confirmation = pin!(socket.next());
+    let timeout = pin!(TimeoutFuture::new(CONFIRMATION_TIMEOUT_MS));
+    match select(confirmation, timeout).await {
+        Either::Left((Some(Ok(Message::Text(text))), _)) => Ok(Some(text)),
+        _ => Ok(None),
     }
 }
 

@@ -12,6 +12,12 @@ use fwit_quantities::units::Micros;
 use gloo_timers::callback::Timeout;
 use web_sys::Performance;
 
+/// Timers take whole milliseconds, at most `i32::MAX`. Rounds up, because waking early would mean
+/// another sleep.
+pub(super) fn to_timer_delay_ms(delay: Micros) -> u32 {
+    delay.0.div_ceil(1_000).min(i32::MAX as u64) as u32
+}
+
 /// The pending waits. Clones share them.
 #[derive(Clone, Debug)]
 pub(super) struct SharedTimer {
@@ -49,11 +55,8 @@ impl SharedTimer {
 
 impl SharedTimerState {
     fn arm_timer(self: &Rc<Self>) {
-        let Some(((at, _), _)) =
-            self.waiting.borrow().first_key_value().map(|(k, w)| (*k, w.clone()))
-        else {
-            return;
-        };
+        let first_wait = self.waiting.borrow().keys().next().copied();
+        let Some((at, _)) = first_wait else { return };
         if self.armed.borrow().as_ref().is_some_and(|(armed, _)| *armed <= at) {
             return;
         }
@@ -64,8 +67,7 @@ impl SharedTimerState {
                 inner.wake_due_sleepers();
             }
         };
-        let timer =
-            Timeout::new(remaining.0.div_ceil(1_000).min(i32::MAX as u64) as u32, on_timeout);
+        let timer = Timeout::new(to_timer_delay_ms(remaining), on_timeout);
         self.armed.replace(Some((at, timer)));
     }
 

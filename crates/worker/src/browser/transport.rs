@@ -7,9 +7,9 @@ use std::rc::Rc;
 use fwit_engine::diagnostics::preflights::{
     DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits, is_webkit,
 };
-use fwit_engine::environment::RedirectMode;
 use fwit_engine::environment::{
-    TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
+    RedirectMode, TimingAvailability, Transport, TransportError, TransportRequest,
+    TransportResponse,
 };
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, RequestHeaders};
@@ -20,8 +20,8 @@ use web_sys::{Headers, Performance};
 
 use super::body_events::HttpBodyEventStream;
 use super::event_stream::{BrowserEventStream, WebSocketEventStream};
-use super::fetch_bridge::{FetchBridge, FetchRequest};
-use super::resource_timing::ResourceTimingCollector;
+use super::fetch_bridge::{FetchBridge, FetchRequest, FetchResponse};
+use super::resource_timing::{ResourceTimingCollector, TrackedRequest};
 
 /// The browser's network. Clones share its requests and timings.
 #[derive(Clone, Debug)]
@@ -174,16 +174,14 @@ impl Transport for FetchTransport {
             && inner.predict_preflight(call.base, request.url, now, allows_caching);
         let response = inner.bridge.send(&request).await;
         if response.redirect {
-            let wire = tracked
-                .map_or(TimingAvailability::Absent, |i| TimingAvailability::Pending(i.ticket));
             return Ok(TransportResponse {
                 redirect: true,
                 preflight,
-                network_timing: wire,
+                network_timing: timing_availability(tracked),
                 ..TransportResponse::default()
             });
         }
-        let max_age = response.max_age.and_then(|s| parse_decimal(&s)).map(Micros::from_secs);
+        let max_age = response.max_age.as_deref().and_then(parse_decimal).map(Micros::from_secs);
         if let Some(max_age) = max_age {
             inner.preflights.borrow_mut().max_ages.insert(call.base.to_string(), max_age);
         }
@@ -191,45 +189,14 @@ impl Transport for FetchTransport {
             let message = response.text.unwrap_or_else(|| "the browser gave no reason".into());
             return Err(TransportError::Network(message));
         }
-        let seconds = response
-            .retry_after
-            .and_then(|text| parse_decimal(&text).or_else(|| seconds_until_http_date(&text)));
-        let replaced = response
-            .replaced_redirect
-            .as_deref()
-            .filter(|_| call.redirects == RedirectMode::Manual);
-        let (status, location) = replaced.and_then(|text| text.split_once(' ')).unzip();
         // Resource Timing has only the last hop of a followed redirect. The page's clock covers
         // all.
         let tracked = tracked.filter(|_| response.final_url.is_none());
         Ok(TransportResponse {
-            status: status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
-            location: location.map(Into::into),
-            redirect: false,
-            bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
-            is_compressed: false,
-            transferred_bytes: None,
-            text: response.text.filter(|_| (call.wants_text)(response.status)),
-            too_long: response.too_long,
-            leader: response.leader,
-            leader_hint: response.leader_hint,
-            id: response.id,
-            headers: call
-                .request
-                .headers
-                .captured
-                .iter()
-                .cloned()
-                .zip(response.captured_headers)
-                .filter(|(_, value)| !value.is_empty())
-                .collect(),
-            retry_after: seconds.map(Micros::from_secs),
-            final_url: response.final_url,
-            served_by: response.served_by,
             max_age,
             preflight,
-            network_timing: tracked
-                .map_or(TimingAvailability::Absent, |i| TimingAvailability::Pending(i.ticket)),
+            network_timing: timing_availability(tracked),
+            ..to_transport_response(call, response)
         })
     }
 
@@ -248,6 +215,45 @@ impl Transport for FetchTransport {
         let url = inner.build_url(&base.to_string(), &stream.path);
         let headers = inner.cached_js_headers(&stream.headers);
         BrowserEventStream::Body(HttpBodyEventStream::open(&url, headers, stream, performance))
+    }
+}
+
+/// Ends the request. Its timing entry may still come.
+fn timing_availability(tracked: Option<TrackedRequest>) -> TimingAvailability {
+    tracked
+        .map_or(TimingAvailability::Absent, |request| TimingAvailability::Pending(request.ticket))
+}
+
+/// Converts what the node has sent. The caller adds the timing and the facts about the preflight.
+fn to_transport_response(
+    call: &TransportRequest<'_>,
+    response: FetchResponse,
+) -> TransportResponse {
+    let retry_after_s = response
+        .retry_after
+        .and_then(|text| parse_decimal(&text).or_else(|| seconds_until_http_date(&text)));
+    // A page can't read a redirect, so fwit-gateway replaces it, and reports "STATUS URL".
+    let replaced_redirect =
+        response.replaced_redirect.as_deref().filter(|_| call.redirects == RedirectMode::Manual);
+    let (redirect_status, location) =
+        replaced_redirect.and_then(|text| text.split_once(' ')).unzip();
+    let header_names = call.request.headers.captured.iter().cloned();
+    let headers =
+        header_names.zip(response.captured_headers).filter(|(_, value)| !value.is_empty());
+    TransportResponse {
+        status: redirect_status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
+        location: location.map(Into::into),
+        bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
+        text: response.text.filter(|_| (call.wants_text)(response.status)),
+        too_long: response.too_long,
+        leader: response.leader,
+        leader_hint: response.leader_hint,
+        id: response.id,
+        headers: headers.collect(),
+        retry_after: retry_after_s.map(Micros::from_secs),
+        final_url: response.final_url,
+        served_by: response.served_by,
+        ..TransportResponse::default()
     }
 }
 

@@ -10,8 +10,9 @@ use std::cell::RefCell;
 
 use futures_util::future::join_all;
 use fwit_analysis::run::view::BrowserCalibration;
-use fwit_engine::environment::with_timeout;
-use fwit_engine::environment::{Clock, ConcurrencyLimits, Transport, TransportRequest};
+use fwit_engine::environment::{
+    Clock, ConcurrencyLimits, Transport, TransportRequest, with_timeout,
+};
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::sample::NetworkTiming;
@@ -21,8 +22,7 @@ use fwit_view_model::run::browser_overhead;
 use hdrhistogram::Histogram;
 
 use super::PagePort;
-use crate::browser::clock::BrowserClock;
-use crate::browser::clock::now_rfc3339;
+use crate::browser::clock::{BrowserClock, now_rfc3339};
 use crate::browser::transport::FetchTransport;
 
 /// How long the first requests are sent, to open connections and wake the machine up.
@@ -34,6 +34,63 @@ const CONCURRENT_DURATION: Micros = Micros(2_500_000);
 /// How late timing entries may come.
 const TIMING_ENTRY_DELAY: Micros = Micros(300_000);
 const REQUEST_TIMEOUT: Micros = Micros(2_000_000);
+/// If the concurrent requests end sooner, the server has failed, and their rate means nothing.
+const MIN_CONCURRENT_S: f64 = 0.5;
+/// A larger response would add the time of its transfer to the browser's overhead.
+const MAX_RESPONSE_BYTES: u64 = 4_096;
+/// One request on each connection to an address.
+const CONCURRENT_REQUESTS: u32 = ConcurrencyLimits::BROWSER.per_address;
+
+/// Sends the same request again and again.
+struct CalibrationLoad<'a> {
+    clock: &'a BrowserClock,
+    transport: &'a FetchTransport,
+    call: TransportRequest<'a>,
+    /// From the browser's timing entries, µs.
+    service_times: RefCell<Histogram<u64>>,
+}
+
+impl CalibrationLoad<'_> {
+    /// Uses all connections. Returns the latencies by the page's clock, µs.
+    async fn send_concurrently(&self, duration: Micros) -> Histogram<u64> {
+        let until = self.clock.now() + duration;
+        let latencies = RefCell::new(new_latency_histogram());
+        join_all((0..CONCURRENT_REQUESTS).map(|_| self.send_until(until, &latencies))).await;
+        latencies.into_inner()
+    }
+
+    /// Ends early if a request fails.
+    async fn send_until(&self, until: Micros, latencies: &RefCell<Histogram<u64>>) {
+        while self.clock.now() < until {
+            let start = self.clock.now();
+            let response =
+                with_timeout(self.clock, REQUEST_TIMEOUT, self.transport.send(&self.call));
+            if !matches!(response.await, Some(Ok(_))) {
+                break;
+            }
+            record(latencies, self.clock.now().since(start));
+            self.collect_entries();
+        }
+    }
+
+    fn collect_entries(&self) {
+        let timings =
+            self.transport.drain_resource_timings().into_iter().filter_map(|(_, timing)| timing);
+        for timing in timings.filter(NetworkTiming::is_detailed) {
+            record(&self.service_times, timing.service_time());
+        }
+    }
+
+    async fn collect_late_entries(&self) {
+        self.clock.sleep_until(self.clock.now() + TIMING_ENTRY_DELAY).await;
+        self.collect_entries();
+    }
+}
+
+fn record(histogram: &RefCell<Histogram<u64>>, latency: Micros) {
+    // Never fails, because the histogram grows with its values.
+    let _ = histogram.borrow_mut().record(latency.0);
+}
 
 /// Parses a plan, and runs the calibration with it.
 pub(super) async fn calibrate_from_plan_json(
@@ -59,62 +116,35 @@ pub(super) async fn calibrate_browser(
     let transport = FetchTransport::new(performance, &plan.cluster);
     let (base, path) = find_calibration_origin_and_path(port, &transport, &clock).await?;
     let request = ProtocolRequest::get(path.clone());
-    let call = TransportRequest::new(0, &base, &request);
-    // Never fails, because the histogram grows with its values.
-    let count = |into: &RefCell<Histogram<u64>>, us: Micros| into.borrow_mut().record(us.0).ok();
-    // Service times from the timing entries.
-    let entries = RefCell::new(new_latency_histogram());
-    let collect_entries = || {
-        let timings =
-            transport.drain_resource_timings().into_iter().filter_map(|(_, timing)| timing);
-        timings.filter(NetworkTiming::is_detailed).for_each(|timing| {
-            count(&entries, timing.service_time());
-        });
+    let load = CalibrationLoad {
+        clock: &clock,
+        transport: &transport,
+        call: TransportRequest::new(0, &base, &request),
+        service_times: RefCell::new(new_latency_histogram()),
     };
-    let send_until = async |until: Micros, page: &RefCell<Histogram<u64>>| {
-        while clock.now() < until {
-            let start = clock.now();
-            if !matches!(
-                with_timeout(&clock, REQUEST_TIMEOUT, transport.send(&call)).await,
-                Some(Ok(_))
-            ) {
-                break;
-            }
-            count(page, clock.now().since(start));
-            collect_entries();
-        }
-    };
-    let in_flight = ConcurrencyLimits::BROWSER.per_address;
-    let send_concurrently = async |length: Micros| {
-        let until = clock.now() + length;
-        let page = RefCell::new(new_latency_histogram());
-        join_all((0..in_flight).map(|_| send_until(until, &page))).await;
-        page.into_inner()
-    };
-    // Waits for late entries. Only those of six requests at a time are used.
-    let await_late_entries = async || {
-        clock.sleep_until(clock.now() + TIMING_ENTRY_DELAY).await;
-        collect_entries();
-    };
-    send_concurrently(WARM_UP_DURATION).await;
+    load.send_concurrently(WARM_UP_DURATION).await;
+
     let sequential = RefCell::new(new_latency_histogram());
-    send_until(clock.now() + SEQUENTIAL_DURATION, &sequential).await;
-    await_late_entries().await;
-    entries.borrow_mut().reset();
-    let start = clock.now();
-    let page = send_concurrently(CONCURRENT_DURATION).await;
-    let seconds = clock.now().since(start).as_secs();
-    await_late_entries().await;
+    load.send_until(clock.now() + SEQUENTIAL_DURATION, &sequential).await;
     let sequential = sequential.into_inner();
-    let entries = entries.borrow();
-    if sequential.is_empty() || page.is_empty() || seconds < 0.5 {
+    load.collect_late_entries().await;
+    // Only the entries of the concurrent requests are used.
+    load.service_times.borrow_mut().reset();
+
+    let start = clock.now();
+    let page = load.send_concurrently(CONCURRENT_DURATION).await;
+    let seconds = clock.now().since(start).as_secs();
+    load.collect_late_entries().await;
+
+    let entries = load.service_times.borrow();
+    if sequential.is_empty() || page.is_empty() || seconds < MIN_CONCURRENT_S {
         return Err("The page's own server stopped responding.".into());
     }
     Ok(BrowserCalibration {
         requests_per_s: (page.len() as f64 / seconds * 10.0).round() / 10.0,
         overhead_p50_us: sequential.value_at_quantile(0.5),
         overhead_p99_us: sequential.value_at_quantile(0.99),
-        in_flight,
+        in_flight: CONCURRENT_REQUESTS,
         // Browsers sometimes drop an entry.
         service_p50_us: (2 * entries.len() > page.len()).then(|| entries.value_at_quantile(0.5)),
         page_p50_us: Some(page.value_at_quantile(0.5)),
@@ -137,7 +167,7 @@ async fn find_calibration_origin_and_path(
         let call = TransportRequest::new(0, &base, &request);
         if let Some(Ok(reply)) = with_timeout(clock, REQUEST_TIMEOUT, transport.send(&call)).await
             && matches!(reply.status, 200 | 204)
-            && reply.bytes <= 4_096
+            && reply.bytes <= MAX_RESPONSE_BYTES
         {
             return Ok((base, path));
         }

@@ -7,7 +7,7 @@ use fwit_analysis::run::view::DisturbanceKind;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
 
-use super::DisturbanceQueue;
+use super::{DisturbanceChange, DisturbanceQueue};
 use crate::browser::pressure::CpuPressureObserver;
 
 /// Watches until it is dropped. Disturbances that last longer than a run, such as a hidden tab, are
@@ -22,8 +22,9 @@ impl DisturbanceWatcher {
     /// Watches the machine, and the disturbances that the page reports.
     pub(super) fn new(queue: &DisturbanceQueue) -> DisturbanceWatcher {
         let pending = Rc::clone(queue);
-        let pressure = CpuPressureObserver::observe(move |critical, now_ms| {
-            pending.borrow_mut().push((DisturbanceKind::Pressure, critical, now_ms));
+        let pressure = CpuPressureObserver::observe(move |is_active, at_ms| {
+            let kind = DisturbanceKind::Pressure;
+            pending.borrow_mut().push(DisturbanceChange { kind, is_active, at_ms });
         });
         DisturbanceWatcher { queue: Rc::clone(queue), ongoing: RefCell::default(), pressure }
     }
@@ -35,7 +36,7 @@ impl DisturbanceWatcher {
         for kind in ongoing.iter() {
             monitor.set_disturbance_active(*kind, true, now);
         }
-        for (kind, is_active, at_ms) in self.queue.take() {
+        for DisturbanceChange { kind, is_active, at_ms } in self.queue.take() {
             monitor.set_disturbance_active(kind, is_active, Micros::from_millis(at_ms));
             ongoing.retain(|t| *t != kind);
             if is_active {

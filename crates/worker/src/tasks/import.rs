@@ -4,6 +4,7 @@
 use fwit_analysis::run::merge::PartJoiner;
 use fwit_import::{ImportEntry, ImportOverrides, ImportedItem, ValueInterpretation};
 use fwit_run_file::read_run_file;
+use fwit_tasks::to_opened_run;
 use fwit_worker_protocol::{FromWorker, OpenedExperiment, OpenedItem, OpenedRun};
 use web_sys::Blob;
 
@@ -51,7 +52,7 @@ fn to_imported_message(ImportEntry { name, item }: ImportEntry) -> FromWorker {
         ImportedItem::Run(file) if file.part_of.is_some() => {
             Ok(OpenedItem::Part(fwit_plan::json::to_compact_string(&file)))
         }
-        ImportedItem::Run(file) => Ok(OpenedItem::Run(Box::new(super::to_opened_run(&file)))),
+        ImportedItem::Run(file) => Ok(OpenedItem::Run(Box::new(to_opened_run(&file)))),
         ImportedItem::Experiment(bytes) => {
             let (file, view) = fwit_analysis::experiment::read_and_analyze_experiment(&bytes)
                 .map_err(|e| e.to_string())?;
@@ -73,5 +74,5 @@ pub(super) fn join_parts(files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, 
         first_files.resize(joiner.run_count(), index);
     }
     let runs = first_files.into_iter().zip(joiner.into_runs());
-    runs.map(|(first_file, run)| Ok((first_file, super::to_opened_run(&run?)))).collect()
+    runs.map(|(first_file, run)| Ok((first_file, to_opened_run(&run?)))).collect()
 }

@@ -22,8 +22,29 @@ const SLICE_MS: f64 = 50.0;
 /// Maximum number of cached cells of histograms, 8 bytes each: two dozen runs of ten minutes.
 const MAX_CACHED_CELLS: usize = 16_000_000;
 
-/// A run's per-second histograms: cluster latency first, then response time.
-type PerSecondLatenciesByMeasure = [Rc<PerSecondLatencies>; 2];
+/// A run's per-second histograms, for both kinds of latency that can be compared.
+#[derive(Clone, Debug)]
+pub(super) struct PerSecondLatenciesByMeasure {
+    cluster: Rc<PerSecondLatencies>,
+    response: Rc<PerSecondLatencies>,
+}
+
+impl PerSecondLatenciesByMeasure {
+    fn from_run(file: &RunFile) -> PerSecondLatenciesByMeasure {
+        PerSecondLatenciesByMeasure {
+            cluster: Rc::new(PerSecondLatencies::from_run(file, Measure::Cluster)),
+            response: Rc::new(PerSecondLatencies::from_run(file, Measure::Response)),
+        }
+    }
+
+    fn for_measure(&self, measure: Measure) -> Rc<PerSecondLatencies> {
+        Rc::clone(if measure == Measure::Cluster { &self.cluster } else { &self.response })
+    }
+
+    fn stored_cell_count(&self) -> usize {
+        self.cluster.stored_cell_count() + self.response.stored_cell_count()
+    }
+}
 
 /// Comparisons in progress, and the seconds of the last runs.
 #[derive(Clone, Debug, Default)]
@@ -43,16 +64,26 @@ struct PendingComparison {
     request: u32,
     measure: Measure,
     keys: Vec<RunKey>,
+    /// In the order of `keys`; `None` until the page has sent the run.
     runs: Vec<Option<PerSecondLatenciesByMeasure>>,
 }
 
 impl ComparisonQueueState {
+    fn find_cached(&self, key: &RunKey) -> Option<PerSecondLatenciesByMeasure> {
+        let (_, seconds) = self.cached_runs.iter().find(|(cached, _)| cached == key)?;
+        Some(seconds.clone())
+    }
+
+    fn cached_cell_count(&self) -> usize {
+        self.cached_runs.iter().map(|(_, seconds)| seconds.stored_cell_count()).sum()
+    }
+
     fn find_pending(&self, request_id: u32) -> Option<&PendingComparison> {
-        self.pending.iter().find(|w| w.request == request_id)
+        self.pending.iter().find(|pending| pending.request == request_id)
     }
 
     fn find_pending_mut(&mut self, request_id: u32) -> Option<&mut PendingComparison> {
-        self.pending.iter_mut().find(|w| w.request == request_id)
+        self.pending.iter_mut().find(|pending| pending.request == request_id)
     }
 }
 
@@ -63,17 +94,11 @@ impl RunComparisonQueue {
         key: RunKey,
         file: &RunFile,
     ) -> PerSecondLatenciesByMeasure {
-        let seconds = [Measure::Cluster, Measure::Response]
-            .map(|m| Rc::new(PerSecondLatencies::from_run(file, m)));
+        let seconds = PerSecondLatenciesByMeasure::from_run(file);
         let mut inner = self.inner.borrow_mut();
         inner.cached_runs.retain(|(other, _)| *other != key);
         inner.cached_runs.push_back((key, seconds.clone()));
-        let cells = |(_, seconds): &(RunKey, PerSecondLatenciesByMeasure)| {
-            seconds.iter().map(|s| s.stored_cell_count()).sum::<usize>()
-        };
-        while inner.cached_runs.len() > 1
-            && inner.cached_runs.iter().map(cells).sum::<usize>() > MAX_CACHED_CELLS
-        {
+        while inner.cached_runs.len() > 1 && inner.cached_cell_count() > MAX_CACHED_CELLS {
             inner.cached_runs.pop_front();
         }
         seconds
@@ -81,7 +106,7 @@ impl RunComparisonQueue {
 
     /// Cancels a comparison. If it is being computed, it stops at its next slice.
     pub(super) fn cancel_comparison(&self, request_id: u32) {
-        self.inner.borrow_mut().pending.retain(|w| w.request != request_id);
+        self.inner.borrow_mut().pending.retain(|pending| pending.request != request_id);
     }
 
     /// Accepts a comparison. It starts as soon as all its runs are there.
@@ -93,12 +118,10 @@ impl RunComparisonQueue {
         keys: Vec<RunKey>,
     ) {
         let mut inner = self.inner.borrow_mut();
-        let cached =
-            |key: &RunKey| inner.cached_runs.iter().find(|s| s.0 == *key).map(|s| s.1.clone());
-        let runs: Vec<Option<PerSecondLatenciesByMeasure>> = keys.iter().map(cached).collect();
+        let runs = Vec::from_iter(keys.iter().map(|key| inner.find_cached(key)));
         let missing = runs.iter().enumerate().filter(|(_, r)| r.is_none()).map(|(i, _)| i as u32);
         let missing: Vec<u32> = missing.collect();
-        inner.pending.retain(|w| w.request != request_id);
+        inner.pending.retain(|pending| pending.request != request_id);
         inner.pending.push(PendingComparison { request: request_id, measure, keys, runs });
         drop(inner);
         if missing.is_empty() {
@@ -120,7 +143,7 @@ impl RunComparisonQueue {
             .inner
             .borrow()
             .find_pending(request_id)
-            .and_then(|w| w.keys.get(index as usize).cloned());
+            .and_then(|pending| pending.keys.get(index as usize).cloned());
         // The comparison was cancelled in the meantime.
         let Some(key) = key else { return };
         let seconds = match fwit_run_file::read_run_file(json.as_bytes()) {
@@ -150,12 +173,11 @@ impl RunComparisonQueue {
     fn start_comparison(&self, port: &PagePort, request_id: u32) {
         let inner = self.inner.borrow();
         let Some(waiting) = inner.find_pending(request_id) else { return };
-        let which = usize::from(waiting.measure != Measure::Cluster);
         let runs = waiting
             .runs
             .iter()
             .flatten()
-            .filter_map(|seconds| seconds.get(which).cloned())
+            .map(|seconds| seconds.for_measure(waiting.measure))
             .collect();
         let job = ComparisonIntervalsJob::new(runs, waiting.measure);
         drop(inner);
