@@ -24,12 +24,35 @@ const TILES_HEIGHT: f64 = 92.0;
 const TILE_GAP: f64 = 48.0;
 const PIXEL_RATIO: f64 = 2.0;
 
-/// A weight and a size.
-type Font = (u16, f64);
-const HEADLINE: Font = (700, 30.0);
-const REASON: Font = (400, 16.0);
-const STRONG: Font = (600, 14.0);
-const PLAIN: Font = (400, 14.0);
+/// Between two lines of text, and below a chart.
+const LINE_GAP: f64 = 12.0;
+/// From the top of the board to the baselines of a tile's two lines.
+const TILE_NAME_BASELINE: f64 = 32.0;
+const TILE_VALUE_BASELINE: f64 = 68.0;
+/// The space before these parts of a tile.
+const QUALIFIER_GAP: f64 = 6.0;
+const UNIT_GAP: f64 = 4.0;
+const CHANGE_GAP: f64 = 12.0;
+
+#[derive(Clone, Copy, PartialEq)]
+struct Font {
+    weight: u16,
+    size: f64,
+}
+
+const HEADLINE: Font = Font { weight: 700, size: 30.0 };
+const EARLIER_VALUE: Font = Font { weight: 400, size: 20.0 };
+const REASON: Font = Font { weight: 400, size: 16.0 };
+const STRONG: Font = Font { weight: 600, size: 14.0 };
+const PLAIN: Font = Font { weight: 400, size: 14.0 };
+
+/// A line of the text above the board.
+struct TextLine {
+    font: Font,
+    color: ColorName,
+    text: String,
+    baseline: f64,
+}
 
 struct Pen<'a> {
     painter: &'a CanvasPainter,
@@ -37,7 +60,7 @@ struct Pen<'a> {
 }
 
 impl Pen<'_> {
-    fn width(&self, (weight, size): Font, text: &str) -> f64 {
+    fn width(&self, Font { weight, size }: Font, text: &str) -> f64 {
         self.context.set_font(&format!("{weight} {size}px {}", self.painter.font_family()));
         self.context.measure_text(text).map_or(0.0, |metrics| metrics.width())
     }
@@ -71,18 +94,64 @@ impl Pen<'_> {
         lines
     }
 
+    /// The context, the headline, its reason and the caveats.
+    fn lay_out_text(&self, document: &Document) -> Vec<TextLine> {
+        let paragraphs = [
+            (PLAIN, ColorName::Muted, format!("{} · {}", document.title, document.byline())),
+            (HEADLINE, ColorName::Text, document.headline.text.clone()),
+            (REASON, ColorName::Muted, document.headline.reason.clone()),
+            (PLAIN, ColorName::Warn, caveats_line(&document.caveats).unwrap_or_default()),
+        ];
+        let mut lines = Vec::new();
+        let mut baseline = COLUMN_PADDING;
+        for (font, color, paragraph) in paragraphs {
+            for text in self.wrap(font, &paragraph) {
+                baseline += font.size + LINE_GAP;
+                lines.push(TextLine { font, color, text, baseline });
+            }
+        }
+        lines
+    }
+
+    /// The word that begins a failed headline has a colour of its own.
+    fn write_line(&self, line: &TextLine) -> Result<(), JsValue> {
+        let mut x = MARGIN;
+        let mut text = line.text.as_str();
+        if line.font == HEADLINE
+            && let Some(rest) = text.strip_prefix(Headline::FAILED)
+        {
+            x = self.write(line.font, ColorName::Bad, Headline::FAILED, x, line.baseline)?;
+            text = rest;
+        }
+        self.write(line.font, line.color, text, x, line.baseline)?;
+        Ok(())
+    }
+
+    fn write_tiles(&self, tiles: &[MetricTile], mut x: f64, top: f64) -> Result<(), JsValue> {
+        for tile in tiles {
+            x = self.write_tile(tile, x, top)? + TILE_GAP;
+        }
+        Ok(())
+    }
+
     /// Returns where the tile ends.
     fn write_tile(&self, tile: &MetricTile, x: f64, top: f64) -> Result<f64, JsValue> {
-        let name_end = self.write(STRONG, ColorName::Text, &tile.name, x, top + 32.0)?;
-        let title_end =
-            self.write(PLAIN, ColorName::Muted, &tile.qualifier, name_end + 6.0, top + 32.0)?;
+        let name_end =
+            self.write(STRONG, ColorName::Text, &tile.name, x, top + TILE_NAME_BASELINE)?;
+        let title_end = self.write(
+            PLAIN,
+            ColorName::Muted,
+            &tile.qualifier,
+            name_end + QUALIFIER_GAP,
+            top + TILE_NAME_BASELINE,
+        )?;
         let before = tile.before.as_ref().map(|before| format!("{before} → ")).unwrap_or_default();
-        let y = top + 68.0;
-        let mut end = self.write((400, 20.0), ColorName::Muted, &before, x, y)?;
+        let y = top + TILE_VALUE_BASELINE;
+        let mut end = self.write(EARLIER_VALUE, ColorName::Muted, &before, x, y)?;
         end = self.write(HEADLINE, color_of(tile.tone), &tile.value, end, y)?;
-        end = self.write(PLAIN, ColorName::Muted, &tile.unit, end + 4.0, y)?;
+        end = self.write(PLAIN, ColorName::Muted, &tile.unit, end + UNIT_GAP, y)?;
         if let Some((tone, change)) = &tile.change {
-            end = self.write(STRONG, color_of(*tone), change, end + 12.0, y)?;
+            end = self.write(STRONG, color_of(*tone), change, end + CHANGE_GAP, y)?;
         }
         Ok(end.max(title_end))
     }
@@ -155,20 +224,7 @@ pub fn draw_first_screen(
     let scratch = new_surface()?;
     let pen = Pen { painter: &painter, context: sheet.context() };
 
-    let paragraphs = [
-        (PLAIN, ColorName::Muted, format!("{} · {}", document.title, document.byline())),
-        (HEADLINE, ColorName::Text, document.headline.text.clone()),
-        (REASON, ColorName::Muted, document.headline.reason.clone()),
-        (PLAIN, ColorName::Warn, caveats_line(&document.caveats).unwrap_or_default()),
-    ];
-    let mut lines = Vec::new();
-    let mut y = COLUMN_PADDING;
-    for (font, color, text) in paragraphs {
-        for line in pen.wrap(font, &text) {
-            y += font.1 + 12.0;
-            lines.push((font, color, line, y));
-        }
-    }
+    let lines = pen.lay_out_text(document);
     let columns = list_columns(document, enlarged);
     let board = Vec::from_iter(columns.iter().map(|column| column.board.clone()));
     let width_of = |column: &BoardColumn| column.width_in(&board, WIDTH - 2.0 * MARGIN);
@@ -176,30 +232,24 @@ pub fn draw_first_screen(
         draw_chart(document, column, width_of(&column.board) - 2.0 * COLUMN_PADDING, &painter)
     });
     let scenes = Vec::from_iter(scenes);
-    let top = y + COLUMN_PADDING;
-    let board_height =
-        TILES_HEIGHT + scenes.iter().flatten().map(|scene| scene.height + 12.0).fold(0.0, f64::max);
+    let top = lines.last().map_or(COLUMN_PADDING, |line| line.baseline) + COLUMN_PADDING;
+    let board_height = TILES_HEIGHT
+        + scenes.iter().flatten().map(|scene| scene.height + LINE_GAP).fold(0.0, f64::max);
 
     painter.paint_opaque(
         &sheet,
         &Scene::new(ChartSize::new(WIDTH, top + board_height + MARGIN)),
         PIXEL_RATIO,
     );
-    for (font, color, line, y) in lines {
-        let rest = line.strip_prefix(Headline::FAILED).filter(|_| font.0 == HEADLINE.0);
-        let x = rest
-            .map_or(Ok(MARGIN), |_| pen.write(font, ColorName::Bad, Headline::FAILED, MARGIN, y))?;
-        pen.write(font, color, rest.unwrap_or(&line), x, y)?;
+    for line in &lines {
+        pen.write_line(line)?;
     }
     pen.context.set_stroke_style_str(&painter.palette().color(ColorName::Axis).to_css_hex());
     let mut left = MARGIN;
     for (column, scene) in board.iter().zip(scenes) {
         pen.context.stroke_rect(left, top, width_of(column), board_height);
         let x = left + COLUMN_PADDING;
-        column
-            .tiles
-            .iter()
-            .try_fold(x, |x, tile| pen.write_tile(tile, x, top).map(|end| end + TILE_GAP))?;
+        pen.write_tiles(&column.tiles, x, top)?;
         if let Some(scene) = scene {
             painter.paint(&scratch, &scene, PIXEL_RATIO);
             pen.context.draw_image_with_html_canvas_element_and_dw_and_dh(

@@ -9,13 +9,13 @@
 
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
-use std::rc::Rc;
+use std::rc::{Rc, Weak};
 
 use futures_channel::{mpsc, oneshot};
 use fwit_worker_protocol::native::MAX_MESSAGE_BYTES;
 use fwit_worker_protocol::{FromWorker, MessageCodecError, QueryReply, ToWorker, WorkerQuery};
 use js_sys::{Array, Uint8Array};
-use wasm_bindgen::JsCast;
+use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
 use super::listener::EventListener;
@@ -114,44 +114,16 @@ impl WorkerLink {
         let options = WorkerOptions::new();
         options.set_type(WorkerType::Module);
         options.set_name(name);
-        let spawn_error = |error| WorkerLinkError::Spawn(super::describe_js_error(&error));
-        let loader = worker_module::asset_url(LOADER_FILE).map_err(spawn_error)?;
-        let worker = Worker::new_with_options(&loader, &options).map_err(spawn_error)?;
+        let loader = worker_module::asset_url(LOADER_FILE).map_err(|error| spawn_error(&error))?;
+        let worker =
+            Worker::new_with_options(&loader, &options).map_err(|error| spawn_error(&error))?;
         LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
         let shared = WorkerLinkInner::new(Channel::Worker(worker.clone()));
         let callback: MessageCallback = Rc::new(on_message);
-        let on_failure = callback.clone();
-        let link = Rc::downgrade(&shared);
-        let starting = worker.clone();
-        wasm_bindgen_futures::spawn_local(async move {
-            let start = worker_module::load_module_as_start_message().await;
-            let Some(link) = link.upgrade() else { return };
-            if let Err(error) = start.and_then(|start| starting.post_message(&start)) {
-                link.terminate_with_error(spawn_error(error), &on_failure);
-            }
-        });
-        let on_worker_message = callback.clone();
-        let inner = shared.clone();
-        let message = EventListener::new(&worker, "message", move |event| {
-            if let Some(event) = event.dyn_ref::<MessageEvent>() {
-                inner.handle_message(&Uint8Array::new(&event.data()).to_vec(), &on_worker_message);
-            }
-        });
-        let on_error = callback.clone();
-        let inner = shared.clone();
-        let error = EventListener::new(&worker, "error", move |event| {
-            // The worker has already reported the error to the console.
-            event.prevent_default();
-            inner.terminate_with_error(
-                WorkerLinkError::Died(error_event_message(&event)),
-                &on_error,
-            );
-        });
-        let inner = shared.clone();
-        let message_error = EventListener::new(&worker, "messageerror", move |_| {
-            inner.terminate_with_error(WorkerLinkError::Transfer, &callback);
-        });
-        Ok(WorkerLink { shared, _listeners: vec![message, error, message_error] })
+        let start = send_module(worker.clone(), Rc::downgrade(&shared), callback.clone());
+        wasm_bindgen_futures::spawn_local(start);
+        let listeners = listen_to_worker(&worker, &shared, callback);
+        Ok(WorkerLink { shared, _listeners: listeners })
     }
 
     /// Like [`WorkerLink::spawn`], for the native engine.
@@ -161,7 +133,8 @@ impl WorkerLink {
         #[expect(clippy::disallowed_methods, reason = "only the user's actions add messages")]
         let (sender, outgoing) = mpsc::unbounded();
         let shared = WorkerLinkInner::new(Channel::Socket(sender));
-        let (link, callback): (_, MessageCallback) = (Rc::downgrade(&shared), Rc::new(on_message));
+        let link = Rc::downgrade(&shared);
+        let callback: MessageCallback = Rc::new(on_message);
         wasm_bindgen_futures::spawn_local(async move {
             let receive = |bytes: &[u8]| {
                 link.upgrade().inspect(|link| link.handle_message(bytes, &callback));
@@ -223,6 +196,47 @@ impl WorkerLink {
         }
         self.shared.post_message(message, file.as_ref())
     }
+}
+
+fn spawn_error(error: &JsValue) -> WorkerLinkError {
+    WorkerLinkError::Spawn(super::describe_js_error(error))
+}
+
+/// Sends the compiled module to a new worker's loader, unless the link is dropped first.
+async fn send_module(worker: Worker, link: Weak<WorkerLinkInner>, callback: MessageCallback) {
+    let start = worker_module::load_module_as_start_message().await;
+    let Some(link) = link.upgrade() else { return };
+    if let Err(error) = start.and_then(|start| worker.post_message(&start)) {
+        link.terminate_with_error(spawn_error(&error), &callback);
+    }
+}
+
+fn listen_to_worker(
+    worker: &Worker,
+    shared: &Rc<WorkerLinkInner>,
+    callback: MessageCallback,
+) -> Vec<EventListener> {
+    let link = shared.clone();
+    let on_message = callback.clone();
+    let message = EventListener::new(worker, "message", move |event| {
+        if let Some(event) = event.dyn_ref::<MessageEvent>() {
+            link.handle_message(&Uint8Array::new(&event.data()).to_vec(), &on_message);
+        }
+    });
+
+    let link = shared.clone();
+    let on_error = callback.clone();
+    let error = EventListener::new(worker, "error", move |event| {
+        // The worker has already reported the error to the console.
+        event.prevent_default();
+        link.terminate_with_error(WorkerLinkError::Died(error_event_message(&event)), &on_error);
+    });
+
+    let link = shared.clone();
+    let message_error = EventListener::new(worker, "messageerror", move |_| {
+        link.terminate_with_error(WorkerLinkError::Transfer, &callback);
+    });
+    vec![message, error, message_error]
 }
 
 thread_local! {
