@@ -19,6 +19,8 @@ mod sweep;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use fwit_plan::plan::{Plan, encode_plan_link};
+use fwit_plan::secret::invalid_api_key_message;
 use leptos::prelude::*;
 
 pub use self::compare::open_embedded_run;
@@ -29,13 +31,9 @@ use super::state::{
     PlanFormState, RunLibrary, RunOutcome, RunStartOptions,
 };
 use crate::browser::{clipboard, document, prefs};
-use fwit_plan::plan::{Plan, encode_plan_link};
-use fwit_plan::secret::invalid_api_key_message;
 
 /// The session storage key of the experiment that is being set up.
 const EXPERIMENT_KEY: &str = "experiment";
-/// Maximum number of attempts to find an unused id for an opened file.
-const MAX_ID_ATTEMPTS: usize = 5;
 
 /// Called with the result of a run.
 pub type RunEndCallback = Rc<dyn Fn(RunOutcome)>;

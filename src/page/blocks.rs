@@ -3,15 +3,15 @@
 //! When the document changes, blocks that keep their kind and position keep their DOM elements.
 //! This preserves the focus, the scroll position and expanded sections.
 
-use std::mem::discriminant;
+mod table;
+
+use std::mem::{Discriminant, discriminant};
 use std::sync::Arc;
 
-use fwit_view_model::document::{
-    Block, ChartPanel, ChartSync, ColumnHeader, DocumentTable, PageControl, RowKind, StatusNote,
-    html,
-};
+use fwit_view_model::document::{Block, ChartPanel, ChartSync, PageControl, StatusNote, html};
 use leptos::prelude::*;
 
+use self::table::render_table;
 use super::chart::{ChartFigure, SelectedRange};
 
 /// The controls and shared chart state that a view adds to its document.
@@ -34,27 +34,52 @@ pub fn memo_without_eq<T: Send + Sync + 'static>(
     Memo::new_with_compare(move |_| make(), |_, _| true)
 }
 
+/// Blocks with the same key are rendered by the same elements.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct BlockKey {
+    kind: BlockKind,
+    /// The number of earlier blocks of this kind.
+    position: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+struct BlockKind {
+    variant: Discriminant<Block>,
+    control: Option<PageControl>,
+    is_collapsible_note: bool,
+}
+
+/// Leaves out empty blocks.
+fn with_keys(blocks: Vec<Block>) -> Vec<(BlockKey, Block)> {
+    let mut keyed: Vec<(BlockKey, Block)> = Vec::new();
+    for block in blocks.into_iter().filter(|block| !block.is_empty()) {
+        let kind = BlockKind {
+            variant: discriminant(&block),
+            control: if let Block::Control(control) = block { Some(control) } else { None },
+            is_collapsible_note: matches!(&block, Block::Note(note) if has_reasons(note)),
+        };
+        let position = keyed.iter().filter(|(key, _)| key.kind == kind).count();
+        keyed.push((BlockKey { kind, position }, block));
+    }
+    keyed
+}
+
+fn has_reasons(note: &StatusNote) -> bool {
+    !note.reasons.iter().all(Block::is_empty)
+}
+
 pub fn render_blocks(
     make: Arc<dyn Fn() -> Vec<Block> + Send + Sync>,
     interaction: DocumentInteraction,
 ) -> AnyView {
-    // A block's key is its kind, and the number of earlier blocks of that kind.
-    let keyed = memo_without_eq(move || {
-        let mut list: Vec<((_, usize), Block)> = Vec::new();
-        for block in make().into_iter().filter(|block| !block.is_empty()) {
-            let control = if let Block::Control(control) = block { Some(control) } else { None };
-            let is_collapsible =
-                matches!(&block, Block::Note(note) if !note.reasons.iter().all(Block::is_empty));
-            let kind = (discriminant(&block), control, is_collapsible);
-            let earlier = list.iter().filter(|((other, _), _)| *other == kind).count();
-            list.push(((kind, earlier), block));
-        }
-        list
-    });
+    let keyed = memo_without_eq(move || with_keys(make()));
     let keys = move || keyed.with(|list| list.iter().map(|(key, _)| *key).collect::<Vec<_>>());
-    let children = move |key| {
-        let find =
-            move || keyed.with(|list| Some(list.iter().find(|item| item.0 == key)?.1.clone()));
+    let children = move |key: BlockKey| {
+        let find = move || {
+            keyed.with(|list| {
+                list.iter().find(|(other, _)| *other == key).map(|(_, block)| block.clone())
+            })
+        };
         render_block(memo_without_eq(find), interaction)
     };
     view! { <div class="blocks"><For each=keys key=|key| *key children /></div> }.into_any()
@@ -84,7 +109,7 @@ fn render_block(block: Memo<Option<Block>>, interaction: DocumentInteraction) ->
             block_content!(block, Block::Alternatives(_, list) => list),
             interaction,
         ),
-        Some(Block::Note(first)) if !first.reasons.iter().all(Block::is_empty) => {
+        Some(Block::Note(first)) if has_reasons(&first) => {
             render_status_note(block_content!(block, Block::Note(note) => note), interaction)
         }
         Some(Block::Collapsible(..)) => {
@@ -124,11 +149,12 @@ fn render_selectable_blocks(
     interaction: DocumentInteraction,
 ) -> AnyView {
     let chosen = RwSignal::new(String::new());
-    let names = Memo::new(move |_| options.read().iter().map(|o| o.0.clone()).collect::<Vec<_>>());
+    let names =
+        Memo::new(move |_| options.read().iter().map(|(name, _)| name.clone()).collect::<Vec<_>>());
     let selected_blocks = move || {
         let options = options.read();
-        let option = options.iter().find(|option| option.0 == *chosen.read()).or(options.first());
-        option.map(|option| option.1.clone()).unwrap_or_default()
+        let option = options.iter().find(|(name, _)| *name == *chosen.read()).or(options.first());
+        option.map(|(_, blocks)| blocks.clone()).unwrap_or_default()
     };
     let option = move |name: String| {
         let is_chosen = name == chosen.get_untracked();
@@ -179,73 +205,4 @@ pub fn render_chart_panel(
         view! { <div><ChartFigure chart height cursor time_range range on_pick /> <p class="hint chart-note">{note}</p></div> }.into_any()
     };
     (move || shape.get().map(figure)).into_any()
-}
-
-/// Renders a sortable table. Clicking a column header sorts by it; the third click restores the
-/// original order.
-fn render_table(table: Memo<DocumentTable>) -> AnyView {
-    let order = RwSignal::new(None::<(usize, bool)>);
-    let heads = Memo::new(move |_| table.read().headers.clone());
-    let heading = move |(column, head): (usize, ColumnHeader)| {
-        let class = html::column_css_class(&head);
-        let text = html::render_column_header(&head).into_string();
-        if !head.is_sortable {
-            return view! { <th scope="col" class=class inner_html=text></th> }.into_any();
-        }
-        let descending = move || order.get().filter(|order| order.0 == column).map(|order| order.1);
-        let sorted = move || {
-            descending().map(|descending| if descending { "descending" } else { "ascending" })
-        };
-        let next = move |_| {
-            order.set((descending() != Some(false)).then(|| (column, descending().is_none())));
-        };
-        view! {
-            <th scope="col" class=class aria-sort=sorted>
-                <button type="button" class="sort" title="Sort" on:click=next inner_html=text></button>
-            </th>
-        }
-        .into_any()
-    };
-    // The rows that the reader has opened or closed stay so when their figures change.
-    let toggled = StoredValue::new(Vec::<(String, bool)>::new());
-    let remember = move |event: leptos::ev::MouseEvent| {
-        let summary =
-            event_target::<web_sys::Element>(&event).closest(".fold > summary").ok().flatten();
-        if let Some(summary) = summary {
-            let was_open = summary.parent_element().is_some_and(|fold| fold.has_attribute("open"));
-            toggled.write_value().push((summary.text_content().unwrap_or_default(), !was_open));
-        }
-    };
-    let bodies = move || {
-        let mut table = table.get();
-        if let Some((column, descending)) = order.get() {
-            table.sort_by_column(column, descending);
-        }
-        for cell in table.rows.iter_mut().filter_map(|row| row.first_mut()) {
-            if let (RowKind::Parent { is_open }, Some(choice)) =
-                (&mut cell.row, toggled.read_value().iter().rfind(|(name, _)| *name == cell.text))
-            {
-                *is_open = choice.1;
-            }
-        }
-        let bodies = Vec::from_iter(
-            table.row_groups().map(|rows| html::render_table_rows(&table, rows).into_string()),
-        );
-        bodies.into_iter().map(|rows| view! { <tbody inner_html=rows></tbody> }).collect_view()
-    };
-    let groups = Memo::new(move |_| table.with(html::render_column_groups).into_string());
-    let label = move || table.read().label.clone();
-    view! {
-        <div class="table-scroll" tabindex="0" role="region" aria-label=label>
-            <table class="table" on:click=remember>
-                <thead>
-                    <tr class="groups" hidden=move || groups.read().is_empty() inner_html=groups></tr>
-                    <tr>{move || heads.get().into_iter().enumerate().map(heading).collect_view()}</tr>
-                </thead>
-                {bodies}
-                <tfoot inner_html=move || table.with(|t| html::render_table_rows(t, t.total.as_slice())).into_string()></tfoot>
-            </table>
-        </div>
-    }
-    .into_any()
 }

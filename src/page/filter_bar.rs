@@ -64,7 +64,7 @@ pub fn FilterBar(
             <Popover class="more-filters" summary=summary.into_any()>
                 {percentile_menu(filters.percentile)}
                 {node_menu(nodes, filters.nodes)}
-                {(length_s > 0).then(|| time_range_fields(filters.time_range, [warmup_s.min(length_s - 1), length_s], origin_s))}
+                {(length_s > 0).then(|| time_range_fields(filters.time_range, RunSeconds { warmup_s: warmup_s.min(length_s - 1), length_s, origin_s }))}
                 {(!measures.is_empty()).then(|| measure_menu(filters.measure, measures))}
                 <button type="button" class="button" on:click=reset>"Reset"</button>
             </Popover>
@@ -177,34 +177,70 @@ fn node_menu(names: Vec<String>, nodes: RwSignal<Vec<String>>) -> AnyView {
     select_menu("filter-node".into(), "Node", Vec::from_iter(options).into(), chosen, choose)
 }
 
-/// The first and the last second. Dragging over a chart sets them too. An earlier start than that
-/// of `measured` shows the warm-up. The fields count from `origin_s`.
-fn time_range_fields(
-    range: RwSignal<Option<[f64; 2]>>,
-    measured: [u32; 2],
+/// A run's times, in seconds since its start.
+#[derive(Clone, Copy)]
+struct RunSeconds {
+    /// Less than `length_s`.
+    warmup_s: u32,
+    length_s: u32,
+    /// The second that the fields show as 0.
     origin_s: u32,
-) -> impl IntoView {
-    let [warmup_s, length_s] = measured;
-    let ends =
-        Memo::new(move |_| range.get().map(round_out_to_seconds).map_or(measured, Into::into));
-    let field = move |end: usize, id: &'static str, label: &'static str| {
-        let set = move |text: String| {
-            let [mut from, mut to] = ends.get_untracked();
-            let typed = parse_seconds(&text).map(|s| s + f64::from(origin_s));
-            if end == 0 {
+}
+
+#[derive(Clone, Copy)]
+enum RangeEnd {
+    From,
+    To,
+}
+
+impl RunSeconds {
+    /// Without a selection, the range is the run after its warm-up.
+    fn ends_of(self, range: Option<[f64; 2]>) -> [u32; 2] {
+        range.map(round_out_to_seconds).map_or([self.warmup_s, self.length_s], Into::into)
+    }
+
+    /// Moves one end to the typed second. If the range would be empty, the other end moves to the
+    /// limit of the run.
+    fn with_typed_end(
+        self,
+        [mut from, mut to]: [u32; 2],
+        end: RangeEnd,
+        text: &str,
+    ) -> Option<[f64; 2]> {
+        let RunSeconds { warmup_s, length_s, origin_s } = self;
+        let typed = parse_seconds(text).map(|s| s + f64::from(origin_s));
+        match end {
+            RangeEnd::From => {
                 from = typed.map_or(warmup_s, |s| s as u32).min(length_s - 1);
                 to = if to > from { to } else { length_s };
-            } else {
+            }
+            RangeEnd::To => {
                 to = typed.map_or(length_s, |s| s.ceil() as u32).clamp(1, length_s);
                 from = if from < to { from } else { 0 };
             }
-            range.set(([from, to] != measured).then(|| [from, to].map(f64::from)));
+        }
+        ([from, to] != self.ends_of(None)).then(|| [from, to].map(f64::from))
+    }
+
+    fn format_end(self, [from, to]: [u32; 2], end: RangeEnd) -> String {
+        let second = match end {
+            RangeEnd::From => from,
+            RangeEnd::To => to,
         };
+        format_second(i64::from(second) - i64::from(self.origin_s), self.length_s)
+    }
+}
+
+/// The first and the last second. Dragging over a chart sets them too. A start before the end of
+/// the warm-up shows the warm-up.
+fn time_range_fields(range: RwSignal<Option<[f64; 2]>>, run: RunSeconds) -> impl IntoView {
+    let length_s = run.length_s;
+    let ends = Memo::new(move |_| run.ends_of(range.get()));
+    let field = move |end: RangeEnd, id: &'static str, label: &'static str| {
+        let set =
+            move |text: String| range.set(run.with_typed_end(ends.get_untracked(), end, &text));
         // Tracks the range itself, so that a rejected entry is replaced.
-        let value = move || {
-            range
-                .with(|_| format_second(i64::from(ends.get()[end]) - i64::from(origin_s), length_s))
-        };
+        let value = move || range.with(|_| run.format_end(ends.get(), end));
         view! {
             <input type="text" id=id aria-label=label prop:value=value on:change:target=move |event| set(event.target().value()) />
         }
@@ -212,7 +248,7 @@ fn time_range_fields(
     view! {
         <div class="filter-time" title="You can also drag over a chart.">
             <span>"Time"</span>
-            {field(0, "filter-from", "From second")} "–" {field(1, "filter-to", "To second")} {(length_s <= MAX_LENGTH_IN_SECONDS).then_some("s")}
+            {field(RangeEnd::From, "filter-from", "From second")} "–" {field(RangeEnd::To, "filter-to", "To second")} {(length_s <= MAX_LENGTH_IN_SECONDS).then_some("s")}
         </div>
     }
 }

@@ -14,9 +14,9 @@ pub fn ImportProgressBar() -> impl IntoView {
     let text = move || {
         imports.progress.with(|progress| {
             let Some(p) = progress else { return String::new() };
-            let position = match p.position {
-                [_, 1] => String::new(),
-                [current, total] => format!(", file {current} of {total}"),
+            let position = match p.file_count {
+                1 => String::new(),
+                total => format!(", file {} of {total}", p.file_index + 1),
             };
             format!(
                 "Opening “{}”{position}: {} of {}",

@@ -9,6 +9,10 @@ mod select_all;
 mod storage;
 mod table;
 
+use fwit_view_model::library::LibraryCard;
+use fwit_view_model::library::groups::{ListEntry, folder_path, list_entries};
+use fwit_view_model::library::labels::describe_library;
+use fwit_view_model::library::search::LibraryQuery;
 use leptos::prelude::*;
 
 use self::bulk_actions::{BulkActionBar, CompareOrCombineButton, TrendButton};
@@ -22,10 +26,6 @@ use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;
 use super::state::{CurrentRoute, LibraryListState, RunLibrary};
 use crate::browser::document;
-use fwit_view_model::library::LibraryCard;
-use fwit_view_model::library::groups::{ListEntry, folder_path, list_entries};
-use fwit_view_model::library::labels::describe_library;
-use fwit_view_model::library::search::LibraryQuery;
 
 #[component]
 pub fn LibraryView() -> impl IntoView {
@@ -55,22 +55,7 @@ pub fn LibraryView() -> impl IntoView {
         library.cards.track();
         list.load_groups();
     });
-    // Actions apply to the selection, so it has only rows that are shown. A closed group's row
-    // stands for all its runs, or for none.
-    Effect::new(move |_| {
-        let entries = entries.read();
-        let open_groups = list.open_groups.read();
-        list.selection.update(|selection| {
-            let is_shown = |entry: &&ListEntry| {
-                let ids = entry.ids();
-                ids.iter().any(|id| open_groups.contains(id))
-                    || ids.iter().all(|id| selection.contains(id))
-            };
-            let shown = entries.iter().filter(is_shown).flat_map(ListEntry::ids);
-            let shown = Vec::from_iter(shown.map(String::as_str));
-            selection.retain(&shown);
-        });
-    });
+    Effect::new(move |_| deselect_hidden_rows(list, &entries.read()));
     let labelling = RwSignal::new(None::<String>);
     Effect::watch(
         move || labelling.get(),
@@ -121,6 +106,22 @@ pub fn LibraryView() -> impl IntoView {
         <PublishedRunsSection />
         <TagsAndNoteDialog editing=labelling />
     }
+}
+
+/// Actions apply to the selection, so it has only rows that are shown. A closed group's row stands
+/// for all its runs, or for none. Tracks which groups are open.
+fn deselect_hidden_rows(list: LibraryListState, entries: &[ListEntry]) {
+    let open_groups = list.open_groups.read();
+    list.selection.update(|selection| {
+        let is_shown = |entry: &&ListEntry| {
+            let ids = entry.ids();
+            ids.iter().any(|id| open_groups.contains(id))
+                || ids.iter().all(|id| selection.contains(id))
+        };
+        let shown = entries.iter().filter(is_shown).flat_map(ListEntry::ids);
+        let shown = Vec::from_iter(shown.map(String::as_str));
+        selection.retain(&shown);
+    });
 }
 
 /// Shows storage errors, and the runs that were deleted to free space.

@@ -256,31 +256,15 @@ fn RunProgressBar(engine: EngineClient) -> impl IntoView {
             messages::phase_label(phase, engine.live.read_untracked().view.file.plan.verify).into()
         }
     };
-    let is_simulated = engine
-        .plan
-        .with_untracked(|plan| plan.as_ref().is_some_and(|plan| plan.cluster.sim.is_some()));
+    let is_simulated = engine.is_simulated();
     // In a simulated experiment, do not show the remaining time of a single period: it says little
     // about the total.
     let is_experiment = engine.experiment.with_untracked(Option::is_some);
     let time_left = Memo::new(move |_| {
-        engine.live.with(|l| match l.phase {
-            _ if is_simulated && is_experiment => String::new(),
-            _ if is_simulated => simulated::describe_time_remaining(SimulationProgress {
-                elapsed_us: l.elapsed_us,
-                total_us: l.total_us,
-                wall_time_s: engine.elapsed_s(),
-            })
-            .unwrap_or_default(),
-            _ if l.progress.is_some() => l.progress.clone().unwrap_or_default(),
-            LiveRunPhase::Starting => String::new(),
-            LiveRunPhase::Draining if l.view.file.plan.verify => {
-                "up to two minutes left".to_string()
-            }
-            LiveRunPhase::Draining => "a few seconds left".to_string(),
-            _ => format!(
-                "{} left",
-                number_format::format_stopwatch_time(l.total_us.saturating_sub(l.elapsed_us))
-            ),
+        engine.live.with(|live| match (is_simulated, is_experiment) {
+            (true, true) => String::new(),
+            (true, false) => describe_simulation_time_left(live, engine.elapsed_s()),
+            (false, _) => describe_time_left(live),
         })
     });
     let progress_permille = Memo::new(move |_| {
@@ -292,6 +276,27 @@ fn RunProgressBar(engine: EngineClient) -> impl IntoView {
     let announcement = Memo::new(move |_| engine.live.with(messages::accessible_progress_message));
     let label = view! { <span class="progress-phase" data-phase=move || phase_attribute(phase.get())>{label}</span> };
     render_progress(engine, label.into_any(), progress_permille, time_left, announcement)
+}
+
+fn describe_simulation_time_left(live: &LiveSnapshot, wall_time_s: f64) -> String {
+    let progress =
+        SimulationProgress { elapsed_us: live.elapsed_us, total_us: live.total_us, wall_time_s };
+    simulated::describe_time_remaining(progress).unwrap_or_default()
+}
+
+fn describe_time_left(live: &LiveSnapshot) -> String {
+    if let Some(progress) = &live.progress {
+        return progress.clone();
+    }
+    match live.phase {
+        LiveRunPhase::Starting => String::new(),
+        LiveRunPhase::Warmup | LiveRunPhase::Measuring => {
+            let left_us = live.total_us.saturating_sub(live.elapsed_us);
+            format!("{} left", number_format::format_stopwatch_time(left_us))
+        }
+        LiveRunPhase::Draining if live.view.file.plan.verify => "up to two minutes left".into(),
+        LiveRunPhase::Draining => "a few seconds left".into(),
+    }
 }
 
 /// The progress bar and the Stop button. `announcement` is for screen readers.

@@ -12,6 +12,7 @@ use super::PageActions;
 use crate::browser::document;
 use crate::browser::download::ChunkedDownload;
 use crate::browser::environment::now_rfc3339;
+use crate::page::state::ExportProgress;
 
 impl PageActions {
     /// Deletes runs and experiments atomically, and offers to undo it.
@@ -26,20 +27,19 @@ impl PageActions {
                 return;
             };
             let undo = Callback::new(move |()| {
-                leptos::task::spawn_local(async move {
-                    let Some(ids) =
-                        notices.ok_or_show_error(library.restore_deleted(deletion_id).await)
-                    else {
-                        return;
-                    };
-                    if let Some(id) = ids.first() {
-                        // This has no effect unless the list is shown.
-                        document::focus_when_rendered(&format!("row-{id}"));
-                    }
-                });
+                leptos::task::spawn_local(self.undo_deletion(deletion_id));
             });
             notices.show_success_with_undo(labels::deleted_message(&cards), undo);
         });
+    }
+
+    async fn undo_deletion(self, deletion_id: u32) {
+        let restored = self.library.restore_deleted(deletion_id).await;
+        let ids = self.notices.ok_or_show_error(restored).unwrap_or_default();
+        if let Some(id) = ids.first() {
+            // This has no effect unless the list is shown.
+            document::focus_when_rendered(&format!("row-{id}"));
+        }
     }
 
     /// Adds the tags that the user typed to runs and experiments. Stops at the first failure.
@@ -61,10 +61,14 @@ impl PageActions {
         Ok(())
     }
 
-    /// Downloads runs and experiments as one zip file. `progress` is `[packed, total]`; setting it
+    /// Downloads runs and experiments as one zip file. Setting `progress`
     /// to `None` cancels the export. Only one run at a time is in WebAssembly memory; the packed
     /// data is held in JavaScript.
-    pub fn export_as_zip(self, cards: Vec<LibraryCard>, progress: RwSignal<Option<[usize; 2]>>) {
+    pub fn export_as_zip(
+        self,
+        cards: Vec<LibraryCard>,
+        progress: RwSignal<Option<ExportProgress>>,
+    ) {
         let notices = self.notices;
         if cards.is_empty() || progress.get_untracked().is_some() {
             return;
@@ -72,7 +76,7 @@ impl PageActions {
         if cards.len() > MAX_RESULT_FILES {
             return notices.show_error(ZipExportError::TooManyFiles.to_string());
         }
-        progress.set(Some([0, cards.len()]));
+        progress.set(Some(ExportProgress { packed: 0, total: cards.len() }));
         // Number the exports, so that a cancelled one stops even if another has started in the
         // meantime.
         let export_id = self.export_count.try_update_value(|exports| {
@@ -92,27 +96,31 @@ impl PageActions {
             if cancelled {
                 return notices.show_success("The export was cancelled: nothing was saved.");
             }
-            let name = format!("fwit-runs-{}.zip", now_rfc3339().get(..10).unwrap_or_default());
-            if let Err(error) = archive.download(&name, "application/zip") {
-                let reason = crate::browser::describe_js_error(&error);
-                return notices
-                    .show_error(format!("The browser could not save “{name}”: {reason}."));
-            }
-            let exported = labels::run_count_label(cards.len() - missing.len());
-            notices.show_success(format!(
-                "{exported} in “{name}”. Open it here or in another browser."
-            ));
-            if !missing.is_empty() {
-                notices.show_error(format!("Not exported: {}", missing.join(" ")));
-            }
+            self.download_zip(&archive, cards.len() - missing.len(), &missing);
         });
+    }
+
+    /// `missing` has an error message for each run that is not in the archive.
+    fn download_zip(self, archive: &ChunkedDownload, run_count: usize, missing: &[String]) {
+        let notices = self.notices;
+        let name = format!("fwit-runs-{}.zip", now_rfc3339().get(..10).unwrap_or_default());
+        if let Err(error) = archive.download(&name, "application/zip") {
+            let reason = crate::browser::describe_js_error(&error);
+            return notices.show_error(format!("The browser could not save “{name}”: {reason}."));
+        }
+        let exported = labels::run_count_label(run_count);
+        notices
+            .show_success(format!("{exported} in “{name}”. Open it here or in another browser."));
+        if !missing.is_empty() {
+            notices.show_error(format!("Not exported: {}", missing.join(" ")));
+        }
     }
 
     /// Returns the archive, and an error message for each run that could not be read.
     async fn build_zip(
         self,
         cards: &[LibraryCard],
-        progress: RwSignal<Option<[usize; 2]>>,
+        progress: RwSignal<Option<ExportProgress>>,
         should_continue: &impl Fn() -> bool,
     ) -> Result<(ChunkedDownload, Vec<String>), String> {
         let archive = ChunkedDownload::default();
@@ -133,7 +141,7 @@ impl PageActions {
                 Err(error) => missing.push(format!("“{}”: {error}", card.name)),
             }
             if should_continue() {
-                progress.set(Some([i + 1, cards.len()]));
+                progress.set(Some(ExportProgress { packed: i + 1, total: cards.len() }));
             }
         }
         archive.push(&packer.finish().map_err(|error| error.to_string())?);

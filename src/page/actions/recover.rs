@@ -1,7 +1,7 @@
 //! Recovers interrupted runs: when the page opens, and when the worker of a run stops.
 
-use fwit_view_model::library::labels;
-use fwit_view_model::library::run_file_name;
+use fwit_view_model::library::{labels, run_file_name};
+use fwit_worker_protocol::SerializedRunCheckpoint;
 use gloo_timers::future::TimeoutFuture;
 use leptos::prelude::*;
 
@@ -86,39 +86,35 @@ impl PageActions {
                 });
             }
             ProgressCheckpoint::Run(checkpoint) => {
-                let id = self.engine.run_id();
-                let checkpoint = checkpoint.clone();
                 if checkpoint.starts_at_first_second && self.download_requested.get_value() {
                     self.download_requested.set_value(false);
-                    let checkpoint = checkpoint.clone();
-                    leptos::task::spawn_local(async move {
-                        if let Some(item) = self.notices.ok_or_show_error(
-                            self.library.build_run_from_full_checkpoint(checkpoint).await,
-                        ) {
-                            self.download_as_json(&item);
-                        }
-                    });
+                    leptos::task::spawn_local(self.download_partial_run(checkpoint.clone()));
                 }
-                leptos::task::spawn_local(async move {
-                    if let Err(error) = self.library.save_checkpoint(&id, &checkpoint).await {
-                        let save = Callback::new(move |()| {
-                            self.download_requested.set_value(true);
-                            self.engine.request_full_checkpoint();
-                        });
-                        self.notices.show_error_with_action(
-                            format!(
-                                "The run in progress can't be kept: it is lost if this page closes \
-                                 before its end. {error}"
-                            ),
-                            ("Save partial results".into(), save),
-                        );
-                    }
-                });
+                let id = self.engine.run_id();
+                leptos::task::spawn_local(self.store_run_checkpoint(id, checkpoint.clone()));
             }
         }
     }
 
-    fn download_as_json(self, item: &LibraryItem) {
+    /// If the store fails, offers the results so far as a download.
+    async fn store_run_checkpoint(self, id: String, checkpoint: SerializedRunCheckpoint) {
+        let Err(error) = self.library.save_checkpoint(&id, &checkpoint).await else { return };
+        let save = Callback::new(move |()| {
+            self.download_requested.set_value(true);
+            self.engine.request_full_checkpoint();
+        });
+        self.notices.show_error_with_action(
+            format!(
+                "The run in progress can't be kept: it is lost if this page closes before its \
+                 end. {error}"
+            ),
+            ("Save partial results".into(), save),
+        );
+    }
+
+    async fn download_partial_run(self, checkpoint: SerializedRunCheckpoint) {
+        let item = self.library.build_run_from_full_checkpoint(checkpoint).await;
+        let Some(item) = self.notices.ok_or_show_error(item) else { return };
         let name = run_file_name(&item.summary_card().name, item.id());
         self.notices.ok_or_show_error(files::download_text_file(
             &name,
@@ -132,11 +128,8 @@ impl PageActions {
         let id = self.engine.run_id();
         let item = match self.library.restore_from_checkpoint(&id).await {
             Ok(Some(item)) => {
-                if self
-                    .notices
-                    .ok_or_show_error(self.library.add_recovered_run(item.clone()).await)
-                    .is_some()
-                {
+                let added = self.library.add_recovered_run(item.clone()).await;
+                if self.notices.ok_or_show_error(added).is_some() {
                     self.library.delete_checkpoint(&id).await;
                 }
                 item

@@ -5,44 +5,87 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use fwit_chart::figure::Chart;
-use fwit_chart::readout::CursorReadout;
-use fwit_chart::scene::PixelPoint;
-use fwit_chart::viewport::{ChartCursor, ChartInput, ChartKeyboardKey, Viewport, apply_input};
-use fwit_view_model::run::selection::round_out_to_seconds;
-use gloo_timers::callback::Timeout;
+use fwit_chart::viewport::{ChartInput, Viewport};
 use leptos::html;
 use leptos::prelude::*;
-use wasm_bindgen::{JsCast, JsValue};
-use web_sys::{Element, KeyboardEvent, PointerEvent};
+use wasm_bindgen::JsValue;
 
-use super::hidden_series::HiddenSeries;
+use super::input::PlotInput;
 use super::legend::ChartLegend;
 use super::plot::{CanvasPlot, FigureSignals, MountedPlotHolder};
+use super::state::{FigureState, SelectedRange, SharedChartState};
 use super::table::PaginatedTable;
 use super::tooltip::render_cursor_tooltip;
 use crate::browser::describe_js_error;
 use crate::page::components::{DropdownMenu, MenuItem};
 
-/// How long the cursor must rest before its values are announced to screen readers.
-const ANNOUNCE_DELAY_MS: u32 = 600;
-
+/// Makes the ids of the figures' elements unique in the document.
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 
-/// Returns the position of a pointer event, in CSS pixels from the plot's corner.
-fn pointer_position(ev: &PointerEvent) -> PixelPoint {
-    PixelPoint::new(f64::from(ev.offset_x()), f64::from(ev.offset_y()))
-}
-
-/// Whether the pointer moved less than 4 pixels between press and release.
-fn is_click(down: PixelPoint, up: PixelPoint) -> bool {
-    (down.x - up.x).hypot(down.y - up.y) < 4.0
-}
-
-/// The range that a chart keeps selected, and how to change it.
+/// The plot's elements, and the drawing on them once they are in the page.
 #[derive(Clone, Copy)]
-pub struct SelectedRange {
-    pub value: Signal<Option<[f64; 2]>>,
-    pub set: Callback<Option<[f64; 2]>>,
+struct PlotCanvases {
+    host: NodeRef<html::Div>,
+    data: NodeRef<html::Canvas>,
+    overlay: NodeRef<html::Canvas>,
+    signals: FigureSignals,
+    plot: MountedPlotHolder,
+    /// Why the chart could not be drawn or saved.
+    failure: RwSignal<Option<String>>,
+}
+
+impl PlotCanvases {
+    fn new(signals: FigureSignals) -> PlotCanvases {
+        let canvases = PlotCanvases {
+            host: NodeRef::new(),
+            data: NodeRef::new(),
+            overlay: NodeRef::new(),
+            signals,
+            plot: StoredValue::new_local(None),
+            failure: RwSignal::new(None),
+        };
+        Effect::new(move |_| canvases.mount());
+        Effect::new(move |_| canvases.request_redraw());
+        canvases
+    }
+
+    /// Tracks the elements.
+    fn mount(self) {
+        let (Some(host), Some(data), Some(overlay)) =
+            (self.host.get(), self.data.get(), self.overlay.get())
+        else {
+            return;
+        };
+        match untrack(|| CanvasPlot::mount(&host, &data, &overlay, self.signals, self.plot)) {
+            Ok(plot) => self.plot.set_value(Some(plot)),
+            Err(error) => {
+                let reason = describe_js_error(&error);
+                self.failure.set(Some(format!("The chart cannot be drawn: {reason}")));
+            }
+        }
+    }
+
+    /// Tracks everything that the picture depends on.
+    fn request_redraw(self) {
+        self.signals.chart.track();
+        self.signals.view.track();
+        self.signals.size.track();
+        self.signals.theme_version.track();
+        self.plot.with_value(|plot| {
+            if let Some(plot) = plot {
+                plot.request_redraw();
+            }
+        });
+    }
+
+    fn export(self, save: fn(&CanvasPlot, FigureSignals) -> Result<(), JsValue>) {
+        let result =
+            self.plot.with_value(|plot| plot.as_ref().map(|plot| save(plot, self.signals)));
+        if let Some(Err(error)) = result {
+            let reason = describe_js_error(&error);
+            self.failure.set(Some(format!("The picture could not be saved: {reason}")));
+        }
+    }
 }
 
 /// A figure with any chart. `height` is the CSS height of the plot. Charts with the same
@@ -61,173 +104,15 @@ pub fn ChartFigure(
     on_pick: Option<Callback<usize>>,
 ) -> impl IntoView {
     let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
-    let viewport = RwSignal::new(Viewport::default());
-    let entries = Memo::new(move |_| chart.with(|c| c.legend()));
-    let title = Memo::new(move |_| chart.with(|c| c.title().to_owned()));
-    let hidden = use_context::<HiddenSeries>();
-    let view = Memo::new(move |_| {
-        let mut v = viewport.get();
-        if let Some(shared) = hidden {
-            v.hidden_series = shared.hidden_indices(&title.read(), &entries.read());
-        }
-        if let (None, Some(shared)) = (v.cursor, cursor) {
-            v.cursor = shared.get().map(|x| ChartCursor { x, y: None });
-        }
-        if let Some(shared) = time_range {
-            v.x_range = shared.get();
-        }
-        v.range = range.and_then(|range| range.value.get());
-        v
-    });
-    let signals = FigureSignals {
-        chart,
-        view: view.into(),
-        size: RwSignal::new(None),
-        theme_version: RwSignal::new(0),
-        frame: RwSignal::new(None),
-    };
-    let failure = RwSignal::new(None::<String>);
-    let announcement = RwSignal::new(String::new());
-    let timer = StoredValue::new_local(None::<Timeout>);
-    let cell: MountedPlotHolder = StoredValue::new_local(None);
-    let host = NodeRef::<html::Div>::new();
-    let data = NodeRef::<html::Canvas>::new();
-    let overlay = NodeRef::<html::Canvas>::new();
-
-    let readout = Signal::derive(move || match signals.frame.get() {
-        Some(frame) => chart.with(|c| view.with(|v| c.readout(v, &frame))),
-        None => CursorReadout::default(),
-    });
+    let shared = SharedChartState { cursor, time_range, range, hidden: use_context() };
+    let state = FigureState::new(chart, shared);
+    let FigureState { signals, title, entries, .. } = state;
+    let view = signals.view;
+    let input = PlotInput::new(state, on_pick);
     let description = Memo::new(move |_| chart.with(|c| c.summary_text()));
-
-    Effect::new(move |_| {
-        let (Some(host), Some(data), Some(overlay)) = (host.get(), data.get(), overlay.get())
-        else {
-            return;
-        };
-        match untrack(|| CanvasPlot::mount(&host, &data, &overlay, signals, cell)) {
-            Ok(plot) => cell.set_value(Some(plot)),
-            Err(error) => {
-                failure
-                    .set(Some(format!("The chart cannot be drawn: {}", describe_js_error(&error))));
-            }
-        }
-    });
-    // Tracks everything that the picture depends on, and requests a frame, which draws it.
-    Effect::new(move |_| {
-        chart.track();
-        view.track();
-        signals.size.track();
-        signals.theme_version.track();
-        cell.with_value(|p| p.as_ref().inspect(|p| p.request_redraw()).is_some());
-    });
-
-    let apply = move |input: ChartInput| {
-        let (Some(frame), Some(before)) =
-            (signals.frame.try_get_untracked().flatten(), view.try_get_untracked())
-        else {
-            return;
-        };
-        let next =
-            chart.with_untracked(|c| apply_input(&before, input, &frame, c.as_ref() as &dyn Chart));
-        if next != before || viewport.with_untracked(|o| *o != next) {
-            if let Some(shared) = cursor {
-                let x = next.cursor.map(|c| c.x);
-                if shared.get_untracked() != x {
-                    shared.set(x);
-                }
-            }
-            if let Some(shared) = time_range
-                && shared.get_untracked() != next.x_range
-            {
-                // Round a selection to whole seconds, because its metrics are computed per second.
-                let is_selected = matches!(
-                    input,
-                    ChartInput::PointerUp(_) | ChartInput::Key(ChartKeyboardKey::Enter, _)
-                );
-                let to_whole_seconds = |x| {
-                    let (from, to) = round_out_to_seconds(x);
-                    [f64::from(from), f64::from(to)]
-                };
-                shared.set(if is_selected {
-                    next.x_range.map(to_whole_seconds)
-                } else {
-                    next.x_range
-                });
-            }
-            if let Some(shared) = hidden
-                && next.hidden_series != before.hidden_series
-            {
-                shared.set_hidden(
-                    &title.read_untracked(),
-                    &entries.read_untracked(),
-                    &next.hidden_series,
-                );
-            }
-            if let Some(range) = range.filter(|_| next.range != before.range) {
-                range.set.run(next.range);
-            }
-            viewport.set(next);
-        }
-    };
-    let pick = move || {
-        let (Some(on_pick), Some(frame)) = (on_pick, signals.frame.get_untracked()) else { return };
-        let picked =
-            chart.with_untracked(|c| view.with_untracked(|v| c.item_index_at_cursor(v, &frame)));
-        if let Some(picked) = picked {
-            on_pick.run(picked);
-        }
-    };
-    let pressed = StoredValue::new(None::<PixelPoint>);
-    let on_up = move |ev: PointerEvent| {
-        let up = pointer_position(&ev);
-        let down = pressed.get_value();
-        apply(ChartInput::PointerUp(up));
-        if down.is_some_and(|down| is_click(down, up)) {
-            pick();
-        }
-    };
-    let announce = move || {
-        let later = Timeout::new(ANNOUNCE_DELAY_MS, move || {
-            if let Some(text) = readout.try_get_untracked().map(|r| r.screen_reader_text()) {
-                announcement.try_set(text);
-            }
-        });
-        timer.set_value(Some(later));
-    };
-    let on_key = move |ev: KeyboardEvent| {
-        if ev.ctrl_key() || ev.meta_key() || ev.alt_key() {
-            return;
-        }
-        if let Some(key) = ChartKeyboardKey::parse(&ev.key()) {
-            ev.prevent_default();
-            if key == ChartKeyboardKey::Enter && view.with_untracked(|v| v.selection.is_none()) {
-                pick();
-            }
-            apply(ChartInput::Key(key, ev.shift_key()));
-            announce();
-        }
-    };
-    let on_down = move |ev: PointerEvent| {
-        if ev.button() == 0 {
-            if let Some(target) = ev.current_target().and_then(|t| t.dyn_into::<Element>().ok()) {
-                // Without capture, a drag ends when the pointer leaves the plot, which is not an
-                // error.
-                let _ = target.set_pointer_capture(ev.pointer_id());
-            }
-            pressed.set_value(Some(pointer_position(&ev)));
-            apply(ChartInput::PointerDown(pointer_position(&ev)));
-        }
-    };
-    let export = move |save: fn(&CanvasPlot, FigureSignals) -> Result<(), JsValue>| {
-        let result = cell.with_value(|p| p.as_ref().map(|p| save(p, signals)));
-        if let Some(Err(error)) = result {
-            failure.set(Some(format!(
-                "The picture could not be saved: {}",
-                describe_js_error(&error)
-            )));
-        }
-    };
+    let canvases = PlotCanvases::new(signals);
+    let failure = canvases.failure;
+    let announcement = input.announcement;
     // A link may hide a line, which only the legend can show again.
     let needs_legend = Memo::new(move |_| {
         !chart.read().has_direct_labels() || !view.read().hidden_series.is_empty()
@@ -243,12 +128,6 @@ pub fn ChartFigure(
         })
     });
     let range_figures = Memo::new(move |_| chart.read().describe_range(&shown_range.read()));
-    // A finger leaves the chart when it is lifted, but its tooltip is still to be read.
-    let on_leave = move |ev: PointerEvent| {
-        if ev.pointer_type() != "touch" {
-            apply(ChartInput::PointerLeave);
-        }
-    };
     view! {
         <figure
             class="chart"
@@ -258,55 +137,13 @@ pub fn ChartFigure(
         >
             <div class="chart-head">
                 <figcaption class="chart-title" id=format!("chart-{id}-title")>{title}</figcaption>
-                <div class="chart-tools">
-                    <Show when=move || zoomed.get()>
-                        <button
-                            type="button"
-                            on:click=move |_| {
-                                apply(ChartInput::Zoom(None));
-                                // This button disappears, so the focus moves to the chart.
-                                if let Some(host) = host.get_untracked() {
-                                    let _ = host.focus();
-                                }
-                            }
-                        >
-                            "Reset zoom"
-                        </button>
-                    </Show>
-                    <DropdownMenu label="Chart options" is_compact=true>
-                        <MenuItem label="Save as SVG" on_click=move |_| export(CanvasPlot::save_svg) />
-                        <MenuItem label="Save as PNG" on_click=move |_| export(CanvasPlot::save_png) />
-                        <MenuItem label="Show or hide data" on_click=move |_| shows_data.update(|shows| *shows = !*shows) />
-                    </DropdownMenu>
-                </div>
+                {render_tools(state, canvases, zoomed, shows_data)}
             </div>
             <p class="chart-sentence" id=format!("chart-{id}-text")>{description}</p>
-            <div
-                class="chart-plot"
-                style:height=height
-                node_ref=host
-                tabindex="0"
-                role="application"
-                aria-roledescription="chart"
-                aria-labelledby=format!("chart-{id}-title")
-                aria-description="Arrows move the cursor, Shift and arrows select, plus and minus \
-                                  zoom, Escape shows all."
-                on:keydown=on_key
-                on:pointermove=move |ev| apply(ChartInput::PointerMove(pointer_position(&ev)))
-                on:pointerdown=on_down
-                on:pointerup=on_up
-                on:pointerleave=on_leave
-                on:blur=move |_| apply(ChartInput::PointerLeave)
-                on:pointercancel=move |_| apply(ChartInput::PointerLeave)
-                on:dblclick=move |_| apply(ChartInput::DoubleClick)
-            >
-                <canvas class="chart-data-canvas" node_ref=data aria-hidden="true"></canvas>
-                <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>
-                {move || render_cursor_tooltip(signals, viewport)}
-            </div>
+            {render_plot(id, height, state, input, canvases)}
             <p class="hint range-figures" aria-live="polite" hidden=move || range_figures.read().is_empty()>{range_figures}</p>
             <Show when=move || needs_legend.get()>
-                <ChartLegend entries view on_input=Callback::new(apply) />
+                <ChartLegend entries view on_input=Callback::new(move |input: ChartInput| state.apply(input)) />
             </Show>
             <p class="chart-spoken" role="status" aria-live="polite">{announcement}</p>
             <Show when=move || failure.get().is_some()>
@@ -314,5 +151,72 @@ pub fn ChartFigure(
             </Show>
             {move || shows_data.get().then(|| view! { <div class="chart-data"><PaginatedTable chart /></div> })}
         </figure>
+    }
+}
+
+fn render_tools(
+    state: FigureState,
+    canvases: PlotCanvases,
+    zoomed: Memo<bool>,
+    shows_data: RwSignal<bool>,
+) -> impl IntoView {
+    let reset_zoom = move || {
+        state.apply(ChartInput::Zoom(None));
+        // This button disappears, so the focus moves to the chart.
+        if let Some(host) = canvases.host.get_untracked() {
+            let _ = host.focus();
+        }
+    };
+    view! {
+        <div class="chart-tools">
+            <Show when=move || zoomed.get()>
+                <button
+                    type="button"
+                    on:click=move |_| reset_zoom()
+                >
+                    "Reset zoom"
+                </button>
+            </Show>
+            <DropdownMenu label="Chart options" is_compact=true>
+                <MenuItem label="Save as SVG" on_click=move |_| canvases.export(CanvasPlot::save_svg) />
+                <MenuItem label="Save as PNG" on_click=move |_| canvases.export(CanvasPlot::save_png) />
+                <MenuItem label="Show or hide data" on_click=move |_| shows_data.update(|shows| *shows = !*shows) />
+            </DropdownMenu>
+        </div>
+    }
+}
+
+fn render_plot(
+    id: u32,
+    height: Signal<String>,
+    state: FigureState,
+    input: PlotInput,
+    canvases: PlotCanvases,
+) -> impl IntoView {
+    let PlotCanvases { host, data, overlay, .. } = canvases;
+    view! {
+        <div
+            class="chart-plot"
+            style:height=height
+            node_ref=host
+            tabindex="0"
+            role="application"
+            aria-roledescription="chart"
+            aria-labelledby=format!("chart-{id}-title")
+            aria-description="Arrows move the cursor, Shift and arrows select, plus and minus \
+                              zoom, Escape shows all."
+            on:keydown=move |event| input.on_key_down(&event)
+            on:pointermove=move |event| input.on_pointer_move(&event)
+            on:pointerdown=move |event| input.on_pointer_down(&event)
+            on:pointerup=move |event| input.on_pointer_up(&event)
+            on:pointerleave=move |event| input.on_pointer_leave(&event)
+            on:blur=move |_| state.apply(ChartInput::PointerLeave)
+            on:pointercancel=move |_| state.apply(ChartInput::PointerLeave)
+            on:dblclick=move |_| state.apply(ChartInput::DoubleClick)
+        >
+            <canvas class="chart-data-canvas" node_ref=data aria-hidden="true"></canvas>
+            <canvas class="chart-overlay" node_ref=overlay aria-hidden="true"></canvas>
+            {move || render_cursor_tooltip(state.signals, state.own_view)}
+        </div>
     }
 }

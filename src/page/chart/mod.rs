@@ -9,10 +9,13 @@
 
 mod figure;
 mod hidden_series;
+mod input;
 mod legend;
 mod plot;
+mod state;
 mod table;
 mod tooltip;
 
-pub use figure::{ChartFigure, SelectedRange};
+pub use figure::ChartFigure;
 pub use hidden_series::HiddenSeries;
+pub use state::SelectedRange;

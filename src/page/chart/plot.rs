@@ -115,7 +115,7 @@ impl CanvasPlot {
         let size = ChartSize::new(w, h);
         let ratio = device_pixel_ratio();
         let measure = |text: &str, size| self.painter.measure_text_width(text, size);
-        if drawn.as_ref().is_none_or(|d| d.theme != theme) && drawn.is_some() {
+        if drawn.as_ref().is_some_and(|d| d.theme != theme) {
             // If this fails, the old colours are kept.
             let _ = self.painter.reload_theme(&self.host);
         }

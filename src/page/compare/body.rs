@@ -2,21 +2,16 @@
 
 use fwit_analysis::experiment::{MAX_VARIANTS, experiment_from_plans};
 use fwit_analysis::grouping::Grouping;
-use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::run::compare::{build_run_comparison, have_different_clocks};
-use fwit_analysis::run::intervals::add_intervals_to_comparison;
-use fwit_analysis::run::view::{Measure, RunView};
 use fwit_view_model::comparison::compared_runs::{RunSource, RunStyle};
-use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
 use fwit_view_model::document::{Cause, PageControl};
 use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::run::browser_limit::plans_of;
-use fwit_view_model::run::table_cells::StatColumn;
 use leptos::prelude::*;
 
 use super::filtered_runs::FilteredRuns;
-use super::grouping::{group_runs, grouping_menu, open_row};
+use super::grouping::{grouping_menu, open_row};
+use super::model::{ComparisonModel, run_views};
 use crate::browser::files;
 use crate::page::actions::PageActions;
 use crate::page::blocks::DocumentInteraction;
@@ -40,74 +35,23 @@ pub(super) fn ComparisonBody(
     filters: ResultFilters,
 ) -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
-    let whole = StoredValue::new(runs.clone());
-    // Runs with times from different clocks have only one kind of latency in common.
-    let common =
-        if have_different_clocks(&run_views(&runs)) { Measure::Response } else { Measure::Cluster };
-    let measure =
-        Memo::new(move |_| if common == Measure::Cluster { filters.measure.get() } else { common });
-    let names = Memo::new(move |_| {
-        styles.read().iter().map(|style| style.name.clone()).collect::<Vec<_>>()
-    });
-    let choice = Memo::new(move |_| route.compared_runs().grouping);
-    let grouping = Memo::new(move |before| {
-        let choice = choice.read();
-        if before.is_none() { grouping.clone() } else { group_runs(&whole.read_value(), &choice) }
-    });
-    // While the runs change, the styles may already be those of the next ones.
-    let styles = Memo::new(move |_| {
-        Vec::from_iter((0..whole.read_value().len()).map(|run| {
-            styles.read().get(run).cloned().unwrap_or_else(|| RunStyle::default_for_index(run))
-        }))
-    });
-    let filtered = FilteredRuns::new(runs.clone(), filters);
-    let base_comparison = Memo::new(move |_| {
-        // Groups are judged by their repeats, so their single runs need not be compared.
-        let runs = filtered.runs.read();
-        let count = if grouping.read().is_by_single_run { runs.len() } else { 1 };
-        let mut comparison =
-            build_run_comparison(&run_views(&runs)[..count], &names.read(), measure.get());
-        if filtered.selection.read().seconds.is_some() {
-            // Run files do not record this metric per second.
-            comparison.metrics.retain(|metric| metric.id != StatColumn::Redirected.id());
-        }
-        comparison
-    });
-    let own_control = base_comparison.with_untracked(|c| c.control.is_some());
-    let is_partial = Signal::derive(move || !filtered.selection.read().is_whole_run());
-    let intervals = ConfidenceIntervalComputation::new(
-        filtered.runs,
+    let model = ComparisonModel::new(runs.clone(), styles, grouping, filters);
+    let ComparisonModel {
+        whole,
+        filtered,
         is_partial,
-        own_control,
         measure,
-        Memo::new(move |_| grouping.read().is_by_single_run),
-    );
+        names,
+        styles,
+        choice,
+        grouping,
+        intervals,
+        ..
+    } = model;
     // Set whenever the document is built.
     let is_limited_by_browser = RwSignal::new(false);
     let source = Callback::new(move |tabs| {
-        let mut comparison = base_comparison.get();
-        let selection = filtered.selection.get();
-        let control = intervals.resolve_control_run(comparison.control.clone());
-        // Intervals come from the seconds, which are not split by node.
-        let latest = intervals.latest.get().filter(|_| selection.nodes.is_empty());
-        match &latest {
-            Some(latest) => add_intervals_to_comparison(&mut comparison, latest, control),
-            None => comparison.control = control,
-        }
-        let mut document = comparison_document(ComparisonInput {
-            comparison: &comparison,
-            runs: &run_views(&filtered.runs.read()),
-            whole_runs: &run_views(&whole.read_value()),
-            styles: &styles.read(),
-            intervals: latest.as_deref(),
-            selection: &selection,
-            percentile: filters.percentile.get(),
-            grouping: Some(&grouping.read()),
-            tabs,
-        });
-        document.name_scope(&choice.read().row);
-        let pairs = untrack(|| route.compared_runs()).pairs.into_iter();
-        document.facts.extend(pairs.map(|(other, first)| format!("“{other}” counts as “{first}”")));
+        let document = model.build_document(tabs);
         if is_limited_by_browser.get_untracked() != document.is_limited_by_browser {
             is_limited_by_browser.set(document.is_limited_by_browser);
         }
@@ -138,19 +82,8 @@ pub(super) fn ComparisonBody(
     let open_row = move |event: &web_sys::Event| {
         untrack(|| open_row(event, &route.compared_runs(), &grouping.read()));
     };
-    let csv = Callback::new(move |()| {
-        untrack(|| {
-            fwit_export::render_groups_csv(&GroupTable::new(
-                &grouping.read(),
-                &grouping.read().select(&run_views(&filtered.runs.read())),
-                measure.get(),
-                filters.percentile.get(),
-                None,
-            ))
-            .map_err(|error| error.to_string())
-        })
-    });
-    let options = FilterOptions::for_comparison(&run_views(&runs), common);
+    let csv = Callback::new(move |()| untrack(|| model.groups_csv()));
+    let options = FilterOptions::for_comparison(&run_views(&runs), model.default_measure);
     let grouping_menu = (runs.len() > 2).then(|| grouping_menu(grouping));
     let link =
         RunLink { runs, filters, measure: measure.into(), comparison: Some((styles, grouping)) };
@@ -252,8 +185,4 @@ fn repeat_as_experiment_button(
         experiment_from_plans(&Vec::from_iter(names.get_untracked().into_iter().zip(plans.clone())))
     });
     Some(view! { <RepeatToConfirmButton experiment /> })
-}
-
-fn run_views(runs: &OpenedComparisonRuns) -> Vec<&RunView> {
-    runs.iter().map(|run| &run.view).collect()
 }

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use fwit_analysis::grouping::{Grouping, GroupingChoice, NO_DIMENSION};
-use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
+use fwit_analysis::grouping::{GroupRow, Grouping, GroupingChoice, NO_DIMENSION};
+use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource, RunStyle};
 use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
@@ -20,8 +20,12 @@ pub fn group_runs(runs: &[Arc<OpenedRun>], choice: &GroupingChoice) -> Grouping 
     Grouping::new(&views, &paths, choice)
 }
 
-/// The selected value, and all values with their labels.
-type MenuContent = (String, Vec<(String, String)>);
+#[derive(PartialEq)]
+struct MenuContent {
+    chosen: String,
+    /// Values and their labels.
+    options: Vec<(String, String)>,
+}
 
 fn menu(
     label: &'static str,
@@ -36,62 +40,56 @@ fn menu(
         choose(&mut runs.grouping, value);
         route.replace_compared_runs(runs);
     });
-    let chosen = Signal::derive(move || content.get().0);
-    let options = Signal::derive(move || content.get().1);
+    let chosen = Signal::derive(move || content.read().chosen.clone());
+    let options = Signal::derive(move || content.read().options.clone());
     select_menu(format!("group-{}", label.to_lowercase()), label, options, chosen, change)
 }
 
+fn compare_by_content(grouping: &Grouping) -> MenuContent {
+    let mut options = grouping.by_options();
+    if grouping.list.is_none() {
+        return MenuContent { chosen: grouping.by.clone(), options };
+    }
+    options.insert(0, (String::new(), "nothing, only list".into()));
+    MenuContent { chosen: String::new(), options }
+}
+
+fn across_content(grouping: &Grouping) -> MenuContent {
+    let dimensions = grouping.by_options().into_iter().take(grouping.dimensions.len());
+    let mut options = Vec::from_iter(dimensions.filter(|(name, _)| *name != grouping.by));
+    options.push((NO_DIMENSION.into(), "nothing".into()));
+    MenuContent { chosen: grouping.across.clone().unwrap_or(NO_DIMENSION.into()), options }
+}
+
+/// The baseline of single runs is chosen in the list of runs instead.
+fn baseline_content(grouping: &Grouping) -> MenuContent {
+    let groups = grouping.names.iter().filter(|_| !grouping.is_by_single_run);
+    MenuContent {
+        chosen: grouping.names.first().cloned().unwrap_or_default(),
+        options: groups.map(|name| (name.clone(), name.clone())).collect(),
+    }
+}
+
+fn repeats_content(grouping: &Grouping) -> MenuContent {
+    let mut options = vec![(String::new(), "automatic".to_string())];
+    options.extend(grouping.repeats_options().map(|name| (name.clone(), format!("by {name}"))));
+    MenuContent { chosen: grouping.repeats.clone().unwrap_or_default(), options }
+}
+
+/// Each choice resets those that depend on it.
 pub(super) fn grouping_menu(grouping: Memo<Grouping>) -> AnyView {
-    let by = menu(
-        "Compare",
-        grouping,
-        |grouping| match grouping.list {
-            Some(_) => {
-                let as_list = (String::new(), "nothing, only list".into());
-                (String::new(), [as_list].into_iter().chain(grouping.by_options()).collect())
-            }
-            None => (grouping.by.clone(), grouping.by_options()),
-        },
-        |choice, by| {
-            choice.by = by;
-            choice.across = String::new();
-            choice.baseline = String::new();
-        },
-    );
-    let across_options = |grouping: &Grouping| {
-        let others = grouping
-            .by_options()
-            .into_iter()
-            .take(grouping.dimensions.len())
-            .filter(|(name, _)| *name != grouping.by);
-        (
-            grouping.across.clone().unwrap_or(NO_DIMENSION.into()),
-            others.chain([(NO_DIMENSION.into(), "nothing".into())]).collect(),
-        )
-    };
-    let across = menu("Across", grouping, across_options, |choice, across| {
+    let by = menu("Compare", grouping, compare_by_content, |choice, by| {
+        choice.by = by;
+        choice.across = String::new();
+        choice.baseline = String::new();
+    });
+    let across = menu("Across", grouping, across_content, |choice, across| {
         choice.across = across;
         choice.baseline = String::new();
     });
-    let baselines = |grouping: &Grouping| {
-        (
-            grouping.names.first().cloned().unwrap_or_default(),
-            grouping
-                .names
-                .iter()
-                .filter(|_| !grouping.is_by_single_run)
-                .map(|name| (name.clone(), name.clone()))
-                .collect(),
-        )
-    };
     let baseline =
-        menu("Baseline", grouping, baselines, |choice, baseline| choice.baseline = baseline);
-    let repeats_options = |grouping: &Grouping| {
-        let labels = grouping.repeats_options().map(|name| (name.clone(), format!("by {name}")));
-        let options = [(String::new(), "automatic".into())].into_iter().chain(labels);
-        (grouping.repeats.clone().unwrap_or_default(), options.collect())
-    };
-    let repeats = menu("Repeats", grouping, repeats_options, |choice, repeats| {
+        menu("Baseline", grouping, baseline_content, |choice, baseline| choice.baseline = baseline);
+    let repeats = menu("Repeats", grouping, repeats_content, |choice, repeats| {
         *choice = GroupingChoice {
             repeats,
             pattern: choice.pattern.clone(),
@@ -137,41 +135,42 @@ pub(super) fn open_row(
     compared: &ComparedRuns,
     grouping: &Grouping,
 ) -> Option<()> {
-    let line = event.target()?.dyn_into::<web_sys::Element>().ok()?.closest("tr").ok()??;
-    let row = grouping.rows.get(
-        line.query_selector("[data-row]")
-            .ok()??
-            .get_attribute("data-row")?
-            .parse::<usize>()
-            .ok()?,
-    )?;
-    let mut runs = compared
-        .with_only(&Vec::from_iter(row.runs.iter().flatten().map(|run| grouping.selected[*run])));
-    let present = Vec::from_iter(
-        fwit_view_model::comparison::compared_runs::RunStyle::for_names(&grouping.names)
-            .into_iter()
-            .zip(&row.runs)
-            .filter(|(_, group)| !group.is_empty())
-            .map(|(style, _)| style),
-    );
-    if present.len() == runs.runs().len() {
-        runs = runs.with_styles(present);
-    } else if !row.runs[0].is_empty() {
+    let row = grouping.rows.get(row_index_of(event)?)?;
+    let runs = runs_of_row(row, compared, grouping);
+    let route = match runs.runs() {
+        [only] => match &only.source {
+            RunSource::Embedded(link) => Route::Linked(link.clone()),
+            _ => Route::Result(only.id.clone()),
+        },
+        _ => Route::Compare(runs),
+    };
+    document::navigate_to_hash(&with_current_filters(&route));
+    document::scroll_to_top();
+    Some(())
+}
+
+fn row_index_of(event: &web_sys::Event) -> Option<usize> {
+    let target = event.target()?.dyn_into::<web_sys::Element>().ok()?;
+    let table_row = target.closest("tr").ok()??;
+    let marker = table_row.query_selector("[data-row]").ok()??;
+    marker.get_attribute("data-row")?.parse().ok()
+}
+
+/// With one run per group, the runs keep the styles of their groups. With repeats, the choice of
+/// the groups is kept, if the row has runs of the baseline.
+fn runs_of_row(row: &GroupRow, compared: &ComparedRuns, grouping: &Grouping) -> ComparedRuns {
+    let indexes = Vec::from_iter(row.runs.iter().flatten().map(|run| grouping.selected[*run]));
+    let mut runs = compared.with_only(&indexes);
+    let groups = RunStyle::for_names(&grouping.names).into_iter().zip(&row.runs);
+    let styles =
+        Vec::from_iter(groups.filter(|(_, group)| !group.is_empty()).map(|(style, _)| style));
+    if styles.len() == runs.runs().len() {
+        runs = runs.with_styles(styles);
+    } else if row.runs.first().is_some_and(|baseline| !baseline.is_empty()) {
         runs.grouping.baseline.clone_from(&compared.grouping.baseline);
         runs.grouping.repeats.clone_from(&compared.grouping.repeats);
         runs.grouping.pattern.clone_from(&compared.grouping.pattern);
     }
     runs.grouping.row.clone_from(&row.label);
-    let route = match runs.runs() {
-        [only] => {
-            if let RunSource::Embedded(link) = &only.source {
-                Route::Linked(link.clone())
-            } else {
-                Route::Result(only.id.clone())
-            }
-        }
-        _ => Route::Compare(runs),
-    };
-    document::navigate_to_hash(&with_current_filters(&route));
-    web_sys::window().map(|window| window.scroll_to_with_x_and_y(0.0, 0.0))
+    runs
 }

@@ -4,12 +4,14 @@
 mod body;
 mod filtered_runs;
 mod grouping;
+mod model;
 mod operation_pairing;
 mod run_list;
 
 use std::sync::Arc;
 
 use futures_util::future::join_all;
+use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunStyle};
 use fwit_view_model::document::frame_html::render_keys;
 use leptos::prelude::*;
 
@@ -22,7 +24,6 @@ use super::components::Popover;
 use super::intervals::OpenedComparisonRuns;
 use super::resource::run_to_completion_resource;
 use super::state::{CurrentRoute, ResultFilters};
-use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunStyle};
 
 /// Opens the runs named in the URL and compares them.
 #[component]

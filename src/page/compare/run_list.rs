@@ -4,9 +4,9 @@
 use fwit_chart::color::ColorName;
 use fwit_chart::legend_symbol;
 use fwit_chart::readout::LegendSymbol;
-use fwit_view_model::comparison::compared_runs::RunSource;
 use fwit_view_model::comparison::compared_runs::{
-    COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunStyle, line_style_label,
+    COLOR_NAMES, ComparedRuns, MAX_COMPARED_RUNS, MAX_NAME_CHARS, RunSource, RunStyle,
+    line_style_label,
 };
 use fwit_view_model::library::LibraryCardKind;
 use fwit_view_model::page::route::Route;
@@ -72,6 +72,66 @@ fn AddRunMenu(compared_runs: Memo<ComparedRuns>) -> impl IntoView {
     }
 }
 
+/// The actions on the run at one position of the list.
+#[derive(Clone, Copy)]
+struct RunRow {
+    route: CurrentRoute,
+    compared_runs: Memo<ComparedRuns>,
+    styles: Memo<Vec<RunStyle>>,
+    count: Memo<usize>,
+    /// The position of the row whose colours and lines are shown.
+    editing: RwSignal<Option<usize>>,
+    position: usize,
+    run_style: Memo<RunStyle>,
+}
+
+impl RunRow {
+    fn name(self) -> String {
+        self.run_style.with(|style| style.name.clone())
+    }
+
+    fn toggle_editing(self) {
+        let was_open = self.editing.get_untracked() == Some(self.position);
+        self.editing.set(if was_open { None } else { Some(self.position) });
+    }
+
+    fn update_style(self, change: &dyn Fn(&mut RunStyle)) {
+        let changed =
+            self.compared_runs.with_untracked(|runs| runs.with_style(self.position, change));
+        self.route.replace_compared_runs(changed);
+    }
+
+    /// At the top of the list, Up is disabled, so Down gets the focus.
+    fn move_up(self) {
+        self.move_to(self.position - 1, if self.position == 1 { "side-down" } else { "side-up" });
+    }
+
+    fn move_down(self) {
+        let becomes_last = self.position + 2 >= self.count.get_untracked();
+        self.move_to(self.position + 1, if becomes_last { "side-up" } else { "side-down" });
+    }
+
+    /// `focus` begins the id of the button that gets the focus in the new row.
+    fn move_to(self, new_position: usize, focus: &str) {
+        // The runs keep the colours that their names gave them.
+        let colored =
+            self.compared_runs.get_untracked().with_colors_of(&self.styles.read_untracked());
+        let moved = colored.with_run_moved(self.position, new_position);
+        self.editing.set(None);
+        self.route.replace_compared_runs(moved);
+        document::focus_when_rendered(&format!("{focus}-{new_position}"));
+    }
+
+    fn remove(self) {
+        self.editing.set(None);
+        // Add a history entry, so that Back restores the run.
+        let remaining = self.compared_runs.with_untracked(|runs| runs.without_run(self.position));
+        document::navigate_to_hash(&with_current_filters(&Route::Compare(remaining)));
+        let last_remaining = self.count.get_untracked() - 2;
+        document::focus_when_rendered(&format!("side-look-{}", self.position.min(last_remaining)));
+    }
+}
+
 #[component]
 fn ComparedRunRow(
     position: usize,
@@ -81,7 +141,6 @@ fn ComparedRunRow(
     count: Memo<usize>,
     editing: RwSignal<Option<usize>>,
 ) -> impl IntoView {
-    let route = expect_context::<CurrentRoute>();
     let side = Memo::new(move |_| {
         compared_runs.with(|compared_runs| compared_runs.runs().get(position).cloned())
     });
@@ -89,30 +148,14 @@ fn ComparedRunRow(
         let styles = styles.read();
         styles.get(position).cloned().unwrap_or_else(|| RunStyle::default_for_index(position))
     });
-    let name = move || run_style.with(|run_style| run_style.name.clone());
-    let update_style = move |change: &dyn Fn(&mut RunStyle)| {
-        let new = compared_runs
-            .with_untracked(|compared_runs| compared_runs.with_style(position, change));
-        route.replace_compared_runs(new);
-    };
-    let move_to = move |new_index: usize, focus: &str| {
-        // The runs keep the colours that their names gave them.
-        let colored = compared_runs.get_untracked().with_colors_of(&styles.read_untracked());
-        let new = colored.with_run_moved(position, new_index);
-        editing.set(None);
-        route.replace_compared_runs(new);
-        document::focus_when_rendered(&format!("{focus}-{new_index}"));
-    };
-    let remove = move |_| {
-        editing.set(None);
-        // Add a history entry, so that Back restores the run.
-        let remaining =
-            compared_runs.with_untracked(|compared_runs| compared_runs.without_run(position));
-        document::navigate_to_hash(&with_current_filters(&Route::Compare(remaining)));
-        document::focus_when_rendered(&format!(
-            "side-look-{}",
-            position.min(count.get_untracked() - 2)
-        ));
+    let row = RunRow {
+        route: expect_context(),
+        compared_runs,
+        styles,
+        count,
+        editing,
+        position,
+        run_style,
     };
     let run = move || {
         let is_saved = !matches!(side.get()?.source, RunSource::Embedded(_));
@@ -128,7 +171,6 @@ fn ComparedRunRow(
             </span>
         })
     };
-    let is_baseline = position == 0;
     let is_open = move || editing.get() == Some(position);
     view! {
         <li class="side">
@@ -137,9 +179,9 @@ fn ComparedRunRow(
                 class="side-look"
                 id=format!("side-look-{position}")
                 aria-expanded=move || is_open().to_string()
-                aria-label=move || format!("Colour and line of {}", name())
+                aria-label=move || format!("Colour and line of {}", row.name())
                 title="Colour and line"
-                on:click=move |_| editing.update(|e| *e = (*e != Some(position)).then_some(position))
+                on:click=move |_| row.toggle_editing()
             >
                 {move || run_style.with(run_legend_symbol)}
             </button>
@@ -151,94 +193,107 @@ fn ComparedRunRow(
                 aria-label=format!("Label of run {}", position + 1)
                 prop:value=move || match side.get().map(|side| side.style.name) {
                     Some(typed) if typed.is_empty() => typed,
-                    _ => name(),
+                    _ => row.name(),
                 }
                 on:input:target=move |event| {
                     let name = event.target().value();
-                    update_style(&|run_style| run_style.name.clone_from(&name));
+                    row.update_style(&|run_style| run_style.name.clone_from(&name));
                 }
             />
             <span class="side-run">{run}</span>
-            <span class="side-acts">
-                {if is_baseline {
-                    view! { <span class="badge" title="The others are compared with it">"baseline"</span> }
-                        .into_any()
-                } else {
-                    view! {
-                        <button
-                            type="button"
-                            class="button-quiet"
-                            title="Compare the others with it"
-                            aria-label=move || format!("Make baseline: {}", name())
-                            on:click=move |_| move_to(0, "side-look")
-                        >
-                            "Make baseline"
-                        </button>
-                    }
-                        .into_any()
-                }}
-                <button
-                    type="button"
-                    class="button-icon"
-                    id=format!("side-up-{position}")
-                    disabled=is_baseline
-                    aria-label=move || format!("Move {} up", name())
-                    title="Up"
-                    on:click=move |_| move_to(position - 1, if position == 1 { "side-down" } else { "side-up" })
-                >
-                    "↑"
-                </button>
-                <button
-                    type="button"
-                    class="button-icon"
-                    id=format!("side-down-{position}")
-                    disabled=move || { position + 1 >= count.get() }
-                    aria-label=move || format!("Move {} down", name())
-                    title="Down"
-                    on:click=move |_| {
-                        let last = position + 2 >= count.get_untracked();
-                        move_to(position + 1, if last { "side-up" } else { "side-down" });
-                    }
-                >
-                    "↓"
-                </button>
-                <button
-                    type="button"
-                    class="button-icon"
-                    disabled=move || count.get() <= 2
-                    aria-label=move || format!("Take {} out of the comparison", name())
-                    title="Remove"
-                    on:click=remove
-                >
-                    <Icon name="close" />
-                </button>
-            </span>
-            <Show when=is_open>
-                <div class="side-looks">
-                    <SymbolPicker
-                        legend="Colour"
-                        name=format!("color-{position}")
-                        options=(0..MAX_COMPARED_RUNS)
-                            .map(|n| (legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColorName::for_series(n)), COLOR_NAMES[n].to_string()))
-                            .collect()
-                        chosen=Signal::derive(move || run_style.with(|run_style| run_style.color))
-                        on_choice=Callback::new(move |n| update_style(&|run_style| run_style.color = n))
-                    />
-                    <SymbolPicker
-                        legend="Line"
-                        name=format!("line-{position}")
-                        options=(0..MAX_COMPARED_RUNS)
-                            .map(|n| {
-                                let run_style = RunStyle { line_style: n, ..RunStyle::default_for_index(n) };
-                                (legend_symbol::render_symbol_svg(run_style.legend_symbol(), ColorName::Text), line_style_label(n))
-                            })
-                            .collect()
-                        chosen=Signal::derive(move || run_style.with(|run_style| run_style.line_style))
-                        on_choice=Callback::new(move |n| update_style(&|run_style| run_style.line_style = n))
-                    />
-                </div>
-            </Show>
+            {render_order_buttons(row)}
+            <Show when=is_open>{render_style_pickers(row)}</Show>
         </li>
+    }
+}
+
+fn render_order_buttons(row: RunRow) -> impl IntoView {
+    let RunRow { position, count, .. } = row;
+    let is_baseline = position == 0;
+    view! {
+        <span class="side-acts">
+            {if is_baseline {
+                view! { <span class="badge" title="The others are compared with it">"baseline"</span> }
+                    .into_any()
+            } else {
+                view! {
+                    <button
+                        type="button"
+                        class="button-quiet"
+                        title="Compare the others with it"
+                        aria-label=move || format!("Make baseline: {}", row.name())
+                        on:click=move |_| row.move_to(0, "side-look")
+                    >
+                        "Make baseline"
+                    </button>
+                }
+                    .into_any()
+            }}
+            <button
+                type="button"
+                class="button-icon"
+                id=format!("side-up-{position}")
+                disabled=is_baseline
+                aria-label=move || format!("Move {} up", row.name())
+                title="Up"
+                on:click=move |_| row.move_up()
+            >
+                "↑"
+            </button>
+            <button
+                type="button"
+                class="button-icon"
+                id=format!("side-down-{position}")
+                disabled=move || { position + 1 >= count.get() }
+                aria-label=move || format!("Move {} down", row.name())
+                title="Down"
+                on:click=move |_| row.move_down()
+            >
+                "↓"
+            </button>
+            <button
+                type="button"
+                class="button-icon"
+                disabled=move || count.get() <= 2
+                aria-label=move || format!("Take {} out of the comparison", row.name())
+                title="Remove"
+                on:click=move |_| row.remove()
+            >
+                <Icon name="close" />
+            </button>
+        </span>
+    }
+}
+
+fn render_style_pickers(row: RunRow) -> impl IntoView {
+    let RunRow { position, run_style, .. } = row;
+    let color_option = |index: usize| {
+        let svg =
+            legend_symbol::render_symbol_svg(LegendSymbol::Patch, ColorName::for_series(index));
+        (svg, COLOR_NAMES[index].to_string())
+    };
+    let line_option = |index: usize| {
+        let style = RunStyle { line_style: index, ..RunStyle::default_for_index(index) };
+        let svg = legend_symbol::render_symbol_svg(style.legend_symbol(), ColorName::Text);
+        (svg, line_style_label(index))
+    };
+    view! {
+        <div class="side-looks">
+            <SymbolPicker
+                legend="Colour"
+                name=format!("color-{position}")
+                options=(0..MAX_COMPARED_RUNS).map(color_option).collect()
+                chosen=Signal::derive(move || run_style.with(|style| style.color))
+                on_choice=Callback::new(move |index| row.update_style(&|style| style.color = index))
+            />
+            <SymbolPicker
+                legend="Line"
+                name=format!("line-{position}")
+                options=(0..MAX_COMPARED_RUNS).map(line_option).collect()
+                chosen=Signal::derive(move || run_style.with(|style| style.line_style))
+                on_choice=Callback::new(move |index| row.update_style(&|style| style.line_style = index))
+            />
+        </div>
     }
 }
 

@@ -15,19 +15,27 @@ use leptos::prelude::*;
 use serde_json::Value;
 
 use crate::browser::{document, files};
-use crate::page::actions::PageActions;
-use crate::page::actions::RunOptions;
+use crate::page::actions::{PageActions, RunOptions};
 use crate::page::components::render_error_list;
 use crate::page::plan_form::{ApiKeyField, EngineSwitch, HttpApiInputs, check_nodes_then};
 use crate::page::state::EngineStatus;
 
-/// The section and the name of a number in the file, its label, and its unit.
-const FIELDS: [(&str, &str, &str, &str); 5] = [
-    ("design", "pairs", "Pairs", ""),
-    ("design", "period_s", "Period", "s"),
-    ("margins", "throughput", "Throughput margin", "%"),
-    ("margins", "p50", "p50 margin", "%"),
-    ("margins", "p99", "p99 margin", "%"),
+/// A number in the experiment's file that has a field of its own.
+#[derive(Clone, Copy)]
+struct NumberField {
+    section: &'static str,
+    name: &'static str,
+    label: &'static str,
+    /// The file has a percentage as a fraction.
+    unit: &'static str,
+}
+
+const FIELDS: [NumberField; 5] = [
+    NumberField { section: "design", name: "pairs", label: "Pairs", unit: "" },
+    NumberField { section: "design", name: "period_s", label: "Period", unit: "s" },
+    NumberField { section: "margins", name: "throughput", label: "Throughput margin", unit: "%" },
+    NumberField { section: "margins", name: "p50", label: "p50 margin", unit: "%" },
+    NumberField { section: "margins", name: "p99", label: "p99 margin", unit: "%" },
 ];
 /// The part of a period that is not measured, after the user has changed its length.
 const SETTLE_FRACTION: f64 = 0.25;
@@ -88,10 +96,8 @@ pub fn RepeatToConfirmButton(experiment: Callback<(), Option<ExperimentFile>>) -
     }
 }
 
-fn number_field(
-    text: RwSignal<String>,
-    (section, name, label, unit): (&'static str, &'static str, &'static str, &'static str),
-) -> impl IntoView {
+fn number_field(text: RwSignal<String>, field: NumberField) -> impl IntoView {
+    let NumberField { section, name, label, unit } = field;
     let scale = if unit == "%" { 100.0 } else { 1.0 };
     let file = move || json::parse_json::<Value>(text.read().as_bytes()).ok();
     let shown = Memo::new(move |_| match file().map(|file| file[section][name].clone()) {
@@ -138,6 +144,19 @@ fn describe_experiment(experiment: &Experiment) -> String {
     )
 }
 
+/// The plan form has the data files that the user has picked.
+fn with_picked_files(mut experiment: Experiment, form_draft: &PlanDraft) -> Experiment {
+    let of_variants = experiment.variants.iter_mut().map(|variant| &mut variant.plan.data);
+    for data in of_variants.chain([&mut experiment.file.base.data]) {
+        for (name, entry) in data {
+            if let Some(picked) = form_draft.data.get(name) {
+                entry.clone_from(picked);
+            }
+        }
+    }
+    experiment
+}
+
 #[component]
 fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl IntoView {
     let actions = expect_context::<PageActions>();
@@ -164,21 +183,10 @@ fn ExperimentSetup(shows_text: bool, on_start: Callback<()>) -> impl IntoView {
     let has_data = Memo::new(move |_| drafts.read().iter().any(|draft| !draft.data.is_empty()));
     let start = move |event: leptos::ev::SubmitEvent| {
         event.prevent_default();
-        let Ok(mut experiment) = experiment.get_untracked() else {
+        let Ok(experiment) = experiment.get_untracked() else {
             return document::reveal_and_focus("start-sentence");
         };
-        // The form has the files that the user has picked.
-        let picked = form.draft.read_untracked().data.clone();
-        for plan_data in experiment
-            .variants
-            .iter_mut()
-            .map(|variant| &mut variant.plan.data)
-            .chain([&mut experiment.file.base.data])
-        {
-            plan_data
-                .iter_mut()
-                .for_each(|(name, entry)| *entry = picked.get(name).unwrap_or(entry).clone());
-        }
+        let experiment = with_picked_files(experiment, &form.draft.read_untracked());
         let drafts = drafts.get_untracked();
         let key = form.credentials.read_untracked().key_for(&drafts);
         on_start.run(());

@@ -8,7 +8,7 @@ use leptos::prelude::*;
 use super::search::SEARCH_FIELD_ID;
 use crate::browser::document;
 use crate::page::actions::PageActions;
-use crate::page::state::{LibraryListState, NoticeQueue, RunLibrary, navigate_to};
+use crate::page::state::{ExportProgress, LibraryListState, NoticeQueue, RunLibrary, navigate_to};
 
 /// Returns the selected cards, newest first.
 fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCard> {
@@ -19,6 +19,39 @@ fn selected_cards(library: RunLibrary, list: LibraryListState) -> Vec<LibraryCar
     })
 }
 
+/// What is selected, and how many of them.
+#[derive(Clone, Copy, PartialEq)]
+enum SelectedItems {
+    /// Also an empty selection.
+    Runs(usize),
+    Experiments(usize),
+    Mixed,
+}
+
+impl SelectedItems {
+    fn from_cards(cards: &[LibraryCard]) -> SelectedItems {
+        match cards.iter().filter(|card| card.kind == LibraryCardKind::Experiment).count() {
+            0 => SelectedItems::Runs(cards.len()),
+            count if count == cards.len() => SelectedItems::Experiments(count),
+            _ => SelectedItems::Mixed,
+        }
+    }
+
+    fn can_compare_or_combine(self) -> bool {
+        matches!(self, SelectedItems::Runs(2..) | SelectedItems::Experiments(2..))
+    }
+
+    fn button_label(self) -> String {
+        match self {
+            SelectedItems::Runs(0 | 1) => "Compare".into(),
+            SelectedItems::Runs(count) => format!("Compare {count} runs"),
+            SelectedItems::Experiments(1) => "Combine".into(),
+            SelectedItems::Experiments(count) => format!("Combine {count} experiments"),
+            SelectedItems::Mixed => "Choose only runs, or only experiments".into(),
+        }
+    }
+}
+
 /// Compares the selected runs, or combines the selected experiments. Disabled if both kinds are
 /// selected.
 #[component]
@@ -27,17 +60,12 @@ pub(super) fn CompareOrCombineButton() -> impl IntoView {
     let list = expect_context::<LibraryListState>();
     let actions = expect_context::<PageActions>();
     let notices = expect_context::<NoticeQueue>();
-    let counts = Memo::new(move |_| {
-        let selected = selected_cards(library, list);
-        let experiments =
-            selected.iter().filter(|card| card.kind == LibraryCardKind::Experiment).count();
-        (selected.len(), experiments)
-    });
+    let selected = Memo::new(move |_| SelectedItems::from_cards(&selected_cards(library, list)));
     let on_click = move |_| {
         // Oldest first, because the first run is the baseline.
         let ids = untrack(|| selected_cards(library, list)).into_iter().rev().map(|card| card.id);
         let ids: Vec<String> = ids.collect();
-        if counts.get_untracked().1 == 0 {
+        if matches!(selected.get_untracked(), SelectedItems::Runs(_)) {
             navigate_to(&Route::Compare(ids.into()));
         } else {
             leptos::task::spawn_local(async move {
@@ -49,20 +77,11 @@ pub(super) fn CompareOrCombineButton() -> impl IntoView {
         <button
             type="button"
             class="button button-main"
-            disabled=move || {
-                let (all, experiments) = counts.get();
-                all < 2 || (experiments > 0 && experiments < all)
-            }
+            disabled=move || !selected.get().can_compare_or_combine()
             title="Choose two or more runs to compare, or experiments of one plan to combine"
             on:click=on_click
         >
-            {move || match counts.get() {
-                (n, 0) if n >= 2 => format!("Compare {n} runs"),
-                (n, e) if n >= 2 && e == n => format!("Combine {n} experiments"),
-                (n, e) if e > 0 && e < n => "Choose only runs, or only experiments".to_string(),
-                (_, e) if e > 0 => "Combine".to_string(),
-                _ => "Compare".to_string(),
-            }}
+            {move || selected.get().button_label()}
         </button>
     }
 }
@@ -130,27 +149,9 @@ pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
             }
         });
     };
-    let exporting = move || {
-        list.export_progress.get().map(|[done, all]| {
-            view! {
-                <span class="row" role="group" aria-label="Export">
-                    <progress max=all.to_string() value=done.to_string() aria-label="Exported so far">
-                    </progress>
-                    <span>{format!("{done} of {}", labels::run_count_label(all))}</span>
-                    <button
-                        type="button"
-                        class="button"
-                        on:click=move |_| list.export_progress.set(None)
-                    >
-                        "Cancel"
-                    </button>
-                </span>
-            }
-        })
-    };
     view! {
         <div class="row chosen-acts">
-            {exporting}
+            {move || list.export_progress.get().map(|progress| render_export_progress(list, progress))}
             <b role="status">{move || (count.get() > 0).then(selection_text)}</b>
             <Show when=move || { count.get() > 0 }>
                 <form class="row tag-all" on:submit=tag>
@@ -162,5 +163,23 @@ pub(super) fn BulkActionBar(visible_ids: Memo<Vec<String>>) -> impl IntoView {
                 <button type="button" class="button-quiet" on:click=clear_selection>"Clear selection"</button>
             </Show>
         </div>
+    }
+}
+
+fn render_export_progress(list: LibraryListState, progress: ExportProgress) -> impl IntoView {
+    let ExportProgress { packed, total } = progress;
+    view! {
+        <span class="row" role="group" aria-label="Export">
+            <progress max=total.to_string() value=packed.to_string() aria-label="Exported so far">
+            </progress>
+            <span>{format!("{packed} of {}", labels::run_count_label(total))}</span>
+            <button
+                type="button"
+                class="button"
+                on:click=move |_| list.export_progress.set(None)
+            >
+                "Cancel"
+            </button>
+        </span>
     }
 }

@@ -4,6 +4,7 @@ use fwit_page_forms::request_rows::{
     RequestRole, RequestRow, RowEdit, RowId, add_row, describe_row_use, describe_steps, edit_row,
     parse_draft_protocol, request_row, row_field_prefix, row_ids,
 };
+use fwit_plan::plan::ValidationProblem;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::file::ProtocolFile;
 use leptos::prelude::*;
@@ -90,36 +91,10 @@ fn RequestRowFields(
     let row = Memo::new(move |_| {
         protocol.read().as_ref().and_then(|file| request_row(file, id)).unwrap_or_default()
     });
-    let edit = move |edit: RowEdit| form.edit_draft(|draft| edit_row(draft, id, edit));
-    let is_operation = id.0 == RequestRole::Operation;
-    let weight_path = move || format!("mix.{}", row.read().name);
-    let problems = move || {
-        let prefix = row_field_prefix(id);
-        let own = |problem: &fwit_plan::plan::ValidationProblem| {
-            let field = format!("{}.", problem.field);
-            let place =
-                field.strip_prefix(&prefix)?.trim_start_matches("request.").trim_end_matches('.');
-            Some(
-                view! { <p>{format!("{place}: {}", problem.message).trim_start_matches(": ").to_string()}</p> },
-            )
-        };
-        form.validation.problems.read().iter().filter_map(own).collect_view()
-    };
-    let text_field = move |name: &'static str,
-                           hint: &'static str,
-                           get: fn(&RequestRow) -> &String,
-                           to_edit: fn(String) -> RowEdit| {
-        view! {
-            <label class="field">
-                {name}
-                <textarea rows="1" spellcheck="false" placeholder=hint prop:value=move || get(&row.read()).clone() on:change:target=move |event| edit(to_edit(event.target().value()))></textarea>
-            </label>
-        }
-    };
-    let weight = move || form.draft.read().field_text(&weight_path()).unwrap_or_default();
-    let set_weight = move |text: String| {
-        form.edit_draft(|draft| draft.set_field_text(&untrack(weight_path), text));
-    };
+    let (role, _) = id;
+    let is_operation = role == RequestRole::Operation;
+    let weight = move || row_weight(form, row);
+    let set_weight = move |text: String| set_row_weight(form, row, text);
     // A step is switched off with its flow, whose later steps may need its values.
     let is_step = Memo::new(move |_| {
         let file = protocol.read();
@@ -145,49 +120,97 @@ fn RequestRowFields(
             <span>{usage}" "<small>{move || row.read().summary.clone()}</small></span>
             <details class="menu">
                 <summary>"Edit"<span class="visually-hidden">{title}</span></summary>
-                <div class="request-fields">
-                    <label class="field">
-                        "When"
-                        <select on:change:target=move |event| {
-                            let role = RequestRole::ALL.into_iter().find(|role| role.label() == event.target().value());
-                            // This row shows another request afterwards.
-                            event.target().set_value(id.0.label());
-                            edit(RowEdit::Role(role.unwrap_or(id.0)));
-                        }>
-                            {RequestRole::ALL.map(|role| view! { <option selected=role == id.0>{role.label()}</option> })}
-                        </select>
-                    </label>
-                    <label class="field">
-                        "Method"
-                        <select on:change:target=move |event| edit(RowEdit::Method(event.target().value()))>
-                            {HttpMethod::ALL.map(|method| view! { <option prop:selected=move || row.read().method == method.name()>{method.name()}</option> })}
-                        </select>
-                    </label>
-                    {is_operation.then(|| view! {
-                        <label class="field">
-                            "Weight"
-                            <input type="text" inputmode="numeric" prop:value=weight on:input:target=move |event| set_weight(event.target().value()) />
-                        </label>
-                    })}
-                    {text_field("Path", "/items/{id}", |row| &row.path, RowEdit::Path)}
-                    {text_field("Body", r#"{"name": "${text(12)}", "count": "${int(1,9)}", "owner": "${users.email}"}"#, |row| &row.body, RowEdit::Body)}
-                    {text_field("Headers, one per line", "X-Request-Id: ${uuid}", |row| &row.headers, RowEdit::Headers)}
-                    {(id.0 == RequestRole::Login).then(|| text_field("Token in the response", "/token, or a header's name", |row| &row.capture, RowEdit::Capture))}
-                    {is_operation.then(|| view! {
-                        {text_field("ID in the response", "/id, or a header such as Location", |row| &row.capture, RowEdit::Capture)}
-                        {text_field("Name in results", "", |row| &row.name, RowEdit::Name)}
-                        <label class="radio">
-                            <input type="checkbox" prop:checked=move || row.read().is_read on:change:target=move |event| edit(RowEdit::IsRead(event.target().checked())) />
-                            "It only reads"
-                        </label>
-                    })}
-                    <p class="row">
-                        <button type="button" class="button" on:click=move |_| edit(RowEdit::Remove)>"Remove request"</button>
-                        <ManualLink page="your-api.html" text="IDs, logins, data files and generated values" />
-                    </p>
-                </div>
+                {render_row_editor(form, id, row)}
             </details>
-            <div class="problems">{problems}</div>
+            <div class="problems">{move || render_row_problems(form, id)}</div>
+        </div>
+    }
+}
+
+/// Tracks the row and its weight.
+fn row_weight(form: PlanFormState, row: Memo<RequestRow>) -> String {
+    form.draft.read().field_text(&format!("mix.{}", row.read().name)).unwrap_or_default()
+}
+
+fn set_row_weight(form: PlanFormState, row: Memo<RequestRow>, weight: String) {
+    form.edit_draft(|draft| {
+        draft.set_field_text(&format!("mix.{}", row.read_untracked().name), weight);
+    });
+}
+
+/// Each message begins with the field of the request that it is about.
+fn render_row_problems(form: PlanFormState, id: RowId) -> impl IntoView {
+    let prefix = row_field_prefix(id);
+    let own_message = |problem: &ValidationProblem| {
+        let field = format!("{}.", problem.field);
+        let place =
+            field.strip_prefix(&prefix)?.trim_start_matches("request.").trim_end_matches('.');
+        Some(format!("{place}: {}", problem.message).trim_start_matches(": ").to_string())
+    };
+    let messages = Vec::from_iter(form.validation.problems.read().iter().filter_map(own_message));
+    messages.into_iter().map(|message| view! { <p>{message}</p> }).collect_view()
+}
+
+/// The fields under "Edit".
+fn render_row_editor(form: PlanFormState, id: RowId, row: Memo<RequestRow>) -> impl IntoView {
+    let (own_role, _) = id;
+    let is_operation = own_role == RequestRole::Operation;
+    let edit = move |edit: RowEdit| form.edit_draft(|draft| edit_row(draft, id, edit));
+    let choose_role = move |menu: web_sys::HtmlSelectElement| {
+        let role = RequestRole::ALL.into_iter().find(|role| role.label() == menu.value());
+        // This row shows another request afterwards.
+        menu.set_value(own_role.label());
+        edit(RowEdit::Role(role.unwrap_or(own_role)));
+    };
+    let weight = move || row_weight(form, row);
+    let set_weight = move |text: String| set_row_weight(form, row, text);
+    let text_field = move |name: &'static str,
+                           hint: &'static str,
+                           get: fn(&RequestRow) -> &String,
+                           to_edit: fn(String) -> RowEdit| {
+        view! {
+            <label class="field">
+                {name}
+                <textarea rows="1" spellcheck="false" placeholder=hint prop:value=move || get(&row.read()).clone() on:change:target=move |event| edit(to_edit(event.target().value()))></textarea>
+            </label>
+        }
+    };
+    view! {
+        <div class="request-fields">
+            <label class="field">
+                "When"
+                <select on:change:target=move |event| choose_role(event.target())>
+                    {RequestRole::ALL.map(|role| view! { <option selected=role == own_role>{role.label()}</option> })}
+                </select>
+            </label>
+            <label class="field">
+                "Method"
+                <select on:change:target=move |event| edit(RowEdit::Method(event.target().value()))>
+                    {HttpMethod::ALL.map(|method| view! { <option prop:selected=move || row.read().method == method.name()>{method.name()}</option> })}
+                </select>
+            </label>
+            {is_operation.then(|| view! {
+                <label class="field">
+                    "Weight"
+                    <input type="text" inputmode="numeric" prop:value=weight on:input:target=move |event| set_weight(event.target().value()) />
+                </label>
+            })}
+            {text_field("Path", "/items/{id}", |row| &row.path, RowEdit::Path)}
+            {text_field("Body", r#"{"name": "${text(12)}", "count": "${int(1,9)}", "owner": "${users.email}"}"#, |row| &row.body, RowEdit::Body)}
+            {text_field("Headers, one per line", "X-Request-Id: ${uuid}", |row| &row.headers, RowEdit::Headers)}
+            {(own_role == RequestRole::Login).then(|| text_field("Token in the response", "/token, or a header's name", |row| &row.capture, RowEdit::Capture))}
+            {is_operation.then(|| view! {
+                {text_field("ID in the response", "/id, or a header such as Location", |row| &row.capture, RowEdit::Capture)}
+                {text_field("Name in results", "", |row| &row.name, RowEdit::Name)}
+                <label class="radio">
+                    <input type="checkbox" prop:checked=move || row.read().is_read on:change:target=move |event| edit(RowEdit::IsRead(event.target().checked())) />
+                    "It only reads"
+                </label>
+            })}
+            <p class="row">
+                <button type="button" class="button" on:click=move |_| edit(RowEdit::Remove)>"Remove request"</button>
+                <ManualLink page="your-api.html" text="IDs, logins, data files and generated values" />
+            </p>
         </div>
     }
 }

@@ -203,39 +203,28 @@ fn OperationMixFields(form: PlanFormState) -> impl IntoView {
                 </button>
             </p>
             <div class="mix">
-                {move || {
-                    ops.get()
-                        .into_iter()
-                        .enumerate()
-                        .map(|(i, op)| {
-                            let value = Signal::derive(move || {
-                                form.draft.with(|d| {
-                                    d.mix.get(i).map(|(_, w)| w.clone()).unwrap_or_default()
-                                })
-                            });
-                            view! {
-                                <TextField
-                                    form
-                                    field=format!("mix.{op}")
-                                    label=op
-                                    keyboard="numeric"
-                                    value
-                                    set=move |text: String| {
-                                        form.edit_draft(|d| {
-                                            if let Some((_, w)) = d.mix.get_mut(i) {
-                                                *w = text;
-                                            }
-                                        });
-                                    }
-                                />
-                            }
-                        })
-                        .collect_view()
-                }}
+                {move || ops.get().into_iter().enumerate().map(|(index, op)| render_weight_field(form, index, op)).collect_view()}
             </div>
             <div class="problems">
                 {move || mix_errors.get().into_iter().map(|m| view! { <p>{m}</p> }).collect_view()}
             </div>
         </fieldset>
     }
+}
+
+/// `index` is the operation's place in the mix.
+fn render_weight_field(form: PlanFormState, index: usize, op: String) -> impl IntoView {
+    let value = Signal::derive(move || {
+        form.draft.with(|draft| {
+            draft.mix.get(index).map(|(_, weight)| weight.clone()).unwrap_or_default()
+        })
+    });
+    let set = move |text: String| {
+        form.edit_draft(|draft| {
+            if let Some((_, weight)) = draft.mix.get_mut(index) {
+                *weight = text;
+            }
+        });
+    };
+    view! { <TextField form field=format!("mix.{op}") label=op keyboard="numeric" value set /> }
 }

@@ -2,12 +2,10 @@
 //! the protocol classifies it.
 
 use fwit_engine::diagnostics::response_fields::ResponseField;
-use fwit_engine::diagnostics::trial::TrialRole;
-use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult};
+use fwit_engine::diagnostics::trial::{TrialReport, TrialRequestResult, TrialRole};
 use fwit_page_forms::request_rows::{is_picked_as_token, pick_response_field};
 use fwit_plan::plan::PlanDraft;
-use fwit_quantities::units::Micros;
-use fwit_quantities::units::capitalize;
+use fwit_quantities::units::{Micros, capitalize};
 use fwit_view_model::run::messages::{describe_trial, existing_records_warning};
 use leptos::prelude::*;
 
@@ -150,15 +148,10 @@ fn render_trial_step(step: TrialRequestResult, needs_id: bool) -> impl IntoView 
     .filter(|(_, text)| !text.is_empty())
     .collect();
     let failure_advice = step.failure.map(|error| {
-        let advice = if expect_context::<EngineClient>().sends_natively() {
-            "“Check connections” shows more."
-        } else if needs_preflight {
-            "Before it sends this, a browser sends the node a CORS preflight: the node must allow \
-             what is listed under “preflight”, or a gateway must. “Check connections” shows more."
-        } else {
-            "No response that this page may read: the node is unreachable, or it sends no \
-             Access-Control-Allow-Origin. “Check connections” shows which."
-        };
+        let advice = advice_after_failure(
+            expect_context::<EngineClient>().sends_natively(),
+            needs_preflight,
+        );
         view! {
             <p class="hint">"Error: "{error}</p>
             <p class="advice">{advice}</p>
@@ -184,5 +177,18 @@ fn render_trial_step(step: TrialRequestResult, needs_id: bool) -> impl IntoView 
             {render_response_fields(step.role, step.fields)}
             {failure_advice}
         </details>
+    }
+}
+
+/// For a request that got no response.
+fn advice_after_failure(is_native: bool, needs_preflight: bool) -> &'static str {
+    if is_native {
+        "“Check connections” shows more."
+    } else if needs_preflight {
+        "Before it sends this, a browser sends the node a CORS preflight: the node must allow \
+         what is listed under “preflight”, or a gateway must. “Check connections” shows more."
+    } else {
+        "No response that this page may read: the node is unreachable, or it sends no \
+         Access-Control-Allow-Origin. “Check connections” shows which."
     }
 }

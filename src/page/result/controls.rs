@@ -13,8 +13,7 @@ use leptos::prelude::*;
 
 use super::linked::UnsavedRunMarker;
 use crate::browser::{files, prefs};
-use crate::page::actions::PageActions;
-use crate::page::actions::RunOptions;
+use crate::page::actions::{PageActions, RunOptions};
 use crate::page::components::{Icon, ManualLink};
 use crate::page::labels::TagsAndNoteLine;
 use crate::page::plan_form::find_addresses_on_user_request;

@@ -4,6 +4,8 @@
 //! as one made in this page. The calculations are in `fwit_analysis::run::view` and
 //! `fwit_view_model`, with their tests. The view is tested in tests/e2e.
 
+mod buttons;
+mod compare_items;
 mod controls;
 mod export;
 mod header;
@@ -17,7 +19,8 @@ use fwit_view_model::page::filter_options::FilterOptions;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use self::header::{EditableRunName, RecoveredRunExpiryNotice, RunActionButtons};
+use self::buttons::RunActionButtons;
+use self::header::{EditableRunName, RecoveredRunExpiryNotice};
 use self::linked::UnsavedRunMarker;
 use super::blocks::DocumentInteraction;
 use super::chart::HiddenSeries;

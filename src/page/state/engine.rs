@@ -5,8 +5,10 @@
 
 mod checkpoint;
 mod inputs;
+mod messages;
 mod native;
 mod requests;
+mod start;
 mod watchdog;
 
 use std::cell::RefCell;
@@ -14,9 +16,17 @@ use std::collections::VecDeque;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
+use fwit_analysis::run::view::{BrowserCalibration, LiveSnapshot, PerSecondView};
+use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_engine::load::capacity::CapacityOptions;
+use fwit_engine::load::controls::RunControl;
+use fwit_plan::plan::Plan;
+use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
+use fwit_worker_protocol::native::NativeStatus;
+use fwit_worker_protocol::{RunFailure, ToWorker, WorkerQuery};
 use leptos::prelude::*;
 
-use self::checkpoint::acquire_run_locks;
 pub use self::checkpoint::{
     ProgressCheckpoint, run_id_from_lock, run_lock_name, run_name_from_lock,
 };
@@ -32,18 +42,7 @@ use crate::browser::listener::EventListener;
 use crate::browser::locks::WebLockGuard;
 use crate::browser::page_lifecycle::PageLifecycleWatcher;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
-use crate::browser::{document, environment, native_engine};
-use fwit_analysis::experiment::Experiment;
-use fwit_analysis::experiment::format::PeriodRecord;
-use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
-use fwit_analysis::run::view::{BrowserCalibration, LiveSnapshot, PerSecondView};
-use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_engine::load::capacity::CapacityOptions;
-use fwit_engine::load::controls::RunControl;
-use fwit_plan::plan::{Plan, serialization};
-use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
-use fwit_worker_protocol::native::NativeStatus;
-use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest, ToWorker, WorkerQuery};
+use crate::browser::{environment, native_engine};
 
 /// The state of the engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -148,6 +147,13 @@ pub struct EngineClient {
     inner: StoredValue<EngineClientInner, LocalStorage>,
 }
 
+/// A start that waits for the check whether another tab is running a load.
+struct PendingStart {
+    previous_status: EngineStatus,
+    /// Whether the user has pressed Stop in the meantime.
+    was_stopped: bool,
+}
+
 struct EngineClientInner {
     link: Option<WorkerLink>,
     native: NativeConnection,
@@ -157,8 +163,7 @@ struct EngineClientInner {
     scheduler: FrameScheduler,
     on_end: Option<RunFinishedCallback>,
     on_checkpoint: Option<CheckpointCallback>,
-    /// While a start is pending: the previous status, and whether the user has pressed Stop since.
-    pending_start: Option<(EngineStatus, bool)>,
+    pending_start: Option<PendingStart>,
     /// The id of the current or last run.
     run_id: String,
     /// The ids of the runs that this page has executed since it was loaded.
@@ -167,6 +172,8 @@ struct EngineClientInner {
     /// saved.
     locks: Vec<WebLockGuard>,
     watchdog: WorkerWatchdog,
+    /// Identifies the latest connection check. Replies to earlier ones are ignored.
+    latest_check_id: u32,
     /// Callbacks that wait for the calibration.
     on_calibrated: Vec<CalibrationCallback>,
     /// Searches for extra addresses. The first one is in progress, the others wait.
@@ -212,6 +219,7 @@ impl EngineClient {
             finished_runs: Vec::new(),
             locks: Vec::new(),
             watchdog: WorkerWatchdog::default(),
+            latest_check_id: 0,
             on_calibrated: Vec::new(),
             address_searches: VecDeque::new(),
             lifecycle: None,
@@ -248,179 +256,6 @@ impl EngineClient {
         environment::monotonic_now_s() - self.started_s.get_value()
     }
 
-    /// Starts a run. `on_end` is called once, at its end.
-    ///
-    /// # Errors
-    /// When a run is in progress, or the worker can't be started.
-    pub fn start_run(
-        self,
-        plan: Plan,
-        api_key: Option<String>,
-        options: RunStartOptions,
-        on_checkpoint: CheckpointCallback,
-        on_end: RunFinishedCallback,
-    ) -> Result<(), String> {
-        let RunStartOptions { begin_at_ms, capacity, native } = options;
-        let start = StartRequest {
-            begin_at_ms,
-            capacity,
-            ..self.new_start_request(serialization::plan_to_json(&plan), &plan, api_key)
-        };
-        self.start_in_engine(start, native, plan, None, on_end)?;
-        self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
-        Ok(())
-    }
-
-    /// Starts an experiment, like [`EngineClient::start_run`]. With `periods`, the experiment
-    /// resumes after them, with the same id. `on_checkpoint` is called after each pair with the
-    /// experiment so far.
-    pub fn start_experiment(
-        self,
-        experiment: &Experiment,
-        periods: Vec<PeriodRecord>,
-        native: NativeStart,
-        api_key: Option<String>,
-        on_checkpoint: CheckpointCallback,
-        on_end: RunFinishedCallback,
-    ) -> Result<(), String> {
-        let mut file = experiment.file.clone();
-        let resumed = (!periods.is_empty()).then(|| (file.id.clone(), file.started_at.clone()));
-        file.periods = periods;
-        let json = fwit_plan::json::to_compact_string(&file);
-        let plan = experiment
-            .variants
-            .first()
-            .map(|variant| variant.plan.clone())
-            .ok_or("It has no variants.")?;
-        let running = RunningExperiment {
-            name: experiment.file.name.clone(),
-            variants: experiment.variants.iter().map(|variant| variant.name.clone()).collect(),
-            progress: None,
-            interim_result: None,
-        };
-        let mut start = self.new_start_request(json, &plan, api_key);
-        if let Some((id, started_at)) = resumed {
-            start.since_start_s = environment::seconds_since(&started_at).unwrap_or_default();
-            start.run_id = id;
-            start.started_at = started_at;
-        }
-        self.start_in_engine(start, native, plan, Some(running), on_end)?;
-        self.inner.update_value(|inner| inner.on_checkpoint = Some(on_checkpoint));
-        Ok(())
-    }
-
-    /// Returns an error if a run, a connection check or a calibration is in progress.
-    pub fn ensure_idle(self) -> Result<(), String> {
-        if self.status.get_untracked().is_busy() {
-            return Err("A run is in progress: stop it first.".into());
-        }
-        if self.check.get_untracked() == ConnectionCheckState::Running {
-            return Err("The connection check is in progress: wait for it to finish.".into());
-        }
-        if self.calibration.with_untracked(|c| c.running) {
-            return Err("The browser's speed is being measured: wait for it to finish.".into());
-        }
-        Ok(())
-    }
-
-    fn new_start_request(
-        self,
-        plan_json: String,
-        plan: &Plan,
-        api_key: Option<String>,
-    ) -> StartRequest {
-        StartRequest {
-            plan_json,
-            api_key,
-            inputs: self.take_inputs_for(plan),
-            run_id: environment::new_run_id(),
-            started_at: environment::now_rfc3339(),
-            environment: environment::describe_environment(),
-            calibration: self.calibration.with_untracked(|c| c.latest.clone()),
-            ..StartRequest::default()
-        }
-    }
-
-    fn start_in_engine(
-        self,
-        mut start: StartRequest,
-        native: NativeStart,
-        plan: Plan,
-        experiment: Option<RunningExperiment>,
-        on_end: RunFinishedCallback,
-    ) -> Result<(), String> {
-        self.ensure_idle()?;
-        let is_native = !matches!(native, NativeStart::IfSelected) || self.runs_natively(&plan);
-        let (run_id, message) = match native {
-            NativeStart::Follow(run_id) => (run_id.clone(), ToWorker::Follow { run_id }),
-            NativeStart::Sweep(runs) => {
-                let first = runs.first().ok_or("The sweep has no runs.")?.id.clone();
-                start.sweep = runs;
-                (first, ToWorker::Start(start.into()))
-            }
-            _ if experiment.is_some() => (start.run_id.clone(), ToWorker::Experiment(start.into())),
-            _ => (start.run_id.clone(), ToWorker::Start(start.into())),
-        };
-        let locks = if plan.cluster.sim.is_some() {
-            Vec::new()
-        } else {
-            acquire_run_locks(&run_id, &plan.name)
-        };
-        self.inner.update_value(|inner| inner.is_native_run = is_native);
-        self.send_message(message).map_err(|error| error.to_string())?;
-        if is_native {
-            native::remember_followed_run(&run_id);
-        }
-        // A native load does not depend on the page.
-        let lifecycle = (!is_native).then(|| {
-            PageLifecycleWatcher::watch(move |disturbance, begins| {
-                // If the worker has terminated, the disturbance no longer matters.
-                let _ = self
-                    .send_message(ToWorker::Disturbance { kind: disturbance, is_active: begins });
-            })
-        });
-        self.inner.update_value(|inner| {
-            *inner.inbox.borrow_mut() = SnapshotBuffer::default();
-            inner.on_end = Some(on_end);
-            inner.on_checkpoint = None;
-            inner.run_id = run_id;
-            inner.locks = locks;
-            inner.lifecycle = lifecycle;
-            inner.unload_guard =
-                EventListener::on_window("beforeunload", |event| event.prevent_default())
-                    .filter(|_| !is_native);
-        });
-        self.started_s.set_value(environment::monotonic_now_s());
-        self.live.set(LiveSnapshot::default());
-        self.history.set(Vec::new());
-        self.plan.set(Some(plan));
-        self.experiment.set(experiment);
-        self.status.set(EngineStatus::Starting);
-        self.start_watchdog();
-        Ok(())
-    }
-
-    /// Shows the status `Starting` before the check for loads of other tabs has ended, so that
-    /// scripts see the run at once.
-    pub fn show_pending_start(self) {
-        let before = self.status.get_untracked();
-        self.inner.update_value(|inner| inner.pending_start = Some((before, false)));
-        self.status.set(EngineStatus::Starting);
-        document::set_root_data_attribute(
-            "fwit",
-            Some(EngineStatus::Starting.data_attribute_value()),
-        );
-    }
-
-    /// Ends the pending start after the check of other tabs, and restores the previous status.
-    /// Returns whether the user has pressed Stop in the meantime.
-    pub fn take_pending_start_cancelled(self) -> bool {
-        let pending = self.inner.try_update_value(|inner| inner.pending_start.take()).flatten();
-        let Some((before, stopped)) = pending else { return false };
-        self.status.set(before);
-        stopped
-    }
-
     /// Returns the id of the current or last run.
     pub fn run_id(self) -> String {
         self.inner.with_value(|inner| inner.run_id.clone())
@@ -429,7 +264,7 @@ impl EngineClient {
     /// Ends the run now, and keeps what was measured. Does nothing without a run.
     pub fn stop(self) {
         let pending = self.inner.try_update_value(|inner| {
-            inner.pending_start.as_mut().map(|(_, stopped)| *stopped = true)
+            inner.pending_start.as_mut().map(|pending| pending.was_stopped = true)
         });
         if pending.flatten().is_some() {
             return;
@@ -521,69 +356,6 @@ impl EngineClient {
                 Some(response) => response.await,
                 None => Err(started.err().unwrap_or_default()),
             });
-        });
-    }
-
-    fn handle_worker_message(self, message: Result<FromWorker, WorkerLinkError>) {
-        self.record_worker_activity();
-        match message {
-            Ok(FromWorker::Snapshot(snapshot)) => self.inner.with_value(|inner| {
-                inner.inbox.borrow_mut().push_snapshot(*snapshot);
-                inner.scheduler.request_frame();
-            }),
-            Ok(FromWorker::Started { .. }) => {
-                if self.status.get_untracked() == EngineStatus::Starting {
-                    self.status.set(EngineStatus::Running);
-                }
-            }
-            Ok(FromWorker::PeriodStarted(progress)) => {
-                // Each period has its own seconds.
-                self.inner
-                    .with_value(|inner| *inner.inbox.borrow_mut() = SnapshotBuffer::default());
-                self.history.set(Vec::new());
-                self.experiment.update(|e| {
-                    if let Some(e) = e {
-                        e.progress = Some(progress);
-                    }
-                });
-            }
-            Ok(FromWorker::RunCheckpoint(checkpoint)) => {
-                self.notify_checkpoint(&ProgressCheckpoint::Run(*checkpoint));
-            }
-            Ok(FromWorker::Finished(opened)) => {
-                self.finish_run(Ok(LibraryItem::Run(Arc::from(opened))));
-            }
-            Ok(FromWorker::ExperimentCheckpoint(opened)) => {
-                self.experiment.update(|e| {
-                    if let Some(e) = e {
-                        e.interim_result = Some(Arc::new(opened.view.clone()));
-                    }
-                });
-                self.notify_checkpoint(&ProgressCheckpoint::Experiment(LibraryItem::Experiment(
-                    Arc::from(opened),
-                )));
-            }
-            Ok(FromWorker::ExperimentFinished(opened)) => {
-                self.finish_run(Ok(LibraryItem::Experiment(Arc::from(opened))));
-            }
-            Ok(FromWorker::Failed(failure)) => self.fail_current_run(failure),
-            Ok(_) => {}
-            Err(error) => self.fail_current_run(error.to_string().into()),
-        }
-    }
-
-    /// Ends the run in progress with these errors.
-    fn fail_current_run(self, failure: RunFailure) {
-        if self.status.get_untracked().is_busy() {
-            self.finish_run(Err(failure));
-        }
-    }
-
-    fn notify_checkpoint(self, checkpoint: &ProgressCheckpoint) {
-        self.inner.with_value(|inner| {
-            if let Some(on_checkpoint) = &inner.on_checkpoint {
-                on_checkpoint(checkpoint);
-            }
         });
     }
 

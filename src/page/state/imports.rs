@@ -24,8 +24,9 @@ pub struct FileImportProgress {
     pub bytes_read: u64,
     /// File size in bytes.
     pub size: u64,
-    /// The file's 1-based position in the list, and the number of files.
-    pub position: [usize; 2],
+    /// Its index in the list of files.
+    pub file_index: usize,
+    pub file_count: usize,
 }
 
 /// One item of an import, or the reason why a file could not be read.
@@ -49,8 +50,12 @@ const MAX_SHARED_FILE_BYTES: u64 = 8_000_000;
 
 type WorkerMessages = Receiver<Result<FromWorker, WorkerLinkError>>;
 
-/// A worker's messages, and the index of the last file that it was given.
-type WorkerTurn = Option<(WorkerMessages, usize)>;
+/// A worker that is running.
+struct WorkerTurn {
+    messages: WorkerMessages,
+    /// The last file that it was given.
+    file_index: usize,
+}
 
 #[derive(Clone, Copy)]
 pub struct ImportQueue {
@@ -141,7 +146,7 @@ impl ImportQueue {
         let is_small = |index: usize| {
             files.get(index).is_some_and(|file| (1..=MAX_SHARED_FILE_BYTES).contains(&file.size))
         };
-        let mut turns = <[WorkerTurn; WORKER_COUNT]>::default();
+        let mut turns = <[Option<WorkerTurn>; WORKER_COUNT]>::default();
         for (file_index, file) in files.iter().enumerate().take_while(|_| !is_cancelled()) {
             let result = |item| ImportItemResult { file_index, name: file.name.clone(), item };
             if file.size == 0 {
@@ -152,7 +157,8 @@ impl ImportQueue {
                 name: file.name.clone(),
                 bytes_read: 0,
                 size: file.size,
-                position: [file_index + 1, files.len()],
+                file_index,
+                file_count: files.len(),
             }));
             let worker = file_index % WORKER_COUNT;
             if turns[worker].is_none()
@@ -165,15 +171,13 @@ impl ImportQueue {
             let next = file_index + 1;
             if is_small(file_index) && is_small(next) {
                 // A failure shows again when it is that file's turn.
-                let _ = self.send_file(
-                    &mut turns[next % WORKER_COUNT],
-                    next,
-                    &files[next],
-                    import_options,
-                );
+                let next_turn = &mut turns[next % WORKER_COUNT];
+                let _ = self.send_file(next_turn, next, &files[next], import_options);
             }
-            if let (Ok(()), Some((messages, _))) = (&outcome, &mut turns[worker]) {
-                outcome = receive_items(messages, file_index, &is_cancelled, &mut on_item).await;
+            if let (Ok(()), Some(turn)) = (&outcome, &mut turns[worker]) {
+                outcome =
+                    receive_items(&mut turn.messages, file_index, &is_cancelled, &mut on_item)
+                        .await;
             }
             if outcome.is_err() || !is_small(file_index) {
                 turns[worker] = None;
@@ -191,18 +195,17 @@ impl ImportQueue {
     /// Gives a file to the worker whose turn it is, unless it already has it.
     fn send_file(
         self,
-        turn: &mut WorkerTurn,
+        turn: &mut Option<WorkerTurn>,
         file_index: usize,
         file: &InputFile,
         import_options: &[String],
     ) -> Result<(), String> {
+        if turn.as_ref().is_some_and(|turn| turn.file_index == file_index) {
+            return Ok(());
+        }
         let worker = file_index % WORKER_COUNT;
         let messages = match turn.take() {
-            Some((messages, sent)) if sent == file_index => {
-                *turn = Some((messages, sent));
-                return Ok(());
-            }
-            Some((messages, _)) => messages,
+            Some(turn) => turn.messages,
             None => self.spawn_worker(worker).map_err(|error| error.to_string())?,
         };
         let message =
@@ -213,7 +216,7 @@ impl ImportQueue {
                 .map(|link| link.send_with_file(message, Some(file.to_blob())))
         });
         sent.transpose().map_err(|error| error.to_string())?;
-        *turn = Some((messages, file_index));
+        *turn = Some(WorkerTurn { messages, file_index });
         Ok(())
     }
 
@@ -225,7 +228,7 @@ impl ImportQueue {
             if let Ok(FromWorker::ImportProgress { bytes_read: read }) = message {
                 self.progress.update(|progress| {
                     let is_current = |progress: &&mut FileImportProgress| {
-                        (progress.position[0] - 1) % WORKER_COUNT == worker
+                        progress.file_index % WORKER_COUNT == worker
                     };
                     if let Some(progress) = progress.as_mut().filter(is_current) {
                         progress.bytes_read = read.min(progress.size);

@@ -2,8 +2,10 @@
 //! of recently opened items.
 
 mod checkpoints;
+mod comparisons;
 mod deleted;
 pub(super) mod edit;
+mod save;
 
 use std::collections::VecDeque;
 use std::rc::Rc;
@@ -11,17 +13,15 @@ use std::sync::Arc;
 
 use futures_util::FutureExt as _;
 use futures_util::future::{LocalBoxFuture, Shared};
-use fwit_analysis::run::intervals::{ComparisonIntervals, have_same_settings, settings_hash};
-use fwit_analysis::run::view::Measure;
+use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_view_model::library::{
-    LibraryCard, expired_run_ids, nearest_run_with_settings_hash, next_card_to_evict,
-    parse_card_expiry, sort_newest_first,
+    LibraryCard, expired_run_ids, parse_card_expiry, sort_newest_first,
 };
 use fwit_worker_protocol::{OpenedExperiment, OpenedRun, RunKey};
 use leptos::prelude::*;
 
 use self::deleted::UndoableDeletion;
-use super::analysis::{AnalysisWorkerClient, ComparisonHandle, ComparisonUpdate};
+use super::analysis::AnalysisWorkerClient;
 use super::item::LibraryItem;
 use crate::browser::environment::now_rfc3339;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
@@ -201,91 +201,6 @@ impl RunLibrary {
         self.inner.with_value(|inner| inner.analysis.clone())
     }
 
-    /// Saves an item. If that fails, the item stays in memory until the page closes. An item with
-    /// the same id is replaced, but the user's changes to its name and labels are preserved.
-    pub async fn save_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let card = item.summary_card();
-        self.save_and_refresh(item, card, false).await
-    }
-
-    /// Saves a new item, like [`RunLibrary::save_item`].
-    ///
-    /// # Errors
-    /// As [`RunLibrary::save_item`], and [`RunStoreError::DuplicateId`] if another item has its id.
-    /// In that case the item is not kept in memory either.
-    pub async fn save_new_item(self, item: LibraryItem) -> Result<(), RunStoreError> {
-        let card = item.summary_card();
-        self.save_and_refresh(item, card, true).await
-    }
-
-    /// Writes an item to the store, and returns it as saved. If the storage is full, evicts
-    /// recovered runs that the user has not chosen to keep.
-    async fn write_with_eviction(
-        self,
-        item: &LibraryItem,
-        card: &LibraryCard,
-        is_new: bool,
-    ) -> Result<LibraryItem, RunStoreError> {
-        let store = self.get_or_open_store().await?;
-        loop {
-            let result = if is_new {
-                store
-                    .save_run(&card.id, item.file_json(), &card.to_json(), true)
-                    .await
-                    .map(|()| item.clone())
-            } else {
-                self.replace_preserving_labels(&store, item, card).await
-            };
-            let Err(RunStoreError::QuotaExceeded) = result else { return result };
-            let victim = self.cards.with_untracked(|cards| {
-                let cards = cards.as_deref().unwrap_or_default();
-                next_card_to_evict(cards).filter(|victim| victim.id != card.id).cloned()
-            });
-            let Some(victim) = victim else { return result };
-            store.delete_run(&victim.id).await?;
-            self.evicted_names.update(|names| names.push(victim.name.clone()));
-            self.cards
-                .update(|cards| cards.iter_mut().for_each(|c| c.retain(|c| c.id != victim.id)));
-            self.broadcast_change(&victim.id);
-        }
-    }
-
-    async fn save_and_refresh(
-        self,
-        item: LibraryItem,
-        card: LibraryCard,
-        is_new: bool,
-    ) -> Result<(), RunStoreError> {
-        let (item, saved) = match self.write_with_eviction(&item, &card, is_new).await {
-            Ok(saved) => (saved, Ok(())),
-            Err(RunStoreError::DuplicateId) => return Err(RunStoreError::DuplicateId),
-            Err(error) => (item, Err(error)),
-        };
-        self.cache_item(item.clone());
-        self.inner.update_value(|inner| {
-            inner.unsaved.retain(|other| other.id() != card.id);
-            if saved.is_err() {
-                inner.unsaved.push(item);
-            }
-        });
-        // Reading all cards after each of many imported files would take quadratic time.
-        let is_list_current = self.inner.with_value(|inner| {
-            inner.refreshes_started > 0 && inner.refreshes_started == inner.last_finished_refresh
-        });
-        if is_new && saved.is_ok() && is_list_current {
-            self.cards.update(|cards| {
-                let cards = cards.get_or_insert_default();
-                cards.retain(|known| known.id != card.id);
-                cards.push(card.clone());
-                sort_newest_first(cards);
-            });
-        } else {
-            self.refresh_cards().await;
-        }
-        self.broadcast_change(&card.id);
-        saved
-    }
-
     pub async fn ensure_cards_loaded(self) {
         if self.cards.with_untracked(Option::is_none) {
             self.refresh_cards().await;
@@ -307,81 +222,6 @@ impl RunLibrary {
     /// See [`AnalysisWorkerClient::join_parts`].
     pub async fn join_parts(self, files: Vec<String>) -> Result<Vec<(usize, OpenedRun)>, String> {
         self.analysis_client().join_parts(files).await
-    }
-
-    /// Like [`AnalysisWorkerClient::compare_separate_runs`], but reuses a cached result if there is
-    /// one.
-    pub fn compare_separate_runs(
-        self,
-        runs: Vec<Arc<OpenedRun>>,
-        measure: Measure,
-        on_update: impl Fn(ComparisonUpdate) + 'static,
-    ) -> Result<ComparisonHandle, String> {
-        let ids: Vec<RunKey> = runs.iter().map(|run| RunKey::from_run(run)).collect();
-        let (analysis, cached) = self.inner.with_value(|inner| {
-            let cached =
-                inner.comparisons.iter().find(|(keys, c)| *keys == ids && c.measure == measure);
-            (inner.analysis.clone(), cached.map(|(_, c)| c.clone()))
-        });
-        if let Some(cached) = cached {
-            on_update(ComparisonUpdate::Intervals(cached, true));
-            return Ok(analysis.noop_comparison_handle());
-        }
-        analysis.compare_separate_runs(runs, measure, move |update| {
-            if let ComparisonUpdate::Intervals(intervals, true) = &update {
-                self.inner.try_update_value(|inner| {
-                    inner.comparisons.push_back((ids.clone(), intervals.clone()));
-                    if inner.comparisons.len() > MAX_CACHED_ITEMS {
-                        inner.comparisons.pop_front();
-                    }
-                });
-            }
-            on_update(update);
-        })
-    }
-
-    /// Computes the confidence intervals of separate runs, and waits for the final result.
-    ///
-    /// # Errors
-    /// If the worker cannot be started, or a run cannot be read.
-    pub async fn compute_final_intervals(
-        self,
-        runs: Vec<Arc<OpenedRun>>,
-        measure: Measure,
-    ) -> Result<Arc<ComparisonIntervals>, String> {
-        let (send, receive) = futures_channel::oneshot::channel();
-        let send = std::cell::RefCell::new(Some(send));
-        let _pending = self.compare_separate_runs(runs, measure, move |update| {
-            let result = match update {
-                ComparisonUpdate::Intervals(intervals, true) => Ok(intervals),
-                ComparisonUpdate::Failed(error) => Err(error),
-                ComparisonUpdate::Intervals(..) | ComparisonUpdate::Progress(_) => return,
-            };
-            if let Some(send) = send.borrow_mut().take() {
-                // The caller may no longer wait.
-                let _ = send.send(result);
-            }
-        })?;
-        receive
-            .await
-            .unwrap_or_else(|_| Err("The worker that compares runs stopped. Try again.".into()))
-    }
-
-    /// Finds another saved run with the same settings as the first of these runs. It shows how much
-    /// the results vary when nothing changes.
-    pub async fn find_run_with_same_settings(
-        self,
-        runs: &[Arc<OpenedRun>],
-    ) -> Option<Arc<OpenedRun>> {
-        let first = &runs.first()?.view;
-        self.ensure_cards_loaded().await;
-        let key = settings_hash(&first.file.plan);
-        let others: Vec<&str> = runs.iter().map(|r| r.view.file.id.as_str()).collect();
-        let id = self.cards.with_untracked(|cards| {
-            nearest_run_with_settings_hash(cards.as_deref()?, key, &others, &first.file.started_at)
-        })?;
-        let run = self.open_run(&id).await.ok()?;
-        have_same_settings(&first.file.plan, &run.view.file.plan).then_some(run)
     }
 
     /// Returns the text of an item's file, with the latest changes of other tabs.

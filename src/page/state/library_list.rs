@@ -13,6 +13,13 @@ use crate::browser::prefs;
 
 const GROUPS_KEY: &str = "groups";
 
+/// Counts runs.
+#[derive(Clone, Copy, Debug)]
+pub struct ExportProgress {
+    pub packed: usize,
+    pub total: usize,
+}
+
 #[derive(Clone, Copy)]
 pub struct LibraryListState {
     pub order: RwSignal<LibrarySortOrder>,
@@ -20,8 +27,8 @@ pub struct LibraryListState {
     pub groups: RwSignal<Vec<RunGroup>>,
     /// The first IDs of the expanded groups.
     pub open_groups: RwSignal<BTreeSet<String>>,
-    /// During an export: the number of runs packed so far, and the total.
-    pub export_progress: RwSignal<Option<[usize; 2]>>,
+    /// `None` unless an export is in progress.
+    pub export_progress: RwSignal<Option<ExportProgress>>,
 }
 
 impl LibraryListState {

@@ -33,7 +33,7 @@ pub use self::imports::{AmbiguousImportFile, FileImportProgress, ImportItemResul
 pub use self::item::LibraryItem;
 pub use self::library::RunLibrary;
 pub use self::library::edit::LibraryEditError;
-pub use self::library_list::LibraryListState;
+pub use self::library_list::{ExportProgress, LibraryListState};
 pub use self::navigation::{CurrentRoute, navigate_to, with_current_filters};
 pub use self::notices::{Notice, NoticeKind, NoticeQueue};
 pub use self::plan_form::PlanFormState;

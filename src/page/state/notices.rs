@@ -1,6 +1,5 @@
 //! The state of the notices (toasts): short messages about successes, errors and questions.
 
-use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use leptos::prelude::*;
@@ -9,8 +8,6 @@ use leptos::prelude::*;
 const SUCCESS_DURATION: Duration = Duration::from_secs(8);
 /// How long a success notice is shown if it has a button, such as “Undo”.
 const SUCCESS_WITH_ACTION_DURATION: Duration = Duration::from_secs(20);
-
-static NEXT_ID: AtomicU32 = AtomicU32::new(0);
 
 /// The kind of a notice, which determines how long it is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,8 +40,10 @@ pub struct Notice {
 #[derive(Clone, Copy)]
 pub struct NoticeQueue {
     list: RwSignal<Vec<Notice>>,
-    /// The ids of the hovered notice and of the focused notice. These are not closed automatically.
-    hovered_and_focused: RwSignal<[Option<u32>; 2]>,
+    next_id: StoredValue<u32>,
+    /// The hovered and the focused notice are not closed automatically.
+    hovered_id: StoredValue<Option<u32>>,
+    focused_id: StoredValue<Option<u32>>,
     /// The notices that were shown when the view changed last.
     ids_at_last_view_change: StoredValue<Vec<u32>>,
 }
@@ -53,7 +52,9 @@ impl NoticeQueue {
     pub fn new() -> NoticeQueue {
         NoticeQueue {
             list: RwSignal::new(Vec::new()),
-            hovered_and_focused: RwSignal::new([None; 2]),
+            next_id: StoredValue::new(0),
+            hovered_id: StoredValue::new(None),
+            focused_id: StoredValue::new(None),
             ids_at_last_view_change: StoredValue::default(),
         }
     }
@@ -126,17 +127,17 @@ impl NoticeQueue {
     }
 
     pub fn set_hovered(self, id: Option<u32>) {
-        self.hovered_and_focused.update(|[pointer, _]| *pointer = id);
+        self.hovered_id.set_value(id);
     }
 
     pub fn set_focused(self, id: Option<u32>) {
-        self.hovered_and_focused.update(|[_, focus]| *focus = id);
+        self.focused_id.set_value(id);
     }
 
     /// Closes a notice after `delay`, or later if it is hovered or focused by then.
     fn close_after(self, id: u32, delay: Duration) {
         let close = move || {
-            if self.hovered_and_focused.get_untracked().contains(&Some(id)) {
+            if self.hovered_id.get_value() == Some(id) || self.focused_id.get_value() == Some(id) {
                 self.close_after(id, delay);
             } else {
                 self.close(id);
@@ -164,7 +165,8 @@ impl NoticeQueue {
     fn push_notice(self, kind: NoticeKind, text: String, actions: Vec<NoticeAction>) {
         let delay =
             if actions.is_empty() { SUCCESS_DURATION } else { SUCCESS_WITH_ACTION_DURATION };
-        let id = NEXT_ID.fetch_add(1, Ordering::Relaxed);
+        let id = self.next_id.get_value();
+        self.next_id.set_value(id + 1);
         self.list.update(|list| {
             // The same text is shown only once. Notices with buttons are kept, because each undoes
             // a different action.

@@ -1,31 +1,29 @@
 //! The state of the plan form.
 
+mod addresses;
+mod prefill;
 pub mod target_box;
 
-use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_page_forms::credentials::Credentials;
-use fwit_page_forms::extra_addresses::{
-    self, AddressSearchOutcome, AddressSearchOutcomes, AddressSearchTrigger,
-};
+use fwit_page_forms::extra_addresses::{self, AddressSearchOutcomes};
 use fwit_page_forms::load::LoadDraft;
 use fwit_page_forms::node_list::{NodeProbeResults, format_node_list};
-use fwit_page_forms::target::{DEFAULT_PROTOCOL, ProtocolChoice, is_local_cluster};
+use fwit_page_forms::target::{ProtocolChoice, is_local_cluster};
 use fwit_plan::json;
-use fwit_plan::plan::{BaseUrl, Plan, PlanDraft, decode_plan_link, preset_plan, serialization};
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, SIMULATED_PROTOCOL, built_in_protocol};
+use fwit_plan::plan::{Plan, PlanDraft, preset_plan, serialization};
+use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use fwit_view_model::page::plan_form::{
-    apply_preset, draft_with_nodes, edit_draft_updating_name, is_loopback_host, select_protocol,
+    apply_preset, edit_draft_updating_name, is_loopback_host, select_protocol,
     sort_problems_in_form_order, use_own_cluster,
 };
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_view_model::run::browser_limit::with_default_browser_load;
 use leptos::prelude::*;
 
-use self::target_box::TargetBox;
+use self::target_box::{StoredBox, TargetBox};
 use super::engine::EngineClient;
 use super::form_validation::FormValidation;
 use super::navigation::navigate_to;
-use super::notices::NoticeQueue;
 use crate::browser::{document, native_engine, prefs};
 
 /// The keys of what survives a reload in the session storage. The local storage has the plan and
@@ -82,39 +80,49 @@ fn default_draft() -> PlanDraft {
     draft
 }
 
+fn draft_of_last_start() -> Option<PlanDraft> {
+    let plan = serialization::parse_plan(&prefs::get_preference(PLAN_KEY)?).ok()?;
+    let mut draft = PlanDraft::from_plan(&plan);
+    // The plan may be from a file, whose meaning must stay.
+    if !plan.needs_sending_to_leader() {
+        draft.send_sticky_clients_to_leader();
+    }
+    Some(draft)
+}
+
+/// Without a stored text, the box lists the draft's nodes.
+fn restore_box(stored_json: Option<String>, draft: &PlanDraft) -> StoredBox {
+    match stored_json.and_then(|json| json::parse_json(json.as_bytes()).ok()) {
+        Some(stored) => stored,
+        None if draft.nodes.is_empty() => StoredBox::default(),
+        None => (format_node_list(&draft.nodes), ProtocolChoice::from_draft(draft)),
+    }
+}
+
+/// The load from before a reload, or the default one for this draft.
+fn restore_load(draft: &PlanDraft) -> LoadDraft {
+    let stored =
+        prefs::get_session_value(LOAD_KEY).and_then(|json| json::parse_json(json.as_bytes()).ok());
+    stored.unwrap_or_else(|| {
+        let mut load = LoadDraft::default();
+        load.compares_stickiness = is_local_cluster(draft);
+        load
+    })
+}
+
 impl PlanFormState {
     /// Restores the form from before a reload or of the last start, or begins with the default.
     pub fn new(engine: EngineClient, url_has_token: bool) -> PlanFormState {
-        let before = prefs::get_session_value(DRAFT_KEY)
+        let before_reload: Option<PlanDraft> = prefs::get_session_value(DRAFT_KEY)
             .and_then(|json| json::parse_json(json.as_bytes()).ok());
-        let stored_box = match before {
+        let box_json = match before_reload {
             Some(_) => prefs::get_session_value(BOX_KEY),
             None => prefs::get_preference(BOX_KEY),
         };
-        let last = || {
-            let plan = serialization::parse_plan(&prefs::get_preference(PLAN_KEY)?).ok()?;
-            let mut draft = PlanDraft::from_plan(&plan);
-            // The plan may be from a file, whose meaning must stay.
-            if !plan.needs_sending_to_leader() {
-                draft.send_sticky_clients_to_leader();
-            }
-            Some(draft)
-        };
-        let mut first = before.or_else(last).unwrap_or_else(default_draft);
-        let target = TargetBox::new(
-            match stored_box.and_then(|json| json::parse_json(json.as_bytes()).ok()) {
-                Some(stored) => stored,
-                None if first.nodes.is_empty() => Default::default(),
-                None => (format_node_list(&first.nodes), ProtocolChoice::from_draft(&first)),
-            },
-        );
-        let load = prefs::get_session_value(LOAD_KEY)
-            .and_then(|json| json::parse_json(json.as_bytes()).ok());
-        let load = RwSignal::new(load.unwrap_or_else(|| {
-            let mut load = LoadDraft::default();
-            load.compares_stickiness = is_local_cluster(&first);
-            load
-        }));
+        let mut first = before_reload.or_else(draft_of_last_start).unwrap_or_else(default_draft);
+        let target = TargetBox::new(restore_box(box_json, &first));
+        let load = RwSignal::new(restore_load(&first));
+
         let native_faults = move || {
             engine.native.get().filter(|_| engine.sends_natively()).map(|status| status.faults)
         };
@@ -209,85 +217,6 @@ impl PlanFormState {
         self.replace_draft(draft);
     }
 
-    /// Fills the form with the settings in the URL, and removes them from the URL.
-    pub fn apply_url_prefill(self, prefill: &PlanPrefill, notices: NoticeQueue) {
-        if prefill.is_empty() {
-            return;
-        }
-        self.load.set(LoadDraft::default());
-        match prefill.plan.as_deref().map(decode_plan_link) {
-            Some(Ok(plan)) => self.fill_from_plan(&plan),
-            Some(Err(problems)) => {
-                problems
-                    .iter()
-                    .for_each(|p| notices.show_error(format!("The plan in the link: {p}")));
-            }
-            None => {}
-        }
-        if let Some(name) = &prefill.preset {
-            if preset_plan(name).is_some() {
-                self.apply_preset(name);
-            } else {
-                notices.show_error(format!("The link names an unknown preset: “{name}”."));
-            }
-        }
-        prefill.node_problems().into_iter().for_each(|problem| notices.show_error(problem));
-        if !prefill.nodes.is_empty() && !prefill.has_too_many_nodes() {
-            self.use_linked_nodes(prefill);
-        }
-        if let Some(name) = &prefill.protocol {
-            if built_in_protocol(name).is_some_and(|d| d.name() != SIMULATED_PROTOCOL) {
-                self.use_linked_protocol(name);
-            } else {
-                notices.show_error(format!(
-                    "The link names an unknown protocol: “{name}”. Choose one under “Protocol”."
-                ));
-            }
-        }
-        if let Ok(plan) = self.draft.with_untracked(PlanDraft::to_plan) {
-            self.save_as_last_plan(&plan);
-        }
-        // CORS does not restrict the native engine, so a stranger's link must not make it send anything.
-        if native_engine::stored_token().is_some() {
-            self.may_probe.set(self.own_link.get_value() == Some(Route::Plan(prefill.clone())));
-        } else if prefill.plan.is_some() || !prefill.nodes.is_empty() {
-            self.may_probe.set(true);
-        }
-        document::replace_hash("#/");
-    }
-
-    fn use_linked_nodes(self, prefill: &PlanPrefill) {
-        self.restore_own_cluster();
-        let mut draft = draft_with_nodes(self.draft.get_untracked(), &prefill.nodes);
-        for (index, node) in draft.nodes.iter_mut().enumerate() {
-            let entry_of =
-                |list: &Option<String>| Some(list.as_ref()?.split(',').nth(index)?.into());
-            node.raft = entry_of(&prefill.raft);
-            node.admin = entry_of(&prefill.admin);
-            if let Some(addresses) = prefill.addresses_with_extra_ports(index) {
-                let lines: Vec<String> = addresses.iter().map(ToString::to_string).collect();
-                node.extra_addresses = lines.join("\n");
-            }
-        }
-        let is_demo = prefill.demo_rtt_ms.is_some() || is_local_cluster(&draft);
-        self.load.write().compares_stickiness = is_demo && prefill.plan.is_none();
-        let slow_node = draft.nodes.first().filter(|_| prefill.demo_rtt_ms > Some(0));
-        self.slow_demo_node.set(slow_node.map(|node| node.url.clone()));
-        let protocol =
-            if prefill.plan.is_some() { draft.protocol.clone() } else { DEFAULT_PROTOCOL.into() };
-        self.replace_draft(draft);
-        self.use_linked_protocol(&protocol);
-    }
-
-    fn use_linked_protocol(self, name: &str) {
-        self.restore_own_cluster();
-        self.address_cache.write().clear();
-        if self.draft.read_untracked().protocol != name {
-            self.edit_draft(|draft| select_protocol(draft, name));
-        }
-        self.show_nodes_in_box();
-    }
-
     /// Adds origins to the draft's trusted origins.
     pub fn add_trusted_origins(self, origins: &[String]) {
         self.edit_addresses(|d| {
@@ -307,62 +236,6 @@ impl PlanFormState {
     /// Tracks the choice of the engine.
     pub fn is_native(self) -> bool {
         self.draft.read().native.is_some()
-    }
-
-    /// Returns the plan to use in a search for extra addresses, and tracks it; `None` if no search
-    /// is necessary.
-    pub fn plan_for_address_search(self, trigger: AddressSearchTrigger) -> Option<Plan> {
-        let plan = self.browser_plan()?;
-        self.address_cache
-            .with(|cache| extra_addresses::probe_plan_for_eligible_nodes(&plan, cache, trigger))
-    }
-
-    /// Adds the results of a search for extra addresses.
-    pub fn add_found_addresses(
-        self,
-        trigger: AddressSearchTrigger,
-        checks: &[NodeConnectionCheck],
-    ) {
-        self.update_extra_addresses(|draft, cache| {
-            extra_addresses::apply_search_results(draft, cache, trigger, checks);
-        });
-    }
-
-    /// Adapts the number of extra addresses that the page found to what the plan needs now.
-    pub fn fit_extra_addresses_to_plan(self) {
-        self.update_extra_addresses(|draft, cache| {
-            extra_addresses::adjust_found_address_count(draft, cache);
-        });
-    }
-
-    pub fn remove_extra_addresses(self) {
-        self.update_extra_addresses(extra_addresses::remove_extra_addresses);
-    }
-
-    /// Records that the user has edited this node's extra addresses.
-    pub fn mark_addresses_user_edited(self, node_url: &str) {
-        if let Ok(url) = BaseUrl::parse(node_url) {
-            self.address_cache.update(|cache| {
-                cache.insert(url, AddressSearchOutcome::ChosenByUser);
-            });
-        }
-    }
-
-    /// Applies `change` to the draft and the address cache. Writes only the signals whose values
-    /// changed.
-    fn update_extra_addresses(
-        self,
-        change: impl FnOnce(&mut PlanDraft, &mut AddressSearchOutcomes),
-    ) {
-        let mut draft = self.draft.get_untracked();
-        let mut cache = self.address_cache.get_untracked();
-        change(&mut draft, &mut cache);
-        if self.draft.with_untracked(|d| *d != draft) {
-            self.draft.set(draft);
-        }
-        if self.address_cache.with_untracked(|b| *b != cache) {
-            self.address_cache.set(cache);
-        }
     }
 
     /// The API key, if it was entered for the form's nodes.

@@ -2,14 +2,17 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use fwit_worker_protocol::OpenedItem;
-use fwit_worker_protocol::OpenedRun;
+use fwit_worker_protocol::{OpenedItem, OpenedRun};
 
 use crate::browser::worker_module;
 
 /// The largest file that the page parses on the main thread. It blocks the page for a few tenths of
 /// a second.
 pub const MAX_MAIN_THREAD_FILE_BYTES: usize = 3_000_000;
+/// The limit for a filter, which parses the file again after each change.
+const MAX_FILTERED_FILE_BYTES: usize = MAX_MAIN_THREAD_FILE_BYTES / 6;
+/// Gzip makes a run up to this many times smaller.
+const MAX_GZIP_RATIO: usize = 5;
 
 /// Only one run may block the page. A folder of many would freeze it.
 static WAS_USED: AtomicBool = AtomicBool::new(false);
@@ -17,8 +20,8 @@ static WAS_USED: AtomicBool = AtomicBool::new(false);
 /// Opens the first run on the main thread if the workers' module has not loaded yet. Returns `None`
 /// for later files and on errors, which are left to a worker.
 pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
-    // Gzip makes a run up to five times smaller.
-    let size = bytes.len() * if bytes.starts_with(b"{") { 1 } else { 5 };
+    let is_compressed = !bytes.starts_with(b"{");
+    let size = if is_compressed { bytes.len() * MAX_GZIP_RATIO } else { bytes.len() };
     if size > MAX_MAIN_THREAD_FILE_BYTES
         || worker_module::is_loaded()
         || WAS_USED.swap(true, Ordering::Relaxed)
@@ -34,7 +37,8 @@ pub fn open_first_run_without_worker(bytes: &[u8]) -> Option<OpenedItem> {
 pub(super) fn parse_small_run_without_worker(
     run: &OpenedRun,
 ) -> Option<fwit_run_file::format::RunFile> {
-    let is_small = run.json.len() <= MAX_MAIN_THREAD_FILE_BYTES / 6;
-    (is_small && !worker_module::is_loaded())
-        .then(|| fwit_run_file::read_run_file(run.json.as_bytes()).ok())?
+    if run.json.len() > MAX_FILTERED_FILE_BYTES || worker_module::is_loaded() {
+        return None;
+    }
+    fwit_run_file::read_run_file(run.json.as_bytes()).ok()
 }

@@ -1,8 +1,6 @@
 //! Requests to the engine worker other than runs: the connection check, the trial (one request of
 //! each operation), the search for extra addresses, and calibration.
 
-use std::sync::atomic::{AtomicU32, Ordering};
-
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
 use fwit_engine::diagnostics::trial::TrialReport;
@@ -67,11 +65,12 @@ impl EngineClient {
             plan_json: serialization::plan_to_json(plan),
             api_key,
         };
-        static LATEST_CHECK_ID: AtomicU32 = AtomicU32::new(0);
-        let check_id = LATEST_CHECK_ID.fetch_add(1, Ordering::Relaxed) + 1;
+        self.inner.update_value(|inner| inner.latest_check_id += 1);
+        let latest_check_id = move || self.inner.with_value(|inner| inner.latest_check_id);
+        let check_id = latest_check_id();
         self.send_to_selected_engine(request, move |result| {
             // The form may have other nodes by now.
-            if check_id == LATEST_CHECK_ID.load(Ordering::Relaxed)
+            if check_id == latest_check_id()
                 && self.check.get_untracked() == ConnectionCheckState::Running
             {
                 self.check.set(

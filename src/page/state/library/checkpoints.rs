@@ -4,6 +4,7 @@ use fwit_worker_protocol::SerializedRunCheckpoint;
 use leptos::prelude::*;
 
 use super::RunLibrary;
+use super::save::IfIdExists;
 use crate::browser::environment::{now_rfc3339, rfc3339_days_from_now, seconds_since};
 use crate::browser::locks;
 use crate::browser::run_store::{RunStore, RunStoreError, StoredCheckpoint};
@@ -69,7 +70,7 @@ impl RunLibrary {
         let store = self.get_or_open_store().await.map_err(|error| error.to_string())?;
         match store.load_checkpoint(id, 0).await.map_err(|error| error.to_string())? {
             Some(StoredCheckpoint { head, parts }) => {
-                let analysis = self.inner.with_value(|inner| inner.analysis.clone());
+                let analysis = self.analysis_client();
                 analysis.recover_from_checkpoint(head, parts).await.map(Some)
             }
             None => Ok(None),
@@ -96,7 +97,7 @@ impl RunLibrary {
         self,
         checkpoint: SerializedRunCheckpoint,
     ) -> Result<LibraryItem, String> {
-        let analysis = self.inner.with_value(|inner| inner.analysis.clone());
+        let analysis = self.analysis_client();
         analysis.recover_from_checkpoint(checkpoint.head, vec![checkpoint.part]).await
     }
 
@@ -157,7 +158,7 @@ impl RunLibrary {
     pub async fn add_recovered_run(self, item: LibraryItem) -> Result<(), RunStoreError> {
         let mut card = item.summary_card();
         card.expires_at = rfc3339_days_from_now(RECOVERED_RETENTION_DAYS);
-        self.save_and_refresh(item, card, true).await
+        self.save_and_refresh(item, card, IfIdExists::Fail).await
     }
 
     /// Returns when a recovered run will be deleted, RFC 3339; `None` if it is kept.

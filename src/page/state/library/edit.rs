@@ -79,17 +79,7 @@ impl RunLibrary {
                     item.with_name_and_labels(saved.run, card.name, card.labels)
                 })
             }
-            (_, Some(item)) => {
-                let json =
-                    edit.apply_to_run_json(item.file_json()).ok_or(LibraryEditError::Nameless)?;
-                let card = edit.apply_to_card(item.summary_card(), json.len());
-                let item = item.with_name_and_labels(json, card.name, card.labels);
-                self.inner.update_value(|inner| {
-                    inner.unsaved.retain(|other| other.id() != id);
-                    inner.unsaved.push(item.clone());
-                });
-                Some(item)
-            }
+            (_, Some(item)) => Some(self.edit_unsaved_item(item, &edit)?),
             (Ok(None), None) => {
                 return Err(match conflict {
                     Some(current) => LibraryEditError::Conflict(current),
@@ -108,6 +98,22 @@ impl RunLibrary {
         Ok(())
     }
 
+    /// Changes an item that is only in memory.
+    fn edit_unsaved_item(
+        self,
+        item: LibraryItem,
+        edit: &LibraryEdit,
+    ) -> Result<LibraryItem, LibraryEditError> {
+        let json = edit.apply_to_run_json(item.file_json()).ok_or(LibraryEditError::Nameless)?;
+        let card = edit.apply_to_card(item.summary_card(), json.len());
+        let item = item.with_name_and_labels(json, card.name, card.labels);
+        self.inner.update_value(|inner| {
+            inner.unsaved.retain(|other| other.id() != item.id());
+            inner.unsaved.push(item.clone());
+        });
+        Ok(item)
+    }
+
     /// Replaces the stored item that has the same id, preserving its name and labels.
     pub(super) async fn replace_preserving_labels(
         self,
@@ -116,31 +122,22 @@ impl RunLibrary {
         card: &LibraryCard,
     ) -> Result<LibraryItem, RunStoreError> {
         let mut written = item.clone();
-        let saved = store
-            .update_run(&card.id, |before| {
-                let names =
-                    LibraryCard::from_json(&before.card).map(|old| LibraryEdit::from_card(&old));
-                let (run, card) = match names
-                    .and_then(|edit| Some((edit.apply_to_run_json(item.file_json())?, edit)))
-                {
-                    Some((run, edit)) => {
-                        let until = card.expires_at.clone();
-                        let card = LibraryCard {
-                            expires_at: until,
-                            ..edit.apply_to_card(card.clone(), run.len())
-                        };
-                        written = item.clone().with_name_and_labels(
-                            run.clone(),
-                            card.name.clone(),
-                            card.labels.clone(),
-                        );
-                        (run, card)
-                    }
-                    None => (item.file_json().to_string(), card.clone()),
-                };
-                Some(StoredRun { run, card: card.to_json() })
-            })
-            .await?;
+        let replace = |before: &StoredRun| {
+            let mut run = item.file_json().to_string();
+            let mut card = card.clone();
+            if let Some(old_card) = LibraryCard::from_json(&before.card) {
+                let edit = LibraryEdit::from_card(&old_card);
+                if let Some(edited) = edit.apply_to_run_json(&run) {
+                    run = edited;
+                    let expires_at = card.expires_at.clone();
+                    card = LibraryCard { expires_at, ..edit.apply_to_card(card, run.len()) };
+                    let (name, labels) = (card.name.clone(), card.labels.clone());
+                    written = item.clone().with_name_and_labels(run.clone(), name, labels);
+                }
+            }
+            Some(StoredRun { run, card: card.to_json() })
+        };
+        let saved = store.update_run(&card.id, replace).await?;
         if saved.is_none() {
             store.save_run(&card.id, item.file_json(), &card.to_json(), false).await?;
         }

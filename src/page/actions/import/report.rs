@@ -1,0 +1,83 @@
+//! What follows an import: its notices, its groups in the library, and the view that shows it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use fwit_import::error::{describe_errors, describe_skipped_files};
+use fwit_view_model::comparison::compared_runs::MAX_COMPARED_RUNS;
+use fwit_view_model::library::groups::{add_group, group_by_folder, group_sweep_files};
+use fwit_view_model::page::route::Route;
+
+use super::{ImportOutcome, run_ids_of};
+use crate::page::actions::PageActions;
+
+/// Begins the name of the folder in an exported library.
+const EXPORT_FOLDER: &str = "fwit-runs";
+
+/// `None` if a route is not that of a single run.
+fn run_ids_if_only_runs(routes: &[Route]) -> Option<Vec<String>> {
+    let run_id = |route: &Route| match route {
+        Route::Result(id) => Some(id.clone()),
+        _ => None,
+    };
+    routes.iter().map(run_id).collect()
+}
+
+impl PageActions {
+    /// Reports the errors, and returns the view that shows the imported items.
+    pub(super) fn report_import_outcome(self, outcome: ImportOutcome) -> Option<Route> {
+        let ImportOutcome { mut routes, errors, cancelled, folders, loose_files, .. } = outcome;
+        let is_library_export = routes.len() > MAX_COMPARED_RUNS
+            && folders.values().all(|folder| folder.starts_with(EXPORT_FOLDER));
+        if cancelled {
+            self.notices
+                .show_success("The opening was cancelled. What was opened until then is in Runs.");
+        }
+        self.show_import_errors(&errors, routes.len());
+
+        let mut seen = BTreeSet::new();
+        routes.retain(|route| seen.insert(route.to_string()));
+        self.remember_folders(&routes, &folders);
+        let file_names = loose_files.iter().map(|(id, name)| (id.clone(), name.as_str()));
+        for group in group_sweep_files(file_names) {
+            self.list.edit_groups(|groups| add_group(groups, group));
+        }
+
+        if routes.len() <= 1 {
+            return routes.pop();
+        }
+        match run_ids_if_only_runs(&routes) {
+            Some(ids) if !cancelled && !is_library_export => Some(Route::Compare(ids.into())),
+            _ => {
+                self.notices.show_success(format!("{} runs opened.", routes.len()));
+                Some(Route::LIBRARY)
+            }
+        }
+    }
+
+    /// A folder may hold unrelated files besides its results. These are counted, and not listed as
+    /// errors.
+    fn show_import_errors(self, errors: &[(String, String)], imported_count: usize) {
+        let may_be_folder = imported_count > 1 || (imported_count == 1 && errors.len() > 1);
+        let (unrelated, lines) = if may_be_folder {
+            describe_skipped_files(errors)
+        } else {
+            (None, describe_errors(errors.iter()))
+        };
+        if let Some(unrelated) = unrelated {
+            self.notices.show_success(unrelated);
+        }
+        for line in lines {
+            self.notices.show_error(line);
+        }
+    }
+
+    /// The library lists the runs of each top-level folder as one row.
+    fn remember_folders(self, routes: &[Route], folders: &BTreeMap<String, String>) {
+        let paths = routes.iter().filter_map(|route| {
+            Some((run_ids_of(route).pop()?, folders.get(&route.to_string())?.as_str()))
+        });
+        for group in group_by_folder(paths.filter(|(_, path)| !path.starts_with(EXPORT_FOLDER))) {
+            self.list.edit_groups(|groups| add_group(groups, group));
+        }
+    }
+}
