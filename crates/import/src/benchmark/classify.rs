@@ -2,8 +2,8 @@
 
 use super::split::split_runs;
 use super::text::{Line, Pattern, split_lines};
-use super::tools::WRK;
-use super::tools::{TOOLS, ToolNumbers};
+use super::tools::{TOOLS, ToolNumbers, WRK};
+
 /// An output, without the lines that are compared or are known to be settings.
 #[derive(Debug, Default)]
 pub struct ClassifiedOutput {
@@ -39,8 +39,11 @@ pub fn classify_output(text: &str) -> Result<ClassifiedOutput, String> {
     output.tools.retain(|numbers| numbers.tool != WRK.name);
     let is_any = |patterns: &[Pattern], line| patterns.iter().any(|pattern| pattern.matches(line));
     for line in lines.iter().filter(|line| !line.is_compared.get() && !is_any(&settings, line)) {
-        if is_any(&details, line) { &mut output.details } else { &mut output.other_lines }
-            .push(line.text.clone());
+        if is_any(&details, line) {
+            output.details.push(line.text.clone());
+        } else {
+            output.other_lines.push(line.text.clone());
+        }
     }
     Ok(output)
 }

@@ -20,6 +20,7 @@ const HEADINGS: [&str; 9] = [
 /// A short line directly above an output. It counts only if each output has its own.
 const PLAIN_TITLE: &str = r"\w[\w .()+-]{0,40}$";
 
+/// The current title at each level; empty if there is none.
 type Outline<'a> = [&'a str; HEADINGS.len()];
 
 /// One name per run; empty without a heading. Each list has the lines from the start of the
@@ -33,13 +34,7 @@ pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>
     for above in lines_above {
         let after_results = above.rsplit(|line| line.usage.get() != LineUse::Ignored).next();
         for line in after_results.unwrap_or_default() {
-            let heading = patterns
-                .iter()
-                .enumerate()
-                .find_map(|(level, pattern)| Some((level, *pattern.groups(line)?.first()?)));
-            if let Some((level, title)) =
-                heading.filter(|(_, title)| !title.ends_with("distribution"))
-            {
+            if let Some((level, title)) = parse_heading(&patterns, line) {
                 outline[level..].fill("");
                 outline[level] = title;
             }
@@ -54,25 +49,37 @@ pub(super) fn name_by_headings<'a>(lines_above: impl Iterator<Item = &'a [Line]>
     if has_no_headings && titles.len() > 1 && BTreeSet::from_iter(&titles).len() == outlines.len() {
         return without_common_start(titles);
     }
-    // Inner headings count only if they tell further runs apart.
+    let levels = distinguishing_levels(&outlines);
+    without_common_start(outlines.iter().map(|outline| name_of(outline, &levels)).collect())
+}
+
+/// The level and the title. The tools' own headings, such as `Latency distribution:`, don't count.
+fn parse_heading<'a>(patterns: &[Pattern], line: &'a Line) -> Option<(usize, &'a str)> {
+    let (level, title) = patterns
+        .iter()
+        .enumerate()
+        .find_map(|(level, pattern)| Some((level, *pattern.groups(line)?.first()?)))?;
+    (!title.ends_with("distribution")).then_some((level, title))
+}
+
+/// The levels at which the runs' headings differ. Inner ones count only if they tell further runs
+/// apart.
+fn distinguishing_levels(outlines: &[Outline<'_>]) -> Vec<usize> {
     let distinct =
         |depth: usize| BTreeSet::from_iter(outlines.iter().map(|outline| &outline[..depth])).len();
     let depth = (1..HEADINGS.len()).find(|depth| distinct(*depth) == distinct(HEADINGS.len()));
-    let levels = 0..depth.unwrap_or(HEADINGS.len());
-    let differing = Vec::from_iter(
-        levels.filter(|level| outlines.iter().any(|other| other[*level] != outlines[0][*level])),
-    );
-    let name = |outline: &Outline| {
-        let titles =
-            differing.iter().map(|level| outline[*level]).filter(|title| !title.is_empty());
-        match Vec::from_iter(titles).join(", ") {
-            name if name.is_empty() => {
-                outline.iter().rfind(|title| !title.is_empty()).copied().unwrap_or_default().into()
-            }
-            name => name,
-        }
-    };
-    without_common_start(outlines.iter().map(name).collect())
+    let differs = |level: &usize| outlines.iter().any(|other| other[*level] != outlines[0][*level]);
+    (0..depth.unwrap_or(HEADINGS.len())).filter(differs).collect()
+}
+
+/// The titles at these levels, or else the innermost title.
+fn name_of(outline: &Outline<'_>, levels: &[usize]) -> String {
+    let titles = levels.iter().map(|level| outline[*level]).filter(|title| !title.is_empty());
+    let name = Vec::from_iter(titles).join(", ");
+    if !name.is_empty() {
+        return name;
+    }
+    outline.iter().rfind(|title| !title.is_empty()).copied().unwrap_or_default().into()
 }
 
 /// `For oak` and `For pine` become `oak` and `pine`. A number keeps the word before it.

@@ -19,8 +19,22 @@ const MAX_HEADING_CHARS: usize = 60;
 const COUNT_WORDS: [&str; 10] =
     ["", "of", "out", "total", "times", "ops", "operations", "requests", "errors", "failures"];
 
-/// The headings above a line: the last banner (`== SET ==`), and the last plain one after it.
-type SectionHeadings<'a> = [&'a str; 2];
+/// The headings above a line; empty if there is none.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct SectionHeadings<'a> {
+    /// The last banner, such as `== SET ==`.
+    banner: &'a str,
+    /// The last plain heading after it.
+    heading: &'a str,
+}
+
+/// A metric's value, and where it was found.
+struct Occurrence<'a> {
+    /// Among all values of the text.
+    position: usize,
+    section: SectionHeadings<'a>,
+    value: MetricValue,
+}
 
 /// The numbers of lines such as `p99: 4.2 ms`.
 #[derive(Debug, Default)]
@@ -31,12 +45,15 @@ pub struct ParsedLines {
     pub warnings: Vec<String>,
 }
 
-/// The words of a name, in lower case. One may also end at an underscore or a capital letter.
+/// Whether a word of a name, or two adjacent words, match in lower case. A word may also end at an
+/// underscore or a capital letter.
 fn has_word(text: &str, is_match: impl Fn(&str) -> bool) -> bool {
     let mut spaced = String::new();
     let mut before = ' ';
     for c in text.chars() {
-        spaced.extend((c.is_uppercase() && before.is_lowercase()).then_some(' '));
+        if c.is_uppercase() && before.is_lowercase() {
+            spaced.push(' ');
+        }
         spaced.extend(c.to_lowercase());
         before = c;
     }
@@ -117,7 +134,7 @@ impl MetricLineParser {
             if let Some(value) =
                 parts.as_ref().and_then(|p| self.parse_line_metric(&p[1], &p[2], &p[3]))
             {
-                found.push((section, value));
+                found.push(Occurrence { position: found.len(), section, value });
                 continue;
             }
             let has_digit = line.contains(|c: char| c.is_ascii_digit());
@@ -125,9 +142,9 @@ impl MetricLineParser {
             let is_heading = parts.is_none() && (1..=MAX_HEADING_CHARS).contains(&title.len());
             if is_heading && line.starts_with(['=', '#', '-', '*', '[']) && !is_progress_line(title)
             {
-                section = [title, ""];
+                section = SectionHeadings { banner: title, heading: "" };
             } else if is_heading && (line.ends_with(':') || !has_digit) {
-                section[1] = title;
+                section.heading = title;
             } else if has_digit {
                 output.ignored_lines.push(line.into());
             }
@@ -151,51 +168,17 @@ impl MetricLineParser {
     }
 
     /// Adds each name once per section and unit, with its last value.
-    fn add_last_value_per_metric(
-        &self,
-        found: Vec<(SectionHeadings<'_>, MetricValue)>,
-        output: &mut ParsedLines,
-    ) {
-        let mut by_name: BTreeMap<String, Vec<(usize, SectionHeadings, MetricValue)>> =
-            BTreeMap::new();
-        for (position, (section, value)) in found.into_iter().enumerate() {
-            let name = &value.number.name;
-            let list = by_name.entry(name.clone()).or_default();
-            let is_same =
-                |s: &SectionHeadings, v: &MetricValue| *s == section && v.number == value.number;
-            let Some(index) = list.iter().rposition(|(_, s, v)| is_same(s, v)) else {
-                list.push((position, section, value));
-                continue;
-            };
-            let warning =
-                format!("“{name}” appears several times. Only its last value is compared.");
-            if !output.warnings.contains(&warning) {
-                output.warnings.push(warning);
-            }
-            list[index].2 = value;
+    fn add_last_value_per_metric(&self, found: Vec<Occurrence<'_>>, output: &mut ParsedLines) {
+        let mut kept = Vec::new();
+        for mut same_name in group_last_values_by_name(found, &mut output.warnings).into_values() {
+            make_names_distinct(&mut same_name);
+            kept.append(&mut same_name);
         }
-        let mut values = Vec::new();
-        for list in by_name.into_values() {
-            let differs =
-                [0, 1].map(|level| list.windows(2).any(|w| w[0].1[level] != w[1].1[level]));
-            let last_unit = list.last().map(|(_, _, value)| value.number.unit);
-            for (position, section, mut value) in list {
-                let headings =
-                    section.iter().zip(differs).filter(|(h, differs)| *differs && !h.is_empty());
-                let prefix: String = headings.map(|(heading, _)| format!("{heading}: ")).collect();
-                let suffix = match value.number.unit {
-                    unit if Some(unit) == last_unit => "",
-                    MetricUnit::Micros => " (time)",
-                    MetricUnit::PerSecond => " (rate)",
-                    MetricUnit::Plain => " (count)",
-                };
-                value.number.name = format!("{prefix}{}{suffix}", value.number.name);
-                self.apply_better_direction(&mut value);
-                values.push((position, value));
-            }
+        kept.sort_by_key(|occurrence| occurrence.position);
+        for Occurrence { mut value, .. } in kept {
+            self.apply_better_direction(&mut value);
+            output.values.push(value);
         }
-        values.sort_by_key(|(position, _)| *position);
-        output.values = values.into_iter().map(|(_, value)| value).collect();
     }
 
     /// `rest` is the rest of the value's line, which begins with its unit.
@@ -248,6 +231,58 @@ impl MetricLineParser {
         }
         self.apply_better_direction(&mut found);
         Ok(MetricValue { comma, ..found })
+    }
+}
+
+/// A metric that is repeated within a section keeps its first position, and gets its last value.
+fn group_last_values_by_name<'a>(
+    found: Vec<Occurrence<'a>>,
+    warnings: &mut Vec<String>,
+) -> BTreeMap<String, Vec<Occurrence<'a>>> {
+    let mut by_name: BTreeMap<String, Vec<Occurrence<'a>>> = BTreeMap::new();
+    for new in found {
+        let name = &new.value.number.name;
+        let list = by_name.entry(name.clone()).or_default();
+        let same = list.iter().rposition(|known| {
+            known.section == new.section && known.value.number == new.value.number
+        });
+        let Some(index) = same else {
+            list.push(new);
+            continue;
+        };
+        let warning = format!("“{name}” appears several times. Only its last value is compared.");
+        if !warnings.contains(&warning) {
+            warnings.push(warning);
+        }
+        list[index].value = new.value;
+    }
+    by_name
+}
+
+/// Adds the headings that differ between metrics of one name, and the units that differ from the
+/// last one's.
+fn make_names_distinct(same_name: &mut [Occurrence<'_>]) {
+    let Some(last) = same_name.last() else { return };
+    let last_unit = last.value.number.unit;
+    let banners_differ = same_name.iter().any(|other| other.section.banner != last.section.banner);
+    let headings_differ =
+        same_name.iter().any(|other| other.section.heading != last.section.heading);
+    for Occurrence { section, value, .. } in same_name {
+        let mut prefix = String::new();
+        for (title, differs) in
+            [(section.banner, banners_differ), (section.heading, headings_differ)]
+        {
+            if differs && !title.is_empty() {
+                prefix.extend([title, ": "]);
+            }
+        }
+        let suffix = match value.number.unit {
+            unit if unit == last_unit => "",
+            MetricUnit::Micros => " (time)",
+            MetricUnit::PerSecond => " (rate)",
+            MetricUnit::Plain => " (count)",
+        };
+        value.number.name = format!("{prefix}{}{suffix}", value.number.name);
     }
 }
 

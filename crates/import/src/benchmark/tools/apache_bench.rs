@@ -8,7 +8,7 @@ use super::{
 };
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::{Lines, first_number};
-use crate::draft::RunDraft;
+use crate::draft::{OpNodeIndex, RunDraft};
 use crate::tools::json_summary::{ReportedLatency, op_name_from_url};
 
 pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
@@ -27,39 +27,51 @@ pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
 /// Percentiles are whole milliseconds, so a smaller one may be off by more than 10 %.
 const MIN_PRECISE_MS: f64 = 5.0;
 
-fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
-    let compared = lines.compared();
+const LATENCY_DESCRIPTION: &str = "from connecting to the last byte of the response; responses of any status. The mean is computed from the duration";
+
+struct RequestCounts {
+    total: f64,
+    /// Responses other than 2xx.
+    rejected: f64,
+    /// Requests without a complete response.
+    lost: f64,
+    /// ApacheBench counts a body as failed if its length differs from that of the first one.
+    other_lengths: f64,
+    /// Failures that are taken to be among `rejected`.
+    unexplained: f64,
+}
+
+fn read_counts(compared: &Lines<'_>) -> RequestCounts {
     let count = |label| compared.number(label).unwrap_or_default();
     let total = count("Complete requests:");
-    // ApacheBench counts a body as failed if its length differs from that of the first one.
     let other_lengths = compared.number(r"\(Connect: .*Length:");
     let rejected = count("Non-2xx responses:").min(total);
+    let failed = count("Failed requests:");
     // Without the line of details, the failures may be these same responses.
-    let unexplained =
-        if other_lengths.is_some() { 0.0 } else { count("Failed requests:").min(rejected) };
+    let unexplained = if other_lengths.is_some() { 0.0 } else { failed.min(rejected) };
     let other_lengths = other_lengths.unwrap_or_default();
-    let lost = (count("Failed requests:") - other_lengths - unexplained + count("Write errors:"))
+    let lost = (failed - other_lengths - unexplained + count("Write errors:"))
         .clamp(0.0, total - rejected);
+    RequestCounts { total, rejected, lost, other_lengths, unexplained }
+}
+
+fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
+    let compared = lines.compared();
+    let counts = read_counts(&compared);
     let rate = compared.number("Requests per second:");
     let mean = compared.except(".*across all concurrent").time_us("Time per request:");
-    let latency = "from connecting to the last byte of the response; responses of any status. The mean is computed from the duration";
-    let mut draft =
-        new_draft("ApacheBench", "whole ms", latency, [total, rate.unwrap_or_default()]);
+    let mut draft = new_draft(
+        "ApacheBench",
+        "whole ms",
+        LATENCY_DESCRIPTION,
+        counts.total,
+        rate.unwrap_or_default(),
+    );
     if let Some(draft) = &mut draft {
-        add_results(draft, lines, [total, rejected, lost].map(|count| count as u64), mean);
-        if unexplained > 0.0 {
-            draft.warn(format!(
-                "The output does not say why requests failed. {unexplained} of them are counted among the responses other than 2xx, but may be further failures."
-            ));
-        }
-        if other_lengths > 0.0 {
-            draft.add_uncounted_failures(
-                "responses of another length",
-                format!(
-                    "ApacheBench counts {other_lengths} responses as failed only because their lengths differ from the first one's. Here they count as successful, although closed connections look the same."
-                ),
-            );
-        }
+        let op_node = add_settings(draft, lines);
+        add_counts(draft, op_node, &counts);
+        add_latencies(draft, op_node, lines, counts.total as u64, mean);
+        warn_of_unclear_failures(draft, &counts);
     }
     Ok(ToolRun {
         values: vec![
@@ -67,22 +79,18 @@ fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
             mean.map(|us| MetricValue::latency("Time per request", us, MEDIAN_QUANTILE)),
             compared.number("95%").map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
             // They may be closed connections, so they are compared, but do not fail the period.
-            failed_fraction(other_lengths, total)
+            failed_fraction(counts.other_lengths, counts.total)
                 .filter(|share| *share > 0.0)
                 .map(|share| MetricValue::failure_percentage("responses of another length", share)),
         ],
-        failed_share: failed_fraction(rejected + lost, total),
+        failed_share: failed_fraction(counts.rejected + counts.lost, counts.total),
         drafts: Vec::from_iter(draft),
         ..ToolRun::default()
     })
 }
 
-fn add_results(
-    draft: &mut RunDraft,
-    lines: &Lines<'_>,
-    [total, rejected, lost]: [u64; 3],
-    mean: Option<f64>,
-) {
+/// Returns the run's only operation.
+fn add_settings(draft: &mut RunDraft, lines: &Lines<'_>) -> OpNodeIndex {
     let scheme = if lines.has("SSL/TLS Protocol:") { "https" } else { "http" };
     let origin = lines.text("Server Hostname:").zip(lines.number("Server Port:"));
     let origin = origin.map(|(host, port)| format!("{scheme}://{host}:{port}")).unwrap_or_default();
@@ -98,6 +106,13 @@ fn add_results(
         "keep-alive".into(),
         if lines.has("Keep-Alive requests:") { "on" } else { "off" }.into(),
     ));
+    op_node
+}
+
+fn add_counts(draft: &mut RunDraft, op_node: OpNodeIndex, counts: &RequestCounts) {
+    let total = counts.total as u64;
+    let rejected = counts.rejected as u64;
+    let lost = counts.lost as u64;
     draft.add_requests(op_node, RequestOutcome::Ok, total.saturating_sub(rejected + lost));
     for (outcome, count, text) in [
         (RequestOutcome::Rejected, rejected, "responses other than 2xx"),
@@ -108,6 +123,33 @@ fn add_results(
             draft.add_error_details(op_node, outcome, text, count, None);
         }
     }
+}
+
+fn warn_of_unclear_failures(draft: &mut RunDraft, counts: &RequestCounts) {
+    let RequestCounts { unexplained, other_lengths, .. } = *counts;
+    if unexplained > 0.0 {
+        draft.warn(format!(
+            "The output does not say why requests failed. {unexplained} of them are counted among the responses other than 2xx, but may be further failures."
+        ));
+    }
+    if other_lengths > 0.0 {
+        draft.add_uncounted_failures(
+            "responses of another length",
+            format!(
+                "ApacheBench counts {other_lengths} responses as failed only because their lengths differ from the first one's. Here they count as successful, although closed connections look the same."
+            ),
+        );
+    }
+}
+
+/// `mean` is in µs.
+fn add_latencies(
+    draft: &mut RunDraft,
+    op_node: OpNodeIndex,
+    lines: &Lines<'_>,
+    total: u64,
+    mean: Option<f64>,
+) {
     let rows = lines.rows(r"\d+% ", |percent, ms| first_number(percent).zip(first_number(ms)));
     let (precise, coarse): (Vec<_>, Vec<_>) =
         rows.into_iter().partition(|(_, ms)| *ms >= MIN_PRECISE_MS);

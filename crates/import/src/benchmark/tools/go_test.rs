@@ -21,9 +21,28 @@ pub(super) const GO_TEST: Tool = Tool {
     read: read_go_test,
 };
 
-/// The package, the name and the columns of each result. What a benchmark logs comes between its
-/// name and its result.
-fn list_results<'a>(lines: &Lines<'a>) -> Vec<[&'a str; 3]> {
+/// One line of results.
+struct BenchmarkResult<'a> {
+    package: &'a str,
+    name: &'a str,
+    /// Values and units in turn: `52 ns/op 3 allocs/op`.
+    columns: &'a str,
+}
+
+struct Column {
+    metric: MetricValue,
+    /// Whether it is known if higher is better.
+    has_direction: bool,
+}
+
+/// With `-count`, a benchmark has several lines, whose values are averaged.
+struct ColumnSum {
+    sum: Column,
+    count: f64,
+}
+
+/// What a benchmark logs comes between its name and its result.
+fn list_results<'a>(lines: &Lines<'a>) -> Vec<BenchmarkResult<'a>> {
     let [package_line, name_line, result] = [
         r"pkg: (\S+)",
         r"(Benchmark[^a-z ]\S*|Benchmark)(?: |$)",
@@ -38,7 +57,7 @@ fn list_results<'a>(lines: &Lines<'a>) -> Vec<[&'a str; 3]> {
         name = name_line.groups(line).map_or(name, |found| found[0]);
         if let Some(found) = result.groups(line).filter(|_| !name.is_empty()) {
             line.is_compared.set(true);
-            results.push([package, name, found[0]]);
+            results.push(BenchmarkResult { package, name, columns: found[0] });
         }
     }
     results
@@ -50,41 +69,52 @@ fn read_go_test(lines: &Lines<'_>) -> Result<ToolRun, String> {
         return Err(format!("go test reports “{failure}”"));
     }
     let results = list_results(lines);
-    let has_several_packages = lines.sections("pkg: ").1.len() > 1;
-    // The suffix is the number of CPUs only if all names have it: with one CPU there is none.
-    let suffix = results.first().and_then(|[_, name, _]| Some(&name[name.rfind('-')?..]));
-    let suffix = suffix.filter(|suffix| {
-        suffix[1..].parse::<u16>().is_ok()
-            && results.iter().all(|[_, name, _]| name.ends_with(suffix))
-    });
-    let mut sums = Vec::<(MetricValue, bool, f64)>::new();
-    for [package, name, columns] in &results {
-        let name = suffix.and_then(|suffix| name.strip_suffix(suffix)).unwrap_or(name);
-        let name = if has_several_packages { format!("{package}.{name}") } else { name.into() };
-        let fields = Vec::from_iter(columns.split(' '));
-        for (found, has_direction) in
-            fields.as_chunks().0.iter().filter_map(|[value, unit]| parse_column(&name, value, unit))
-        {
-            // With `-count`, a benchmark has several lines.
-            match sums.iter_mut().find(|(sum, ..)| sum.number == found.number) {
-                Some((sum, _, count)) => {
-                    sum.value = sum.value + found.value;
-                    *count = *count + 1.0;
-                }
-                None => sums.push((found, has_direction, 1.0)),
-            }
-        }
-    }
+    let (_, packages) = lines.sections("pkg: ");
     let mut run = ToolRun::default();
-    for (sum, has_direction, count) in sums {
-        let mean = MetricValue { value: sum.value / count, ..sum };
-        if has_direction { run.values.push(Some(mean)) } else { run.undirected.push(mean) }
+    for ColumnSum { sum, count } in sum_columns(&results, packages.len() > 1) {
+        let mean = MetricValue { value: sum.metric.value / count, ..sum.metric };
+        if sum.has_direction {
+            run.values.push(Some(mean));
+        } else {
+            run.undirected.push(mean);
+        }
     }
     Ok(run)
 }
 
-/// A column, and whether its direction is known. `MB/s` follows from the time, so it is left out.
-fn parse_column(benchmark: &str, value: &str, unit: &str) -> Option<(MetricValue, bool)> {
+/// A suffix such as `-8` is the number of CPUs only if all names have it: with one CPU there is none.
+fn find_cpu_suffix<'a>(results: &[BenchmarkResult<'a>]) -> Option<&'a str> {
+    let first = results.first()?.name;
+    let suffix = &first[first.rfind('-')?..];
+    let is_number = suffix[1..].parse::<u16>().is_ok();
+    (is_number && results.iter().all(|result| result.name.ends_with(suffix))).then_some(suffix)
+}
+
+fn sum_columns(results: &[BenchmarkResult<'_>], has_several_packages: bool) -> Vec<ColumnSum> {
+    let cpu_suffix = find_cpu_suffix(results).unwrap_or_default();
+    let mut sums = Vec::<ColumnSum>::new();
+    for result in results {
+        let name = result.name.strip_suffix(cpu_suffix).unwrap_or(result.name);
+        let name =
+            if has_several_packages { format!("{}.{name}", result.package) } else { name.into() };
+        let fields = Vec::from_iter(result.columns.split(' '));
+        let (pairs, _) = fields.as_chunks::<2>();
+        for [value, unit] in pairs {
+            let Some(column) = parse_column(&name, value, unit) else { continue };
+            match sums.iter_mut().find(|known| known.sum.metric.number == column.metric.number) {
+                Some(known) => {
+                    known.sum.metric.value += column.metric.value;
+                    known.count += 1.0;
+                }
+                None => sums.push(ColumnSum { sum: column, count: 1.0 }),
+            }
+        }
+    }
+    sums
+}
+
+/// `MB/s` follows from the time, so it is left out.
+fn parse_column(benchmark: &str, value: &str, unit: &str) -> Option<Column> {
     let value = parse_decimal(value)?;
     let name = format!("{benchmark} {unit}");
     let time =
@@ -97,11 +127,11 @@ fn parse_column(benchmark: &str, value: &str, unit: &str) -> Option<(MetricValue
         _ => MetricValue::new(name, MetricUnit::Plain, value),
     };
     if time.is_none() && is_failure_term(unit) {
-        return Some((found.into_failure_metric(), true));
+        return Some(Column { metric: found.into_failure_metric(), has_direction: true });
     }
     found.number.direction_assumed = time.is_none()
         && !["B/op", "allocs/op"].contains(&unit)
         && !(found.number.higher_is_better && is_throughput_term(unit));
     let has_direction = found.number.unit != MetricUnit::Plain || unit.ends_with("/op");
-    Some((found, has_direction))
+    Some(Column { metric: found, has_direction })
 }

@@ -23,10 +23,18 @@ pub(in crate::benchmark) const K6: Tool = Tool {
     read: |lines| Ok(read_k6(lines)),
 };
 
-/// The legacy summary, whose lines are indented by five, begins with the data. Later ones end with
-/// it.
+/// The indentation of the metrics in the legacy summary.
+const LEGACY_INDENT: usize = 5;
+/// The statistics that are compared, with their quantiles. Of each list, the first that a trend has
+/// is used.
+const TYPICAL_STATISTICS: &[(&str, f64)] = &[("med", MEDIAN_QUANTILE), ("avg", MEDIAN_QUANTILE)];
+const TAIL_STATISTICS: &[(&str, f64)] = &[("p(95)", 0.95), ("p(99)", 0.99), ("p(90)", 0.9)];
+/// Two decimals of a second, as k6 prints with `--summary-time-unit=s`.
+const SECONDS_STEP_US: f64 = 10_000.0;
+
+/// The legacy summary begins with the data. Later ones end with it.
 pub(in crate::benchmark) fn is_after_k6_results(line: &Line) -> bool {
-    line.text.starts_with("data_received.") && line.indent != 5
+    line.text.starts_with("data_received.") && line.indent != LEGACY_INDENT
 }
 
 /// The values after a metric's name, under their names in a summary file. Times are in ms.
@@ -73,12 +81,7 @@ fn is_readable(name: &str, text: &str, values: &BTreeMap<String, f64>) -> bool {
 }
 
 /// `tag` is added to each name.
-fn read_metrics<'a>(
-    lines: &Lines<'a>,
-    tag: &str,
-    metrics: &mut K6MetricMap,
-    sources: &mut BTreeMap<String, &'a Line>,
-) {
+fn read_metrics<'a>(lines: &Lines<'a>, tag: &str, summary: &mut Summary<'a>) {
     let pattern = Pattern::new(r"(?:([✓✗]) )?(?:(\w+)|\{ (.*) \})\.+: (.*)");
     let mut parent = "";
     let fields = lines.read_fields(|line| {
@@ -97,8 +100,8 @@ fn read_metrics<'a>(
         Some((name.clone(), is_readable.then_some((name, line, K6Metric { values, thresholds }))))
     });
     for (name, line, metric) in fields {
-        sources.insert(name.clone(), line);
-        metrics.insert(name, metric);
+        summary.sources.insert(name.clone(), line);
+        summary.metrics.insert(name, metric);
     }
 }
 
@@ -123,77 +126,103 @@ fn read_thresholds(lines: &Lines<'_>, metrics: &mut K6MetricMap) {
     }
 }
 
-fn read_k6(lines: &Lines<'_>) -> ToolRun {
-    let mut metrics = K6MetricMap::new();
-    let mut sources = BTreeMap::new();
-    let mut scenarios = Vec::new();
-    // The legacy summary has its groups first, and they have no metrics.
-    let has_sections = lines.has("█ (TOTAL RESULTS|SCENARIO:)");
-    let (totals, sections) = lines.sections(if has_sections { "█ |↳ GROUP:" } else { "" });
-    read_metrics(&totals, "", &mut metrics, &mut sources);
-    for section in &sections {
-        match section.all[0].text.split_once("SCENARIO: ") {
-            Some((_, name)) => {
-                read_metrics(section, &format!("{{scenario:{name}}}"), &mut metrics, &mut sources);
-                scenarios.push(name);
+/// The metrics of a printed summary.
+#[derive(Default)]
+struct Summary<'a> {
+    metrics: K6MetricMap,
+    /// The line of each metric.
+    sources: BTreeMap<String, &'a Line>,
+    scenarios: Vec<&'a str>,
+}
+
+impl<'a> Summary<'a> {
+    fn read(lines: &Lines<'a>) -> Summary<'a> {
+        let mut summary = Summary::default();
+        // The legacy summary has its groups first, and they have no metrics.
+        let has_sections = lines.has("█ (TOTAL RESULTS|SCENARIO:)");
+        let (totals, sections) = lines.sections(if has_sections { "█ |↳ GROUP:" } else { "" });
+        read_metrics(&totals, "", &mut summary);
+        for section in &sections {
+            let heading = heading_of(section);
+            if let Some((_, name)) = heading.split_once("SCENARIO: ") {
+                read_metrics(section, &format!("{{scenario:{name}}}"), &mut summary);
+                summary.scenarios.push(name);
+            } else if heading.ends_with("TOTAL RESULTS") {
+                read_metrics(section, "", &mut summary);
             }
-            None if section.all[0].text.ends_with("TOTAL RESULTS") => {
-                read_metrics(section, "", &mut metrics, &mut sources);
-            }
-            None => {}
         }
+        if let Some(section) =
+            sections.iter().find(|section| heading_of(section).ends_with("THRESHOLDS"))
+        {
+            read_thresholds(section, &mut summary.metrics);
+        }
+        summary
     }
-    if let Some(section) =
-        sections.iter().find(|section| section.all[0].text.ends_with("THRESHOLDS"))
-    {
-        read_thresholds(section, &mut metrics);
-    }
-    let take = |name: &str, statistic: &str| {
-        let value = metrics.get(name)?.first_value_named(&[statistic])?;
-        sources.get(name)?.is_compared.set(true);
+
+    /// A statistic of a metric. Marks the metric's line as compared.
+    fn compared_value(&self, name: &str, statistic: &str) -> Option<f64> {
+        let value = self.metrics.get(name)?.first_value_named(&[statistic])?;
+        self.sources.get(name)?.is_compared.set(true);
         Some(value)
-    };
-    let mut values = Vec::from(
-        ["http_reqs", "iterations"].map(|name| Some(MetricValue::rate(name, take(name, "rate")?))),
-    );
-    // The phases of a request are parts of its duration, and an iteration includes the sleeps.
-    let has_requests = metrics.keys().any(|name| name.ends_with("_req_duration"));
-    let is_compared = |name: &&String| {
-        let is_part = name.starts_with("http_req_") && *name != "http_req_duration"
-            || *name == "iteration_duration" && has_requests;
-        !is_part && !name.contains('{')
-    };
-    let mut trends =
-        Vec::from_iter(metrics.keys().filter(is_compared).map(|name| (name.clone(), name.clone())));
-    let of_scenario = |name| {
-        (format!("http_req_duration{{scenario:{name}}}"), format!("{name}: http_req_duration"))
-    };
-    trends.extend(scenarios.iter().filter(|_| scenarios.len() > 1).map(of_scenario));
-    for (name, label) in trends {
-        for statistics in [
-            &[("med", MEDIAN_QUANTILE), ("avg", MEDIAN_QUANTILE)][..],
-            &[("p(95)", 0.95), ("p(99)", 0.99), ("p(90)", 0.9)],
-        ] {
-            values.push(statistics.iter().find_map(|(statistic, p)| {
-                Some(MetricValue::latency(
-                    format!("{label} {statistic}"),
-                    take(&name, statistic)? * US_PER_MS,
-                    *p,
-                ))
-            }));
-        }
     }
-    let failed_checks =
-        take("checks_failed", "rate").or_else(|| Some(1.0 - take("checks", "rate")?));
+
+    fn compared_rate(&self, name: &str) -> Option<MetricValue> {
+        Some(MetricValue::rate(name, self.compared_value(name, "rate")?))
+    }
+
+    /// The typical and the tail latency of each trend, and of each scenario if there are several.
+    fn compared_latencies(&self) -> Vec<Option<MetricValue>> {
+        let has_requests = self.metrics.keys().any(|name| name.ends_with("_req_duration"));
+        let mut values = Vec::new();
+        for name in self.metrics.keys() {
+            // The phases of a request are parts of its duration, and an iteration includes the sleeps.
+            let is_phase = name.starts_with("http_req_") && name != "http_req_duration";
+            let is_iteration = name == "iteration_duration" && has_requests;
+            let is_submetric = name.contains('{');
+            if !is_phase && !is_iteration && !is_submetric {
+                values.extend(self.latencies_of_trend(name, name));
+            }
+        }
+        if self.scenarios.len() > 1 {
+            for scenario in &self.scenarios {
+                let name = format!("http_req_duration{{scenario:{scenario}}}");
+                values.extend(
+                    self.latencies_of_trend(&name, &format!("{scenario}: http_req_duration")),
+                );
+            }
+        }
+        values
+    }
+
+    fn latencies_of_trend(&self, name: &str, label: &str) -> [Option<MetricValue>; 2] {
+        [TYPICAL_STATISTICS, TAIL_STATISTICS].map(|statistics| {
+            statistics.iter().find_map(|(statistic, quantile)| {
+                let us = self.compared_value(name, statistic)? * US_PER_MS;
+                Some(MetricValue::latency(format!("{label} {statistic}"), us, *quantile))
+            })
+        })
+    }
+}
+
+fn heading_of<'a>(section: &Lines<'a>) -> &'a str {
+    section.all.first().copied().map_or("", |line| line.text.as_str())
+}
+
+fn read_k6(lines: &Lines<'_>) -> ToolRun {
+    let summary = Summary::read(lines);
+    let mut values = vec![summary.compared_rate("http_reqs"), summary.compared_rate("iterations")];
+    values.extend(summary.compared_latencies());
+    let failed_checks = summary
+        .compared_value("checks_failed", "rate")
+        .or_else(|| Some(1.0 - summary.compared_value("checks", "rate")?));
     values.push(
         failed_checks.map(|share| MetricValue::failure_percentage("failed checks", share.max(0.0))),
     );
-    values.push(
-        take("dropped_iterations", "rate")
-            .map(|rate| MetricValue::rate("dropped_iterations", rate).into_failure_metric()),
-    );
-    let failed_share = take("http_req_failed", "rate").map(|share| share.min(1.0));
-    let mut draft = draft_from_metrics("output", &metrics).ok();
+    values.push(summary.compared_rate("dropped_iterations").map(MetricValue::into_failure_metric));
+    let failed_share =
+        summary.compared_value("http_req_failed", "rate").map(|share| share.min(1.0));
+
+    let mut draft = draft_from_metrics("output", &summary.metrics).ok();
     if let Some(draft) = &mut draft {
         if let Some(share) = failed_checks.filter(|share| *share > 0.0) {
             draft.add_uncounted_failures(
@@ -202,7 +231,7 @@ fn read_k6(lines: &Lines<'_>) -> ToolRun {
             );
         }
         if lines.has(r".*http_req_duration\.+: .*=0\.0\ds") {
-            super::note_coarse_latencies(draft, 10_000.0);
+            super::note_coarse_latencies(draft, SECONDS_STEP_US);
         }
     }
     ToolRun { values, failed_share, drafts: Vec::from_iter(draft), ..ToolRun::default() }

@@ -25,18 +25,18 @@ fn read_locust(lines: &Lines<'_>) -> ToolRun {
             lines.compared().read_fields(|line| Some((line.number, Some(pattern.groups(line)?))));
         rows.into_iter().next_back().unwrap_or_default()
     };
-    // Requests, failures, average, and requests per second.
     let totals = last_row(r"Aggregated (\d+) (\d+)\([\d.]+%\) \| (\d+) \d+ \d+ \d+ \| ([\d.]+)");
-    let column = |index: usize| parse_decimal(totals.get(index)?);
+    let [requests, failures, mean_ms, rate]: [Option<f64>; 4] =
+        std::array::from_fn(|index| parse_decimal(totals.get(index)?));
     let p95 = last_row(r"Aggregated(?: \d+){5} (\d+)(?: \d+){6}$").pop().and_then(parse_decimal);
     ToolRun {
         values: vec![
-            column(3).map(|rate| MetricValue::rate("req/s", rate)),
-            column(2).map(|ms| MetricValue::latency("Avg", ms * US_PER_MS, MEDIAN_QUANTILE)),
+            rate.map(|rate| MetricValue::rate("req/s", rate)),
+            mean_ms.map(|ms| MetricValue::latency("Avg", ms * US_PER_MS, MEDIAN_QUANTILE)),
             p95.map(|ms| MetricValue::latency("95%", ms * US_PER_MS, 0.95)),
         ],
-        failed_share: column(1)
-            .zip(column(0))
+        failed_share: failures
+            .zip(requests)
             .and_then(|(failed, total)| failed_fraction(failed, total)),
         ..ToolRun::default()
     }

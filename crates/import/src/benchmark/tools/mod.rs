@@ -21,6 +21,9 @@ use crate::draft::{RunDraft, SourceInfo};
 
 const US_PER_MS: f64 = 1e3;
 
+/// From a microsecond to about three years.
+const PLAUSIBLE_DURATION_S: std::ops::Range<f64> = 1e-6..1e8;
+
 /// Its patterns match the beginning of a line.
 pub(super) struct Tool {
     pub name: &'static str,
@@ -120,7 +123,8 @@ fn new_draft(
     tool: &'static str,
     unit: &'static str,
     latency: &'static str,
-    [count, rate]: [f64; 2],
+    count: f64,
+    rate: f64,
 ) -> Option<RunDraft> {
     let mut draft = RunDraft::new(SourceInfo {
         tool,
@@ -131,15 +135,17 @@ fn new_draft(
         latency,
     });
     draft.duration_s = Some(count / rate);
-    (1e-6..1e8).contains(&(count / rate)).then_some(draft)
+    PLAUSIBLE_DURATION_S.contains(&(count / rate)).then_some(draft)
 }
 
 /// Warns if the duration differs from the one that other lines give. An output may be cut off in
 /// the middle of a number.
 fn check_duration(draft: &mut RunDraft, other_s: Option<f64>) {
     const MAX_RATIO: f64 = 1.5;
+    /// The printed duration of a very short run is mostly rounding.
+    const SLACK_S: f64 = 0.1;
     let Some((own_s, other_s)) = draft.duration_s.zip(other_s) else { return };
-    if own_s.max(other_s) > MAX_RATIO * own_s.min(other_s) + 0.1 {
+    if own_s.max(other_s) > MAX_RATIO * own_s.min(other_s) + SLACK_S {
         draft.warn_of_loss(format!(
             "Its count, rate and duration disagree: it has lasted {own_s:.1} s or {other_s:.1} s. The first is used."
         ));

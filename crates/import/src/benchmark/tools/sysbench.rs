@@ -7,6 +7,7 @@ use fwit_run_file::import_source::OmissionCorrection;
 use super::{Tool, ToolRun, mean_us, new_draft, whole_percentiles, whole_us};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
 use crate::benchmark::text::{Lines, first_number, parse_time_us};
+use crate::draft::{OpNodeIndex, RunDraft};
 use crate::tools::json_summary::ReportedLatency;
 
 pub(in crate::benchmark) const SYSBENCH: Tool = Tool {
@@ -46,6 +47,14 @@ fn parse_count_and_rate(text: &str) -> Option<(f64, f64)> {
     first_number(text).zip(first_number(text.split_once('(')?.1))
 }
 
+/// The percentile that `--percentile` chose.
+struct TailLatency<'a> {
+    label: &'a str,
+    percent: f64,
+    us: f64,
+}
+
+/// `report` is the part of the run's `lines` since the last checkpoint, which covers `seconds`.
 fn read_report(lines: &Lines<'_>, report: &Lines<'_>, seconds: Option<f64>) -> ToolRun {
     let compared = report.compared();
     let counted = |name: &str| compared.value(&format!("{name}:"), parse_count_and_rate);
@@ -60,48 +69,32 @@ fn read_report(lines: &Lines<'_>, report: &Lines<'_>, seconds: Option<f64>) -> T
     });
     let tail = compared.rows(r"(approx\. )?\d+(th)? percentile:", |label, text| {
         let percent = label.trim_matches(|c: char| !c.is_ascii_digit());
-        Some((label.trim_end_matches(':'), first_number(percent)?, time_us(text)?))
+        Some(TailLatency {
+            label: label.trim_end_matches(':'),
+            percent: first_number(percent)?,
+            us: time_us(text)?,
+        })
     });
     let mean = compared.value("avg:", time_us);
     let latency = "of an event, such as a transaction with its retries";
     let rate = per_second.as_ref().map_or(0.0, |rate| rate.value);
-    let mut draft = new_draft("sysbench", "two decimals of ms", latency, [events, rate]);
+    let mut draft = new_draft("sysbench", "two decimals of ms", latency, events, rate);
     if let Some(draft) = &mut draft {
-        let test = ["SQL", "CPU", "File", "memory"]
-            .into_iter()
-            .rfind(|test| lines.has(&format!("(Running )?{test} (statistics|speed|operations)")));
-        let is_write = lines.has("(write|writes/s): [1-9]|operation: write");
-        let kind = if is_write { OperationKind::Write } else { OperationKind::Read };
-        let op_node = draft.op_node_index("event", kind, "");
+        let op_node = add_settings(draft, lines);
         draft.add_requests(op_node, RequestOutcome::Ok, events as u64);
-        draft.version = lines
-            .rows(r"sysbench \d[^ :]*", |banner, _| banner.rsplit(' ').next().map(String::from))
-            .pop();
-        draft.clients_planned = lines.number("Number of threads:").map(|n| n as u32);
-        draft.offered_per_s = lines.number("Target transaction rate:");
-        if draft.offered_per_s.is_some() {
-            // With a rate, an event's latency includes its time in the queue.
-            draft.source_info.corrected = OmissionCorrection::Corrected;
-        }
-        draft.environment.extend(test.map(|test| ("test".into(), test.into())));
         let min = report.value("min:", time_us).map(|us| (0.0, us));
         let reported = ReportedLatency {
             count: events as u64,
             // The sum has more digits than the mean.
             mean_us: mean_us(report.value("sum:", time_us).map(|sum| sum / events).or(mean)),
             max_us: report.value("max:", time_us).and_then(whole_us),
-            percentiles: whole_percentiles(tail.iter().map(|(_, p, us)| (*p, *us)).chain(min)),
+            percentiles: whole_percentiles(
+                tail.iter().map(|tail| (tail.percent, tail.us)).chain(min),
+            ),
             ..ReportedLatency::default()
         };
         reported.add_for_sole_operation(draft, op_node);
-        for name in ["ignored errors", "reconnects"] {
-            if let Some(count) = report.number(&format!("{name}:")).filter(|count| *count > 0.0) {
-                draft.add_uncounted_failures(
-                    "retried errors",
-                    format!("sysbench reports {count} {name}. It retried those events, which count as successful."),
-                );
-            }
-        }
+        add_retried_errors(draft, report);
     }
     let values = vec![
         per_second,
@@ -110,9 +103,41 @@ fn read_report(lines: &Lines<'_>, report: &Lines<'_>, seconds: Option<f64>) -> T
         file_rate("writes/s"),
         file_rate("fsyncs/s"),
         mean.map(|us| MetricValue::latency("avg", us, MEDIAN_QUANTILE)),
-        tail.first().map(|(name, p, us)| MetricValue::latency(*name, *us, p / 100.0)),
+        tail.first().map(|tail| MetricValue::latency(tail.label, tail.us, tail.percent / 100.0)),
         // sysbench retries these transactions, so they are compared, but do not fail the period.
         rate_of("ignored errors").map(MetricValue::into_failure_metric),
     ];
     ToolRun { values, drafts: Vec::from_iter(draft), ..ToolRun::default() }
+}
+
+/// Returns the run's only operation.
+fn add_settings(draft: &mut RunDraft, lines: &Lines<'_>) -> OpNodeIndex {
+    let test = ["SQL", "CPU", "File", "memory"]
+        .into_iter()
+        .rfind(|test| lines.has(&format!("(Running )?{test} (statistics|speed|operations)")));
+    let is_write = lines.has("(write|writes/s): [1-9]|operation: write");
+    let kind = if is_write { OperationKind::Write } else { OperationKind::Read };
+    let op_node = draft.op_node_index("event", kind, "");
+    draft.version = lines
+        .rows(r"sysbench \d[^ :]*", |banner, _| banner.rsplit(' ').next().map(String::from))
+        .pop();
+    draft.clients_planned = lines.number("Number of threads:").map(|n| n as u32);
+    draft.offered_per_s = lines.number("Target transaction rate:");
+    if draft.offered_per_s.is_some() {
+        // With a rate, an event's latency includes its time in the queue.
+        draft.source_info.corrected = OmissionCorrection::Corrected;
+    }
+    draft.environment.extend(test.map(|test| ("test".into(), test.into())));
+    op_node
+}
+
+fn add_retried_errors(draft: &mut RunDraft, report: &Lines<'_>) {
+    for name in ["ignored errors", "reconnects"] {
+        if let Some(count) = report.number(&format!("{name}:")).filter(|count| *count > 0.0) {
+            let warning = format!(
+                "sysbench reports {count} {name}. It retried those events, which count as successful."
+            );
+            draft.add_uncounted_failures("retried errors", warning);
+        }
+    }
 }

@@ -41,6 +41,9 @@ const TITLE: &str = r".*Running \S+ test @ ";
 /// not calibrated.
 const MIN_CALIBRATED_DURATION_S: f64 = 10.5;
 
+/// Half a hundredth of a minute or an hour, relative to one.
+const MAX_DURATION_ROUNDING: f64 = 0.005;
+
 /// Latencies, measured either from the scheduled time or from sending.
 #[derive(Debug, Default)]
 struct LatencyDistribution {
@@ -49,6 +52,16 @@ struct LatencyDistribution {
 }
 
 impl LatencyDistribution {
+    fn detail(&self) -> LatencyDetail {
+        if !self.spectrum.is_empty() {
+            LatencyDetail::Histogram
+        } else if !self.percentiles.is_empty() {
+            LatencyDetail::Percentiles
+        } else {
+            LatencyDetail::Means
+        }
+    }
+
     /// The spectrum, with the percentiles that are printed above it.
     fn spectrum_with_percentiles(&self) -> PercentileTable {
         let mut spectrum = self.spectrum.clone();
@@ -57,6 +70,14 @@ impl LatencyDistribution {
             .for_each(|(p, us)| spectrum.insert_percentile(*p, *us as f64 / 1e3));
         spectrum
     }
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct SocketErrors {
+    connect: u64,
+    read: u64,
+    write: u64,
+    timeout: u64,
 }
 
 #[derive(Debug, Default)]
@@ -70,8 +91,7 @@ struct WrkTestOutput {
     uncorrected: LatencyDistribution,
     requests: Option<u64>,
     duration_s: Option<f64>,
-    /// Numbers of errors: connect, read, write, timeout.
-    socket_errors: [u64; 4],
+    socket_errors: SocketErrors,
     status_errors: u64,
     rate: Option<f64>,
 }
@@ -95,10 +115,15 @@ fn read_distribution(lines: &Lines<'_>) -> LatencyDistribution {
 }
 
 /// `connect 0, read 3, write 0, timeout 12`
-fn parse_socket_errors(list: &str) -> Option<[u64; 4]> {
+fn parse_socket_errors(list: &str) -> Option<SocketErrors> {
     let count =
         |name: &str| parse_decimal(list.split(", ").find_map(|part| part.strip_prefix(name))?);
-    Some([count("connect")?, count("read")?, count("write")?, count("timeout")?].map(|n| n as u64))
+    Some(SocketErrors {
+        connect: count("connect")? as u64,
+        read: count("read")? as u64,
+        write: count("write")? as u64,
+        timeout: count("timeout")? as u64,
+    })
 }
 
 fn read_test(lines: &Lines<'_>) -> WrkTestOutput {
@@ -149,34 +174,8 @@ impl WrkTestOutput {
     }
 
     fn build_draft(&self, block: &LatencyDistribution, corrected: OmissionCorrection) -> RunDraft {
-        let carries = match block {
-            LatencyDistribution { spectrum, .. } if !spectrum.is_empty() => {
-                LatencyDetail::Histogram
-            }
-            LatencyDistribution { percentiles, .. } if !percentiles.is_empty() => {
-                LatencyDetail::Percentiles
-            }
-            LatencyDistribution { .. } => LatencyDetail::Means,
-        };
-        let latency = match corrected {
-            OmissionCorrection::Corrected
-                if self.duration_s.is_some_and(|s| s < MIN_CALIBRATED_DURATION_S) =>
-            {
-                "from when a request was due to the end of its response; requests with a response"
-            }
-            OmissionCorrection::Corrected => {
-                "from when a request was due to the end of its response; requests with a response after the \
-                 first ten seconds, in which wrk2 calibrates"
-            }
-            OmissionCorrection::Uncorrected => {
-                "from when a request was sent to the end of its response; requests with a response after the \
-                 first ten seconds, in which wrk2 calibrates"
-            }
-            OmissionCorrection::Unknown => {
-                "from when a request was sent to the end of its response, if that came in time; wrk adds \
-                 an estimate for coordinated omission"
-            }
-        };
+        let carries = block.detail();
+        let latency = self.describe_latency(corrected);
         let format = if self.is_wrk2 { "wrk2 output" } else { "output" };
         let unit =
             if carries == LatencyDetail::Histogram { "ms" } else { "two decimals of µs, ms or s" };
@@ -213,20 +212,46 @@ impl WrkTestOutput {
         if carries == LatencyDetail::Means {
             draft.warn("wrk ran without --latency: there are no percentiles.");
         }
-        let by_rate = self.requests.zip(self.rate.filter(|rate| *rate > 0.0));
-        let by_rate_s = by_rate.map(|(count, rate)| count as f64 / rate);
-        super::check_duration(&mut draft, by_rate_s);
-        // From a minute on, wrk prints the duration in hundredths of a minute or an hour.
-        if let Some((printed_s, by_rate_s)) = self.duration_s.zip(by_rate_s)
-            && printed_s >= 60.0
-            && (printed_s - by_rate_s).abs() <= 0.005 * printed_s
-        {
-            draft.duration_s = Some(by_rate_s);
-        }
+        self.check_and_refine_duration(&mut draft);
         if self.rate.is_none() {
             draft.warn_of_loss("It is cut off before “Requests/sec”: figures are missing.");
         }
         draft
+    }
+
+    fn describe_latency(&self, corrected: OmissionCorrection) -> &'static str {
+        match corrected {
+            OmissionCorrection::Corrected
+                if self.duration_s.is_some_and(|s| s < MIN_CALIBRATED_DURATION_S) =>
+            {
+                "from when a request was due to the end of its response; requests with a response"
+            }
+            OmissionCorrection::Corrected => {
+                "from when a request was due to the end of its response; requests with a response after the \
+                 first ten seconds, in which wrk2 calibrates"
+            }
+            OmissionCorrection::Uncorrected => {
+                "from when a request was sent to the end of its response; requests with a response after the \
+                 first ten seconds, in which wrk2 calibrates"
+            }
+            OmissionCorrection::Unknown => {
+                "from when a request was sent to the end of its response, if that came in time; wrk adds \
+                 an estimate for coordinated omission"
+            }
+        }
+    }
+
+    fn check_and_refine_duration(&self, draft: &mut RunDraft) {
+        let by_rate = self.requests.zip(self.rate.filter(|rate| *rate > 0.0));
+        let by_rate_s = by_rate.map(|(count, rate)| count as f64 / rate);
+        super::check_duration(draft, by_rate_s);
+        // From a minute on, wrk prints the duration in hundredths of a minute or an hour.
+        if let Some((printed_s, by_rate_s)) = self.duration_s.zip(by_rate_s)
+            && printed_s >= 60.0
+            && (printed_s - by_rate_s).abs() <= MAX_DURATION_ROUNDING * printed_s
+        {
+            draft.duration_s = Some(by_rate_s);
+        }
     }
 
     /// Counts the requests. Returns the number of requests that the latencies cover.
@@ -240,7 +265,7 @@ impl WrkTestOutput {
         if self.requests.is_none() && all > 0 {
             draft.warn("It does not say how many requests there were: those with a latency count.");
         }
-        let [connect, read, write, timeout] = self.socket_errors;
+        let SocketErrors { connect, read, write, timeout } = self.socket_errors;
         // wrk's request count includes responses that timed out. wrk2 instead checks every two
         // seconds, and counts how often a connection had waited too long.
         let failed = self.status_errors.min(all);
