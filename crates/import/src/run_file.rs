@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use fwit_analysis::run::view::{GeneratorHealth, HealthVerdict};
+use fwit_analysis::run::view::{ErrorGroup, GeneratorHealth, HealthVerdict};
 use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
@@ -14,12 +14,32 @@ use fwit_run_file::histogram_codec;
 use fwit_run_file::import_source::file_stem;
 use fwit_run_file::import_source::{IMPORTED_PROTOCOL, ImportSource, ReportedSummary};
 
-use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
+use crate::draft::{MAX_SERIES_SECONDS, RunDraft, TimedErrorGroup};
 use crate::error::ImportError;
 use crate::units::format_rfc3339;
 
 /// Longest accepted run, s: a year.
 const MAX_DURATION_S: f64 = 366.0 * 86_400.0;
+/// A shorter gap between requests is no pause between runs.
+const MIN_PAUSE_S: i64 = 30;
+/// A pause is also at least this many times as long as the run's typical gap.
+const MIN_PAUSE_IN_TYPICAL_GAPS: i64 = 10;
+/// A run is sparse if its seconds with requests have fewer than this on average.
+const SPARSE_REQUESTS_PER_SECOND: u64 = 3;
+
+/// From one second with requests to the next.
+struct Gap {
+    from_s: i64,
+    length_s: i64,
+}
+
+/// Pauses that suggest that a file has several runs.
+struct LongPauses {
+    /// The time before the first pause.
+    active_before: Micros,
+    count: usize,
+    total: Micros,
+}
 
 impl RunDraft {
     /// Builds the run file. `source_file_name` is the name of the imported file.
@@ -29,23 +49,8 @@ impl RunDraft {
             let format = format!("{} {}", self.source_info.tool, self.source_info.format);
             return Err(ImportError::no_requests(&format, "it counts none"));
         }
-        if let Some((from, count, length)) = self.summarize_long_pauses() {
-            let pauses = if count == 1 { "a pause" } else { &format!("{count} pauses") };
-            self.warn(format!(
-                "It has {pauses} of {length} without requests: the file may have several runs, of which \
-                 the first is {from} long. Rates include the time without requests."
-            ));
-        }
-        // Tools round percentiles up, but not that far.
-        let exceeds_max = |summary: &ReportedSummary| {
-            summary
-                .max_us
-                .zip(summary.percentiles.last())
-                .is_some_and(|(max, (_, us))| *us / 2 > max.saturating_add(1_000))
-        };
-        if self.reported_summaries.iter().any(exceeds_max) {
-            self.warn_of_loss("A percentile is above the maximum, which is shown instead.");
-        }
+        self.warn_about_implausible_data();
+
         let (start_us, shift) = self.start_us_and_shift_s();
         let measured_s = self.measured_duration_s();
         let name = if self.name.trim().is_empty() {
@@ -57,18 +62,7 @@ impl RunDraft {
         let nodes: Vec<String> = node_files.iter().map(|node| node.name.clone()).collect();
         let series = self.build_time_series_record(shift);
         let effective = self.mean_in_flight(measured_s);
-        let mut errors = Vec::with_capacity(self.errors.len());
-        for (mut group, span) in std::mem::take(&mut self.errors) {
-            let since = |us: i64| us.saturating_sub(start_us).max(0).unsigned_abs();
-            group.first_us = since(span[0]);
-            group.last_us = since(span[1]).max(since(span[0]));
-            for sample in &mut group.samples {
-                let at = i64::try_from(sample.at_us).unwrap_or(i64::MAX);
-                sample.at_us = since(at);
-            }
-            errors.push(group);
-        }
-        errors.sort_by_key(|group| std::cmp::Reverse(group.count));
+        let errors = self.take_error_groups(start_us);
         let started_us = self.started_us.unwrap_or(start_us).max(0);
         let finished_us = started_us.saturating_add((measured_s * 1e6) as i64);
         let planned = self.script_results.take();
@@ -118,29 +112,69 @@ impl RunDraft {
         Ok(run)
     }
 
-    /// If long pauses make up more than a quarter of the run, returns the time before the first
-    /// pause, the number of pauses and their total length.
-    fn summarize_long_pauses(&self) -> Option<(Micros, usize, Micros)> {
-        const MIN_PAUSE_S: i64 = 30;
+    fn warn_about_implausible_data(&mut self) {
+        if let Some(LongPauses { active_before, count, total }) = self.find_long_pauses() {
+            let pauses = if count == 1 { "a pause" } else { &format!("{count} pauses") };
+            self.warn(format!(
+                "It has {pauses} of {total} without requests: the file may have several runs, of which \
+                 the first is {active_before} long. Rates include the time without requests."
+            ));
+        }
+        if self.reported_summaries.iter().any(has_percentile_above_max) {
+            self.warn_of_loss("A percentile is above the maximum, which is shown instead.");
+        }
+    }
+
+    /// `None` unless long pauses make up more than a quarter of the run.
+    fn find_long_pauses(&self) -> Option<LongPauses> {
         let first = self.seconds.first_key_value()?.0;
         let last = self.seconds.last_key_value()?.0;
-        let pairs = self.seconds.keys().zip(self.seconds.keys().skip(1));
-        let gaps: Vec<(i64, i64)> = pairs.map(|(a, b)| (*a, b - a)).collect();
-        let mut sorted: Vec<i64> = gaps.iter().map(|(_, length)| *length).collect();
-        sorted.sort_unstable();
-        // A sparse run has long gaps between all of its requests.
-        let is_sparse = self.request_count() < 3 * self.seconds.len() as u64;
-        let typical_gap = sorted
-            .get(sorted.len() / 4)
-            .filter(|_| is_sparse && sorted.len() > 3)
-            .copied()
-            .unwrap_or(1);
-        let is_pause = |(_, length): &&(i64, i64)| *length >= MIN_PAUSE_S.max(10 * typical_gap);
-        let pauses: Vec<&(i64, i64)> = gaps.iter().filter(is_pause).collect();
-        let total: i64 = pauses.iter().map(|(_, length)| length).sum();
-        let micros = |s: i64| Micros::from_secs(s as f64);
-        let (from, _) = pauses.first()?;
-        (total * 4 > last - first).then(|| (micros(from - first + 1), pauses.len(), micros(total)))
+        let neighbours = self.seconds.keys().zip(self.seconds.keys().skip(1));
+        let mut gaps =
+            Vec::from_iter(neighbours.map(|(from, to)| Gap { from_s: *from, length_s: to - from }));
+
+        let min_pause_s = MIN_PAUSE_S.max(MIN_PAUSE_IN_TYPICAL_GAPS * self.typical_gap_s(&gaps));
+        gaps.retain(|gap| gap.length_s >= min_pause_s);
+        let first_pause = gaps.first()?;
+        let total_s: i64 = gaps.iter().map(|gap| gap.length_s).sum();
+        if total_s * 4 <= last - first {
+            return None;
+        }
+        Some(LongPauses {
+            active_before: Micros::from_secs((first_pause.from_s - first + 1) as f64),
+            count: gaps.len(),
+            total: Micros::from_secs(total_s as f64),
+        })
+    }
+
+    /// One second, unless the run is sparse: then there are long gaps between all of its requests,
+    /// and their lower quartile is used.
+    fn typical_gap_s(&self, gaps: &[Gap]) -> i64 {
+        let is_sparse =
+            self.request_count() < SPARSE_REQUESTS_PER_SECOND * self.seconds.len() as u64;
+        let quartile = gaps.len() / 4;
+        if !is_sparse || quartile == 0 {
+            return 1;
+        }
+        let mut lengths = Vec::from_iter(gaps.iter().map(|gap| gap.length_s));
+        lengths.sort_unstable();
+        lengths[quartile]
+    }
+
+    /// The error groups, the most frequent first, with their times counted from `start_us`.
+    fn take_error_groups(&mut self, start_us: i64) -> Vec<ErrorGroup> {
+        let since_start = |us: i64| us.saturating_sub(start_us).max(0).unsigned_abs();
+        let mut groups = Vec::with_capacity(self.errors.len());
+        for TimedErrorGroup { mut group, first_us, last_us } in std::mem::take(&mut self.errors) {
+            group.first_us = since_start(first_us);
+            group.last_us = since_start(last_us).max(since_start(first_us));
+            for sample in &mut group.samples {
+                sample.at_us = since_start(i64::try_from(sample.at_us).unwrap_or(i64::MAX));
+            }
+            groups.push(group);
+        }
+        groups.sort_by_key(|group| std::cmp::Reverse(group.count));
+        groups
     }
 
     fn build_import_source(&self, source_file_name: &str) -> ImportSource {
@@ -230,9 +264,7 @@ impl RunDraft {
             if !(0..=MAX_SERIES_SECONDS).contains(&at) {
                 continue;
             }
-            let ops = second.ops.iter().map(|(op, sums)| {
-                (self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(), sums.clone())
-            });
+            let ops = second.ops.iter().map(|(op, sums)| (self.op_name_at(*op), sums.clone()));
             seconds.push(PerSecondRecord {
                 flows: Default::default(),
                 t_s: u32::try_from(at).unwrap_or_default(),
@@ -254,7 +286,7 @@ impl RunDraft {
                     mean_us: histogram_codec::round_to_three_decimals(m.mean_us),
                     sd_us: histogram_codec::round_to_three_decimals(sd),
                 };
-                (self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(), file)
+                (self.op_name_at(*op), file)
             });
             let named = |node: &&String| *node != "unknown";
             let only = || if nodes.len() == 1 { nodes.first() } else { None };
@@ -269,6 +301,14 @@ impl RunDraft {
         };
         self.clients.iter().map(client_file).collect()
     }
+}
+
+/// Tools round percentiles up, but not to more than twice the maximum plus a millisecond.
+fn has_percentile_above_max(summary: &ReportedSummary) -> bool {
+    let (Some(max_us), Some((_, highest_us))) = (summary.max_us, summary.percentiles.last()) else {
+        return false;
+    };
+    *highest_us / 2 > max_us.saturating_add(1_000)
 }
 
 /// An ID that is the same whenever the same file is opened.

@@ -22,8 +22,15 @@ const MAX_TRACKED_NODES: usize = 100;
 #[derive(Clone, Debug, Default)]
 pub struct ScriptPlanAndHopCounts {
     plan: Option<(PlanFile, Box<Plan>)>,
-    /// Per node key: hops in the measured window, and status requests.
-    hops: BTreeMap<String, [u64; 2]>,
+    /// By the node's name in the draft.
+    nodes: BTreeMap<String, NodeCounts>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct NodeCounts {
+    /// In the measured window.
+    hops: u64,
+    status_requests: u64,
 }
 
 impl ScriptPlanAndHopCounts {
@@ -56,22 +63,23 @@ impl ScriptPlanAndHopCounts {
 
     /// Counts a hop that reached a node in the measured window.
     pub fn count_hop(&mut self, node: &str) {
-        if let Some(hops) = entry_within_node_limit(&mut self.hops, node) {
-            hops[0] += 1;
+        if let Some(counts) = entry_within_node_limit(&mut self.nodes, node) {
+            counts.hops += 1;
         }
     }
 
     pub fn count_status_request(&mut self, node: &str) {
-        if let Some(hops) = entry_within_node_limit(&mut self.hops, node) {
-            hops[1] += 1;
+        if let Some(counts) = entry_within_node_limit(&mut self.nodes, node) {
+            counts.status_requests += 1;
         }
     }
 
     /// Adds the plan, hop counts and threshold results to the run that was built from the draft.
     pub(crate) fn apply_to_run(self, run: &mut RunFile) {
-        let hops_of = |key: &str| self.hops.get(key).copied().unwrap_or_default();
         for node in &mut run.nodes {
-            [node.hops, node.status_requests] = hops_of(&node.name);
+            let counts = self.nodes.get(&node.name).copied().unwrap_or_default();
+            node.hops = counts.hops;
+            node.status_requests = counts.status_requests;
         }
         let Some((file, plan)) = self.plan else { return };
         run.plan = file;

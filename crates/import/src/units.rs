@@ -4,12 +4,18 @@
 
 pub use fwit_run_file::timestamp::{format_rfc3339, parse_rfc3339_to_epoch_us};
 
-/// A unit's name, and its length in µs.
-pub type TimeUnit = (&'static str, f64);
-pub const SECONDS: TimeUnit = ("s", 1e6);
-pub const MILLISECONDS: TimeUnit = ("ms", 1e3);
-pub const MICROSECONDS: TimeUnit = ("µs", 1.0);
-pub const NANOSECONDS: TimeUnit = ("ns", 1e-3);
+/// A unit in which a tool writes times.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct TimeUnit {
+    /// As shown to the user.
+    pub name: &'static str,
+    pub length_us: f64,
+}
+
+pub const SECONDS: TimeUnit = TimeUnit { name: "s", length_us: 1e6 };
+pub const MILLISECONDS: TimeUnit = TimeUnit { name: "ms", length_us: 1e3 };
+pub const MICROSECONDS: TimeUnit = TimeUnit { name: "µs", length_us: 1.0 };
+pub const NANOSECONDS: TimeUnit = TimeUnit { name: "ns", length_us: 1e-3 };
 
 /// One week.
 pub const MAX_LATENCY_US: f64 = 7.0 * 86_400.0 * 1e6;

@@ -19,6 +19,13 @@ impl<T: Read + Seek> ReadSeek for T {}
 pub const MAX_SCANNED_FILES: usize = 100_000;
 /// Maximum unpacked size of one file.
 const MAX_UNPACKED_BYTES: u64 = 16 * 1024 * 1024 * 1024;
+/// Maximum number of archives and compressions around a file.
+const MAX_NESTING_DEPTH: u32 = 3;
+/// The bytes at the start of a file that identify its compression.
+const MAGIC_BYTES: usize = 4;
+const TAR_BLOCK_BYTES: usize = 512;
+/// Where the first block of a tar archive has the word `ustar`.
+const TAR_MAGIC_RANGE: std::ops::Range<usize> = 257..262;
 
 /// Called with the name and the text of each file. Unpacking stops when it returns `false`.
 pub type EntryCallback<'e> = dyn FnMut(&str, Result<Box<dyn Read + '_>, ImportError>) -> bool + 'e;
@@ -170,72 +177,75 @@ fn unpack_stream(
 ) -> bool {
     let mut reader = BufReader::new(reader);
     let head = match reader.fill_buf() {
-        Ok(head) => head.get(..head.len().min(4)).unwrap_or_default().to_vec(),
+        Ok(head) => head.get(..head.len().min(MAGIC_BYTES)).unwrap_or_default().to_vec(),
         Err(error) => {
             return on_entry(name, Err(convert_io_error(&error)));
         }
     };
+    if depth > MAX_NESTING_DEPTH {
+        let reason = "It is packed more than three times.";
+        return on_entry(name, Err(ImportError::Unsupported(reason.into())));
+    }
     match head.as_slice() {
-        _ if depth > 3 => on_entry(
-            name,
-            Err(ImportError::Unsupported("It is packed more than three times.".into())),
-        ),
+        // gzip
         [0x1f, 0x8b, ..] => {
-            let plain = SizeLimitedReader {
-                inner: MultiGzDecoder::new(reader),
-                remaining: MAX_UNPACKED_BYTES,
-            };
-            unpack_stream(
-                strip_extension(name, &[".gz", ".gzip"]),
-                Box::new(plain),
-                depth + 1,
-                on_entry,
-            )
+            let plain = SizeLimitedReader::new(MultiGzDecoder::new(reader));
+            let name = strip_extension(name, &[".gz", ".gzip"]);
+            unpack_stream(name, Box::new(plain), depth + 1, on_entry)
         }
         // Zstandard: a frame, or a skippable frame.
         [0x28, 0xb5, 0x2f, 0xfd] | [0x50..=0x5f, 0x2a, 0x4d, 0x18] => {
-            let plain = SizeLimitedReader {
-                inner: ZstdFrameReader { inner: reader, frame: None },
-                remaining: MAX_UNPACKED_BYTES,
-            };
-            unpack_stream(
-                strip_extension(name, &[".zst", ".zstd"]),
-                Box::new(plain),
-                depth + 1,
-                on_entry,
-            )
+            let plain = SizeLimitedReader::new(ZstdFrameReader { inner: reader, frame: None });
+            let name = strip_extension(name, &[".zst", ".zstd"]);
+            unpack_stream(name, Box::new(plain), depth + 1, on_entry)
         }
         [b'P', b'K', 3, 4] if depth > 0 => {
             let reason = "It is a zip in an archive: unpack that first.";
             on_entry(name, Err(ImportError::Unsupported(reason.into())))
         }
+        // The byte order marks of UTF-16.
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] => {
             let text = transcode_utf16(reader);
             on_entry(name, text.map(|text| Box::new(Cursor::new(text)) as Box<dyn Read>))
         }
-        other => {
-            if let Some(packer) = unsupported_compression_name(other) {
-                let reason = format!("It is packed with {packer}: unpack it first.");
-                return on_entry(name, Err(ImportError::Unsupported(reason)));
-            }
-            if let Some(kind) = non_result_file_kind(other) {
-                let reason = format!("This is {kind}: open the file that the load tester wrote.");
-                return on_entry(name, Err(ImportError::Unrelated(reason)));
-            }
-            let mut block = [0; 512];
-            let read = match read_up_to(&mut reader, &mut block) {
-                Ok(read) => read,
-                Err(error) => return on_entry(name, Err(convert_io_error(&error))),
-            };
-            let is_tar = block.get(257..262) == Some(b"ustar");
-            let first = block.get(..read).unwrap_or_default().to_vec();
-            let all = Cursor::new(first).chain(reader);
-            if is_tar {
-                unpack_tar(name, all, depth + 1, on_entry)
-            } else {
-                on_entry(name, Ok(Box::new(all)))
-            }
-        }
+        other => match unreadable_file_error(other) {
+            Some(error) => on_entry(name, Err(error)),
+            None => unpack_tar_or_plain_file(name, reader, depth, on_entry),
+        },
+    }
+}
+
+/// The error for a file whose magic bytes show that it can't be imported.
+fn unreadable_file_error(head: &[u8]) -> Option<ImportError> {
+    if let Some(packer) = unsupported_compression_name(head) {
+        let reason = format!("It is packed with {packer}: unpack it first.");
+        return Some(ImportError::Unsupported(reason));
+    }
+    let kind = non_result_file_kind(head)?;
+    Some(ImportError::Unrelated(format!(
+        "This is {kind}: open the file that the load tester wrote."
+    )))
+}
+
+/// Returns whether to continue after it.
+fn unpack_tar_or_plain_file(
+    name: &str,
+    mut reader: impl Read,
+    depth: u32,
+    on_entry: &mut EntryCallback<'_>,
+) -> bool {
+    let mut block = [0; TAR_BLOCK_BYTES];
+    let read = match read_up_to(&mut reader, &mut block) {
+        Ok(read) => read,
+        Err(error) => return on_entry(name, Err(convert_io_error(&error))),
+    };
+    let is_tar = block.get(TAR_MAGIC_RANGE) == Some(b"ustar");
+    let first = block.get(..read).unwrap_or_default().to_vec();
+    let all = Cursor::new(first).chain(reader);
+    if is_tar {
+        unpack_tar(name, all, depth + 1, on_entry)
+    } else {
+        on_entry(name, Ok(Box::new(all)))
     }
 }
 
@@ -260,6 +270,12 @@ fn transcode_utf16(reader: impl Read) -> Result<Vec<u8>, ImportError> {
 struct SizeLimitedReader<R> {
     inner: R,
     remaining: u64,
+}
+
+impl<R> SizeLimitedReader<R> {
+    fn new(inner: R) -> SizeLimitedReader<R> {
+        SizeLimitedReader { inner, remaining: MAX_UNPACKED_BYTES }
+    }
 }
 
 impl<R: Read> Read for SizeLimitedReader<R> {

@@ -7,11 +7,13 @@
 //! Invariant: memory is bounded. The numbers of operations, nodes, seconds, clients and error
 //! messages are limited. Whatever exceeds a limit is still counted, and reported in a warning.
 
+mod clients;
+mod errors;
 mod slowest;
 
 use std::collections::{BTreeMap, HashMap};
 
-use fwit_analysis::run::view::{ErrorGroup, ErrorSample, SubscriberResults, ThresholdResult};
+use fwit_analysis::run::view::{SubscriberResults, ThresholdResult};
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::OperationSecondStats;
@@ -21,6 +23,8 @@ use fwit_run_file::import_source::{
 use fwit_run_file::measurements::{Measurements, OperationNodeStats, RequestCounts, RunPhase};
 use fwit_stats::histogram::record_latency;
 
+pub(crate) use self::clients::ClientStats;
+pub(crate) use self::errors::TimedErrorGroup;
 use self::slowest::SlowestByOperation;
 use crate::overrides::ValueInterpretation;
 pub use crate::request_classification::{classify_failure, kind_from_method, outcome_from_status};
@@ -39,7 +43,8 @@ pub const MAX_SERIES_SECONDS: i64 = 86_400;
 pub(crate) const MAX_USERS: f64 = 1e9;
 /// Number of samples that are buffered before the start time of the run is fixed.
 const MAX_EARLY_SAMPLES: usize = 10_000;
-const MAX_ERROR_GROUPS: usize = 200;
+/// Maximum number of distinct warnings. Further ones are dropped.
+const MAX_WARNINGS: usize = 100;
 /// Name of the operation or node that collects everything beyond [`MAX_OPERATIONS`] or
 /// [`MAX_NODES`].
 const OVERFLOW_NAME: &str = "(others)";
@@ -113,22 +118,6 @@ pub(crate) struct SecondBucket {
     pub in_flight: Option<f32>,
 }
 
-/// Count, mean and variance (Welford) of the latencies of a client's successful requests for one
-/// operation.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct ClientOpStats {
-    pub count: u64,
-    pub mean_us: f64,
-    pub m2: f64,
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct ClientStats {
-    pub ops: BTreeMap<usize, ClientOpStats>,
-    pub errors: u64,
-    pub home: Option<usize>,
-}
-
 /// A run that is being imported.
 #[derive(Clone, Debug)]
 pub struct RunDraft {
@@ -174,9 +163,7 @@ pub struct RunDraft {
     pub(crate) clients: Vec<(String, ClientStats)>,
     client_indexes: HashMap<String, usize>,
     pub(crate) slowest: SlowestByOperation,
-    /// Error groups, each with its first and last timestamp, in µs on the same clock as the
-    /// samples.
-    pub(crate) errors: Vec<(ErrorGroup, [i64; 2])>,
+    pub(crate) errors: Vec<TimedErrorGroup>,
     warnings: BTreeMap<String, u64>,
     op_indexes: HashMap<String, usize>,
     node_indexes: HashMap<String, usize>,
@@ -220,7 +207,7 @@ impl RunDraft {
     /// Adds a warning: a full sentence. A repeated warning is counted.
     pub fn warn(&mut self, text: impl Into<String>) {
         let text = text.into();
-        let has_capacity = self.warnings.len() < 100;
+        let has_capacity = self.warnings.len() < MAX_WARNINGS;
         if let Some(times) = self.warnings.get_mut(&text) {
             *times += 1;
         } else if has_capacity {
@@ -379,9 +366,13 @@ impl RunDraft {
     ) {
         let times = self.measurements_mut(op_node).latencies_mut(false);
         let count = times.observed_histogram_mut(Measure::Cluster).len();
-        let exact = times.exact_sum_and_max_mut(Measure::Cluster);
-        exact.0 = mean_us.map_or(exact.0, |mean| mean * count as f64);
-        exact.1 = max_us.unwrap_or(exact.1);
+        let (exact_sum_us, exact_max_us) = times.exact_sum_and_max_mut(Measure::Cluster);
+        if let Some(mean_us) = mean_us {
+            *exact_sum_us = mean_us * count as f64;
+        }
+        if let Some(max_us) = max_us {
+            *exact_max_us = max_us;
+        }
     }
 
     /// Adds one request.
@@ -407,26 +398,29 @@ impl RunDraft {
         let took = s.latency_us.unwrap_or_default();
         let ended = s.began_us.map(|began| began.saturating_add_unsigned(took));
         if let (Some(began), Some(ended)) = (s.began_us, ended) {
-            let timed = TimeSeriesSample {
+            self.add_or_buffer_series_sample(TimeSeriesSample {
                 began,
                 ended,
                 op: op_node.op,
                 outcome: s.outcome,
                 latency_us: s.latency_us,
-            };
-            if self.base_us.is_some() {
-                self.add_to_series(&timed);
-            } else {
-                self.early_samples.push(timed);
-                if self.early_samples.len() >= MAX_EARLY_SAMPLES {
-                    self.finalize_start_time();
-                }
-            }
+            });
         }
         let client_index = s.client.and_then(|name| self.add_client_sample(name, op_node, s));
         self.slowest.record_if_slow(op_node, s, client_index);
         if s.outcome.is_error() {
             self.add_error_sample(op_node, s, ended, client_index);
+        }
+    }
+
+    fn add_or_buffer_series_sample(&mut self, timed: TimeSeriesSample) {
+        if self.base_us.is_some() {
+            self.add_to_series(&timed);
+            return;
+        }
+        self.early_samples.push(timed);
+        if self.early_samples.len() >= MAX_EARLY_SAMPLES {
+            self.finalize_start_time();
         }
     }
 
@@ -451,156 +445,6 @@ impl RunDraft {
         }
     }
 
-    /// The index and statistics of the client with this name, or `None` if there are too many
-    /// clients.
-    fn client_entry(&mut self, client_name: &str) -> Option<(u32, &mut ClientStats)> {
-        let index = match self.client_indexes.get(client_name) {
-            Some(index) => *index,
-            None if self.clients.len() >= MAX_CLIENTS => {
-                self.warn(format!(
-                    "It has more than {MAX_CLIENTS} clients: the chart shows the first of them."
-                ));
-                return None;
-            }
-            None => {
-                self.clients
-                    .push((crate::error::truncate_to_line(client_name), ClientStats::default()));
-                self.client_indexes.insert(client_name.to_string(), self.clients.len() - 1);
-                self.clients.len() - 1
-            }
-        };
-        let client = self.clients.get_mut(index)?;
-        Some((u32::try_from(index).unwrap_or(u32::MAX), &mut client.1))
-    }
-
-    fn add_client_sample(
-        &mut self,
-        client_name: &str,
-        op_node: OpNodeIndex,
-        s: &RequestSample<'_>,
-    ) -> Option<u32> {
-        let (client_index, client) = self.client_entry(client_name)?;
-        client.errors += u64::from(s.outcome.is_error());
-        if let (Some(us), true) = (s.latency_us, s.outcome.is_success()) {
-            let op = client.ops.entry(op_node.op).or_default();
-            op.count += 1;
-            let delta = us as f64 - op.mean_us;
-            op.mean_us += delta / op.count as f64;
-            op.m2 += delta * (us as f64 - op.mean_us);
-            client.home = match client.home {
-                None => Some(op_node.node),
-                Some(home) if home == op_node.node => Some(home),
-                // It sent requests to several nodes, so it has no home node.
-                Some(_) => Some(usize::MAX),
-            };
-        }
-        Some(client_index)
-    }
-
-    /// Adds a client's number of successful requests and their mean latency for one operation, for
-    /// tools that report nothing more.
-    pub fn add_client_summary(
-        &mut self,
-        client_name: &str,
-        op: (&str, OperationKind),
-        count: u64,
-        mean_us: f64,
-    ) {
-        let op = self.register_op(op.0, op.1);
-        if let Some((_, client)) = self.client_entry(client_name) {
-            client.ops.insert(op, ClientOpStats { count, mean_us, m2: 0.0 });
-        }
-    }
-
-    pub fn add_errors_for_client(&mut self, client_name: &str, error_count: u64) {
-        if let Some((_, client)) = self.client_entry(client_name) {
-            client.errors = client.errors.saturating_add(error_count);
-        }
-    }
-
-    fn add_error_sample(
-        &mut self,
-        op_node: OpNodeIndex,
-        s: &RequestSample<'_>,
-        ended: Option<i64>,
-        client: Option<u32>,
-    ) {
-        let text = match (s.error.trim(), s.status) {
-            ("", 0) => s.outcome.label().to_string(),
-            ("", status) => format!("HTTP {status}"),
-            (text, 0) => text.to_string(),
-            (text, status) if text.starts_with(&status.to_string()) => text.to_string(),
-            (text, status) => format!("HTTP {status}: {text}"),
-        };
-        let at_us = ended.unwrap_or_default();
-        let took = s.latency_us.unwrap_or_default();
-        let sample = ended.map(|at_us| ErrorSample {
-            at_us: at_us.max(0).unsigned_abs(),
-            client: client.unwrap_or_default(),
-            status: s.status,
-            took_us: took,
-        });
-        self.add_to_error_group(op_node, s.outcome, &text, 1, Some((at_us, at_us)), sample);
-    }
-
-    /// Adds `count` failures with the same message, and their first and last timestamp if the tool
-    /// reports them.
-    pub fn add_error_details(
-        &mut self,
-        op_node: OpNodeIndex,
-        outcome: RequestOutcome,
-        message: &str,
-        count: u64,
-        span_us: Option<(i64, i64)>,
-    ) {
-        self.add_to_error_group(op_node, outcome, message, count, span_us, None);
-    }
-
-    fn add_to_error_group(
-        &mut self,
-        op_node: OpNodeIndex,
-        outcome: RequestOutcome,
-        text: &str,
-        count: u64,
-        span_us: Option<(i64, i64)>,
-        sample: Option<ErrorSample>,
-    ) {
-        let op = self.ops.get(op_node.op).map(|o| o.0.clone()).unwrap_or_default();
-        let node = self.node_name(op_node.node);
-        let mut text = crate::error::truncate_to_line(text);
-        let same = |g: &ErrorGroup, text: &str| {
-            g.outcome == outcome && g.op == op && g.node == node && g.text == text
-        };
-        let mut index = self.errors.iter().position(|(g, _)| same(g, &text));
-        if index.is_none() && self.errors.len() >= MAX_ERROR_GROUPS {
-            text = "other texts".to_string();
-            index = self.errors.iter().position(|(g, _)| same(g, &text));
-        }
-        let (first, last) = span_us.unwrap_or_default();
-        let index = index.unwrap_or_else(|| {
-            let group = ErrorGroup {
-                last_node: None,
-                outcome,
-                op: op.clone(),
-                node: node.clone(),
-                text: text.clone(),
-                count: 0,
-                first_us: 0,
-                last_us: 0,
-                samples: Vec::new(),
-            };
-            self.errors.push((group, [first, last]));
-            self.errors.len() - 1
-        });
-        let (group, [from, to]) = &mut self.errors[index];
-        *from = (*from).min(first);
-        *to = (*to).max(last);
-        group.count = group.count.saturating_add(count);
-        if group.samples.len() < 5 {
-            group.samples.extend(sample);
-        }
-    }
-
     pub(crate) fn node_name(&self, node: usize) -> String {
         match self.measurements.nodes.get(node).map(String::as_str) {
             None | Some("") => "unknown".to_string(),
@@ -610,7 +454,11 @@ impl RunDraft {
 
     /// The display name of the operation.
     pub(crate) fn op_name(&self, op_node: OpNodeIndex) -> String {
-        self.ops.get(op_node.op).map(|o| o.0.clone()).unwrap_or_default()
+        self.op_name_at(op_node.op)
+    }
+
+    pub(crate) fn op_name_at(&self, index: usize) -> String {
+        self.ops.get(index).map(|(name, _)| name.clone()).unwrap_or_default()
     }
 
     pub(crate) fn request_count(&self) -> u64 {

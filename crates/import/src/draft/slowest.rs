@@ -44,7 +44,7 @@ impl RunDraft {
     pub(crate) fn build_slow_requests(&self, start_us: i64, nodes: &[String]) -> Vec<SlowRequest> {
         let all = self.slowest.0.iter().flat_map(|(op, list)| list.iter().map(move |s| (op, s)));
         let entry = |(op, slow): (&usize, &SlowSample)| SlowRequest {
-            op: self.ops.get(*op).map(|o| o.0.clone()).unwrap_or_default(),
+            op: self.op_name_at(*op),
             at_us: slow.began_us.saturating_sub(start_us).max(0).unsigned_abs(),
             took_us: slow.took_us,
             client: slow.client,

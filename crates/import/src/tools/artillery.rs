@@ -33,8 +33,8 @@ pub const REPORT_IMPORTER: Importer = Importer {
 const FORMAT_NAME: &str = "Artillery report";
 const ENDPOINT_PREFIX: &str = "plugins.metrics-by-endpoint.";
 const ENDPOINT_LATENCY_PREFIX: &str = "plugins.metrics-by-endpoint.response_time.";
-/// Length of a period that does not state its length, ms.
-const PERIOD_MS: i64 = 10_000;
+/// Periods last ten seconds. Of one that claims to be far longer, only this much is used.
+const MAX_PERIOD_MS: i64 = 60_000;
 
 fn is_artillery_report(head: &[u8]) -> bool {
     let keys = ["\"aggregate\"", "\"counters\"", "\"firstCounterAt\""];
@@ -107,6 +107,22 @@ impl PeriodMetrics {
 
     fn counter(&self, name: &str) -> u64 {
         self.counters.get(name).and_then(json_summary::parse_count).unwrap_or_default()
+    }
+
+    /// Requests without a response count as errors.
+    fn count_successes_and_errors(&self) -> (u64, u64) {
+        let mut successes = 0_u64;
+        let mut errors = 0_u64;
+        let outcomes = self.outcomes_by_endpoint("").remove("http.").unwrap_or_default();
+        for (code, n) in outcomes.codes {
+            if outcome_from_status(code).is_error() {
+                errors = errors.saturating_add(n);
+            } else {
+                successes = successes.saturating_add(n);
+            }
+        }
+        let unanswered = self.counter("http.requests").saturating_sub(successes + errors);
+        (successes, errors + unanswered)
     }
 
     fn latency_summary(&self, name: &str) -> Option<&LatencySummary> {
@@ -200,14 +216,24 @@ fn add_counts_by_endpoint(draft: &mut RunDraft, all: &PeriodMetrics) {
         for (text, n) in &outcomes.errors {
             let left = rest.errors.entry(text.clone()).or_default();
             let n = (*n).min(*left).min(unanswered);
-            *left = *left - n;
-            unanswered = unanswered - n;
+            *left -= n;
+            unanswered -= n;
             json_summary::add_transport_failures(draft, op_node, text, n);
         }
         if let Some(times) = all.latency_summary(&format!("{ENDPOINT_LATENCY_PREFIX}{name}")) {
             times.to_reported_latency().add_for_operation(draft, op_node);
         }
     }
+    add_requests_without_endpoint(draft, rest, unanswered);
+}
+
+/// `rest` has the responses and errors that remain, and `unanswered` the requests that still lack
+/// an error.
+fn add_requests_without_endpoint(
+    draft: &mut RunDraft,
+    mut rest: OutcomeCounts,
+    mut unanswered: u64,
+) {
     rest.codes.retain(|_, n| *n > 0);
     rest.errors.retain(|_, n| *n > 0);
     if rest.codes.is_empty() && unanswered == 0 && rest.errors.is_empty() {
@@ -281,15 +307,8 @@ fn spread_periods_over_seconds(
             draft.warn("Periods outside of the run were left out.");
             continue;
         }
-        let seconds = (last.min(first + 6 * PERIOD_MS) - first).max(0) / 1_000 + 1;
-        let mut sums = [0_u64; 2];
-        let outcomes = period.outcomes_by_endpoint("").remove("http.").unwrap_or_default();
-        for (code, n) in outcomes.codes {
-            let at = usize::from(outcome_from_status(code).is_error());
-            sums[at] = sums[at].saturating_add(n);
-        }
-        let missing = period.counter("http.requests").saturating_sub(sums[0] + sums[1]);
-        sums[1] += missing;
+        let seconds = (last.min(first + MAX_PERIOD_MS) - first).max(0) / 1_000 + 1;
+        let (successes, errors) = period.count_successes_and_errors();
         let times = period.latency_summary("http.response_time");
         let p50 = times.and_then(|t| json_summary::parse_rounded_latency_us(&t.median, 1e3));
         let p99 = times.and_then(|t| json_summary::parse_rounded_latency_us(&t.p99, 1e3));
@@ -299,7 +318,7 @@ fn spread_periods_over_seconds(
                 let upto = |i: i64| i128::from(sum) * i128::from(i) / i128::from(seconds);
                 u64::try_from(upto(i + 1) - upto(i)).unwrap_or_default()
             };
-            draft.add_counts_to_second(began_us, op, part(sums[0]), part(sums[1]), None);
+            draft.add_counts_to_second(began_us, op, part(successes), part(errors), None);
             if let (Some(p50), Some(p99)) = (p50, p99) {
                 draft.set_percentiles_for_second(began_us, p50, p99.max(p50));
             }

@@ -18,7 +18,7 @@ use serde_json::Value;
 
 use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
 use super::{Importer, RecordLayout};
-use crate::draft::{RunDraft, SourceInfo};
+use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::parse_rfc3339_to_epoch_us;
@@ -30,6 +30,9 @@ pub const JSON_IMPORTER: Importer = Importer {
     recognizes: is_autocannon_json,
     read: parse_autocannon_json,
 };
+
+/// A larger number is invalid.
+const MAX_CONNECTIONS: u64 = 1_000_000;
 
 fn is_autocannon_json(head: &[u8]) -> bool {
     let keys = ["\"non2xx\"", "\"pipelining\"", "\"timeouts\"", "\"latency\"", "\"throughput\""];
@@ -97,7 +100,8 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
     draft.name = file.title.as_str().unwrap_or_default().to_string();
     draft.duration_s = json_summary::parse_duration_s(&file.duration, 1.0);
     draft.started_us = file.start.as_str().and_then(parse_rfc3339_to_epoch_us);
-    let connections = json_summary::parse_count(&file.connections).filter(|n| *n <= 1_000_000);
+    let connections =
+        json_summary::parse_count(&file.connections).filter(|n| *n <= MAX_CONNECTIONS);
     draft.clients_planned = connections.and_then(|n| u32::try_from(n).ok());
     let pipelining = json_summary::parse_count(&file.pipelining).unwrap_or_default();
     let workers = json_summary::parse_count(&file.workers).unwrap_or_default();
@@ -106,17 +110,11 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
             draft.environment.push((label.to_string(), n.to_string()));
         }
     }
-    let url = match &file.url {
-        Value::String(url) => url.as_str(),
-        Value::Array(urls) => match urls.as_slice() {
-            [Value::String(url)] => url.as_str(),
-            _ => {
-                draft.warn("The requests went to several addresses, which autocannon does not distinguish.");
-                ""
-            }
-        },
-        _ => "",
-    };
+    let url = sole_url(&file.url).unwrap_or_else(|| {
+        draft
+            .warn("The requests went to several addresses, which autocannon does not distinguish.");
+        ""
+    });
     let op_node =
         draft.op_node_index(json_summary::op_name_from_url(url), OperationKind::Read, url);
     let responses = add_status_counts(&mut draft, op_node, file);
@@ -142,6 +140,24 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
             );
         }
     }
+    warn_of_uncounted_problems(&mut draft, file);
+    add_latency_summary(&mut draft, op_node, file, &responses);
+    draft
+}
+
+/// `None` if there are several, and empty if the file names none.
+fn sole_url(url: &Value) -> Option<&str> {
+    match url {
+        Value::String(url) => Some(url),
+        Value::Array(urls) => match urls.as_slice() {
+            [Value::String(url)] => Some(url),
+            _ => None,
+        },
+        _ => Some(""),
+    }
+}
+
+fn warn_of_uncounted_problems(draft: &mut RunDraft, file: &AutocannonResult) {
     for (value, text) in [
         (&file.mismatches, "responses did not have the expected body; they count as successful"),
         (&file.resets, "times the request pipeline was reset"),
@@ -150,8 +166,6 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
             draft.warn(format!("{n} {text}."));
         }
     }
-    add_latency_summary(&mut draft, op_node, file, &responses);
-    draft
 }
 
 struct ResponseCounts {
@@ -162,7 +176,7 @@ struct ResponseCounts {
 /// Counts responses by status, or by status class (2xx) in old files.
 fn add_status_counts(
     draft: &mut RunDraft,
-    op_node: crate::draft::OpNodeIndex,
+    op_node: OpNodeIndex,
     file: &AutocannonResult,
 ) -> ResponseCounts {
     let hundreds = [
@@ -194,7 +208,7 @@ fn add_status_counts(
 
 fn add_latency_summary(
     draft: &mut RunDraft,
-    op_node: crate::draft::OpNodeIndex,
+    op_node: OpNodeIndex,
     file: &AutocannonResult,
     responses: &ResponseCounts,
 ) {

@@ -57,6 +57,9 @@ const UNNAMED_OPERATION: &str = "request";
 const MAX_GROUP_DEPTH: usize = 50;
 /// Largest accepted number of requests.
 const MAX_COUNT: f64 = 1e12;
+/// Where a request's status may be among the fields of its line, depending on the version.
+const MIN_STATUS_POSITION: usize = 4;
+const MAX_STATUS_POSITION: usize = 9;
 
 fn contains_bytes(head: &[u8], needle: &[u8]) -> bool {
     head.windows(needle.len()).any(|w| w == needle)
@@ -140,18 +143,31 @@ struct RequestStats {
     mean_number_of_requests_per_second: TotalOkKo,
 }
 
+#[derive(Clone, Copy)]
+struct RequestCounts {
+    total: u64,
+    ok: u64,
+    /// Gatling's term for failed.
+    ko: u64,
+}
+
 impl RequestStats {
-    fn total_ok_ko_counts(&self) -> Option<[u64; 3]> {
+    /// `None` if they are missing or do not add up.
+    fn request_counts(&self) -> Option<RequestCounts> {
         let TotalOkKo { total, ok, ko } = &self.number_of_requests;
         let total = parse_count(total)?;
         let ok = parse_count(ok)?;
         // Some versions write `-` if no request failed.
         let ko = parse_count(ko).unwrap_or(total.saturating_sub(ok));
-        (ok + ko == total).then_some([total, ok, ko])
+        (ok + ko == total).then_some(RequestCounts { total, ok, ko })
     }
 
     /// The latencies of the successful requests, or of all if the file has no others.
-    fn to_summary(&self, op: Option<&str>, [total, ok, ko]: [u64; 3]) -> ReportedSummary {
+    fn to_summary(
+        &self,
+        op: Option<&str>,
+        RequestCounts { total, ok, ko }: RequestCounts,
+    ) -> ReportedSummary {
         let is_split =
             ok > 0 && ko > 0 && parse_non_negative_number(&self.percentiles1.ok).is_some();
         let count = if is_split { ok } else { total };
@@ -207,13 +223,13 @@ fn parse_stats_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
         add_request_stats(&mut draft, "all requests", &stats);
         stats
     };
-    let Some(counts @ [total, ..]) = stats.total_ok_ko_counts() else {
+    let Some(counts) = stats.request_counts() else {
         return Err(ImportError::malformed(format, "numberOfRequests", "its counts do not add up"));
     };
     draft.reported_summaries.insert(0, stats.to_summary(None, counts));
     let rate = parse_non_negative_number(&stats.mean_number_of_requests_per_second.total)
         .filter(|r| *r > 0.0);
-    draft.duration_s = rate.map(|rate| total as f64 / rate);
+    draft.duration_s = rate.map(|rate| counts.total as f64 / rate);
     draft.warn(
         "The percentiles are taken as 50, 75, 95 and 99, which are Gatling's \
          defaults: the file does not say which they are.",
@@ -233,7 +249,7 @@ fn add_requests_recursively(draft: &mut RunDraft, node: &StatsTreeNode, depth: u
 }
 
 fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
-    let Some([total, ok, ko]) = stats.total_ok_ko_counts() else {
+    let Some(counts @ RequestCounts { total, ok, ko }) = stats.request_counts() else {
         draft.warn_of_loss("Requests whose counts are missing or do not add up were left out.");
         return;
     };
@@ -245,7 +261,7 @@ fn add_request_stats(draft: &mut RunDraft, name: &str, stats: &RequestStats) {
         draft.add_error_details(op_node, outcome, "KO; the file does not say why", ko, None);
     }
     if total > 0 && draft.reported_summaries.iter().all(|g| g.op.as_deref() != Some(name)) {
-        draft.reported_summaries.push(stats.to_summary(Some(name), [total, ok, ko]));
+        draft.reported_summaries.push(stats.to_summary(Some(name), counts));
     }
 }
 
@@ -261,7 +277,7 @@ fn parse_text_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportEr
     let mut draft = RunDraft::new(gatling_source_info("simulation.log", LatencyDetail::Samples));
     let (mut users, mut peak_users) = (0_u32, 0_u32);
     let mut malformed_lines = 0_u64;
-    let mut first = 0;
+    let mut first_malformed_line = None;
     let mut line_number = 0;
     while let Some(line) = input.next_line()? {
         line_number += 1;
@@ -289,10 +305,10 @@ fn parse_text_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportEr
         };
         if read.is_none() {
             malformed_lines += 1;
-            first = if malformed_lines == 1 { line_number } else { first };
+            first_malformed_line.get_or_insert(line_number);
         }
     }
-    if malformed_lines > 0 {
+    if let Some(first) = first_malformed_line {
         draft.warn_of_loss(format!(
             "Lines that can't be read were left out: {malformed_lines}, the first is line {first}. The file \
              may be cut off."
@@ -325,26 +341,26 @@ fn parse_run_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
 /// Reads the fields of a request: `REQUEST`, in old versions the scenario and the user, then
 /// groups, name, start, end, status, message.
 fn parse_request_record(draft: &mut RunDraft, fields: &[&str]) -> Option<()> {
-    let is = |i: usize, needle: &str| fields.get(i) == Some(&needle);
-    let at = (4..10_usize).find(|i| {
-        let timed = |back: usize| {
-            i.checked_sub(back).and_then(|i| parse_epoch_ms_to_us(fields.get(i)?)).is_some()
-        };
-        (is(*i, "OK") || is(*i, "KO")) && timed(1) && timed(2)
+    let is_time = |field: &&str| parse_epoch_ms_to_us(field).is_some();
+    let status_at = (MIN_STATUS_POSITION..=MAX_STATUS_POSITION).find(|at| {
+        matches!(fields.get(*at), Some(&("OK" | "KO"))) && fields[at - 2..*at].iter().all(is_time)
     })?;
-    let field = |back: usize| at.checked_sub(back).and_then(|i| fields.get(i)).copied();
     // Old versions write four timestamps: start and end of the request, and of the response.
-    let four = field(3).and_then(parse_epoch_ms_to_us).is_some()
-        && field(4).and_then(parse_epoch_ms_to_us).is_some();
-    let before = if four { 4 } else { 2 };
-    let began = parse_epoch_ms_to_us(field(before)?)?;
-    let ended = parse_epoch_ms_to_us(field(1)?)?;
-    let took_ms = u32::try_from(ended.checked_sub(began)? / 1_000).ok()?;
-    let name = field(before + 1)?;
-    let groups = if at > before + 2 { field(before + 2)? } else { "" };
+    let has_four_times = fields[status_at - 4..status_at].iter().all(is_time);
+    let start_at = if has_four_times { status_at - 4 } else { status_at - 2 };
+    let began_us = parse_epoch_ms_to_us(fields[start_at])?;
+    let ended_us = parse_epoch_ms_to_us(fields[status_at - 1])?;
+    let took_ms = u32::try_from(ended_us.checked_sub(began_us)? / 1_000).ok()?;
+
+    let (groups, name) = match fields[..start_at] {
+        [_, .., groups, name] => (groups, name),
+        [.., name] => ("", name),
+        [] => return None,
+    };
     let op = &operation_name(groups.split(','), name);
-    let message = fields.get(at + 1).map_or("", |m| m.trim());
-    LoggedRequest { op, began_us: began, took_ms, ok: is(at, "OK") }.add_to_draft(draft, message);
+    let ok = fields[status_at] == "OK";
+    let message = fields.get(status_at + 1).map_or("", |m| m.trim());
+    LoggedRequest { op, began_us, took_ms, ok }.add_to_draft(draft, message);
     Some(())
 }
 

@@ -36,11 +36,20 @@ const MAX_STRING_BYTES: u32 = 16 * 1024 * 1024;
 /// Maximum number of nested groups, scenarios or assertions.
 const MAX_LIST_LENGTH: u32 = 100_000;
 
+/// The first byte of each kind of record.
+const RUN_RECORD: u8 = 0;
+const REQUEST_RECORD: u8 = 1;
+const USER_RECORD: u8 = 2;
+const GROUP_RECORD: u8 = 3;
+const ERROR_RECORD: u8 = 4;
+/// What follows a group's path: its start, its end, its summed latencies, and its status.
+const GROUP_RESULT_BYTES: usize = 13;
+
 fn is_binary_log(head: &[u8]) -> bool {
-    // The record's kind, which is 0, the length of the version, and the version.
+    // The record's kind, the length of the version, and the version.
     let length = head.get(1..5).and_then(|b| <[u8; 4]>::try_from(b).ok()).map(u32::from_be_bytes);
     let digit = head.get(5).is_some_and(u8::is_ascii_digit);
-    head.first() == Some(&0) && length.is_some_and(|n| (3..40).contains(&n)) && digit
+    head.first() == Some(&RUN_RECORD) && length.is_some_and(|n| (3..40).contains(&n)) && digit
 }
 
 /// Why a record was not read.
@@ -148,7 +157,7 @@ fn read_run_header<R: BufRead>(
     records: &mut RecordReader<R>,
     draft: &mut RunDraft,
 ) -> Result<RunStartAndUsers, RecordError> {
-    records.read_array::<1>()?;
+    let _record_kind = records.read_array::<1>()?;
     draft.version = Some(records.read_string()?);
     let class = records.read_string()?;
     let start = i64::from_be_bytes(records.read_array()?);
@@ -159,6 +168,7 @@ fn read_run_header<R: BufRead>(
     if draft.started_us.is_none() {
         return Err(RecordError::Invalid(format!("a start at {start}")));
     }
+    // Skips the names of the scenarios, and then the assertions.
     for _ in 0..records.read_length(MAX_LIST_LENGTH)? {
         records.read_string()?;
     }
@@ -179,44 +189,54 @@ fn read_record<R: BufRead>(
         return Ok(false);
     }
     match records.read_array::<1>()? {
-        [1] => {
-            let groups = records.read_group_path()?;
-            let name = records.read_cached_string()?;
-            let op = &operation_name(groups.iter().map(String::as_str), &name);
-            let began = records.read_i32()?;
-            let ended = records.read_i32()?;
-            let ok = records.read_bool()?;
-            let message = records.read_cached_string()?;
-            // A request that was never sent, only received, has no valid end.
-            if let Ok(took_ms) = u32::try_from(i64::from(ended) - i64::from(began)) {
-                let began_us = (run.start_ms + i64::from(began)) * 1_000;
-                let request = LoggedRequest { op, began_us, took_ms, ok };
-                request.add_to_draft(draft, message.trim());
-            }
-        }
-        [2] => {
-            records.read_i32()?;
-            run.active_users = if records.read_bool()? {
+        [REQUEST_RECORD] => read_request_record(records, run.start_ms, draft)?,
+        [USER_RECORD] => {
+            let _scenario = records.read_i32()?;
+            let is_start = records.read_bool()?;
+            run.active_users = if is_start {
                 run.active_users.saturating_add(1)
             } else {
                 run.active_users.saturating_sub(1)
             };
             run.peak_users = run.peak_users.max(run.active_users);
-            records.read_i32()?;
+            let _time = records.read_i32()?;
         }
-        [3] => {
+        [GROUP_RECORD] => {
             records.read_group_path()?;
-            records.read_array::<13>()?;
+            records.read_array::<GROUP_RESULT_BYTES>()?;
         }
-        [4] => {
+        [ERROR_RECORD] => {
+            // Later records may refer to the message.
             records.read_cached_string()?;
-            records.read_i32()?;
+            let _time = records.read_i32()?;
         }
         [other] => {
             return Err(RecordError::Invalid(format!("a record of the unknown kind {other}")));
         }
     }
     Ok(true)
+}
+
+/// `start_ms` is the start of the run, since 1970.
+fn read_request_record<R: BufRead>(
+    records: &mut RecordReader<R>,
+    start_ms: i64,
+    draft: &mut RunDraft,
+) -> Result<(), RecordError> {
+    let groups = records.read_group_path()?;
+    let name = records.read_cached_string()?;
+    let op = &operation_name(groups.iter().map(String::as_str), &name);
+    let began = records.read_i32()?;
+    let ended = records.read_i32()?;
+    let ok = records.read_bool()?;
+    let message = records.read_cached_string()?;
+    // A request that was never sent, only received, has no valid end.
+    if let Ok(took_ms) = u32::try_from(i64::from(ended) - i64::from(began)) {
+        let began_us = (start_ms + i64::from(began)) * 1_000;
+        let request = LoggedRequest { op, began_us, took_ms, ok };
+        request.add_to_draft(draft, message.trim());
+    }
+    Ok(())
 }
 
 fn parse_binary_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {

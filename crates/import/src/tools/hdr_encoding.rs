@@ -12,12 +12,15 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::read::ZlibDecoder;
 
-/// The high bits of all cookies, and for each version the low byte of the cookie outside and inside
-/// the compressed data. In V0 and V1, the high nibble of that byte is the size of a count.
+/// All cookies have these three high bytes.
 const COOKIE_BASE: u32 = 0x1c84_9300;
-const V0_COOKIES: (u32, u32) = (0x09, 0x08);
-const V1_COOKIES: (u32, u32) = (0x02, 0x01);
-const V2_COOKIES: (u32, u32) = (0x04, 0x03);
+/// The compressed data follows its cookie and its length.
+const COMPRESSED_HEADER_BYTES: usize = 8;
+const MAX_SIGNIFICANT_DIGITS: u32 = 5;
+/// Byte offsets of the header fields that V0 lacks.
+const PAYLOAD_LENGTH_AT: usize = 4;
+const INDEX_OFFSET_AT: usize = 8;
+const CONVERSION_RATIO_AT: usize = 32;
 /// A full-range histogram with four significant digits and eight-byte counts takes 8 MB.
 const MAX_DECOMPRESSED_BYTES: u64 = 16 * 1024 * 1024;
 /// A full-range histogram with three significant digits has about 50,000 buckets.
@@ -34,50 +37,113 @@ pub(super) struct HdrBucket {
     pub count: u64,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum EncodingVersion {
+    V0,
+    V1,
+    V2,
+}
+
+/// The size of a version's header, and the byte offsets of the fields that all versions have.
+struct HeaderLayout {
+    size: usize,
+    digits_at: usize,
+    lowest_value_at: usize,
+}
+
+impl EncodingVersion {
+    /// From the cookie before the compressed data.
+    fn from_outer_cookie(cookie: u32) -> Option<EncodingVersion> {
+        match version_code(cookie)? {
+            0x09 => Some(EncodingVersion::V0),
+            0x02 => Some(EncodingVersion::V1),
+            0x04 => Some(EncodingVersion::V2),
+            _ => None,
+        }
+    }
+
+    /// From the cookie at the start of the decompressed data.
+    fn from_inner_cookie(cookie: u32) -> Option<EncodingVersion> {
+        match version_code(cookie)? {
+            0x08 => Some(EncodingVersion::V0),
+            0x01 => Some(EncodingVersion::V1),
+            0x03 => Some(EncodingVersion::V2),
+            _ => None,
+        }
+    }
+
+    fn header_layout(self) -> HeaderLayout {
+        match self {
+            EncodingVersion::V0 => HeaderLayout { size: 32, digits_at: 4, lowest_value_at: 8 },
+            EncodingVersion::V1 | EncodingVersion::V2 => {
+                HeaderLayout { size: 40, digits_at: 12, lowest_value_at: 16 }
+            }
+        }
+    }
+}
+
+/// The lowest four bits of a cookie. `None` if it is no cookie of HdrHistogram.
+fn version_code(cookie: u32) -> Option<u32> {
+    (cookie & 0xffff_ff00 == COOKIE_BASE).then_some(cookie & 0x0f)
+}
+
 /// Returns the non-empty buckets in ascending order.
 pub(super) fn decode_histogram(text: &str) -> Result<Vec<HdrBucket>, String> {
     let bytes = STANDARD.decode(text.trim()).map_err(|e| format!("its base64 is broken ({e})"))?;
-    let outer = be_u32_at(&bytes, 0).unwrap_or_default();
-    let family = |cookie: u32| cookie & 0xffff_ff00 == COOKIE_BASE;
-    let version = [V0_COOKIES, V1_COOKIES, V2_COOKIES]
-        .into_iter()
-        .find(|v| family(outer) && outer & 0x0f == v.0);
-    let Some(version) = version else {
-        return Err("it does not start like an HdrHistogram V0, V1 or V2 (deflate)".into());
-    };
+    let version = be_u32_at(&bytes, 0)
+        .and_then(EncodingVersion::from_outer_cookie)
+        .ok_or("it does not start like an HdrHistogram V0, V1 or V2 (deflate)")?;
+    let plain = inflate(bytes.get(COMPRESSED_HEADER_BYTES..).unwrap_or_default())?;
+    let inner_cookie = be_u32_at(&plain, 0).unwrap_or_default();
+    if EncodingVersion::from_inner_cookie(inner_cookie) != Some(version) {
+        return Err("what is inside is of another version".into());
+    }
+
+    let layout = version.header_layout();
+    let digits = be_u32_at(&plain, layout.digits_at)
+        .filter(|digits| *digits <= MAX_SIGNIFICANT_DIGITS)
+        .ok_or("its digits are not 0 to 5")?;
+    let lowest = be_u64_at(&plain, layout.lowest_value_at)
+        .filter(|n| *n > 0)
+        .ok_or("its lowest value is 0")?;
+    if version != EncodingVersion::V0 && has_shifted_buckets(&plain) {
+        return Err("its buckets are shifted".into());
+    }
+    let mut counts = plain.get(layout.size..).ok_or("its header is cut off")?;
+    if version != EncodingVersion::V0 {
+        let length = be_u32_at(&plain, PAYLOAD_LENGTH_AT).unwrap_or_default() as usize;
+        counts = counts.get(..length).ok_or("its counts are cut off")?;
+    }
+
+    let mut collector = BucketCollector::new(digits, lowest);
+    if version == EncodingVersion::V2 {
+        read_varint_counts(counts, &mut collector)?;
+    } else {
+        // The size of a count is in the four bits above the version.
+        let bytes_per_count = (inner_cookie >> 4 & 0x0e) as usize;
+        read_fixed_size_counts(counts, bytes_per_count, &mut collector)?;
+    }
+    Ok(collector.buckets)
+}
+
+fn inflate(compressed: &[u8]) -> Result<Vec<u8>, String> {
     let mut plain = Vec::new();
-    ZlibDecoder::new(bytes.get(8..).unwrap_or_default())
+    ZlibDecoder::new(compressed)
         .take(MAX_DECOMPRESSED_BYTES + 1)
         .read_to_end(&mut plain)
         .map_err(|e| format!("it can't be inflated ({e})"))?;
     if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
         return Err("it decompresses to more than 16 MB".into());
     }
-    let inner = be_u32_at(&plain, 0).unwrap_or_default();
-    if !family(inner) || inner & 0x0f != version.1 {
-        return Err("what is inside is of another version".into());
-    }
-    let (header, digits, lowest) = if version == V0_COOKIES { (32, 4, 8) } else { (40, 12, 16) };
-    let digits =
-        be_u32_at(&plain, digits).filter(|d| *d <= 5).ok_or("its digits are not 0 to 5")?;
-    let lowest = be_u64_at(&plain, lowest).filter(|n| *n > 0).ok_or("its lowest value is 0")?;
-    // hdr-histogram-js writes 1 here, and an integer 1 where other libraries write a ratio.
-    let is_from_js_library = be_u64_at(&plain, 32) == Some(1) && be_u32_at(&plain, 8) == Some(1);
-    if version != V0_COOKIES && !is_from_js_library && be_u32_at(&plain, 8) != Some(0) {
-        return Err("its buckets are shifted".into());
-    }
-    let mut counts = plain.get(header..).ok_or("its header is cut off")?;
-    if version != V0_COOKIES {
-        let length = be_u32_at(&plain, 4).unwrap_or_default() as usize;
-        counts = counts.get(..length).ok_or("its counts are cut off")?;
-    }
-    let mut collector = BucketCollector::new(digits, lowest);
-    if version == V2_COOKIES {
-        read_varint_counts(counts, &mut collector)?;
-    } else {
-        read_fixed_size_counts(counts, (inner >> 4 & 0x0e) as usize, &mut collector)?;
-    }
-    Ok(collector.buckets)
+    Ok(plain)
+}
+
+fn has_shifted_buckets(header: &[u8]) -> bool {
+    let index_offset = be_u32_at(header, INDEX_OFFSET_AT);
+    // hdr-histogram-js writes the offset 1, and an integer 1 where other libraries write a ratio.
+    let is_from_js_library =
+        index_offset == Some(1) && be_u64_at(header, CONVERSION_RATIO_AT) == Some(1);
+    index_offset != Some(0) && !is_from_js_library
 }
 
 fn be_u32_at(bytes: &[u8], at: usize) -> Option<u32> {
@@ -132,9 +198,13 @@ fn read_varint_counts(bytes: &[u8], collector: &mut BucketCollector) -> Result<(
 
 /// Converts a sequence of counts to buckets with their value ranges.
 struct BucketCollector {
+    /// The position of the next count.
     index: u64,
+    /// The number of buckets after which their width doubles.
     half: u64,
+    /// The narrowest buckets are 2 to the power of this wide.
     unit: u32,
+    /// Of all counts so far.
     sum: u64,
     buckets: Vec<HdrBucket>,
 }
@@ -233,7 +303,7 @@ mod tests {
 
         #[test]
         fn never_panics_on_corrupt_data(plain in proptest::collection::vec(any::<u8>(), 0..200), version in 0..3_usize) {
-            let (outer, inner) = [V0_COOKIES, V1_COOKIES, V2_COOKIES][version];
+            let (outer, inner) = [(0x09_u32, 0x08_u32), (0x02, 0x01), (0x04, 0x03)][version];
             let with_header = [&(COOKIE_BASE | 0x80 | inner).to_be_bytes()[..], &plain].concat();
             let _ = decode_histogram(&compress_and_encode(COOKIE_BASE | 0x80 | outer, &with_header));
             let _ = decode_histogram(&compress_and_encode(COOKIE_BASE | 0x80 | outer, &plain));

@@ -45,7 +45,7 @@ fn is_percentile_distribution(head: &[u8]) -> bool {
 fn infer_unit(table: &PercentileTable, stated_unit: Option<TimeUnit>) -> (TimeUnit, String) {
     let largest = table.rows.last().map_or(0.0, |row| row.value);
     if let Some(unit) = stated_unit {
-        return (unit, format!("Values were taken as {}, as a text in the file says.", unit.0));
+        return (unit, format!("Values were taken as {}, as a text in the file says.", unit.name));
     }
     let smaller = match largest {
         _ if !table.has_only_integers || largest <= MAX_PLAUSIBLE_LATENCY_MS => None,
@@ -56,7 +56,7 @@ fn infer_unit(table: &PercentileTable, stated_unit: Option<TimeUnit>) -> (TimeUn
         let reason = "otherwise one would be longer than ten minutes";
         return (
             unit,
-            format!("The file does not say its unit: {} was assumed, {reason}.", unit.0),
+            format!("The file does not say its unit: {} was assumed, {reason}.", unit.name),
         );
     }
     let reason = if table.has_only_integers { ", though all values are whole" } else { "" };
@@ -124,7 +124,7 @@ fn build_draft(
     let mut draft = RunDraft::new(SourceInfo {
         tool: "HdrHistogram",
         format: "percentiles",
-        unit: unit.0,
+        unit: unit.name,
         carries: LatencyDetail::Histogram,
         corrected: OmissionCorrection::Unknown,
         latency: "whatever was recorded: the file does not say what",
@@ -138,7 +138,7 @@ fn build_draft(
     draft.warn("The file does not say which requests failed: all count as successful.");
     draft.warn("The file does not say how long it took: there is no rate.");
     draft.warn("Values between two of its percentiles are not known: they are spread evenly.");
-    table.add_to_draft(&mut draft, op_node, unit.1);
+    table.add_to_draft(&mut draft, op_node, unit.length_us);
     Some(draft)
 }
 

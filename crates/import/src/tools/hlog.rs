@@ -25,7 +25,10 @@ use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::overrides::ValueInterpretation;
-use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, to_micros};
+use crate::units::{
+    MAX_LATENCY_US, MICROSECONDS, MILLISECONDS, NANOSECONDS, TimeUnit, epoch_secs_to_micros,
+    to_micros,
+};
 
 pub const LOG_IMPORTER: Importer = Importer {
     tool: "HdrHistogram",
@@ -43,7 +46,10 @@ const MAX_SPREAD_INTERVAL_S: f64 = 60.0;
 const MAX_RUNS_PER_LOG: usize = 200;
 /// If the longest latency is below this, the unit must be larger than ns.
 const MIN_PLAUSIBLE_LATENCY_NS: u64 = 100_000;
+/// Counts up to this are exact as floating-point numbers.
 const MAX_COUNT: u64 = 1 << 53;
+/// The intervals at the start of a log from which its unit is inferred.
+const UNIT_DETECTION_LINES: usize = 200;
 
 fn is_histogram_log(head: &[u8]) -> bool {
     let text = String::from_utf8_lossy(head);
@@ -69,10 +75,10 @@ fn parse_interval_line(line: &str) -> Option<IntervalLine<'_>> {
         None => ("", line),
     };
     let mut cells = rest.splitn(4, ',').map(str::trim);
-    let mut line_number = || cells.next()?.parse().ok().filter(|n: &f64| n.is_finite());
-    let start_s = line_number()?;
-    let length_s = line_number()?;
-    let max = line_number()?;
+    let mut next_number = || cells.next()?.parse().ok().filter(|n: &f64| n.is_finite());
+    let start_s = next_number()?;
+    let length_s = next_number()?;
+    let max = next_number()?;
     Some(IntervalLine { tag, start_s, length_s, max, histogram: cells.next()? })
 }
 
@@ -88,55 +94,69 @@ fn ycsb_operation_name(line: &str) -> Option<&str> {
     line.strip_prefix("#[Logging for: ")?.strip_suffix(']')
 }
 
-/// Infers the unit of the values, and returns its name, its length in µs, and a warning. If no
-/// comment names the unit, it follows from the ratio of the histogram's largest value to the
+/// The unit of a log's values, and the warning that tells the user why it was chosen.
+struct UnitChoice {
+    unit: TimeUnit,
+    warning: String,
+}
+
+impl UnitChoice {
+    fn assumed(unit: TimeUnit, explanation: &str) -> UnitChoice {
+        UnitChoice { unit, warning: format!("The file does not say its unit: {explanation}.") }
+    }
+}
+
+/// If no comment names the unit, it follows from the ratio of the histogram's largest value to the
 /// maximum column, which is in ms by default. Tools that record µs may leave that ratio at its
 /// default.
-fn infer_unit(head: &[u8]) -> (&'static str, f64, String) {
+fn infer_unit(head: &[u8]) -> UnitChoice {
     let text = String::from_utf8_lossy(head);
     let comments =
         || text.lines().filter(|line| line.starts_with('#') && !line.contains("since epoch"));
     if comments().any(|line| ycsb_operation_name(line).is_some()) {
-        return (
-            "µs",
-            1.0,
-            "The file does not say its unit: µs was assumed, as YCSB writes.".into(),
-        );
+        return UnitChoice::assumed(MICROSECONDS, "µs was assumed, as YCSB writes");
     }
     // `#[TimeUnit: MICROSECONDS]`
-    let mut units = comments().filter(|line| line.to_lowercase().contains("unit"));
-    if let Some((unit, us)) = units.find_map(find_unit_in_text) {
-        return (unit, us, format!("Values were taken as {unit}, as a comment in the file says."));
+    let mut unit_comments = comments().filter(|line| line.to_lowercase().contains("unit"));
+    if let Some(unit) = unit_comments.find_map(find_unit_in_text) {
+        let warning = format!("Values were taken as {}, as a comment in the file says.", unit.name);
+        return UnitChoice { unit, warning };
     }
-    let mut largest = (0.0, 0);
-    for line in text.lines().filter(|line| !line.starts_with('#')).take(200) {
-        let Some(line) = parse_interval_line(line).filter(|i| i.max > largest.0) else { continue };
-        if let Some(bucket) =
-            hdr_encoding::decode_histogram(line.histogram).ok().and_then(|b| b.last().copied())
-        {
-            largest = (line.max, bucket.high);
-        }
+
+    let (max_column, largest_value) = find_largest_interval(&text);
+    if largest_value == 0 {
+        return UnitChoice::assumed(NANOSECONDS, "ns was assumed");
     }
-    let (column, value) = largest;
-    if value == 0 {
-        return ("ns", 1e-3, "The file does not say its unit: ns was assumed.".into());
-    }
-    // Some writers truncate the column to an integer.
-    let (unit, us, column) = match (value as f64 / column).log10() {
-        4.5..7.5 if value < MIN_PLAUSIBLE_LATENCY_NS => {
-            let reason = "otherwise all requests would have taken less than 0.1 ms";
-            return (
-                "µs",
-                1.0,
-                format!("The file does not say its unit: µs was assumed, {reason}."),
-            );
-        }
-        digits if digits < 1.5 => ("ms", 1e3, "ms, as its column of largest values"),
-        digits if digits < 4.5 => ("µs", 1.0, "µs, with its column of largest values in ms"),
-        digits if digits < 7.5 => ("ns", 1e-3, "ns, with its column of largest values in ms"),
-        _ => ("ns", 1e-3, "ns, with its column of largest values in s"),
+    // Some writers truncate the column to an integer, so the ratio is only near a power of 1,000.
+    let (unit, explanation) = match (largest_value as f64 / max_column).log10() {
+        4.5..7.5 if largest_value < MIN_PLAUSIBLE_LATENCY_NS => (
+            MICROSECONDS,
+            "µs was assumed, otherwise all requests would have taken less than 0.1 ms",
+        ),
+        ..1.5 => (MILLISECONDS, "ms, as its column of largest values, was assumed"),
+        1.5..4.5 => (MICROSECONDS, "µs, with its column of largest values in ms, was assumed"),
+        4.5..7.5 => (NANOSECONDS, "ns, with its column of largest values in ms, was assumed"),
+        _ => (NANOSECONDS, "ns, with its column of largest values in s, was assumed"),
     };
-    (unit, us, format!("The file does not say its unit: {column}, was assumed."))
+    UnitChoice::assumed(unit, explanation)
+}
+
+/// The largest number in the maximum column, and the largest value in that interval's histogram.
+/// Both are 0 if no interval can be read.
+fn find_largest_interval(text: &str) -> (f64, u64) {
+    let mut max_column = 0.0;
+    let mut largest_value = 0;
+    let lines = text.lines().filter(|line| !line.starts_with('#')).take(UNIT_DETECTION_LINES);
+    for interval in lines.filter_map(parse_interval_line) {
+        if interval.max > max_column
+            && let Ok(buckets) = hdr_encoding::decode_histogram(interval.histogram)
+            && let Some(bucket) = buckets.last()
+        {
+            max_column = interval.max;
+            largest_value = bucket.high;
+        }
+    }
+    (max_column, largest_value)
 }
 
 /// Which latency of a request a tag stands for.
@@ -198,21 +218,21 @@ struct HistogramLogRun {
 }
 
 impl HistogramLogRun {
-    fn new(unit: &(&'static str, f64, String)) -> HistogramLogRun {
+    fn new(choice: &UnitChoice) -> HistogramLogRun {
         let mut draft = RunDraft::new(SourceInfo {
             tool: "HdrHistogram",
             format: "log",
-            unit: unit.0,
+            unit: choice.unit.name,
             carries: LatencyDetail::Histogram,
             corrected: OmissionCorrection::Unknown,
             latency: "whatever was recorded: the file does not say what",
         });
-        draft.warn(unit.2.clone());
-        draft.alternatives = ValueInterpretation::TimeUnit((unit.0, unit.1)).alternatives();
+        draft.warn(&choice.warning);
+        draft.alternatives = ValueInterpretation::TimeUnit(choice.unit).alternatives();
         draft.warn("The file does not say which requests failed: all count as successful.");
         HistogramLogRun {
             draft,
-            unit_us: unit.1,
+            unit_us: choice.unit.length_us,
             sums: BTreeMap::new(),
             count: 0,
             span_us: None,
@@ -223,11 +243,14 @@ impl HistogramLogRun {
     /// Adds an interval. `began_us`: µs since 1970.
     fn add_interval(&mut self, tag: &str, began_us: i64, length_s: f64, buckets: &[HdrBucket]) {
         let ended_us = began_us.saturating_add((length_s * 1e6) as i64);
-        let span = self.span_us.get_or_insert((began_us, ended_us));
-        *span = (span.0.min(began_us), span.1.max(ended_us));
+        let (first_us, last_us) = self.span_us.unwrap_or((began_us, ended_us));
+        self.span_us = Some((first_us.min(began_us), last_us.max(ended_us)));
         self.draft.extend_time_range(began_us, ended_us);
-        let op = (if tag.is_empty() { "request" } else { tag }, operation_kind_from_tag(tag));
-        let op_node = self.draft.op_node_index(op.0, op.1, "");
+        let name = if tag.is_empty() { "request" } else { tag };
+        let kind = operation_kind_from_tag(tag);
+        let op = (name, kind);
+        let op_node = self.draft.op_node_index(name, kind, "");
+
         let seconds = length_s.round().max(1.0);
         if seconds > MAX_SPREAD_INTERVAL_S {
             self.draft.warn(
@@ -295,97 +318,152 @@ fn operation_kind_from_tag(tag: &str) -> OperationKind {
     if writes.iter().any(|w| tag.contains(w)) { OperationKind::Write } else { OperationKind::Read }
 }
 
+/// Follows a log line by line. A file may have several logs, each of which is a run.
+struct LogParser {
+    unit: UnitChoice,
+    /// See [`ops_with_several_latency_kinds`].
+    repeated_ops: BTreeSet<String>,
+    finished: Vec<RunDraft>,
+    run: HistogramLogRun,
+    /// The times in the comments `StartTime` and `BaseTime`, s since 1970.
+    start_s: Option<f64>,
+    base_s: Option<f64>,
+    /// The operation of intervals without a tag.
+    default_op: String,
+    /// The first line that can't be read, and why.
+    first_error: Option<(u64, String)>,
+    last_line_failed: bool,
+}
+
+impl LogParser {
+    fn new(unit: UnitChoice, repeated_ops: BTreeSet<String>) -> LogParser {
+        let mut run = HistogramLogRun::new(&unit);
+        if !repeated_ops.is_empty() {
+            run.draft.warn(
+                "It has each request several times. The latencies are response times; service times \
+                 and waits were left out.",
+            );
+        }
+        LogParser {
+            unit,
+            repeated_ops,
+            finished: Vec::new(),
+            run,
+            start_s: None,
+            base_s: None,
+            default_op: String::new(),
+            first_error: None,
+            last_line_failed: false,
+        }
+    }
+
+    /// Another start time after intervals begins the next run. Returns `false` if there are too many.
+    fn read_start_time(&mut self, start_s: f64, line_number: u64) -> bool {
+        if self.run.span_us.is_some() && self.start_s != Some(start_s) {
+            let run = std::mem::replace(&mut self.run, HistogramLogRun::new(&self.unit));
+            self.finished.extend(run.into_draft());
+            self.base_s = None;
+            if self.finished.len() >= MAX_RUNS_PER_LOG {
+                for draft in &mut self.finished {
+                    draft.warn(format!(
+                        "Only the first {MAX_RUNS_PER_LOG} runs of its file were opened. To open the \
+                         others, split the file before line {line_number}."
+                    ));
+                }
+                return false;
+            }
+        }
+        self.start_s = Some(start_s);
+        true
+    }
+
+    fn read_comment(&mut self, line: &str) {
+        self.base_s = parse_time_comment(line, "BaseTime").or(self.base_s);
+        if let Some(name) = ycsb_operation_name(line) {
+            let (op, _) = split_op_and_latency_kind(name);
+            self.default_op = op.to_string();
+        }
+    }
+
+    fn read_interval(&mut self, line: &str, line_number: u64) {
+        let added = match parse_interval_line(line) {
+            Some(mut interval) => {
+                let (op, kind) = split_op_and_latency_kind(interval.tag);
+                if self.repeated_ops.contains(op) {
+                    if kind != LatencyKind::Response {
+                        return;
+                    }
+                    interval.tag = op;
+                }
+                self.add_interval(&interval)
+            }
+            None => Err("it is not an interval".to_string()),
+        };
+        self.last_line_failed = added.is_err();
+        if let Err(reason) = added {
+            self.run.skipped.record_skipped_line(line_number);
+            self.first_error.get_or_insert((line_number, reason));
+        }
+    }
+
+    fn add_interval(&mut self, interval: &IntervalLine<'_>) -> Result<(), String> {
+        let buckets = hdr_encoding::decode_histogram(interval.histogram)?;
+        let start_s = *self.start_s.get_or_insert(interval.start_s);
+        let is_relative = interval.start_s < start_s - YEAR_S;
+        let base_s = *self.base_s.get_or_insert(if is_relative { start_s } else { 0.0 });
+        let began_us =
+            epoch_secs_to_micros(interval.start_s + base_s).ok_or("its time is invalid")?;
+        if !(0.0..=YEAR_S).contains(&interval.length_s) {
+            return Err("its length is invalid".into());
+        }
+        let count =
+            buckets.iter().fold(self.run.count, |sum, bucket| sum.saturating_add(bucket.count));
+        if count > MAX_COUNT {
+            return Err("its counts are invalid".into());
+        }
+
+        self.run.count = count;
+        let tag = if interval.tag.is_empty() { self.default_op.as_str() } else { interval.tag };
+        self.run.add_interval(tag, began_us, interval.length_s, &buckets);
+        Ok(())
+    }
+
+    fn into_drafts(mut self) -> Result<Vec<RunDraft>, ImportError> {
+        if self.last_line_failed && self.run.span_us.is_some() {
+            self.run.draft.warn("It ends within an interval: it may be cut off.");
+        }
+        self.finished.extend(self.run.into_draft());
+        if !self.finished.is_empty() {
+            return Ok(self.finished);
+        }
+        Err(match self.first_error {
+            Some((line, reason)) => ImportError::malformed_at_line(FORMAT_NAME, line, reason),
+            None => ImportError::no_requests(FORMAT_NAME, "it has no interval"),
+        })
+    }
+}
+
 fn parse_histogram_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let chosen = input.overrides().time_unit();
-    let unit = match chosen {
-        Some(unit) => (unit.0, unit.1, super::chosen_time_unit_warning(unit)),
+    let unit = match input.overrides().time_unit() {
+        Some(unit) => UnitChoice { unit, warning: super::chosen_time_unit_warning(unit) },
         None => infer_unit(input.head()),
     };
-    let several = ops_with_several_latency_kinds(input.head());
-    let mut drafts = Vec::new();
-    let mut run = HistogramLogRun::new(&unit);
-    if !several.is_empty() {
-        run.draft.warn(
-            "It has each request several times. The latencies are response times; service times \
-             and waits were left out.",
-        );
-    }
-    let mut start_s = None;
-    let mut base_s = None;
-    let mut op = String::new();
-    let mut first_error = None;
-    let mut last_line_failed = false;
+    let mut parser = LogParser::new(unit, ops_with_several_latency_kinds(input.head()));
     loop {
         let line_number = input.line_number() + 1;
         let Some(line) = input.next_line()? else { break };
-        if let Some(time) = parse_time_comment(&line, "StartTime") {
-            if run.span_us.is_some() && start_s != Some(time) {
-                // The same file has the start of another log.
-                drafts
-                    .extend(std::mem::replace(&mut run, HistogramLogRun::new(&unit)).into_draft());
-                base_s = None;
-                if drafts.len() >= MAX_RUNS_PER_LOG {
-                    for draft in &mut drafts {
-                        draft.warn(format!("Only the first {MAX_RUNS_PER_LOG} runs of its file were opened. To open the others, split the file before line {line_number}."));
-                    }
-                    break;
-                }
+        let is_column_header = line.starts_with('"');
+        if let Some(start_s) = parse_time_comment(&line, "StartTime") {
+            if !parser.read_start_time(start_s, line_number) {
+                break;
             }
-            start_s = Some(time);
-            continue;
-        }
-        if line.starts_with('#') {
-            base_s = parse_time_comment(&line, "BaseTime").or(base_s);
-            if let Some(name) = ycsb_operation_name(&line) {
-                op = split_op_and_latency_kind(name).0.to_string();
-            }
-            continue;
-        }
-        if line.trim().is_empty() || line.starts_with('"') {
-            continue;
-        }
-        let mut found = parse_interval_line(&line).ok_or("it is not an interval".to_string());
-        if let Ok(interval) = &mut found {
-            match split_op_and_latency_kind(interval.tag) {
-                (op, _) if !several.contains(op) => {}
-                (op, LatencyKind::Response) => interval.tag = op,
-                _ => continue,
-            }
-        }
-        let found = found
-            .and_then(|i| hdr_encoding::decode_histogram(i.histogram).map(|buckets| (i, buckets)));
-        let added = found.and_then(|(i, buckets)| {
-            let start = *start_s.get_or_insert(i.start_s);
-            let early = i.start_s < start - YEAR_S;
-            let base = *base_s.get_or_insert(if early { start } else { 0.0 });
-            let began = epoch_secs_to_micros(i.start_s + base).ok_or("its time is invalid")?;
-            if !(0.0..=YEAR_S).contains(&i.length_s) {
-                return Err("its length is invalid".to_string());
-            }
-            let counted = buckets.iter().fold(run.count, |n, b| n.saturating_add(b.count));
-            run.count =
-                Some(counted).filter(|n| *n <= MAX_COUNT).ok_or("its counts are invalid")?;
-            let tag = if i.tag.is_empty() { &op } else { i.tag };
-            run.add_interval(tag, began, i.length_s, &buckets);
-            Ok(())
-        });
-        last_line_failed = added.is_err();
-        if let Err(reason) = added {
-            run.skipped.record_skipped_line(line_number);
-            first_error.get_or_insert((line_number, reason));
+        } else if line.starts_with('#') {
+            parser.read_comment(&line);
+        } else if !line.trim().is_empty() && !is_column_header {
+            parser.read_interval(&line, line_number);
         }
     }
-    if last_line_failed && run.span_us.is_some() {
-        run.draft.warn("It ends within an interval: it may be cut off.");
-    }
-    drafts.extend(run.into_draft());
-    match (drafts.is_empty(), first_error) {
-        (true, Some((line, reason))) => {
-            Err(ImportError::malformed_at_line(FORMAT_NAME, line, reason))
-        }
-        (true, None) => Err(ImportError::no_requests(FORMAT_NAME, "it has no interval")),
-        (false, _) => Ok(drafts),
-    }
+    parser.into_drafts()
 }
 
 #[cfg(test)]

@@ -36,6 +36,9 @@ const SLICES_PER_BUCKET: u64 = 20;
 /// Largest accepted number of requests.
 const MAX_COUNT: i64 = 1_000_000_000_000;
 
+/// Further ones are ignored.
+const MAX_SLA_FAILURES: usize = 100;
+
 fn is_hyperfoil_json(head: &[u8]) -> bool {
     let schema = b"hyperfoil.io/run-schema/";
     let object = head.trim_ascii_start().first() == Some(&b'{');
@@ -230,7 +233,7 @@ fn parse_hyperfoil_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Im
     }
     let sessions = measured.iter().map(|e| e.total.max_sessions).max();
     draft.clients_planned = sessions.and_then(|n| u32::try_from(n).ok()).filter(|n| *n > 0);
-    for failure in file.failures.iter().take(100) {
+    for failure in file.failures.iter().take(MAX_SLA_FAILURES) {
         let names: Vec<&str> =
             [&failure.phase, &failure.metric].into_iter().flatten().map(String::as_str).collect();
         draft.thresholds.push(ThresholdResult {
@@ -291,6 +294,14 @@ fn add_phase_metric(
     }
 }
 
+/// A valid bucket of the histogram.
+struct HistogramStep {
+    upper_us: u64,
+    width_us: u64,
+    /// At least 1.
+    count: u64,
+}
+
 /// Adds the requests of each histogram bucket: one at its upper bound, and the rest spread evenly
 /// below it. The depth of the spread is derived from the mean, so that the mean and the percentiles
 /// at bucket bounds match the file.
@@ -306,12 +317,12 @@ fn add_histogram_latencies(draft: &mut RunDraft, op_node: OpNodeIndex, entry: &P
         };
         // The first bucket has a single value, although it starts at 0.
         let width = if bucket.percentile > 0.0 { to.saturating_sub(from) } else { 0 };
-        steps.push((to, width, count));
+        steps.push(HistogramStep { upper_us: to, width_us: width, count });
     }
-    let sum = |value: fn(&(u64, u64, u64)) -> f64| steps.iter().map(value).sum::<f64>();
-    let latency_count = sum(|(_, _, count)| *count as f64);
-    let upper = sum(|(to, _, count)| *to as f64 * *count as f64);
-    let max_reduction = sum(|(_, width, count)| *width as f64 * (*count - 1) as f64 / 2.0);
+    let sum = |value: fn(&HistogramStep) -> f64| steps.iter().map(value).sum::<f64>();
+    let latency_count = sum(|step| step.count as f64);
+    let upper = sum(|step| step.upper_us as f64 * step.count as f64);
+    let max_reduction = sum(|step| step.width_us as f64 * (step.count - 1) as f64 / 2.0);
     let mean_ns = Some(entry.total.summary.mean_response_time).filter(|ns| *ns > 0.0);
     let sum_us = mean_ns.and_then(nanos_to_micros).map(|us| us as f64 * latency_count);
     let depth = match sum_us {
@@ -319,14 +330,14 @@ fn add_histogram_latencies(draft: &mut RunDraft, op_node: OpNodeIndex, entry: &P
         _ => 1.0,
     };
     let before = *draft.latency_sum_us_mut(op_node);
-    for (to, width, count) in steps {
+    for HistogramStep { upper_us, width_us, count } in steps {
         let rest = count - 1;
         let slices = rest.min(SLICES_PER_BUCKET);
-        draft.add_latencies(op_node, to, 1);
+        draft.add_latencies(op_node, upper_us, 1);
         for slice in 0..slices {
             let share = rest / slices + u64::from(slice < rest % slices);
-            let down = width as f64 * depth * (slice as f64 + 0.5) / slices as f64;
-            draft.add_latencies(op_node, to.saturating_sub(down as u64), share);
+            let down = width_us as f64 * depth * (slice as f64 + 0.5) / slices as f64;
+            draft.add_latencies(op_node, upper_us.saturating_sub(down as u64), share);
         }
     }
     if let Some(sum_us) = sum_us {

@@ -16,6 +16,7 @@
 
 use std::collections::HashMap;
 
+use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::jmeter_profile::JtlFileProfile;
@@ -63,6 +64,18 @@ fn jtl_has_header_row(head: &[u8]) -> Option<bool> {
     plain.then_some(false)
 }
 
+/// The last sample of a thread.
+struct PreviousSample {
+    label: String,
+    began_us: i64,
+    ended_us: i64,
+}
+
+/// How far the end of a sample may be off: both its start and its latency are rounded.
+fn rounding_error_us(resolution_us: i64) -> i64 {
+    2 * resolution_us
+}
+
 pub(super) struct JmeterRun {
     pub(super) draft: RunDraft,
     /// Number of transactions whose samples are in the file.
@@ -72,8 +85,7 @@ pub(super) struct JmeterRun {
     invalid_samples: SkippedLineCounter,
     /// What the positions in `invalid_samples` refer to: `line` or `sample`.
     position_unit: &'static str,
-    /// The last sample of each thread: its label, start and end.
-    last_by_thread: HashMap<String, (String, i64, i64)>,
+    last_by_thread: HashMap<String, PreviousSample>,
     /// Number of sub-samples: redirect hops and a page's embedded resources.
     sub_samples: u64,
     /// Number of samples with neither a success flag nor a response code.
@@ -116,16 +128,10 @@ impl JmeterRun {
     pub(super) fn add_sample(&mut self, row: &JtlSample, line: u64, profile: &JtlFileProfile) {
         let time = profile.parse_timestamp(&row.started);
         let latency_us = profile.parse_latency_us(&row.elapsed);
-        let success = match row.success.as_ref().map(|text| text.to_ascii_lowercase()).as_deref() {
-            Some("true" | "1" | "yes") => Some(true),
-            Some("false" | "0" | "no") => Some(false),
-            Some(_) => None,
-            None => {
-                self.unclassified += u64::from(row.code.is_empty());
-                let is_good = row.code.is_empty() || row.code.starts_with(['2', '3']);
-                Some(is_good && row.failure.trim().is_empty())
-            }
-        };
+        if row.success.is_none() && row.code.is_empty() {
+            self.unclassified += 1;
+        }
+        let success = parse_success(row);
         let (Some((began, kind)), Some(latency), Some(success)) = (time, latency_us, success)
         else {
             self.invalid_samples.record_skipped_line(line);
@@ -144,31 +150,14 @@ impl JmeterRun {
                 return;
             }
             self.counted_transactions += 1;
-        } else {
-            let is_sub_sample = match profile.sub_samples.classify_label(&row.label) {
-                SubSampleStatus::Yes => true,
-                SubSampleStatus::No => false,
-                SubSampleStatus::IfWithinParent => span.is_none_or(|span| {
-                    self.is_within_previous_sample(row, span, profile.resolution_us)
-                }),
-            };
-            if is_sub_sample {
-                self.sub_samples += 1;
-                return;
-            }
+        } else if self.is_sub_sample(row, span, profile) {
+            self.sub_samples += 1;
+            return;
         }
+
         let draft = &mut self.draft;
         let status = row.code.parse::<u16>().ok().filter(|s| (100..1000).contains(s));
         let status = status.unwrap_or_default();
-        let message = match row.failure.trim() {
-            "" => row.message.trim_start_matches("Non HTTP response message: "),
-            failure => failure,
-        };
-        let outcome = match (success, status) {
-            (true, status) => crate::request_classification::classify_success(status),
-            (false, 0) => classify_failure(0, &format!("{} {}", row.code, row.message)),
-            (false, status) => classify_failure(status, ""),
-        };
         if let Ok(threads) = row.active_threads.parse::<u32>() {
             draft.clients_planned = draft.clients_planned.max(Some(threads));
         }
@@ -178,17 +167,32 @@ impl JmeterRun {
             url: if row.url.contains("://") { &row.url } else { "" },
             began_us: began,
             latency_us: Some(latency),
-            outcome,
+            outcome: classify_sample(row, success, status),
             redirected: row.redirected || (300..400).contains(&status),
             client: Some(row.thread.as_str()).filter(|name| !name.is_empty()),
             status,
-            error: message,
+            error: error_message(row),
         });
         let Some((began, ended)) = span else { return };
         if let Ok(threads) = row.active_threads.parse::<f64>() {
             draft.set_users_at_time(ended, threads);
         }
         self.track_thread_overlap(row, (began, ended), profile.resolution_us);
+    }
+
+    fn is_sub_sample(
+        &self,
+        row: &JtlSample,
+        span: Option<(i64, i64)>,
+        profile: &JtlFileProfile,
+    ) -> bool {
+        match profile.sub_samples.classify_label(&row.label) {
+            SubSampleStatus::Yes => true,
+            SubSampleStatus::No => false,
+            SubSampleStatus::IfWithinParent => span.is_none_or(|span| {
+                self.is_within_previous_sample(row, span, profile.resolution_us)
+            }),
+        }
     }
 
     /// Whether the file has the samples of a transaction. JMeter writes them before it.
@@ -202,8 +206,10 @@ impl JmeterRun {
             return known;
         }
         let Some((began, _)) = span else { return !self.draft.is_empty() };
-        let is_inside = |&(_, from, until): &(String, i64, i64)| {
-            began <= from || began < until.saturating_sub(2 * profile.resolution_us)
+        let is_inside = |previous: &PreviousSample| {
+            let ended_us =
+                previous.ended_us.saturating_sub(rounding_error_us(profile.resolution_us));
+            began <= previous.began_us || began < ended_us
         };
         self.last_by_thread
             .get(&row.thread)
@@ -218,22 +224,27 @@ impl JmeterRun {
         (began, ended): (i64, i64),
         step_us: i64,
     ) -> bool {
-        self.last_by_thread.get(&row.thread).is_some_and(|(label, from, until)| {
-            let is_longer = row.label.len() > label.len() && row.label.starts_with(label.as_str());
-            is_longer && began >= *from && ended <= until.saturating_add(2 * step_us)
+        self.last_by_thread.get(&row.thread).is_some_and(|previous| {
+            let extends_label =
+                row.label.len() > previous.label.len() && row.label.starts_with(&previous.label);
+            let latest_end_us = previous.ended_us.saturating_add(rounding_error_us(step_us));
+            extends_label && began >= previous.began_us && ended <= latest_end_us
         })
     }
 
     /// Remembers a thread's last sample, and counts overlaps: a thread sends one request at a time.
     fn track_thread_overlap(&mut self, row: &JtlSample, (began, ended): (i64, i64), step_us: i64) {
-        if let Some((label, from, until)) = self.last_by_thread.get_mut(&row.thread) {
-            // Both times are rounded.
-            self.overlaps += u64::from(began < until.saturating_sub(2 * step_us));
-            label.clone_from(&row.label);
-            *from = began;
-            *until = ended;
+        if let Some(previous) = self.last_by_thread.get_mut(&row.thread) {
+            if began < previous.ended_us.saturating_sub(rounding_error_us(step_us)) {
+                self.overlaps += 1;
+            }
+            previous.label.clone_from(&row.label);
+            previous.began_us = began;
+            previous.ended_us = ended;
         } else if self.last_by_thread.len() < MAX_CLIENTS {
-            self.last_by_thread.insert(row.thread.clone(), (row.label.clone(), began, ended));
+            let sample =
+                PreviousSample { label: row.label.clone(), began_us: began, ended_us: ended };
+            self.last_by_thread.insert(row.thread.clone(), sample);
         }
     }
 
@@ -286,6 +297,35 @@ impl JmeterRun {
     }
 }
 
+/// `None` if the success flag is invalid. Without one, the response code and the assertions decide.
+fn parse_success(row: &JtlSample) -> Option<bool> {
+    let Some(flag) = &row.success else {
+        let has_good_code = row.code.is_empty() || row.code.starts_with(['2', '3']);
+        return Some(has_good_code && row.failure.trim().is_empty());
+    };
+    match flag.to_ascii_lowercase().as_str() {
+        "true" | "1" | "yes" => Some(true),
+        "false" | "0" | "no" => Some(false),
+        _ => None,
+    }
+}
+
+/// `status` is 0 if the response code is no HTTP status, but the name of an exception.
+fn classify_sample(row: &JtlSample, is_success: bool, status: u16) -> RequestOutcome {
+    match (is_success, status) {
+        (true, status) => crate::request_classification::classify_success(status),
+        (false, 0) => classify_failure(0, &format!("{} {}", row.code, row.message)),
+        (false, status) => classify_failure(status, ""),
+    }
+}
+
+fn error_message(row: &JtlSample) -> &str {
+    match row.failure.trim() {
+        "" => row.message.trim_start_matches("Non HTTP response message: "),
+        failure => failure,
+    }
+}
+
 /// The drafts of all runs that have samples.
 pub(super) fn runs_into_drafts(
     format: &str,
@@ -316,102 +356,147 @@ pub(super) fn try_start_next_run(runs: &mut Vec<JmeterRun>, format: &'static str
     false
 }
 
+const CSV_FORMAT_NAME: &str = "JMeter CSV";
+
+/// What the rows of a CSV file contain.
+struct CsvContent {
+    runs: Vec<JmeterRun>,
+    /// Whether a row sums up several samples.
+    has_aggregated_rows: bool,
+}
+
 fn parse_jtl_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    const FORMAT_NAME: &str = "JMeter CSV";
     let Some(has_header) = jtl_has_header_row(input.head()) else {
-        return Err(ImportError::malformed_at_line(
-            FORMAT_NAME,
-            1,
-            "these are not JMeter's columns",
-        ));
+        let reason = "these are not JMeter's columns";
+        return Err(ImportError::malformed_at_line(CSV_FORMAT_NAME, 1, reason));
     };
-    let chosen = input.overrides().day_first();
-    let order =
-        chosen.map(|day| if day { DayMonthOrder::DayFirst } else { DayMonthOrder::MonthFirst });
-    let mut profile = JtlFileProfile::from_head(input.head(), order, input.overrides().time_unit());
-    let mut rows = CsvRowReader::new(input.reader_mut(), b',');
-    let mut runs = vec![JmeterRun::new("CSV")];
-    let mut columns: Option<Vec<String>> = None;
-    let mut short_rows = SkippedLineCounter::default();
-    let mut last = 1;
-    let mut row = JtlSample::default();
-    let mut samples = None;
-    let mut has_aggregated_rows = false;
-    let mut server_readings = 0_u64;
-    while rows.advance_row()? {
-        last = rows.line_number();
-        if has_header
-            && rows.cell_text(Some(0)).parse::<f64>().is_err()
-            && let Some(header) = self::parse_header_row(&rows)
-        {
-            if columns.is_some() && !try_start_next_run(&mut runs, "CSV") {
-                break;
-            }
-            samples = header.iter().position(|name| name == "SampleCount");
-            columns = Some(header);
-            continue;
-        }
-        let columns = columns.get_or_insert_with(|| default_columns(rows.column_count()));
-        if rows.column_count() < columns.len() {
-            short_rows.record_skipped_line(last);
-            continue;
-        }
-        row.fill_from_csv_row(columns, &rows);
-        has_aggregated_rows |= samples.is_some() && rows.cell_text(samples) != "1";
-        if !profile.transactions.is_transaction(&row) {
-            profile.sub_samples.record_label(&row.label);
-        }
-        match runs.last_mut() {
-            _ if row.is_server_reading() => server_readings += 1,
-            Some(run) => run.add_sample(&row, last, &profile),
-            None => {}
-        }
-    }
-    if server_readings > 0 && runs.iter().all(|run| run.draft.is_empty()) {
-        let advice = "These are readings of a server, such as PerfMon writes. Open the file with the requests.";
-        return Err(ImportError::Unrelated(advice.into()));
-    }
-    if let Some(run) = runs.last_mut() {
-        if server_readings > 0 {
-            run.draft.warn(format!(
-                "Readings of a server are not requests and were left out: {server_readings}."
-            ));
-        }
-        if short_rows.take_truncated_last_line(last) {
-            run.draft.warn("The file is cut off in its last row: the run may be longer.");
-        }
-        short_rows.add_warning(&mut run.draft, "Rows with too few columns", "line");
-    }
-    let is_ambiguous = runs.iter().flat_map(|run| &run.timestamp_qualities).any(|t| {
-        matches!(t, TimestampQuality::AmbiguousDateOrder | TimestampQuality::WrongDateOrder)
+    let chosen_day_first = input.overrides().day_first();
+    let order = chosen_day_first.map(|day_first| {
+        if day_first { DayMonthOrder::DayFirst } else { DayMonthOrder::MonthFirst }
     });
-    let read = chosen
-        .filter(|_| !profile.is_order_detected)
-        .or(is_ambiguous.then_some(profile.order == Some(DayMonthOrder::DayFirst)));
-    let is_other_unit = profile.has_fractional_latencies || profile.unit != MILLISECONDS;
-    let unit = is_other_unit.then_some(ValueInterpretation::TimeUnit(profile.unit));
-    let mut drafts = runs_into_drafts(FORMAT_NAME, runs)?;
+    let mut profile = JtlFileProfile::from_head(input.head(), order, input.overrides().time_unit());
+    let CsvContent { runs, has_aggregated_rows } = read_csv_rows(input, has_header, &mut profile)?;
+
+    let day_first = assumed_day_first(&runs, &profile, chosen_day_first);
+    let mut drafts = runs_into_drafts(CSV_FORMAT_NAME, runs)?;
     for draft in &mut drafts {
-        let read = read.map(ValueInterpretation::DayFirst).into_iter().chain(unit);
-        draft.alternatives.extend(read.flat_map(ValueInterpretation::alternatives));
-        draft.source_info.unit = profile.unit.0;
+        if let Some(day_first) = day_first {
+            draft.alternatives.extend(ValueInterpretation::DayFirst(day_first).alternatives());
+        }
         if has_aggregated_rows {
             draft.warn(
                 "Its rows sum up several samples each (“SampleCount”): counts and latencies are those of \
                  rows. Run JMeter with mode=Standard.",
             );
         }
-        if profile.unit != MILLISECONDS {
-            draft.warn(super::chosen_time_unit_warning(profile.unit));
-        } else if profile.has_fractional_latencies {
-            draft.warn(
-                "Its latencies were read as ms, though they have fractions, which JMeter does not \
-                 write.",
-            );
+        apply_latency_unit(draft, &profile);
+        if let Some(warning) = &profile.unusable_timestamps_warning {
+            draft.warn(warning);
         }
-        profile.unusable_timestamps_warning.iter().for_each(|text| draft.warn(text));
     }
     Ok(drafts)
+}
+
+/// Each further header begins another run.
+fn read_csv_rows(
+    input: &mut ImportInput<'_>,
+    has_header: bool,
+    profile: &mut JtlFileProfile,
+) -> Result<CsvContent, ImportError> {
+    let mut rows = CsvRowReader::new(input.reader_mut(), b',');
+    let mut runs = vec![JmeterRun::new("CSV")];
+    let mut columns: Option<Vec<String>> = None;
+    let mut sample_count_column = None;
+    let mut short_rows = SkippedLineCounter::default();
+    let mut line = 1;
+    let mut row = JtlSample::default();
+    let mut has_aggregated_rows = false;
+    let mut server_readings = 0_u64;
+    while rows.advance_row()? {
+        line = rows.line_number();
+        if has_header
+            && rows.cell_text(Some(0)).parse::<f64>().is_err()
+            && let Some(header) = parse_header_row(&rows)
+        {
+            if columns.is_some() && !try_start_next_run(&mut runs, "CSV") {
+                break;
+            }
+            sample_count_column = header.iter().position(|name| name == "SampleCount");
+            columns = Some(header);
+            continue;
+        }
+        let columns = columns.get_or_insert_with(|| default_columns(rows.column_count()));
+        if rows.column_count() < columns.len() {
+            short_rows.record_skipped_line(line);
+            continue;
+        }
+
+        row.fill_from_csv_row(columns, &rows);
+        has_aggregated_rows |=
+            sample_count_column.is_some() && rows.cell_text(sample_count_column) != "1";
+        if !profile.transactions.is_transaction(&row) {
+            profile.sub_samples.record_label(&row.label);
+        }
+        if row.is_server_reading() {
+            server_readings += 1;
+        } else if let Some(run) = runs.last_mut() {
+            run.add_sample(&row, line, profile);
+        }
+    }
+
+    report_server_readings(&mut runs, server_readings)?;
+    if let Some(run) = runs.last_mut() {
+        if short_rows.take_truncated_last_line(line) {
+            run.draft.warn("The file is cut off in its last row: the run may be longer.");
+        }
+        short_rows.add_warning(&mut run.draft, "Rows with too few columns", "line");
+    }
+    Ok(CsvContent { runs, has_aggregated_rows })
+}
+
+/// # Errors
+/// The file has readings of a server, and no requests.
+fn report_server_readings(runs: &mut [JmeterRun], count: u64) -> Result<(), ImportError> {
+    if count == 0 {
+        return Ok(());
+    }
+    if runs.iter().all(|run| run.draft.is_empty()) {
+        let advice = "These are readings of a server, such as PerfMon writes. Open the file with the requests.";
+        return Err(ImportError::Unrelated(advice.into()));
+    }
+    if let Some(run) = runs.last_mut() {
+        run.draft
+            .warn(format!("Readings of a server are not requests and were left out: {count}."));
+    }
+    Ok(())
+}
+
+/// Whether dates were read with the day first. `None` if the file leaves no doubt.
+fn assumed_day_first(
+    runs: &[JmeterRun],
+    profile: &JtlFileProfile,
+    chosen: Option<bool>,
+) -> Option<bool> {
+    if chosen.is_some() && !profile.is_order_detected {
+        return chosen;
+    }
+    let is_ambiguous = runs.iter().flat_map(|run| &run.timestamp_qualities).any(|quality| {
+        matches!(quality, TimestampQuality::AmbiguousDateOrder | TimestampQuality::WrongDateOrder)
+    });
+    is_ambiguous.then_some(profile.order == Some(DayMonthOrder::DayFirst))
+}
+
+/// Offers other units unless the latencies are JMeter's own whole milliseconds.
+fn apply_latency_unit(draft: &mut RunDraft, profile: &JtlFileProfile) {
+    draft.source_info.unit = profile.unit.name;
+    if profile.unit != MILLISECONDS {
+        draft.warn(super::chosen_time_unit_warning(profile.unit));
+    } else if profile.has_fractional_latencies {
+        draft.warn("Its latencies were read as ms, though they have fractions, which JMeter does not write.");
+    } else {
+        return;
+    }
+    draft.alternatives.extend(ValueInterpretation::TimeUnit(profile.unit).alternatives());
 }
 
 #[cfg(test)]

@@ -9,6 +9,8 @@ use crate::csv_cells::strip_thousands_separators;
 use crate::csv_rows::CsvRowReader;
 use crate::units::{MILLISECONDS, TimeUnit, to_micros};
 
+const SECOND_US: i64 = 1_000_000;
+
 /// What all rows of a JTL file have in common.
 pub(super) struct JtlFileProfile {
     /// Which part of a date comes first, if that is known.
@@ -49,23 +51,7 @@ impl JtlFileProfile {
         order: Option<DayMonthOrder>,
         unit: Option<TimeUnit>,
     ) -> JtlFileProfile {
-        let mut rows = CsvRowReader::new(head, b',');
-        let mut names = None;
-        let mut head_rows = Vec::new();
-        let mut bytes = Vec::new();
-        // The last row may be cut off.
-        while rows.advance_row().unwrap_or(false) {
-            if let Some(header) = parse_header_row(&rows) {
-                names = Some(header);
-            } else {
-                let mut row = JtlSample::default();
-                let names = names.get_or_insert_with(|| default_columns(rows.column_count()));
-                row.fill_from_csv_row(names, &rows);
-                head_rows.push(row);
-                let at = names.iter().position(|name| name == "bytes");
-                bytes.push(rows.cell_text(at).parse().unwrap_or_default());
-            }
-        }
+        let (head_rows, bytes) = read_head_rows(head);
         let detected_order = head_rows
             .iter()
             .find_map(|row| timestamps::detect_date_order(&row.started))
@@ -86,36 +72,32 @@ impl JtlFileProfile {
             .iter()
             .map(|row| timestamps::parse_timestamp_to_epoch_us(&row.started, profile.order))
             .collect();
-        if let (Some(row), true) = (head_rows.first(), times.iter().all(Option::is_none)) {
-            profile.unusable_timestamps_warning = Some(format!(
-                "Its times, such as “{}”, can't be read: the run has no charts over time.",
-                crate::error::truncate_to_line(&row.started)
-            ));
-        } else if are_wrapping_timestamps_unordered(&times) {
-            profile.unusable_timestamps_warning = Some(
-                "Its times repeat, and the rows are not in their order: the run has no charts over \
-                 time."
-                    .into(),
-            );
+        profile.unusable_timestamps_warning = describe_unusable_timestamps(&head_rows, &times);
+
+        let rows_with_times = head_rows.into_iter().zip(times);
+        let mut samples = Vec::from_iter(
+            rows_with_times
+                .map(|(row, time)| profile.to_head_sample(row, time.and_then(|(at, _)| at))),
+        );
+        if samples.iter().all(|sample| sample.at_us.is_none_or(|us| us % SECOND_US == 0)) {
+            profile.resolution_us = SECOND_US;
         }
-        let early =
-            |(row, time): (JtlSample, Option<(Option<i64>, TimestampQuality)>)| FileHeadSample {
-                at_us: time.and_then(|(at, _)| at),
-                took_us: profile.parse_latency_us(&row.elapsed).unwrap_or(0).cast_signed(),
-                idle_us: profile.parse_latency_us(&row.idle).unwrap_or(0).cast_signed(),
-                is_transaction: profile.transactions.is_transaction(&row),
-                samples: transaction_sample_count(&row).unwrap_or(0),
-                thread: row.thread,
-                label: row.label,
-            };
-        let mut early: Vec<FileHeadSample> = head_rows.into_iter().zip(times).map(early).collect();
-        if early.iter().all(|sample| sample.at_us.is_none_or(|us| us % 1_000_000 == 0)) {
-            profile.resolution_us = 1_000_000;
-        }
-        profile.transactions.detect_child_samples(&early, profile.resolution_us);
-        early.retain(|sample| !sample.is_transaction);
-        profile.sub_samples = SubSampleDetector::from_head_samples(&early, profile.resolution_us);
+        profile.transactions.detect_child_samples(&samples, profile.resolution_us);
+        samples.retain(|sample| !sample.is_transaction);
+        profile.sub_samples = SubSampleDetector::from_head_samples(&samples, profile.resolution_us);
         profile
+    }
+
+    fn to_head_sample(&self, row: JtlSample, at_us: Option<i64>) -> FileHeadSample {
+        FileHeadSample {
+            at_us,
+            took_us: self.parse_latency_us(&row.elapsed).unwrap_or(0).cast_signed(),
+            idle_us: self.parse_latency_us(&row.idle).unwrap_or(0).cast_signed(),
+            is_transaction: self.transactions.is_transaction(&row),
+            samples: transaction_sample_count(&row).unwrap_or(0),
+            thread: row.thread,
+            label: row.label,
+        }
     }
 
     /// Parses a row's timestamp. A date that is valid only in the other day/month order yields no
@@ -140,8 +122,48 @@ impl JtlFileProfile {
         let whole =
             if self.has_fractional_latencies { None } else { strip_thousands_separators(text) };
         let value: f64 = whole.as_deref().unwrap_or(text).parse().ok()?;
-        to_micros(value, self.unit.1)
+        to_micros(value, self.unit.length_us)
     }
+}
+
+/// The rows at the start of a file, and the size of each one's response, 0 if unknown.
+fn read_head_rows(head: &[u8]) -> (Vec<JtlSample>, Vec<u64>) {
+    let mut rows = CsvRowReader::new(head, b',');
+    let mut names = None;
+    let mut head_rows = Vec::new();
+    let mut bytes = Vec::new();
+    // The last row may be cut off.
+    while rows.advance_row().unwrap_or(false) {
+        if let Some(header) = parse_header_row(&rows) {
+            names = Some(header);
+        } else {
+            let mut row = JtlSample::default();
+            let names = names.get_or_insert_with(|| default_columns(rows.column_count()));
+            row.fill_from_csv_row(names, &rows);
+            head_rows.push(row);
+            let at = names.iter().position(|name| name == "bytes");
+            bytes.push(rows.cell_text(at).parse().unwrap_or_default());
+        }
+    }
+    (head_rows, bytes)
+}
+
+/// `times` has the parsed timestamp of each row.
+fn describe_unusable_timestamps(
+    rows: &[JtlSample],
+    times: &[Option<(Option<i64>, TimestampQuality)>],
+) -> Option<String> {
+    if let Some(row) = rows.first()
+        && times.iter().all(Option::is_none)
+    {
+        return Some(format!(
+            "Its times, such as “{}”, can't be read: the run has no charts over time.",
+            crate::error::truncate_to_line(&row.started)
+        ));
+    }
+    are_wrapping_timestamps_unordered(times).then(|| {
+        "Its times repeat, and the rows are not in their order: the run has no charts over time.".into()
+    })
 }
 
 /// The date order under which the rows cover a much shorter time. `03/04` and `04/04` are
@@ -156,10 +178,12 @@ fn date_order_with_shorter_span(rows: &[JtlSample]) -> Option<DayMonthOrder> {
     };
     let day = length(DayMonthOrder::DayFirst)?;
     let month = length(DayMonthOrder::MonthFirst)?;
-    match () {
-        () if day < month / 2 => Some(DayMonthOrder::DayFirst),
-        () if month < day / 2 => Some(DayMonthOrder::MonthFirst),
-        () => None,
+    if day < month / 2 {
+        Some(DayMonthOrder::DayFirst)
+    } else if month < day / 2 {
+        Some(DayMonthOrder::MonthFirst)
+    } else {
+        None
     }
 }
 
@@ -176,5 +200,6 @@ fn are_wrapping_timestamps_unordered(times: &[Option<(Option<i64>, TimestampQual
         jumps += usize::from(before.replace(round).is_some_and(|before| before != round));
         rows += 1;
     }
+    // A few jumps are those at midnight or at the full hour.
     jumps > 2 && jumps * 10 > rows
 }

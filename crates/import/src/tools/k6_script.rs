@@ -26,6 +26,16 @@ const LATENCY_DESCRIPTION: &str =
 /// The last points of a complete run are at most this long before its end, s.
 const END_TOLERANCE_S: f64 = 1.5;
 
+/// A point of one of the script's metrics.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ScriptPoint<'a> {
+    pub metric: &'a str,
+    pub value: f64,
+    pub ended_us: Option<i64>,
+    /// The virtual user's number; empty if missing.
+    pub vu: &'a str,
+}
+
 /// The tags of the script's points; empty if missing.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ScriptTags<'a> {
@@ -96,9 +106,8 @@ pub(super) fn count_hop_or_leader_probe(draft: &mut RunDraft, tags: &ScriptTags<
 /// Adds a point of one of the script's metrics. Returns `false` if its values are not valid.
 pub(super) fn add_script_point_if_valid(
     draft: &mut RunDraft,
-    (metric, value, ended_us): (&str, f64, Option<i64>),
+    ScriptPoint { metric, value, ended_us, vu }: ScriptPoint<'_>,
     tags: &ScriptTags<'_>,
-    vu: &str,
 ) -> bool {
     let Some(outcome) = RequestOutcome::ALL.into_iter().find(|o| o.name() == tags.outcome) else {
         return false;

@@ -116,8 +116,8 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
         let reason = error.to_string();
         let reason = reason.split(" at line ").next().unwrap_or(&reason).to_string();
         let line = before.matches('\n').count() + error.line();
-        let op_node = format!("line {line}, column {}", error.column());
-        ImportError::malformed(FORMAT_NAME, op_node, reason)
+        let location = format!("line {line}, column {}", error.column());
+        ImportError::malformed(FORMAT_NAME, location, reason)
     })?;
     let mut draft = RunDraft::new(SourceInfo {
         tool: "Locust",

@@ -24,8 +24,7 @@ use super::locust::{
 use super::locust_history::{
     AGGREGATE_NAME, HistorySeries, LocustRowStats, TEN_SECOND_WINDOW_WARNING,
 };
-use super::locust_totals::MAX_NAMES;
-use super::locust_totals::{StatsRow, StatsTable};
+use super::locust_totals::{MAX_NAMES, OperationTotals, StatsRow, StatsTable};
 use super::skipped_rows::SkippedRows;
 use super::{Importer, RecordLayout, csv_error, header_has_columns, timestamps};
 use crate::csv_cells::is_same_column_name;
@@ -152,14 +151,6 @@ impl LocustColumnIndexes {
         })
     }
 
-    fn parse_number_cell(row: &csv::StringRecord, column: Option<usize>) -> Option<f64> {
-        row.get(column?)?.trim().parse().ok().filter(|n: &f64| n.is_finite() && *n >= 0.0)
-    }
-
-    fn parse_count_cell(row: &csv::StringRecord, column: usize) -> Option<u64> {
-        row.get(column)?.trim().parse().ok().filter(|n| *n <= MAX_COUNT)
-    }
-
     /// Name and kind of a row. `None` for the row that sums up all names: it has no method.
     fn row_operation(&self, row: &csv::StringRecord) -> Option<(String, OperationKind)> {
         let [method, name] = self.method_and_name(row);
@@ -175,15 +166,13 @@ impl LocustColumnIndexes {
 
     fn parse_row_stats(&self, row: &csv::StringRecord) -> Option<LocustRowStats> {
         Some(LocustRowStats {
-            requests: LocustColumnIndexes::parse_count_cell(row, self.requests)?,
-            failures: LocustColumnIndexes::parse_count_cell(row, self.failures)?,
-            mean_us: LocustColumnIndexes::parse_number_cell(row, self.mean)
+            requests: parse_count_cell(row, self.requests)?,
+            failures: parse_count_cell(row, self.failures)?,
+            mean_us: parse_number_cell(row, self.mean)
                 .and_then(millis_to_micros)
                 .map(|us| us as f64),
-            max_us: LocustColumnIndexes::parse_number_cell(row, self.max)
-                .and_then(millis_to_micros),
-            median_us: LocustColumnIndexes::parse_number_cell(row, self.median)
-                .and_then(millis_to_micros),
+            max_us: parse_number_cell(row, self.max).and_then(millis_to_micros),
+            median_us: parse_number_cell(row, self.median).and_then(millis_to_micros),
             percentiles: self.parse_percentiles(row),
         })
     }
@@ -193,7 +182,7 @@ impl LocustColumnIndexes {
         let percentiles = self.percentiles.iter().map(|(_, column)| *column);
         [self.mean, self.max, self.median].into_iter().flatten().chain(percentiles).any(|column| {
             let is_missing = row.get(column).is_none_or(|cell| ["", "N/A"].contains(&cell.trim()));
-            !is_missing && LocustColumnIndexes::parse_number_cell(row, Some(column)).is_none()
+            !is_missing && parse_number_cell(row, Some(column)).is_none()
         })
     }
 
@@ -201,14 +190,21 @@ impl LocustColumnIndexes {
     fn parse_percentiles(&self, row: &csv::StringRecord) -> Vec<(f64, u64)> {
         let mut list: Vec<(f64, u64)> = Vec::new();
         for (p, at) in &self.percentiles {
-            let us =
-                LocustColumnIndexes::parse_number_cell(row, Some(*at)).and_then(millis_to_micros);
+            let us = parse_number_cell(row, Some(*at)).and_then(millis_to_micros);
             if let Some(us) = us.filter(|us| list.last().is_none_or(|last| last.1 <= *us)) {
                 list.push((*p, us));
             }
         }
         list
     }
+}
+
+fn parse_number_cell(row: &csv::StringRecord, column: Option<usize>) -> Option<f64> {
+    row.get(column?)?.trim().parse().ok().filter(|n: &f64| n.is_finite() && *n >= 0.0)
+}
+
+fn parse_count_cell(row: &csv::StringRecord, column: usize) -> Option<u64> {
+    row.get(column)?.trim().parse().ok().filter(|n| *n <= MAX_COUNT)
 }
 
 /// Passes each row of a CSV file to `try_add_row`, and counts the rows that it rejects or that are
@@ -268,10 +264,10 @@ const INVALID_ROW_REASON: &str = "it lacks columns, or its counts are invalid";
 /// Adds counts and percentiles: of each name, and of all together.
 fn add_totals_to_draft(
     draft: &mut RunDraft,
-    by_op: Vec<(String, OperationKind, LocustRowStats)>,
+    by_op: Vec<OperationTotals>,
     all: Option<LocustRowStats>,
 ) {
-    let sum = by_op.iter().fold(0_u64, |sum, (_, _, f)| sum.saturating_add(f.requests));
+    let sum = by_op.iter().fold(0_u64, |sum, op| sum.saturating_add(op.stats.requests));
     match &all {
         Some(all) if !by_op.is_empty() && sum != all.requests => draft.warn(format!(
             "Its names have {sum} requests together, its row “{AGGREGATE_NAME}” has {}.",
@@ -285,7 +281,7 @@ fn add_totals_to_draft(
         add_ok_and_failed_counts(draft, op_node, all.requests, all.failures);
         draft.reported_summaries.push(all.clone().into_summary(Some(AGGREGATE_NAME.into())));
     }
-    for (i, (op, kind, stats)) in by_op.into_iter().enumerate() {
+    for (i, OperationTotals { name: op, kind, stats }) in by_op.into_iter().enumerate() {
         let op_node = draft.op_node_index(&op, kind, "");
         add_ok_and_failed_counts(draft, op_node, stats.requests, stats.failures);
         // Names beyond the limit become one operation, which has no percentiles, because they can't
@@ -314,8 +310,7 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
                     .warn_of_loss(format!("A time in line {line} was left out: it can't be read."));
             }
             let [method, name] = columns.method_and_name(row);
-            let rate = LocustColumnIndexes::parse_number_cell(row, columns.rate)
-                .filter(|rate| *rate > 0.0);
+            let rate = parse_number_cell(row, columns.rate).filter(|rate| *rate > 0.0);
             has_too_many |=
                 !totals.add_row(StatsRow { method: method.into(), name: name.into(), rate, stats });
             true
@@ -396,7 +391,7 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
         |columns, row| {
             let at = columns.timestamp.and_then(|at| parse_row_timestamp(row.get(at)?.trim()));
             let (Some(at), Some(stats)) = (at, columns.parse_row_stats(row)) else { return false };
-            let users = LocustColumnIndexes::parse_number_cell(row, columns.users);
+            let users = parse_number_cell(row, columns.users);
             match columns.row_operation(row) {
                 None => {
                     let before = all.replace(stats.clone()).unwrap_or_default();
@@ -431,7 +426,14 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
         }
         stats
     };
-    let by_op = names.into_iter().map(|(op, name)| (op, name.kind, last(name.stats))).collect();
+    let by_op = names
+        .into_iter()
+        .map(|(name, latest)| OperationTotals {
+            name,
+            kind: latest.kind,
+            stats: last(latest.stats),
+        })
+        .collect();
     if recent {
         draft.warn(TEN_SECOND_WINDOW_WARNING);
         draft.warn(MEDIAN_ONLY_WARNING);

@@ -3,14 +3,15 @@
 //!
 //! Tests: tests/together.rs, over the files of a real run.
 
+use fwit_analysis::run::view::ErrorGroup;
+
 use super::locust::{NO_FAILURE_REASONS_WARNING, UNEXPLAINED_FAILURE_MESSAGE};
 use super::locust_csv::NO_START_TIME_WARNING;
 use super::locust_failures::FAILURES_IMPORTER;
 pub(crate) use super::locust_failures::missing_main_file_error;
 use super::locust_history::TEN_SECOND_WINDOW_WARNING;
 use super::{locust, locust_csv};
-use crate::draft::RunDraft;
-use fwit_analysis::run::view::ErrorGroup;
+use crate::draft::{RunDraft, TimedErrorGroup};
 
 /// The tool whose files belong together.
 pub(crate) const LOCUST_TOOL_NAME: &str = locust::JSON_IMPORTER.tool;
@@ -86,13 +87,14 @@ fn merge_history(run: &mut RunDraft, history: &RunDraft) {
 
 /// Replaces unexplained failures with those from the failures file.
 fn merge_failure_reasons(run: &mut RunDraft, failures: &RunDraft) {
-    for (group, span) in &failures.errors {
-        let known = run.ops.iter().find(|(name, _)| *name == group.op).map(|op| op.1);
+    for TimedErrorGroup { group, first_us, last_us } in &failures.errors {
+        let kind = run.ops.iter().find(|(name, _)| *name == group.op).map(|(_, kind)| *kind);
         let unknown = run
             .errors
             .iter_mut()
-            .find(|(error, _)| is_unexplained_failure(error) && error.op == group.op);
-        let (Some(kind), Some((unknown, _))) = (known, unknown) else { continue };
+            .map(|timed| &mut timed.group)
+            .find(|error| is_unexplained_failure(error) && error.op == group.op);
+        let (Some(kind), Some(unknown)) = (kind, unknown) else { continue };
         let n = group.count.min(unknown.count);
         unknown.count -= n;
         let previous_outcome = unknown.outcome;
@@ -103,13 +105,13 @@ fn merge_failure_reasons(run: &mut RunDraft, failures: &RunDraft) {
             counts.outcomes[previous_outcome.index()].saturating_sub(n);
         run.add_requests(op_node, group.outcome, n);
         // If the run has no start, times can't be converted to its clock.
-        let span = Some((span[0], span[1])).filter(|s| *s != (0, 0) && run.base_us.is_some());
+        let span = Some((*first_us, *last_us)).filter(|s| *s != (0, 0) && run.base_us.is_some());
         run.add_error_details(op_node, group.outcome, &group.text, n, span);
     }
-    run.errors.retain(|(error, _)| error.count > 0);
+    run.errors.retain(|timed| timed.group.count > 0);
     run.remove_warning(NO_FAILURE_REASONS_WARNING);
-    let unknown = run.errors.iter().filter(|(error, _)| is_unexplained_failure(error));
-    let left = unknown.fold(0_u64, |sum, (error, _)| sum.saturating_add(error.count));
+    let unknown = run.errors.iter().filter(|timed| is_unexplained_failure(&timed.group));
+    let left = unknown.fold(0_u64, |sum, timed| sum.saturating_add(timed.group.count));
     if left > 0 {
         run.warn(format!(
             "The files do not say why {left} of the requests failed: they count as network errors."

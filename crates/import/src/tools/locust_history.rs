@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::import_source::ReportedSummary;
 
-use crate::draft::{MAX_SERIES_SECONDS, RunDraft};
+use crate::draft::{MAX_SERIES_SECONDS, MAX_USERS, RunDraft};
 
 /// The name in the row that sums up all names.
 pub(super) const AGGREGATE_NAME: &str = "Aggregated";
@@ -41,6 +41,13 @@ impl LocustRowStats {
             percentiles: self.percentiles,
         }
     }
+}
+
+/// The requests that ended in one second.
+struct SecondCounts {
+    start_us: i64,
+    successes: u64,
+    failures: u64,
 }
 
 /// Seconds of a history. The difference between a row and the one before is spread evenly over the
@@ -85,10 +92,13 @@ impl HistorySeries {
         if self.aggregate_counts.len() as i64 >= MAX_SERIES_SECONDS {
             return;
         }
-        for (second, successes, failures) in self.spread_increase(second, before, now) {
-            let sums = self.aggregate_counts.entry(second).or_default();
-            *sums = (sums.0.saturating_add(successes + failures), sums.1.saturating_add(failures));
-            if let Some(users) = users.filter(|users| *users <= 1e9) {
+        for SecondCounts { start_us: second, successes, failures } in
+            self.spread_increase(second, before, now)
+        {
+            let (request_sum, failure_sum) = self.aggregate_counts.entry(second).or_default();
+            *request_sum = request_sum.saturating_add(successes + failures);
+            *failure_sum = failure_sum.saturating_add(failures);
+            if let Some(users) = users.filter(|users| *users <= MAX_USERS) {
                 self.users.insert(second, users);
                 self.peak_users = self.peak_users.max(users);
             }
@@ -109,19 +119,24 @@ impl HistorySeries {
         (before, now): (&LocustRowStats, &LocustRowStats),
     ) {
         let second = self.extend_range_and_get_second(row_time_us, now.requests > 0);
-        for (second, successes, failures) in self.spread_increase(second, before, now) {
-            draft.add_counts_to_second(second, op, successes, failures, None);
+        for counts in self.spread_increase(second, before, now) {
+            draft.add_counts_to_second(
+                counts.start_us,
+                op,
+                counts.successes,
+                counts.failures,
+                None,
+            );
         }
     }
 
-    /// The start, the successes and the failures of each second up to the one that begins at
-    /// `last_us`.
+    /// The counts of each second up to the one that begins at `last_us`.
     fn spread_increase(
         &self,
         last_us: i64,
         before: &LocustRowStats,
         now: &LocustRowStats,
-    ) -> impl Iterator<Item = (i64, u64, u64)> + use<> {
+    ) -> impl Iterator<Item = SecondCounts> + use<> {
         /// A longer time between rows is a pause between two runs.
         const MAX_INTERVAL_S: i64 = 600;
         let interval_s = self.previous_us.map(|us| (last_us - us) / 1_000_000 + 1);
@@ -133,7 +148,11 @@ impl HistorySeries {
                 (i128::from(sum) * i128::from(index) / i128::from(seconds)) as u64
             };
             let part = |sum| until(sum, index + 1) - until(sum, index);
-            (last_us - (seconds - 1 - index) * 1_000_000, part(successes), part(failures))
+            SecondCounts {
+                start_us: last_us - (seconds - 1 - index) * 1_000_000,
+                successes: part(successes),
+                failures: part(failures),
+            }
         })
     }
 

@@ -10,6 +10,19 @@ use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
 use crate::csv_cells::is_same_column_name;
 use crate::draft::{RunDraft, kind_from_method};
 
+/// The name of the row that sums up all names, in old versions.
+pub(super) const LEGACY_AGGREGATE_NAME: &str = "Total";
+
+/// Maximum number of distinct request names while parsing.
+pub(super) const MAX_NAMES: usize = 5_000;
+
+/// The totals of one request name.
+pub(super) struct OperationTotals {
+    pub(super) name: String,
+    pub(super) kind: OperationKind,
+    pub(super) stats: LocustRowStats,
+}
+
 pub(super) struct StatsRow {
     /// Empty for a sum.
     pub(super) method: String,
@@ -41,42 +54,54 @@ impl StatsTable {
     pub(super) fn into_operations_and_aggregate(
         mut self,
         draft: &mut RunDraft,
-    ) -> (Vec<(String, OperationKind, LocustRowStats)>, Option<StatsRow>) {
+    ) -> (Vec<OperationTotals>, Option<StatsRow>) {
         self.include_failures_in_legacy_counts();
-        let sum = |rows: &[StatsRow]| {
-            rows.iter().fold(0, |n: u64, row| n.saturating_add(row.stats.requests))
-        };
-        let requests = sum(&self.names);
-        let named = |all| self.sums.iter().position(|row| is_same_column_name(&row.name, all));
-        // The aggregate row's name may have been translated, or moved to the method column.
-        let equal = || self.sums.iter().position(|row| row.stats.requests == requests);
-        let total_at =
-            named(AGGREGATE_NAME).or_else(|| named(LEGACY_AGGREGATE_NAME)).or_else(equal);
-        let moved = |row: &StatsRow| row.name.is_empty() && 2 * row.stats.requests == requests;
-        let all = match total_at {
-            Some(at) => Some(self.sums.remove(at)),
-            None => self.names.iter().position(moved).map(|at| self.names.remove(at)),
-        };
-        let mut dropped: Vec<StatsRow> = self.sums;
-        if let Some(all @ 1..) = all.as_ref().map(|all| all.stats.requests) {
-            // If the names add up to more than the aggregate, one of them is a sum row.
-            loop {
-                let over = sum(&self.names).saturating_sub(all);
-                let is_sum =
-                    |row: &StatsRow| row.stats.requests >= all || row.stats.requests == over;
-                let at = self.names.iter().rposition(is_sum).filter(|_| over > 0);
-                let Some(at) = at else { break };
-                dropped.push(self.names.remove(at));
-            }
+        let aggregate = self.take_aggregate_row();
+        if let Some(requests @ 1..) = aggregate.as_ref().map(|row| row.stats.requests) {
+            self.move_named_sums(requests);
         }
-        if let Some(first) = dropped.first() {
+        if let Some(first) = self.sums.first() {
             let name = op_name(&first.method, &first.name);
             draft.warn(format!("Rows that sum up others were left out, such as “{name}”."));
         }
-        let names = self.names.into_iter();
-        let by_op = names
-            .map(|row| (op_name(&row.method, &row.name), kind_from_method(&row.method), row.stats));
-        (by_op.collect(), all)
+        let operations = self.names.into_iter().map(|row| OperationTotals {
+            name: op_name(&row.method, &row.name),
+            kind: kind_from_method(&row.method),
+            stats: row.stats,
+        });
+        (operations.collect(), aggregate)
+    }
+
+    fn requests_of_names(&self) -> u64 {
+        self.names.iter().fold(0, |sum: u64, row| sum.saturating_add(row.stats.requests))
+    }
+
+    /// The aggregate row's name may have been translated, or moved to the method column.
+    fn take_aggregate_row(&mut self) -> Option<StatsRow> {
+        let requests = self.requests_of_names();
+        let named = |name| self.sums.iter().position(|row| is_same_column_name(&row.name, name));
+        let among_sums = named(AGGREGATE_NAME)
+            .or_else(|| named(LEGACY_AGGREGATE_NAME))
+            .or_else(|| self.sums.iter().position(|row| row.stats.requests == requests));
+        if let Some(at) = among_sums {
+            return Some(self.sums.remove(at));
+        }
+        // Among the names, it has as many requests as all other rows together.
+        let is_aggregate =
+            |row: &StatsRow| row.name.is_empty() && 2 * row.stats.requests == requests;
+        let at = self.names.iter().position(is_aggregate)?;
+        Some(self.names.remove(at))
+    }
+
+    /// While the names add up to more than the aggregate, one of them is a sum row.
+    fn move_named_sums(&mut self, aggregate_requests: u64) {
+        while let excess @ 1.. = self.requests_of_names().saturating_sub(aggregate_requests) {
+            let is_sum = |row: &StatsRow| {
+                row.stats.requests >= aggregate_requests || row.stats.requests == excess
+            };
+            let Some(at) = self.names.iter().rposition(is_sum) else { return };
+            self.sums.push(self.names.remove(at));
+        }
     }
 
     /// Up to version 0.12, Locust's requests are those that succeeded. If a row has more failures
@@ -90,9 +115,3 @@ impl StatsTable {
         }
     }
 }
-
-/// The name of the row that sums up all names, in old versions.
-pub(super) const LEGACY_AGGREGATE_NAME: &str = "Total";
-
-/// Maximum number of distinct request names while parsing.
-pub(super) const MAX_NAMES: usize = 5_000;

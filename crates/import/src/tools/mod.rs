@@ -46,7 +46,6 @@ mod vegeta_report;
 use fwit_plan::protocol::OperationKind;
 
 use crate::csv_cells::is_same_column_name;
-
 use crate::error::ImportError;
 pub(crate) use crate::importer::MAX_RUNS_PER_FILE;
 pub use crate::importer::{Importer, RecordLayout};
@@ -100,8 +99,8 @@ fn find_column(header: &[String], name: &str) -> Option<usize> {
     header.iter().position(|title| is_same_column_name(title, name))
 }
 
-fn chosen_time_unit_warning((unit, _): TimeUnit) -> String {
-    format!("Times were read as {unit}, as you chose: the file does not say their unit.")
+fn chosen_time_unit_warning(unit: TimeUnit) -> String {
+    format!("Times were read as {}, as you chose: the file does not say their unit.", unit.name)
 }
 
 /// Converts an error of the CSV parser, keeping its line number.

@@ -209,6 +209,17 @@ fn parse_vegeta_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>,
     Ok(collector.into_drafts(is_truncated))
 }
 
+/// Positions of the CSV columns that are read.
+const TIMESTAMP_COLUMN: usize = 0;
+const CODE_COLUMN: usize = 1;
+const LATENCY_COLUMN: usize = 2;
+const ERROR_COLUMN: usize = 5;
+const ATTACK_COLUMN: usize = 7;
+const SEQUENCE_COLUMN: usize = 8;
+const METHOD_COLUMN: usize = 9;
+const URL_COLUMN: usize = 10;
+const HEADERS_COLUMN: usize = 11;
+
 /// The columns are: Unix time in ns, code, latency in ns, bytes out and in, error, body in Base64,
 /// attack, number, and in newer versions method, address and headers.
 fn is_vegeta_csv(head: &[u8]) -> bool {
@@ -245,23 +256,25 @@ fn parse_vegeta_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Import
         if row.trim().is_empty() {
             continue;
         }
-        let is_complete = match row.contains('"') {
-            false => add_csv_row(&mut collector, &|at| row.split(',').nth(at), line_number),
-            true => {
-                let bytes = row.as_bytes();
-                let mut csv = csv::ReaderBuilder::new().has_headers(false).from_reader(bytes);
-                let mut record = csv::StringRecord::new();
-                let read = csv.read_record(&mut record).unwrap_or_default();
-                read && !has_unclosed_quote(&row)
-                    && add_csv_row(&mut collector, &|at| record.get(at), line_number)
-            }
-        };
+        let is_complete = add_csv_text(&mut collector, &row, line_number);
         if !is_complete {
             collector.record_invalid_line(line_number);
         }
         is_truncated = !is_complete;
     }
     Ok(collector.into_drafts(is_truncated))
+}
+
+/// Splits a row into its fields, and adds it. Returns `false` if it is not valid.
+fn add_csv_text(collector: &mut VegetaResultCollector, row: &str, line_number: u64) -> bool {
+    // Most rows have no quotes, and need no CSV parser.
+    if !row.contains('"') {
+        return add_csv_row(collector, &|at| row.split(',').nth(at), line_number);
+    }
+    let mut csv = csv::ReaderBuilder::new().has_headers(false).from_reader(row.as_bytes());
+    let mut record = csv::StringRecord::new();
+    let is_read = csv.read_record(&mut record).unwrap_or_default();
+    is_read && !has_unclosed_quote(row) && add_csv_row(collector, &|at| record.get(at), line_number)
 }
 
 fn has_unclosed_quote(row: &str) -> bool {
@@ -275,23 +288,25 @@ fn add_csv_row<'r>(
     line_number: u64,
 ) -> bool {
     let text = |at: usize| Cow::Borrowed(field(at).unwrap_or_default().trim());
-    let began_ns = text(0).parse::<i64>().ok();
-    let (Some(code), Some(latency)) = (text(1).parse().ok(), text(2).parse().ok()) else {
+    let began_ns = text(TIMESTAMP_COLUMN).parse::<i64>().ok();
+    let (Some(code), Some(latency)) =
+        (text(CODE_COLUMN).parse().ok(), text(LATENCY_COLUMN).parse().ok())
+    else {
         return false;
     };
-    // The ninth column is a number. Those after it are either all there, or all missing.
-    let has_valid_width = field(9).is_none() || field(11).is_some();
-    if text(8).parse::<u64>().is_err() || !has_valid_width {
+    // The columns after the sequence number are either all there, or all missing.
+    let has_valid_width = field(METHOD_COLUMN).is_none() || field(HEADERS_COLUMN).is_some();
+    if text(SEQUENCE_COLUMN).parse::<u64>().is_err() || !has_valid_width {
         return false;
     }
     let line = VegetaRequestRecord {
-        attack: text(7),
+        attack: text(ATTACK_COLUMN),
         code,
         timestamp: Cow::Borrowed(""),
         latency,
-        error: text(5),
-        method: text(9),
-        url: text(10),
+        error: text(ERROR_COLUMN),
+        method: text(METHOD_COLUMN),
+        url: text(URL_COLUMN),
     };
     collector.add_result(began_ns.map(|ns| ns / 1_000), &line, line_number);
     true

@@ -8,35 +8,46 @@ use fwit_quantities::sample::RequestOutcome;
 use crate::request_classification::{classify_failure, url_host};
 use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339_to_epoch_us};
 
-/// The operations of fwit-t, as `(start of the column title, name, kind)`.
-pub const OPERATIONS: [(&str, &str, OperationKind); 9] = [
-    ("sets", "set", OperationKind::Write),
-    ("gets", "get", OperationKind::Read),
-    ("deletes", "delete", OperationKind::Write),
-    ("caches", "cache_set", OperationKind::Write),
-    ("publishes", "publish", OperationKind::Publish),
-    ("bumps", "bump", OperationKind::Write),
-    ("blob sets", "blob_set", OperationKind::Write),
-    ("blob gets", "blob_get", OperationKind::Read),
-    ("blob dels", "blob_delete", OperationKind::Write),
-];
+/// An operation of fwit-t.
+#[derive(Clone, Copy, Debug)]
+pub struct Operation {
+    /// The title of its column, in lower case.
+    title: &'static str,
+    pub name: &'static str,
+    pub kind: OperationKind,
+}
 
-/// Substrings of error messages that identify the operation, with its index in [`OPERATIONS`]. The
-/// more specific ones come first.
-const ERROR_OPERATION_HINTS: [(&str, usize); 13] = [
-    ("/blob/set", 6),
-    ("/blob/get", 7),
-    ("/blob/delete", 8),
-    ("/cache/set", 3),
-    ("/v1/events", 4),
-    ("/v1/bump", 5),
-    ("/v1/delete", 2),
-    ("/v1/set", 0),
-    ("/v1/get", 1),
-    ("blob upload", 6),
-    ("get blob", 7),
-    ("delete blob", 8),
-    ("publish", 4),
+/// In the order of the table's columns.
+pub const OPERATIONS: [Operation; 9] = [
+    Operation { title: "sets", name: "set", kind: OperationKind::Write },
+    Operation { title: "gets", name: "get", kind: OperationKind::Read },
+    Operation { title: "deletes", name: "delete", kind: OperationKind::Write },
+    Operation { title: "caches", name: "cache_set", kind: OperationKind::Write },
+    Operation { title: "publishes", name: "publish", kind: OperationKind::Publish },
+    Operation { title: "bumps", name: "bump", kind: OperationKind::Write },
+    Operation { title: "blob sets", name: "blob_set", kind: OperationKind::Write },
+    Operation { title: "blob gets", name: "blob_get", kind: OperationKind::Read },
+    Operation { title: "blob dels", name: "blob_delete", kind: OperationKind::Write },
+];
+/// The first operations are those of versions without blobs.
+const OPERATIONS_WITHOUT_BLOBS: usize = 6;
+
+/// Substrings of error messages, and the name of the operation that they identify. The more
+/// specific ones come first.
+const ERROR_OPERATION_HINTS: [(&str, &str); 13] = [
+    ("/blob/set", "blob_set"),
+    ("/blob/get", "blob_get"),
+    ("/blob/delete", "blob_delete"),
+    ("/cache/set", "cache_set"),
+    ("/v1/events", "publish"),
+    ("/v1/bump", "bump"),
+    ("/v1/delete", "delete"),
+    ("/v1/set", "set"),
+    ("/v1/get", "get"),
+    ("blob upload", "blob_set"),
+    ("get blob", "blob_get"),
+    ("delete blob", "blob_delete"),
+    ("publish", "publish"),
 ];
 
 /// Largest accepted number of calls in a cell.
@@ -93,29 +104,20 @@ pub fn classify_line(line: &str) -> OutputLine<'_> {
         return parse_start_line(rest);
     }
     let title = line.ends_with("---") && line.trim_start_matches(['#', ' ']).starts_with("---");
-    match () {
-        () if title && has("Stress Test Summary") => return OutputLine::SummaryTitle,
-        () if title && has("Subscriber Summary") => return OutputLine::SubscribersTitle,
-        () if title && has("Detailed Error Log") => return OutputLine::ErrorsTitle,
-        () if has("Shutdown signal received, stopping stress test") => return OutputLine::Stopped,
-        () => {}
+    if title && has("Stress Test Summary") {
+        return OutputLine::SummaryTitle;
     }
-    if let Some(rest) = after("Subscriber ") {
-        let (number, rest) = rest.split_once(' ').unwrap_or((rest, ""));
-        let number: Option<u32> = number.parse().ok();
-        if rest.starts_with("is listening to events") {
-            return OutputLine::Setup(None);
-        }
-        let reason = rest.strip_prefix("exited with error:");
-        if let (Some(number), Some(reason)) = (number, reason) {
-            return OutputLine::SubscriberExited(number, reason.trim());
-        }
-        let received =
-            rest.strip_prefix("(listening to ").and_then(|r| r.split_once(") received "));
-        let events = received.and_then(|(_, r)| r.strip_suffix(" events")?.trim().parse().ok());
-        if let (Some(number), Some((client, _)), Some(events)) = (number, received, events) {
-            return OutputLine::EventsReceived(number, client.trim(), events);
-        }
+    if title && has("Subscriber Summary") {
+        return OutputLine::SubscribersTitle;
+    }
+    if title && has("Detailed Error Log") {
+        return OutputLine::ErrorsTitle;
+    }
+    if has("Shutdown signal received, stopping stress test") {
+        return OutputLine::Stopped;
+    }
+    if let Some(subscriber_line) = after("Subscriber ").and_then(parse_subscriber_line) {
+        return subscriber_line;
     }
     if let Some(from) = after("Using existing cluster configuration from:") {
         return OutputLine::Setup(Some(from));
@@ -133,6 +135,21 @@ pub fn classify_line(line: &str) -> OutputLine<'_> {
         Some(text) if text.starts_with(' ') => OutputLine::Heading(text.trim()),
         _ => OutputLine::Other,
     }
+}
+
+/// Parses what follows the word “Subscriber”.
+fn parse_subscriber_line(rest: &str) -> Option<OutputLine<'_>> {
+    let (number, rest) = rest.split_once(' ')?;
+    if rest.starts_with("is listening to events") {
+        return Some(OutputLine::Setup(None));
+    }
+    let number = number.parse().ok()?;
+    if let Some(reason) = rest.strip_prefix("exited with error:") {
+        return Some(OutputLine::SubscriberExited(number, reason.trim()));
+    }
+    let (client, events) = rest.strip_prefix("(listening to ")?.split_once(") received ")?;
+    let events = events.strip_suffix(" events")?.trim().parse().ok()?;
+    Some(OutputLine::EventsReceived(number, client.trim(), events))
 }
 
 /// Parses the rest of the start line: `Duration: 10m0s, Entities: 50 (Chaos Monkey Disabled)`.
@@ -215,9 +232,10 @@ fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
     Some(OutputLine::Failed(parse_rfc3339_to_epoch_us(at), client, text.trim()))
 }
 
-/// The operation that an error message refers to, as an index into [`OPERATIONS`].
-pub fn operation_index_from_error(text: &str) -> Option<usize> {
-    ERROR_OPERATION_HINTS.iter().find(|(hint, _)| text.contains(hint)).map(|(_, op)| *op)
+/// The operation that an error message refers to.
+pub fn operation_from_error(text: &str) -> Option<Operation> {
+    let (_, name) = ERROR_OPERATION_HINTS.iter().find(|(hint, _)| text.contains(hint))?;
+    OPERATIONS.into_iter().find(|operation| operation.name == *name)
 }
 
 /// Whether this is the error that requests get when the end of the run interrupts them.
@@ -236,14 +254,15 @@ pub fn outcome_from_error(text: &str) -> RequestOutcome {
         return classify_failure(status, "");
     }
     let any = |needles: &[&str]| needles.iter().any(|w| lower.contains(w));
-    match () {
-        () if any(&["rate limit"]) => RequestOutcome::RateLimited,
+    if any(&["rate limit"]) {
+        RequestOutcome::RateLimited
+    } else if any(&["api key", "tombstone", "limit exceeded", "(404)", "conflict"]) {
         // The tool counts a conflict between clients as a failure.
-        () if any(&["api key", "tombstone", "limit exceeded", "(404)", "conflict"]) => {
-            RequestOutcome::Rejected
-        }
-        () if any(&["redirects, last", "missing location"]) => RequestOutcome::NotLeader,
-        () => classify_failure(0, text),
+        RequestOutcome::Rejected
+    } else if any(&["redirects, last", "missing location"]) {
+        RequestOutcome::NotLeader
+    } else {
+        classify_failure(0, text)
     }
 }
 
@@ -302,7 +321,7 @@ pub fn parse_table_header(cells: &[&str]) -> Option<Vec<TableColumn>> {
     let column = |cell: &&str| {
         let name = cell.to_ascii_lowercase();
         let name = name.split('(').next().unwrap_or_default().trim();
-        match OPERATIONS.iter().position(|(known, ..)| *known == name) {
+        match OPERATIONS.iter().position(|operation| operation.title == name) {
             Some(op) => TableColumn::Op(op),
             None if name == "failures" => TableColumn::Failures,
             None => TableColumn::Unknown,
@@ -315,11 +334,11 @@ pub fn parse_table_header(cells: &[&str]) -> Option<Vec<TableColumn>> {
 
 /// The columns of a table without a header, inferred from the number of cells.
 pub fn default_columns(cell_count: usize) -> Option<Vec<TableColumn>> {
-    let ops = match cell_count {
-        11 => 9,
-        8 => 6,
-        _ => return None,
-    };
+    // The first cell has the client's name, and the last one its failures.
+    let ops = cell_count.checked_sub(2)?;
+    if ops != OPERATIONS.len() && ops != OPERATIONS_WITHOUT_BLOBS {
+        return None;
+    }
     Some((0..ops).map(TableColumn::Op).chain([TableColumn::Failures]).collect())
 }
 

@@ -22,7 +22,7 @@ use self::lines::{
     parse_table_header, redact_urls, strip_ansi_codes,
 };
 use self::run::{FwitTRun, MAX_SUBSCRIBERS, MAX_SUM, OutputSection, RowTotals, extend_time_range};
-use super::{Importer, RecordLayout};
+use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
@@ -36,8 +36,6 @@ pub const LOG_IMPORTER: Importer = Importer {
 };
 
 const FORMAT_NAME: &str = "fwit-t text";
-/// One more than are imported, so that a warning can report the excess.
-const MAX_RUNS_TO_PARSE: usize = 201;
 
 fn is_fwit_t_output(head: &[u8]) -> bool {
     let head = String::from_utf8_lossy(head);
@@ -140,15 +138,15 @@ impl OutputParser {
                     self.enter_section_or_start_run(OutputSection::Subscribers);
                 }
                 if let Some(subscriber) = self.run.subscriber_entry(id) {
-                    subscriber.0 = client.to_string();
-                    subscriber.1 = Some(events.min(MAX_SUM));
+                    subscriber.client = client.to_string();
+                    subscriber.received_events = Some(events.min(MAX_SUM));
                 }
             }
             OutputLine::SubscriberExited(id, reason) => {
                 // Disconnecting at the end of the run is normal.
                 let normal = reason.contains("close 1000") || lines::is_cancellation_error(reason);
                 if let Some(subscriber) = self.run.subscriber_entry(id).filter(|_| !normal) {
-                    subscriber.2 = Some(redact_urls(reason));
+                    subscriber.error = Some(redact_urls(reason));
                 }
             }
             OutputLine::Failed(at_us, client, text) => {
@@ -172,25 +170,21 @@ impl OutputParser {
     }
 
     fn handle_log_line(&mut self, at_us: i64, line: &str) {
-        match self.run.stage >= OutputSection::Summary {
-            // After other text, this line belongs to the next run.
-            true if self.closed => {
-                let heading = self.heading.take();
-                self.start_new_run(OutputSection::Nothing);
-                self.heading = heading;
+        if self.run.stage >= OutputSection::Summary {
+            if !self.closed {
+                return;
             }
-            true => return,
-            false => {}
+            // After other text, this line belongs to the next run.
+            let heading = self.heading.take();
+            self.start_new_run(OutputSection::Nothing);
+            self.heading = heading;
         }
-        let started = self.run.stage == OutputSection::Started;
-        extend_time_range(
-            if started {
-                &mut self.run.log_range_after_start
-            } else {
-                &mut self.run.log_range_before_start
-            },
-            at_us,
-        );
+        let range = if self.run.stage == OutputSection::Started {
+            &mut self.run.log_range_after_start
+        } else {
+            &mut self.run.log_range_before_start
+        };
+        extend_time_range(range, at_us);
         if let Some((client, host)) = lines::parse_client_and_host(line)
             && self.run.hosts.len() < MAX_SUBSCRIBERS
         {
@@ -209,28 +203,8 @@ impl OutputParser {
             return;
         }
         let Some((name, cells)) = cells.split_first() else { return };
-        let parse_cells = |columns: &[TableColumn]| -> Option<RowTotals> {
-            let mut sums = RowTotals::default();
-            for (column, text) in columns.iter().zip(cells) {
-                match column {
-                    TableColumn::Op(op) => {
-                        sums.ops.get_mut(*op)?.add_calls(parse_count_and_mean_us(text)?);
-                    }
-                    TableColumn::Failures => sums.failures = parse_count_and_mean_us(text)?.0,
-                    TableColumn::Unknown => {}
-                }
-            }
-            (columns.len() == cells.len() && is_complete).then_some(sums)
-        };
         if !self.run.in_table {
-            // If title and header are missing, every cell must be valid.
-            let (Some(columns), true) =
-                (default_columns(cells.len() + 1), cells.iter().all(|c| !c.is_empty()))
-            else {
-                return;
-            };
-            let means = cells.iter().any(|c| c.ends_with(')'));
-            if parse_cells(&columns).is_none() || !means || name.is_empty() {
+            if !is_complete || !is_row_without_table(name, cells) {
                 return;
             }
             self.enter_section_or_start_run(OutputSection::Summary);
@@ -240,7 +214,8 @@ impl OutputParser {
             return;
         }
         let columns = run.columns.clone().or_else(|| default_columns(cells.len() + 1));
-        match columns.as_deref().and_then(parse_cells) {
+        let sums = columns.and_then(|columns| parse_cells(&columns, cells));
+        match sums.filter(|_| is_complete) {
             Some(sums) if *name == "TOTALS" => {
                 run.totals = Some(sums);
                 run.in_table = false;
@@ -249,4 +224,28 @@ impl OutputParser {
             None => run.record_malformed_row(line_number),
         }
     }
+}
+
+/// `cells` are those after the name. `None` unless each column has a valid one.
+fn parse_cells(columns: &[TableColumn], cells: &[&str]) -> Option<RowTotals> {
+    if columns.len() != cells.len() {
+        return None;
+    }
+    let mut sums = RowTotals::default();
+    for (column, text) in columns.iter().zip(cells) {
+        match column {
+            TableColumn::Op(op) => sums.ops.get_mut(*op)?.add_calls(parse_count_and_mean_us(text)?),
+            TableColumn::Failures => sums.failures = parse_count_and_mean_us(text)?.0,
+            TableColumn::Unknown => {}
+        }
+    }
+    Some(sums)
+}
+
+/// If the table's title and header are missing, only a row whose every cell is valid shows that it
+/// has begun.
+fn is_row_without_table(name: &str, cells: &[&str]) -> bool {
+    let Some(columns) = default_columns(cells.len() + 1) else { return false };
+    let has_means = cells.iter().any(|cell| cell.ends_with(')'));
+    !name.is_empty() && has_means && parse_cells(&columns, cells).is_some()
 }

@@ -13,7 +13,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection, ReportedSummary};
 
 use super::lines::{
-    OPERATIONS, TableColumn, flag_value, is_cancellation_error, operation_index_from_error,
+    OPERATIONS, Operation, TableColumn, flag_value, is_cancellation_error, operation_from_error,
     outcome_from_error, redact_urls,
 };
 use crate::draft::{RunDraft, SourceInfo};
@@ -40,6 +40,11 @@ pub const MAX_SUBSCRIBERS: usize = 1_000;
 pub const MAX_SUM: u64 = 1 << 49;
 /// The operation of failures that are counted, but not listed.
 const UNKNOWN_OPERATION: &str = "(not said)";
+
+/// About a year. A longer planned duration is invalid.
+const MAX_PLANNED_US: f64 = 3.2e13;
+/// A warning names this many deleted clients.
+const MAX_NAMED_CLIENTS: usize = 5;
 
 /// Calls of an operation and the sum of their times, µs.
 #[derive(Clone, Copy, Debug, Default)]
@@ -92,6 +97,16 @@ pub struct DeferredFailure {
     text: String,
 }
 
+#[derive(Debug, Default)]
+pub struct Subscriber {
+    /// The client to whose events it listens.
+    pub client: String,
+    /// `None` if the text lacks its summary.
+    pub received_events: Option<u64>,
+    /// Why it ended early, if it did.
+    pub error: Option<String>,
+}
+
 #[derive(Debug)]
 pub struct FwitTRun {
     pub stage: OutputSection,
@@ -111,10 +126,11 @@ pub struct FwitTRun {
     deferred_failures: Vec<DeferredFailure>,
     first_failure_us: Option<i64>,
     pub hosts: HashMap<String, String>,
-    subscribers: BTreeMap<u32, (String, Option<u64>, Option<String>)>,
+    subscribers: BTreeMap<u32, Subscriber>,
     deleted: Vec<String>,
-    /// Rows that can't be read: their number, and the line of the first.
-    malformed_rows: (u64, u64),
+    /// Rows that can't be read.
+    malformed_rows: u64,
+    first_malformed_line: Option<u64>,
 }
 
 impl Default for FwitTRun {
@@ -146,7 +162,8 @@ impl Default for FwitTRun {
             hosts: HashMap::new(),
             subscribers: BTreeMap::new(),
             deleted: Vec::new(),
-            malformed_rows: (0, 0),
+            malformed_rows: 0,
+            first_malformed_line: None,
         }
     }
 }
@@ -174,20 +191,15 @@ impl FwitTRun {
         self.planned_us = flag_value(command, "duration").and_then(parse_go_duration_us);
     }
 
-    pub fn subscriber_entry(
-        &mut self,
-        id: u32,
-    ) -> Option<&mut (String, Option<u64>, Option<String>)> {
+    pub fn subscriber_entry(&mut self, id: u32) -> Option<&mut Subscriber> {
         let has_capacity =
             self.subscribers.len() < MAX_SUBSCRIBERS || self.subscribers.contains_key(&id);
         has_capacity.then(|| self.subscribers.entry(id).or_default())
     }
 
     pub fn record_malformed_row(&mut self, line: u64) {
-        self.malformed_rows = (
-            self.malformed_rows.0 + 1,
-            if self.malformed_rows.0 == 0 { line } else { self.malformed_rows.1 },
-        );
+        self.malformed_rows += 1;
+        self.first_malformed_line.get_or_insert(line);
     }
 
     pub fn add_client_row(&mut self, client_name: &str, totals: &RowTotals, line: u64) {
@@ -202,7 +214,8 @@ impl FwitTRun {
         if fire.contains('🔥') {
             self.deleted.push(crate::error::truncate_to_line(client_name));
         }
-        for ((sum, all), (_, op, kind)) in totals.ops.iter().zip(&mut self.rows.ops).zip(OPERATIONS)
+        for ((sum, all), Operation { name: op, kind, .. }) in
+            totals.ops.iter().zip(&mut self.rows.ops).zip(OPERATIONS)
         {
             let mean_us = sum.has_latency.then(|| sum.total_us / sum.count.max(1) as f64);
             all.add_calls((sum.count, mean_us));
@@ -241,9 +254,10 @@ impl FwitTRun {
     }
 
     fn count_failure(&mut self, at: Option<i64>, outcome: RequestOutcome, text: &str) {
-        let (_, op, kind) = operation_index_from_error(text)
-            .and_then(|op| OPERATIONS.get(op).copied())
-            .unwrap_or(("", UNKNOWN_OPERATION, OperationKind::Write));
+        let (op, kind) = match operation_from_error(text) {
+            Some(operation) => (operation.name, operation.kind),
+            None => (UNKNOWN_OPERATION, OperationKind::Write),
+        };
         let op_node = self.draft.op_node_index(op, kind, "");
         self.draft.add_requests(op_node, outcome, 1);
         self.draft.add_error_details(op_node, outcome, text, 1, at.map(|at| (at, at)));
@@ -255,7 +269,8 @@ impl FwitTRun {
         let aborted = self.resolve_deferred_and_count_aborted(end);
         let sums = self.totals.clone().unwrap_or_else(|| self.rows.clone());
         let mut all = OperationCallTotals::default();
-        for (sum, (_, op, kind)) in sums.ops.iter().zip(OPERATIONS).filter(|(sum, _)| sum.count > 0)
+        for (sum, Operation { name: op, kind, .. }) in
+            sums.ops.iter().zip(OPERATIONS).filter(|(sum, _)| sum.count > 0)
         {
             let op_node = self.draft.op_node_index(op, kind, "");
             self.draft.add_requests(op_node, RequestOutcome::Ok, sum.count);
@@ -272,7 +287,7 @@ impl FwitTRun {
 
     /// Sets the start and the duration. Returns the planned end.
     fn set_timing_and_get_end(&mut self) -> Option<i64> {
-        let planned = self.planned_us.filter(|us| (1.0..3.2e13).contains(us));
+        let planned = self.planned_us.filter(|us| (1.0..MAX_PLANNED_US).contains(us));
         // Without subscribers, the first log line after the start may be from the end of the run.
         let late = |after: i64, before: i64| {
             planned.is_some_and(|us| (after.saturating_sub(before)) as f64 >= us - 1e6)
@@ -353,8 +368,10 @@ impl FwitTRun {
         let mut published_by_client = BTreeMap::new();
         let mut unknown = false;
         let mut list = Vec::new();
-        for (client, received, problem) in std::mem::take(&mut self.subscribers).into_values() {
-            let Some(received) = received else { continue };
+        for Subscriber { client, received_events, error } in
+            std::mem::take(&mut self.subscribers).into_values()
+        {
+            let Some(received) = received_events else { continue };
             let published = self.published.get(&client).copied();
             unknown |= published.is_none();
             let lost = published.unwrap_or_default().saturating_sub(received);
@@ -363,7 +380,7 @@ impl FwitTRun {
                 node: crate::error::truncate_to_line(&format!("{client}{host}")),
                 received,
                 lost,
-                last_error: problem.map(|t| crate::error::truncate_to_line(&t)),
+                last_error: error.map(|t| crate::error::truncate_to_line(&t)),
                 ..SubscriberStats::default()
             });
             published_by_client.insert(client, published.unwrap_or_default());
@@ -394,8 +411,8 @@ impl FwitTRun {
                  run may have cut off some of them."
             ));
         }
-        if self.malformed_rows.0 > 0 {
-            let (count, line) = self.malformed_rows;
+        if let Some(line) = self.first_malformed_line {
+            let count = self.malformed_rows;
             draft.warn_of_loss(format!(
                 "Rows of the table that can't be read, or are there twice, were left out: \
                  {count}, the first in line {line}."
@@ -405,7 +422,11 @@ impl FwitTRun {
             draft.warn("It was stopped by hand before its planned end.");
         }
         if !self.deleted.is_empty() {
-            let some = self.deleted.get(..self.deleted.len().min(5)).unwrap_or_default().join(", ");
+            let some = self
+                .deleted
+                .get(..self.deleted.len().min(MAX_NAMED_CLIENTS))
+                .unwrap_or_default()
+                .join(", ");
             draft.warn(format!(
                 "Chaos deleted clients during the run, {} in all ({some}), which caused their \
                  failures.",

@@ -1,0 +1,186 @@
+//! Rewrites the numbers and booleans of single cells as the tools write them.
+
+use std::borrow::Cow;
+
+use crate::csv_cells::{THOUSANDS_SEPARATORS, strip_thousands_separators};
+
+/// From this size on, a number may be a timestamp.
+const MIN_TIMESTAMP: f64 = 1e9;
+/// No spelling of a boolean is longer.
+const MAX_BOOLEAN_BYTES: usize = 20;
+
+/// How numbers are written.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct NumberFormat {
+    pub(super) decimal_comma: bool,
+    /// If set, `1.200` in an integer column is a fraction.
+    pub(super) integer_columns_have_fractions: bool,
+    /// The first number whose decimal separator is ambiguous, if no other number resolves it.
+    pub(super) ambiguous_number: Option<String>,
+}
+
+impl NumberFormat {
+    /// Applies the user's choice of the decimal separator, unless the file shows its own.
+    pub(super) fn resolve_ambiguity(&mut self, decimal_comma: bool) {
+        if let Some(number) = &self.ambiguous_number {
+            self.integer_columns_have_fractions = number.contains(',') == decimal_comma;
+            self.decimal_comma = decimal_comma;
+        }
+    }
+
+    /// Rewrites a number as the tools write it. Returns `None` if the text is not a number, or
+    /// needs no change.
+    pub(super) fn normalize_number(&self, text: &str) -> Option<String> {
+        if !text.starts_with(|c: char| c.is_ascii_digit() || c == '-') {
+            return None;
+        }
+        let (decimal, group) = if self.decimal_comma { (',', '.') } else { ('.', ',') };
+        let compact: String = text
+            .chars()
+            .filter(|c| matches!(c, '.' | ',') || !THOUSANDS_SEPARATORS.contains(c))
+            .collect();
+        let (mantissa, exponent) = match compact.split_once(['e', 'E']) {
+            Some((mantissa, exponent)) => (mantissa, exponent),
+            None => (compact.as_str(), ""),
+        };
+        let (whole, fraction) = mantissa.split_once(decimal).unwrap_or((mantissa, ""));
+        let mut groups = whole.trim_start_matches('-').split(group);
+        let first = groups.next()?;
+        let digits = |text: &str| text.bytes().all(|b| b.is_ascii_digit());
+        let grouped = whole.contains(group);
+        let valid = !first.is_empty()
+            && digits(first)
+            && (!grouped || first.len() <= 3)
+            && groups.all(|part| part.len() == 3 && digits(part))
+            && digits(fraction);
+        if !valid {
+            return None;
+        }
+        let whole = whole.replace(group, "");
+        let fraction = if fraction.bytes().all(|b| b == b'0') { "" } else { fraction };
+        let point = if fraction.is_empty() { "" } else { "." };
+        let mut plain = format!("{whole}{point}{fraction}");
+        if !exponent.is_empty() {
+            plain = format!("{plain}E{exponent}");
+            let value: f64 = plain.parse().ok()?;
+            // Times with an exponent have lost digits. The exponent stays, so that importers can
+            // detect this.
+            if value.abs() < MIN_TIMESTAMP {
+                plain = value.to_string();
+            }
+        }
+        (plain != text).then_some(plain)
+    }
+
+    pub(super) fn normalize_integer_cell<'c>(&self, cell: &'c str) -> Cow<'c, str> {
+        match strip_thousands_separators(cell.trim()) {
+            None => self.normalize_cell(cell),
+            Some(number) if !self.integer_columns_have_fractions => number.into(),
+            Some(_) => match self.normalize_cell(cell) {
+                // A fourth decimal keeps importers from taking the point for a thousands separator.
+                number if number.contains('.') => format!("{number}0").into(),
+                number => number,
+            },
+        }
+    }
+
+    pub(super) fn normalize_cell<'c>(&self, cell: &'c str) -> Cow<'c, str> {
+        let text = cell.trim();
+        match (normalize_boolean(text), self.normalize_number(text)) {
+            (Some(value), _) => value.into(),
+            (None, Some(number)) => number.into(),
+            (None, None) => text.into(),
+        }
+    }
+}
+
+pub(super) enum DecimalSeparator {
+    Point,
+    Comma,
+    /// `1,234` or `1.234`.
+    Ambiguous,
+}
+
+pub(super) fn decimal_separator_of_cell(text: &str) -> Option<DecimalSeparator> {
+    let mantissa = text.split(['e', 'E']).next().unwrap_or_default().trim_start_matches('-');
+    let known = |c: char| c.is_ascii_digit() || THOUSANDS_SEPARATORS.contains(&c);
+    if !mantissa.starts_with(|c: char| c.is_ascii_digit()) || !mantissa.chars().all(known) {
+        return None;
+    }
+    let count = |c: char| mantissa.matches(c).count();
+    let sign_of =
+        |c: char| if c == ',' { DecimalSeparator::Comma } else { DecimalSeparator::Point };
+    match (count(','), count('.')) {
+        (0, 0) => None,
+        // If both separators occur, the last one is the decimal separator.
+        (1.., 1..) => {
+            mantissa.rfind([',', '.']).and_then(|at| mantissa[at..].chars().next()).map(sign_of)
+        }
+        (0, 2..) | (2.., 0) => {
+            let separator = if count(',') > 0 { ',' } else { '.' };
+            // The groups of an IP address have other lengths.
+            let groups = mantissa.split(separator).skip(1).all(|part| part.len() == 3);
+            groups.then(|| sign_of(if separator == ',' { '.' } else { ',' }))
+        }
+        (commas, _) => {
+            let separator = if commas > 0 { ',' } else { '.' };
+            let (whole, fraction) = mantissa.split_once(separator)?;
+            let group = fraction.len() == 3 && whole.len() <= 3 && whole != "0";
+            Some(if group { DecimalSeparator::Ambiguous } else { sign_of(separator) })
+        }
+    }
+}
+
+/// Converts a boolean from Python or a localized spreadsheet to `true` or `false`.
+pub(super) fn normalize_boolean(text: &str) -> Option<&'static str> {
+    const TRUE_SPELLINGS: [&str; 18] = [
+        "TRUE",
+        "WAHR",
+        "VRAI",
+        "VERO",
+        "VERDADERO",
+        "VERDADEIRO",
+        "WAAR",
+        "PRAWDA",
+        "PRAVDA",
+        "ИСТИНА",
+        "ІСТИНА",
+        "IGAZ",
+        "DOĞRU",
+        "SANT",
+        "SANN",
+        "SAND",
+        "TOSI",
+        "ADEVĂRAT",
+    ];
+    const FALSE_SPELLINGS: [&str; 16] = [
+        "FALSE",
+        "FALSCH",
+        "FAUX",
+        "FALSO",
+        "ONWAAR",
+        "FAŁSZ",
+        "NEPRAVDA",
+        "ЛОЖЬ",
+        "ХИБНІСТЬ",
+        "HAMIS",
+        "YANLIŞ",
+        "FALSKT",
+        "USANN",
+        "FALSK",
+        "EPÄTOSI",
+        "FALS",
+    ];
+    let is_word = text.len() <= MAX_BOOLEAN_BYTES && text.starts_with(char::is_alphabetic);
+    if !is_word || matches!(text, "true" | "false") {
+        return None;
+    }
+    let text = text.to_uppercase();
+    if TRUE_SPELLINGS.contains(&text.as_str()) {
+        Some("true")
+    } else if FALSE_SPELLINGS.contains(&text.as_str()) {
+        Some("false")
+    } else {
+        None
+    }
+}

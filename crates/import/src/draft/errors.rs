@@ -1,0 +1,113 @@
+//! Groups failures by their operation, node, outcome and message.
+
+use fwit_analysis::run::view::{ErrorGroup, ErrorSample};
+use fwit_quantities::sample::RequestOutcome;
+
+use super::{OpNodeIndex, RequestSample, RunDraft};
+use crate::error::truncate_to_line;
+
+/// Beyond this number of groups, new messages are replaced by [`OVERFLOW_TEXT`].
+const MAX_ERROR_GROUPS: usize = 200;
+const OVERFLOW_TEXT: &str = "other texts";
+const MAX_SAMPLES_PER_GROUP: usize = 5;
+
+/// An error group while the start of the run is still unknown.
+#[derive(Clone, Debug)]
+pub(crate) struct TimedErrorGroup {
+    pub group: ErrorGroup,
+    /// On the same clock as the samples. Both are 0 if the tool reports no times.
+    pub first_us: i64,
+    pub last_us: i64,
+}
+
+impl RunDraft {
+    pub(super) fn add_error_sample(
+        &mut self,
+        op_node: OpNodeIndex,
+        s: &RequestSample<'_>,
+        ended: Option<i64>,
+        client: Option<u32>,
+    ) {
+        let text = match (s.error.trim(), s.status) {
+            ("", 0) => s.outcome.label().to_string(),
+            ("", status) => format!("HTTP {status}"),
+            (text, 0) => text.to_string(),
+            (text, status) if text.starts_with(&status.to_string()) => text.to_string(),
+            (text, status) => format!("HTTP {status}: {text}"),
+        };
+        let at_us = ended.unwrap_or_default();
+        let took = s.latency_us.unwrap_or_default();
+        let sample = ended.map(|at_us| ErrorSample {
+            at_us: at_us.max(0).unsigned_abs(),
+            client: client.unwrap_or_default(),
+            status: s.status,
+            took_us: took,
+        });
+        self.add_to_error_group(op_node, s.outcome, &text, 1, Some((at_us, at_us)), sample);
+    }
+
+    /// Adds `count` failures with the same message, and their first and last timestamp if the tool
+    /// reports them.
+    pub fn add_error_details(
+        &mut self,
+        op_node: OpNodeIndex,
+        outcome: RequestOutcome,
+        message: &str,
+        count: u64,
+        span_us: Option<(i64, i64)>,
+    ) {
+        self.add_to_error_group(op_node, outcome, message, count, span_us, None);
+    }
+
+    fn add_to_error_group(
+        &mut self,
+        op_node: OpNodeIndex,
+        outcome: RequestOutcome,
+        text: &str,
+        count: u64,
+        span_us: Option<(i64, i64)>,
+        sample: Option<ErrorSample>,
+    ) {
+        let op = self.op_name(op_node);
+        let node = self.node_name(op_node.node);
+        let find_group = |text: &str| {
+            self.errors.iter().position(|TimedErrorGroup { group, .. }| {
+                group.outcome == outcome
+                    && group.op == op
+                    && group.node == node
+                    && group.text == text
+            })
+        };
+        let mut text = truncate_to_line(text);
+        let mut index = find_group(&text);
+        if index.is_none() && self.errors.len() >= MAX_ERROR_GROUPS {
+            text = OVERFLOW_TEXT.to_string();
+            index = find_group(&text);
+        }
+
+        let (first_us, last_us) = span_us.unwrap_or_default();
+        let index = index.unwrap_or_else(|| {
+            let group = ErrorGroup {
+                last_node: None,
+                outcome,
+                op,
+                node,
+                text,
+                count: 0,
+                first_us: 0,
+                last_us: 0,
+                samples: Vec::new(),
+            };
+            self.errors.push(TimedErrorGroup { group, first_us, last_us });
+            self.errors.len() - 1
+        });
+
+        let timed = &mut self.errors[index];
+        timed.first_us = timed.first_us.min(first_us);
+        timed.last_us = timed.last_us.max(last_us);
+        timed.group.count = timed.group.count.saturating_add(count);
+        if timed.group.samples.len() < MAX_SAMPLES_PER_GROUP {
+            timed.group.samples.extend(sample);
+        }
+    }
+}
