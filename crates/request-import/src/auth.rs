@@ -8,7 +8,7 @@ use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::file::AuthSpec;
 use fwit_plan::secret::{AUTH_SCHEMES, is_csrf_name, is_literal_secret};
 
-use super::{ImportedRequest, VARIABLE_MARKERS};
+use super::{ImportedRequest, VARIABLE_START};
 use crate::notes::{NoteKind, Notes};
 
 /// The headers with secrets, and the number of requests that send each.
@@ -42,7 +42,7 @@ impl AuthHeaderCounts {
         let key = self.0.iter().find(|entry| rank(entry) == best_rank)?.0.clone();
         let hint = if key.basic { " (user:password)" } else { "" };
         let note = format!("Type the API key{hint}: it is sent in {}.", key.header);
-        notes.0.insert(0, (NoteKind::AsksForCredentials, note));
+        notes.add_front(NoteKind::AsksForCredentials, note);
         for (other, _) in self.0.iter().filter(|(other, _)| other.header != key.header) {
             notes.push(dropped_header_note(other, &key));
         }
@@ -69,7 +69,7 @@ impl ImportedCredentials {
     pub(super) fn new(text: &str) -> Option<ImportedCredentials> {
         let is_literal = !text.is_empty()
             && !text.contains("${")
-            && !text.contains(['…', '•', '<', VARIABLE_MARKERS[0]]);
+            && !text.contains(['…', '•', '<', VARIABLE_START]);
         is_literal.then(|| ImportedCredentials(text.into()))
     }
 
@@ -80,18 +80,18 @@ impl ImportedCredentials {
     ) -> Option<ImportedCredentials> {
         let (_, value) =
             headers.iter().find(|(name, value)| auth_spec_from_header(name, value) == *auth)?;
-        match auth.basic {
-            true => Self::new(
-                &String::from_utf8(BASE64.decode(value.split_whitespace().nth(1)?).ok()?).ok()?,
-            ),
-            false => Self::new(value.trim().strip_prefix(&auth.prefix)?.trim()),
+        if !auth.basic {
+            return Self::new(value.trim().strip_prefix(&auth.prefix)?.trim());
         }
+        let encoded = value.split_whitespace().nth(1)?;
+        let decoded = String::from_utf8(BASE64.decode(encoded).ok()?).ok()?;
+        Self::new(&decoded)
     }
 }
 
 /// The header's value for `user:password`, or a stand-in if a variable or a prompt supplies a part.
 pub(super) fn basic_authorization(credentials: &str) -> String {
-    match credentials.contains(':') && !credentials.contains(VARIABLE_MARKERS[0]) {
+    match credentials.contains(':') && !credentials.contains(VARIABLE_START) {
         true => format!("Basic {}", BASE64.encode(credentials)),
         false => "Basic …".into(),
     }

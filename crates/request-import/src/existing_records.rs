@@ -77,42 +77,14 @@ pub(super) fn replace_client_chosen_ids(file: &mut ProtocolFile, notes: &mut Not
         {
             continue;
         }
-        let path = strip_query(&spec.request.path).trim_end_matches('/').to_string();
-        let may_be_id = |name: &str, value: &Value| {
-            value.is_string() || is_id_or_key_name(name) || IDENTIFYING_FIELDS.contains(&name)
+        let Some(ClientChosenId { field, id, collection }) =
+            find_client_chosen_id(&mut spec, &file.operations)
+        else {
+            continue;
         };
-        let found = record_fields(&mut spec)
-            .filter(|(name, value)| may_be_id(name, value))
-            .find_map(|(name, value)| {
-                let id = literal_text(value)?;
-                let collection = path.strip_suffix(&format!("/{id}")).unwrap_or(&path);
-                let is_other_create = |other: &OperationSpec| {
-                    collection != path
-                        && other.request.method == HttpMethod::Post
-                        && other.request.path.trim_end_matches('/') == collection
-                };
-                // `userId` in a new post is not the post's ID, even if both are 1.
-                let owner = letters_in_lower_case(name)
-                    .strip_suffix("id")
-                    .filter(|owner| owner.len() > 2)
-                    .map(String::from);
-                let is_own = owner.is_none_or(|owner| {
-                    letters_in_lower_case(collection).contains(&owner) || value.is_string()
-                });
-                let is_used = file
-                    .operations
-                    .iter()
-                    .any(|other| path_with_key(other, collection, &id).is_some());
-                (is_own
-                    && is_used
-                    && !collection.is_empty()
-                    && !file.operations.iter().any(is_other_create))
-                .then(|| (name.clone(), id, collection))
-            });
-        let Some((field, id, collection)) = found else { continue };
-        let pool = unused_pool_name(file, collection);
+        let pool = unused_pool_name(file, &collection);
         for (op, spec) in file.operations.iter_mut().enumerate() {
-            match path_with_key(spec, collection, &id) {
+            match path_with_key(spec, &collection, &id) {
                 Some(path) => spec.request.path = path,
                 None if op == create => {}
                 None => continue,
@@ -126,6 +98,51 @@ pub(super) fn replace_client_chosen_ids(file: &mut ProtocolFile, notes: &mut Not
         file.operations[create].key = KeySelectionSpec::Fresh;
         notes.push(format!("“{id}” became ${{key}} in the field “{field}” and in the paths, so that the requests use new records. Keys are text, not numbers."));
     }
+}
+
+/// An ID that a create has in its body, and another request in its path.
+struct ClientChosenId {
+    field: String,
+    id: String,
+    /// The path below which the record is addressed.
+    collection: String,
+}
+
+fn find_client_chosen_id(
+    create: &mut OperationSpec,
+    operations: &[OperationSpec],
+) -> Option<ClientChosenId> {
+    let path = strip_query(&create.request.path).trim_end_matches('/').to_string();
+    for (name, value) in record_fields(create) {
+        let may_be_id = value.is_string()
+            || is_id_or_key_name(name)
+            || IDENTIFYING_FIELDS.contains(&name.as_str());
+        let Some(id) = literal_text(value).filter(|_| may_be_id) else { continue };
+        let collection = path.strip_suffix(&format!("/{id}")).unwrap_or(&path);
+        if collection.is_empty() || (!value.is_string() && names_other_record(name, collection)) {
+            continue;
+        }
+        let is_addressed =
+            operations.iter().any(|other| path_with_key(other, collection, &id).is_some());
+        // If a POST creates the collection's records, a request with the ID in its path is an update.
+        let is_update = collection != path
+            && operations.iter().any(|other| {
+                other.request.method == HttpMethod::Post
+                    && other.request.path.trim_end_matches('/') == collection
+            });
+        if is_addressed && !is_update {
+            return Some(ClientChosenId { field: name.clone(), id, collection: collection.into() });
+        }
+    }
+    None
+}
+
+/// `userId` in a new post is not the post's ID, even if both are 1.
+fn names_other_record(field: &str, collection: &str) -> bool {
+    letters_in_lower_case(field).strip_suffix("id").is_some_and(|owner| {
+        // The start of `uid` or `uuid` is no noun.
+        owner.len() > 2 && !letters_in_lower_case(collection).contains(owner)
+    })
 }
 
 /// An operation's path with `${key}` in place of this ID of a collection, if it has that.

@@ -16,7 +16,7 @@ use super::{
     ImportedRequest, RequestOrder, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
     escape_unintended_placeholders, service_filter,
 };
-use crate::flow::recording::{RecordedResponse, merge_redirects};
+use crate::flow::recording::{RecordedResponse, TimeSpan, merge_redirects};
 use crate::notes::Notes;
 
 /// Resource types that are not API calls, as browsers name them. Some of their responses never end.
@@ -60,75 +60,27 @@ pub(super) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
     let mut pages = Vec::<String>::new();
     let mut responses = Vec::new();
     for (i, entry) in entries.iter().enumerate() {
-        let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str);
-        let (Some(method), Some(url)) = (get_str("/request/method"), get_str("/request/url"))
+        let (Some(method), Some(url)) =
+            (text_at(entry, "/request/method"), text_at(entry, "/request/url"))
         else {
             notes.push(format!("Entry {i} has no method or address: it was left out."));
             continue;
         };
-        let mime = get_str("/response/content/mimeType").unwrap_or_default();
-        let is_page =
-            get_str("/_resourceType") == Some("document") || mime.starts_with("text/html");
-        let page = if is_page { Some(url) } else { request_header(entry, "referer") };
+        let page = if is_page(entry) { Some(url) } else { request_header(entry, "referer") };
         pages.extend(page.and_then(split_origin_and_path).map(|(origin, _)| origin));
-        // Only a GET can load a page asset. Only some browsers record the resource type.
-        let skipped = match get_str("/_resourceType").unwrap_or_default() {
-            _ if method == "OPTIONS"
-                && request_header(entry, "access-control-request-method").is_some() =>
-            {
-                true
-            }
-            "xhr" | "fetch" => false,
-            kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
-            "document" | "" | "other" if is_page && order == RequestOrder::Kept => false,
-            "" | "other" => method == "GET" && is_page_asset(mime, url),
-            _ => method == "GET",
-        };
-        if skipped || ["data:", "blob:", "about:"].iter().any(|scheme| url.starts_with(scheme)) {
+        if is_browser_traffic(entry, method, url, order) {
             continue;
         }
-        let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
-            notes.push(format!("{method} {url} was left out: fwit does not send {method}."));
-            continue;
-        };
-        let Some((origin, path)) = split_origin_and_path(url) else {
-            notes.push(format!("“{url}” is not an HTTP URL: it was left out."));
-            continue;
-        };
-        let headers = entry.pointer("/request/headers").and_then(Value::as_array);
-        let headers = headers.into_iter().flatten().filter_map(|header| {
-            let name = header.get("name")?.as_str()?;
-            let value = header.get("value")?.as_str()?;
-            // Skips the pseudo-headers of HTTP/2.
-            (!name.starts_with(':')).then(|| (name.to_string(), value.to_string()))
-        });
-        let mut headers: Vec<(String, String)> =
-            headers.map(|(name, value)| (name, escape_unintended_placeholders(&value))).collect();
-        let is_type = |(name, _): &(String, String)| name.eq_ignore_ascii_case("content-type");
-        let kind = headers.iter().find(|header| is_type(header)).map(|(_, value)| value.clone());
-        let kind = kind
-            .or(get_str("/request/postData/mimeType").map(escape_unintended_placeholders))
-            .unwrap_or_default();
-        let (body, kind) =
-            if method.has_body() { body_and_content_type(entry, kind) } else { Default::default() };
-        headers.retain(|header| !is_type(header));
-        headers.push(("Content-Type".into(), kind));
-        requests.push(ImportedRequest {
-            method: Some(method),
-            origin,
-            path: escape_unintended_placeholders(&path),
-            headers,
-            body,
-            is_recorded: true,
-            response: Some(Rc::new(recorded_response(entry, is_page, order))),
-            ..ImportedRequest::default()
-        });
-        responses.push(if method == HttpMethod::Post {
-            response_values(entry)
-        } else {
-            Vec::new()
-        });
+        match read_request(entry, method, url, order) {
+            Ok(request) => {
+                let is_post = request.method == Some(HttpMethod::Post);
+                responses.push(if is_post { response_values(entry) } else { Vec::new() });
+                requests.push(request);
+            }
+            Err(note) => notes.push(note),
+        }
     }
+
     if order == RequestOrder::Kept {
         let login = find_login(&requests, &responses);
         merge_redirects(&mut requests);
@@ -140,6 +92,94 @@ pub(super) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
     let login = connect_responses(&mut requests, &responses);
     let requests = service_filter::keep_page_service_requests(requests, &pages, &mut notes);
     Ok((login.into_iter().chain(requests).collect(), notes))
+}
+
+fn text_at<'a>(entry: &'a Value, pointer: &str) -> Option<&'a str> {
+    entry.pointer(pointer).and_then(Value::as_str)
+}
+
+fn response_mime_type(entry: &Value) -> &str {
+    text_at(entry, "/response/content/mimeType").unwrap_or_default()
+}
+
+fn is_page(entry: &Value) -> bool {
+    text_at(entry, "/_resourceType") == Some("document")
+        || response_mime_type(entry).starts_with("text/html")
+}
+
+/// Whether the browser sent a request for itself, such as one for a page asset, and not to an API.
+fn is_browser_traffic(entry: &Value, method: &str, url: &str, order: RequestOrder) -> bool {
+    let is_preflight =
+        method == "OPTIONS" && request_header(entry, "access-control-request-method").is_some();
+    let is_local = ["data:", "blob:", "about:"].iter().any(|scheme| url.starts_with(scheme));
+    if is_preflight || is_local {
+        return true;
+    }
+    // Only a GET can load a page asset. Only some browsers record the resource type.
+    match text_at(entry, "/_resourceType").unwrap_or_default() {
+        "xhr" | "fetch" => false,
+        kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
+        "document" | "" | "other" if is_page(entry) && order == RequestOrder::Kept => false,
+        "" | "other" => method == "GET" && is_page_asset(response_mime_type(entry), url),
+        _ => method == "GET",
+    }
+}
+
+/// # Errors
+/// fwit can't send the request. The error is a note.
+fn read_request(
+    entry: &Value,
+    method: &str,
+    url: &str,
+    order: RequestOrder,
+) -> Result<ImportedRequest, String> {
+    let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
+        return Err(format!("{method} {url} was left out: fwit does not send {method}."));
+    };
+    let Some((origin, path)) = split_origin_and_path(url) else {
+        return Err(format!("“{url}” is not an HTTP URL: it was left out."));
+    };
+
+    let (type_headers, mut headers): (Vec<_>, Vec<_>) = request_headers(entry)
+        .into_iter()
+        .partition(|(name, _)| name.eq_ignore_ascii_case("content-type"));
+    let recorded_type = match type_headers.into_iter().next() {
+        Some((_, value)) => value,
+        None => escape_unintended_placeholders(
+            text_at(entry, "/request/postData/mimeType").unwrap_or_default(),
+        ),
+    };
+    let (body, content_type) = if method.has_body() {
+        body_and_content_type(entry, recorded_type)
+    } else {
+        (None, String::new())
+    };
+    headers.push(("Content-Type".into(), content_type));
+
+    Ok(ImportedRequest {
+        method: Some(method),
+        origin,
+        path: escape_unintended_placeholders(&path),
+        headers,
+        body,
+        is_recorded: true,
+        response: Some(Rc::new(recorded_response(entry, order))),
+        ..ImportedRequest::default()
+    })
+}
+
+/// Without the pseudo-headers of HTTP/2.
+fn request_headers(entry: &Value) -> Vec<(String, String)> {
+    let mut headers = Vec::new();
+    for header in entry.pointer("/request/headers").and_then(Value::as_array).into_iter().flatten()
+    {
+        if let (Some(name), Some(value)) = (header["name"].as_str(), header["value"].as_str())
+            && !name.starts_with(':')
+        {
+            headers.push((name.to_string(), escape_unintended_placeholders(value)));
+        }
+    }
+    headers
 }
 
 /// Notes the requests that never succeeded in the recording.
@@ -161,7 +201,7 @@ pub(super) fn note_failed_requests(requests: &[ImportedRequest], notes: &mut Not
     }
 }
 
-fn recorded_response(entry: &Value, is_page: bool, order: RequestOrder) -> RecordedResponse {
+fn recorded_response(entry: &Value, order: RequestOrder) -> RecordedResponse {
     // Some recorders write numbers as text, or with a decimal point.
     let number =
         |value: &Value| value.as_f64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_default();
@@ -178,9 +218,9 @@ fn recorded_response(entry: &Value, is_page: bool, order: RequestOrder) -> Recor
     let headers = response_headers(entry).into_iter().chain(redirect);
     let response = RecordedResponse {
         status,
-        is_page,
+        is_page: is_page(entry),
         headers: headers.map(|(name, value)| (name.into(), value.into())).collect(),
-        period_ms: start_ms.map(|start_ms| (start_ms, start_ms + duration_ms)),
+        span: start_ms.map(|start_ms| TimeSpan { start_ms, end_ms: start_ms + duration_ms }),
         ..RecordedResponse::default()
     };
     response.with_body(response_body(entry))

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use crate::ImportedRequest;
 use crate::auth::auth_spec_from_header;
-use crate::request::parse_lenient_json;
+use crate::lenient_json::parse_lenient_json;
 use crate::response_variables::reference_marker;
 use crate::urls::{is_id_or_key_name, is_path_of, referenced_noun};
 

@@ -11,8 +11,11 @@ mod flow;
 mod graphql;
 mod har;
 mod har_responses;
+mod input;
+mod lenient_json;
 mod login;
 mod mask;
+mod mix;
 mod multipart;
 mod notes;
 mod openapi;
@@ -27,35 +30,25 @@ mod urls;
 #[cfg(test)]
 mod workflow_tests;
 
-use crate::notes::{NoteKind, Notes};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 
+use fwit_plan::protocol::file::{AuthSpec, CaptureSpec, OperationSpec, ProtocolFile, RequestSpec};
+use fwit_plan::protocol::{HttpMethod, OperationKind, is_request_placeholder};
 use serde_json::Value;
 
 pub use auth::{ImportedCredentials, auth_spec_from_header};
 pub use cookies::PastedCookies;
 pub use flow::USERS_FILE;
 use flow::recording::RecordedResponse;
-use fwit_plan::protocol::MAX_OPERATIONS;
-use fwit_plan::protocol::edit::{is_literal_id, known_key_selection, unique_operation_name};
-use fwit_plan::protocol::file::{
-    AuthSpec, CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec,
-    VALUES_POOL,
-};
-use fwit_plan::protocol::is_request_placeholder;
-use fwit_plan::protocol::{HttpMethod, OperationKind};
-use fwit_plan::secret::is_secret_name;
-use fwit_plan::yaml;
+use input::{ImportInput, detect_input};
 pub use mask::SECRET_MASK;
+use mix::build_protocol;
+use notes::{NoteKind, Notes};
 pub use openapi::OperationChoice;
 pub use plain_urls::{TypedUrl, is_url, protocol_for_paths};
 use response_variables::{FixedValue, RESPONSE_VARIABLE_PREFIX, ResponseVariable};
 pub use urls::{UNENCODED_PASSWORD_ADVICE, has_unencoded_password};
-
-/// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
-const MAX_JSON_OBJECTS: usize = 1_000_000;
-const MAX_JSON_VALUES: usize = 4_000_000;
 
 /// Final path segments of endpoints that read with POST, because the request has a body. Those that
 /// begin with `_` are Elasticsearch's, and accept GET as well.
@@ -63,7 +56,9 @@ const SEARCH_ENDPOINTS: [&str; 9] =
     ["_count", "_mget", "_msearch", "_search", "count", "find", "query", "range", "search"];
 
 /// Private-use characters that enclose a variable's name. Input is assumed not to contain them.
-const VARIABLE_MARKERS: [char; 2] = ['\u{e000}', '\u{e001}'];
+const VARIABLE_START: char = '\u{e000}';
+const VARIABLE_END: char = '\u{e001}';
+const VARIABLE_MARKERS: [char; 2] = [VARIABLE_START, VARIABLE_END];
 /// The value placeholder, and the marker that stands in for it until other placeholders are
 /// escaped.
 const VALUE_PLACEHOLDER: &str = "${value}";
@@ -270,223 +265,14 @@ pub fn list_openapi_operations(text: &str) -> Result<Option<Vec<OperationChoice>
     }
 }
 
-enum ImportInput<'a> {
-    Commands(&'a str),
-    Har(Value),
-    OpenApi(Value),
-}
-
-fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
-    let text = text.trim_start_matches('\u{feff}').trim();
-    if text.is_empty() {
-        return Err(
-            "The input is empty: paste curl commands, or open a HAR or OpenAPI file.".into()
-        );
-    }
-    if text.starts_with('{') {
-        check_json_size(text)?;
-        let json: Value = match fwit_plan::json::parse_json(text.as_bytes()) {
-            Ok(json) => json,
-            // YAML may begin with a brace too.
-            Err(error) => yaml::yaml_to_json(text)
-                .ok()
-                .filter(is_openapi_document)
-                .ok_or_else(|| format!("It looks like JSON, but is not: {error}."))?,
-        };
-        if json.pointer("/log/entries").is_some() {
-            return Ok(ImportInput::Har(json));
-        }
-        if is_openapi_document(&json) {
-            return Ok(ImportInput::OpenApi(json));
-        }
-        return Err("The JSON is neither a HAR file (log.entries) nor an OpenAPI document \
-                    (openapi, paths)."
-            .into());
-    }
-    if is_openapi_yaml(text) {
-        let document = yaml::yaml_to_json(text)
-            .map_err(|error| format!("This OpenAPI document is not valid YAML: {error}."))?;
-        return Ok(ImportInput::OpenApi(document));
-    }
-    // An OpenAPI document may begin with other fields whose text mentions curl.
-    let is_version_line = |line: &str| line.starts_with("openapi:") || line.starts_with("swagger:");
-    if text.lines().any(is_version_line)
-        && let Some(document) = yaml::yaml_to_json(text).ok().filter(is_openapi_document)
-    {
-        return Ok(ImportInput::OpenApi(document));
-    }
-    Ok(ImportInput::Commands(text))
-}
-
-/// Rejects a document before parsing if its values would need more than about 1 GB.
-fn check_json_size(text: &str) -> Result<(), String> {
-    let mut objects = 0;
-    let mut values = 0;
-    let mut in_string = false;
-    let mut bytes = text.bytes();
-    while let Some(byte) = bytes.next() {
-        match byte {
-            b'\\' => drop(bytes.next()),
-            b'"' => in_string = !in_string,
-            b'{' if !in_string => objects += 1,
-            b'[' | b',' if !in_string => values += 1,
-            _ => {}
-        }
-        if objects > MAX_JSON_OBJECTS || values > MAX_JSON_VALUES {
-            return Err(format!(
-                "This JSON document is too large: it has more than {MAX_JSON_OBJECTS} objects or \
-                 {MAX_JSON_VALUES} values. Remove the paths or entries that the test does not need."
-            ));
-        }
-    }
-    Ok(())
-}
-
-fn is_openapi_document(document: &Value) -> bool {
-    document.get("openapi").is_some() || document.get("swagger").is_some()
-}
-
-/// Whether a text is an OpenAPI document in YAML. A curl command may send one as its body, so the
-/// document has to begin before the first command.
-fn is_openapi_yaml(text: &str) -> bool {
-    let mut lines = text.lines().filter(|line| !line.starts_with('#'));
-    let first = lines.find(|line| {
-        let key = line.split(':').next().map(|key| key.trim_matches(['"', '\'']));
-        let is_key = line.contains(':') && matches!(key, Some("openapi" | "swagger"));
-        is_key || line.split_whitespace().any(shell::is_curl_program)
-    });
-    first.is_some_and(|line| !line.split_whitespace().any(shell::is_curl_program))
-}
-
 /// Requests, and notes on what was left out.
 type RequestsAndNotes = (Vec<ImportedRequest>, Notes);
 
-fn build_protocol(
-    title: &str,
-    (mut requests, mut notes): RequestsAndNotes,
-    cookies: PastedCookies,
-) -> Result<ImportedProtocol, String> {
-    let cookies = match cookies {
-        PastedCookies::Kept => cookies::take_cookies(&mut requests),
-        PastedCookies::LeftOut => None,
-    };
-    auth::remove_header_secrets_elsewhere(&mut requests, &mut notes);
-    let variables: Vec<ResponseVariable> =
-        requests.iter().flat_map(|raw| raw.outputs.clone()).collect();
-    let login =
-        requests.iter().position(|raw| raw.token.is_some()).map(|index| requests.remove(index));
-    if requests.is_empty() {
-        return Err(no_request_error(notes));
-    }
-    let nodes = distinct_origins(&requests);
-    let mut keys = auth::AuthHeaderCounts::default();
-    let mut names = BTreeSet::new();
-    let mut seen = BTreeSet::new();
-    let mut operations: Vec<OperationSpec> = Vec::new();
-    let mut outputs = Vec::new();
-    let mut id_places = BTreeMap::new();
-    let mut creates = BTreeMap::new();
-    let is_generated = requests.iter().any(|raw| raw.is_generated);
-    let all_headers = Vec::from_iter(requests.iter().flat_map(|raw| raw.headers.clone()));
-    har::note_failed_requests(&requests, &mut notes);
-    let mut repeated = Vec::new();
-    for raw in requests.iter().cloned() {
-        let method = method_to_send(&raw, &mut notes);
-        // Recordings often have the same request several times.
-        let headers =
-            raw.headers.iter().filter(|(name, _)| !raw.is_recorded && !is_secret_name(name));
-        if !seen.insert((
-            method.name(),
-            raw.path.clone(),
-            raw.body.clone(),
-            Vec::from_iter(headers.cloned()),
-        )) && raw.outputs.is_empty()
-        {
-            repeated.push(raw.label());
-            continue;
-        }
-        if operations.len() == MAX_OPERATIONS {
-            notes.push(format!("Only the first {MAX_OPERATIONS} operations were taken."));
-            break;
-        }
-        let raw =
-            ImportedRequest { path: urls::encode_and_redact_path(&raw.path, &mut notes), ..raw };
-        let request = request::to_redacted_request_spec(method, &raw, &mut keys, &mut notes);
-        let reads = is_read(method, &raw.path);
-        let uses = |placeholder: &str| {
-            let body =
-                request.body.as_ref().map(fwit_plan::json::to_compact_string).unwrap_or_default();
-            request.path.contains(placeholder) || body.contains(placeholder)
-        };
-        let has_key = uses("${key");
-        let needs_known_key = reads || method == HttpMethod::Delete || uses("${version");
-        let kind = if reads { OperationKind::Read } else { OperationKind::Write };
-        let pool = if has_key { VALUES_POOL } else { NO_POOL };
-        let name = unique_operation_name(&raw.name, &request, &mut names);
-        let first_word = raw.body.as_deref().and_then(|body| body.split_whitespace().next());
-        if !reads && first_word.is_some_and(|word| word.eq_ignore_ascii_case("select")) {
-            notes.push(format!(
-                "“{name}” sends a SELECT, but counts as a write. If it only reads, set its “kind” to “read”."
-            ));
-        }
-        let reference = raw.reference_name.zip(raw.id_place.clone());
-        creates.extend(reference.map(|reference| (name.clone(), reference)));
-        id_places.extend(raw.id_place.map(|place| (name.clone(), place)));
-        let mut operation = OperationSpec::new(name, kind, KeySelectionSpec::Any, pool, request);
-        if has_key && needs_known_key {
-            operation.key = known_key_selection(&operation);
-        }
-        operation.off_by_default = raw.risk.map(Into::into);
-        graphql::adapt_operation(&mut operation, &mut notes);
-        operations.push(operation);
-        outputs.push(raw.outputs);
-    }
-    let auth = keys.into_most_common(&mut notes);
-
-    let title = if title.trim().is_empty() { "My API" } else { title };
-    let mut file = ProtocolFile { auth, ..ProtocolFile::new(title, operations.clone()) };
-    response_variables::connect_operations(&mut file, outputs, &mut notes);
-    if !is_generated {
-        existing_records::replace_client_chosen_ids(&mut file, &mut notes);
-    }
-    let guess = (!is_generated).then(|| CaptureSpec::Pointer("/id".into()));
-    let id_place = |name: &str| id_places.get(name).or(guess.as_ref()).cloned();
-    response_variables::connect_collections(&mut file, &id_place, &mut notes);
-    if let Some(key) = find_hard_coded_item_key(&file.operations) {
-        let text = format!(
-            "Each operation always uses the same key, such as “{key}”. Write ${{key}} in its place, so \
-         that requests use different ones."
-        );
-        notes.0.insert(0, (NoteKind::AboutOperation, text));
-    }
-    let credentials = match &login {
-        Some(raw @ ImportedRequest { token: Some(token), .. }) => {
-            login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
-            login::find_credentials(&file, raw)
-        }
-        _ if file.auth == Some(cookies::cookie_auth()) => cookies,
-        _ => file
-            .auth
-            .as_ref()
-            .and_then(|auth| ImportedCredentials::from_headers(&all_headers, auth)),
-    };
-    existing_records::protect_existing_records(&mut file, is_generated, &mut notes);
-    if is_generated {
-        references::turn_off_unwritten_keys(&mut file);
-    }
-    references::create_referenced_records(&mut file, &creates, &mut notes);
-    references::turn_off_unresolved_references(&mut file, &variables, &mut notes);
-    existing_records::note_operations_that_are_off(&mut file, &mut notes);
-    source_comparison::note_different_credentials(&requests, &file, &mut notes);
-    if !is_generated {
-        source_comparison::note_changed_operations(&operations, &repeated, &file, &mut notes);
-    }
-    Ok(ImportedProtocol::new(file, nodes, notes, credentials.filter(|_| !is_generated)))
-}
-
 fn no_request_error(mut notes: Notes) -> String {
+    /// A long recording has a note for each of its requests.
+    const MAX_REASON_CHARS: usize = 400;
     request::merge_header_notes(&mut notes);
-    let reasons = notes.texts().join(" ").chars().take(400).collect::<String>();
+    let reasons = notes.texts().join(" ").chars().take(MAX_REASON_CHARS).collect::<String>();
     format!("It contains no request that a page can send. {reasons}").trim().into()
 }
 
@@ -515,25 +301,9 @@ fn is_read(method: HttpMethod, path: &str) -> bool {
         || method == HttpMethod::Post && SEARCH_ENDPOINTS.contains(&last_path_segment(path))
 }
 
-/// The apparent hard-coded key, if no operation has a key placeholder: the last segment of a path
-/// that ends in a number, or that several methods use.
-fn find_hard_coded_item_key(operations: &[OperationSpec]) -> Option<&str> {
-    if operations.iter().any(|operation| operation.pool != NO_POOL) {
-        return None;
-    }
-    // GET and POST share the URL of a collection.
-    let item_operations = operations.iter().filter(|o| o.request.method != HttpMethod::Post);
-    let paths: Vec<&str> = item_operations.map(|o| o.request.path.as_str()).collect();
-    let is_key = |path: &&&str| {
-        let last = last_path_segment(path);
-        let is_version = last.starts_with('v') && last.len() < 4;
-        let is_numbered =
-            is_literal_id(last) || last.ends_with(|c: char| c.is_ascii_digit()) && !is_version;
-        let is_shared = paths.iter().filter(|other| *other == *path).count() > 1;
-        let depth = path.matches('/').count();
-        !last.is_empty() && depth > 1 && (is_numbered || is_shared)
-    };
-    paths.iter().find(is_key).map(|path| last_path_segment(path))
+/// How a variable appears in a text during the import.
+fn mark_variable(name: &str) -> String {
+    format!("{VARIABLE_START}{name}{VARIABLE_END}")
 }
 
 /// The last segment of a path, without the query.
@@ -569,6 +339,7 @@ fn import_protocol(text: &str) -> Result<ImportedProtocol, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::input::{MAX_JSON_OBJECTS, MAX_JSON_VALUES, check_json_size};
     use fwit_plan::protocol::compile_protocol;
     use proptest::prelude::*;
 

@@ -12,6 +12,7 @@ use super::auth::{AuthHeaderCounts, ImportedCredentials, auth_spec_from_header};
 use super::response_variables::ResponseVariable;
 use super::service_filter::LOGIN_ENDPOINTS;
 use super::{ImportedRequest, last_path_segment, request, urls};
+use crate::lenient_json::parse_lenient_json;
 use crate::notes::{NoteKind, Notes};
 
 /// Removes the request that yields the token of the others, and returns it with its `token` set.
@@ -127,24 +128,9 @@ pub(super) fn add_login(
     added.push(format!("{} is the login, and its token is expected at {token}.", request.label()));
     let emptied = set_login(file, request, token).into_iter();
     let Some(login) = &mut file.login else { return };
-    if login.request.contains("${client_secret") {
-        let hint = if secret_header.as_ref().is_some_and(|auth| auth.basic) {
-            " The client secret is the Base64 of the client's ID:SECRET."
-        } else {
-            ""
-        };
-        added.add(NoteKind::AsksForCredentials, format!("Its credentials were removed. Pass user:password:client_secret in the Credentials field, or with --key-env.{hint}"));
-    } else if login.request.contains("${password}") || secret_header.is_some_and(|auth| auth.basic)
-    {
-        added.add(NoteKind::AsksForCredentials,
-            "Its credentials were removed. Pass user:password in the Credentials field, or with --key-env."
-                .into(),
-        );
-    } else if login.request.contains("${api_key") {
-        added.add(
-            NoteKind::AsksForCredentials,
-            "Its secret was removed. Pass it in the Credentials field, or with --key-env.".into(),
-        );
+    let is_basic = secret_header.is_some_and(|auth| auth.basic);
+    if let Some(text) = describe_needed_credentials(&login.request, is_basic) {
+        added.add(NoteKind::AsksForCredentials, text);
     }
     added.extend(emptied.map(|name| format!("The value of {name} in the login was left out.")));
     if !raw.origin.is_empty() && !nodes.iter().any(|node| server_of(node) == server_of(&raw.origin))
@@ -154,6 +140,27 @@ pub(super) fn add_login(
     }
     notes.take(NoteKind::AsksForCredentials);
     notes.0.splice(0..0, added.0);
+}
+
+/// What the user must pass for the placeholders in a login. `is_basic`: it uses Basic authentication.
+fn describe_needed_credentials(login: &RequestSpec, is_basic: bool) -> Option<String> {
+    if login.contains("${client_secret") {
+        let hint = if is_basic {
+            " The client secret is the Base64 of the client's ID:SECRET."
+        } else {
+            ""
+        };
+        Some(format!(
+            "Its credentials were removed. Pass user:password:client_secret in the Credentials \
+             field, or with --key-env.{hint}"
+        ))
+    } else if login.contains("${password}") || is_basic {
+        Some("Its credentials were removed. Pass user:password in the Credentials field, or with --key-env.".into())
+    } else if login.contains("${api_key") {
+        Some("Its secret was removed. Pass it in the Credentials field, or with --key-env.".into())
+    } else {
+        None
+    }
 }
 
 /// The values that the login's placeholders have replaced.
@@ -178,7 +185,7 @@ pub(super) fn find_credentials(
     };
     let template = &file.login.as_ref()?.request;
     let text = raw.body.as_ref()?;
-    let json = request::parse_lenient_json(text);
+    let json = parse_lenient_json(text);
     let is_form = json.is_none()
         && template.content_type.as_deref().is_some_and(|kind| kind.contains("urlencoded"));
     let placeholders = fields(template.clone());

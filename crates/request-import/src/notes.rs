@@ -27,7 +27,11 @@ impl Notes {
     }
 
     pub fn push_front(&mut self, text: String) {
-        self.0.insert(0, (NoteKind::Other, text));
+        self.add_front(NoteKind::Other, text);
+    }
+
+    pub fn add_front(&mut self, kind: NoteKind, text: String) {
+        self.0.insert(0, (kind, text));
     }
 
     pub fn extend(&mut self, texts: impl IntoIterator<Item = String>) {
@@ -37,6 +41,13 @@ impl Notes {
     /// Removes the notes of a kind, and returns them.
     pub fn take(&mut self, kind: NoteKind) -> Vec<String> {
         self.0.extract_if(.., |note| note.0 == kind).map(|note| note.1).collect()
+    }
+
+    /// Removes the notes that say that a variable became this placeholder.
+    pub fn remove_about_placeholder(&mut self, placeholder: &str) {
+        self.0.retain(|(kind, text)| {
+            *kind != NoteKind::NewPlaceholder || !text.contains(placeholder)
+        });
     }
 
     /// In order, without duplicates.

@@ -3,10 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_plan::json::keep_digits_of_body;
 use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::edit::edit_body_fields;
-use fwit_plan::protocol::file::RequestSpec;
+use fwit_plan::protocol::file::{AuthSpec, RequestSpec};
 use fwit_plan::protocol::is_forbidden_header;
 use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 use serde_json::Value;
@@ -14,6 +13,7 @@ use serde_json::Value;
 use super::ImportedRequest;
 use super::auth::{AuthHeaderCounts, auth_spec_from_header};
 use crate::cookies::cookie_auth;
+use crate::lenient_json::{parse_json_object_or_array, parse_lenient_json};
 use crate::notes::{NoteKind, Notes};
 use crate::response_variables::RESPONSE_VARIABLE_PREFIX;
 
@@ -30,6 +30,8 @@ const BROWSER_MANAGED_HEADERS: [&str; 8] = [
     "user-agent",
 ];
 
+const COOKIES_LEFT_OUT_NOTE: &str = "A page can't set cookies: they were left out. Paste the requests into the page of `fwit serve --native`, or pass the cookies with -H.";
+
 /// Converts a request. Its secrets are removed, and their headers are added to `auth_headers`.
 pub(super) fn to_redacted_request_spec(
     method: HttpMethod,
@@ -37,63 +39,7 @@ pub(super) fn to_redacted_request_spec(
     auth_headers: &mut AuthHeaderCounts,
     notes: &mut Notes,
 ) -> RequestSpec {
-    let mut headers = BTreeMap::<String, String>::new();
-    let mut content_type = None;
-    let is_from_browser = raw.is_recorded
-        || raw.headers.iter().any(|(name, _)| {
-            name.to_ascii_lowercase().starts_with("sec-fetch-")
-                || name.eq_ignore_ascii_case("sec-ch-ua")
-        });
-    let mut spellings = BTreeMap::new();
-    let mut secrets: Vec<_> = raw.auth.iter().cloned().collect();
-    for (name, value) in &raw.headers {
-        let name = name.trim();
-        let value = value.trim();
-        let lower = name.to_ascii_lowercase();
-        if lower == "content-type" {
-            content_type = Some(value.to_string()).filter(|kind| !kind.is_empty());
-        } else if raw.is_step && is_template(value) && lower != "cookie" {
-            headers.insert(name.into(), value.into());
-        } else if lower == "cookie" {
-            notes.push(
-                "A page can't set cookies: they were left out. Paste the requests into the page of `fwit serve --native`, or pass the cookies with -H."
-                    .into(),
-            );
-        } else if is_csrf_name(name) && raw.has_cookies {
-            headers.insert(name.into(), value.into());
-        } else if lower.contains("csrf") || lower.contains("xsrf") {
-            notes.push(format!(
-                "{name} was left out: it belongs to a cookie, and a page can't set cookies."
-            ));
-        } else if is_secret_name(name) && value != "no-check" {
-            // Jira's `X-Atlassian-Token: no-check` is a constant.
-            secrets.push(auth_spec_from_header(name, value));
-        } else if lower == "host" && !raw.origin.is_empty() && !raw.origin.ends_with(value) {
-            notes.push(format!(
-                "A page can't set the header Host: {value}. The requests go to the site {}.",
-                raw.origin
-            ));
-        } else if ["host", "content-length"].contains(&lower.as_str())
-            || (&*lower, value) == ("accept", "*/*")
-        {
-            // fwit sends the same.
-        } else if is_forbidden_header(&lower)
-            || is_from_browser && BROWSER_MANAGED_HEADERS.contains(&lower.as_str()) && value != "*"
-        {
-            notes.add(NoteKind::OmittedHeader, lower.clone());
-        } else {
-            if lower == "idempotency-key" && !value.contains("${") {
-                notes.push(format!(
-                    "{name} is the same in all requests: the server may do only the first."
-                ));
-            }
-            let first_spelling = spellings.entry(lower).or_insert(name);
-            match headers.get_mut(*first_spelling) {
-                Some(list) => list.extend([", ", value]),
-                None => drop(headers.insert(name.to_string(), value.to_string())),
-            }
-        }
-    }
+    let SortedHeaders { mut headers, mut content_type, mut secrets } = sort_headers(raw, notes);
     secrets.extend(raw.has_cookies.then(cookie_auth));
     auth_headers.add_request_headers(&secrets, notes);
     let body = raw.body.as_ref().filter(|body| !body.is_empty());
@@ -105,17 +51,7 @@ pub(super) fn to_redacted_request_spec(
             method = method.name()
         ));
     }
-    // JSON is easier to edit as a value. It stays text where its line breaks matter.
-    let is_text = content_type.as_ref().is_some_and(|kind| {
-        ["ndjson", "jsonl", "octet-stream"].iter().any(|name| kind.contains(name))
-    });
-    let body = body.map(|text| {
-        let json = parse_lenient_json(text).filter(|_| !is_text && !text.contains("\"$repeat\""));
-        if json.is_some() && text.contains('“') && parse_json_object_or_array(text).is_none() {
-            notes.push("The typographic quotes in a body became plain ones.".into());
-        }
-        json.unwrap_or_else(|| Value::String(text.clone()))
-    });
+    let body = body.map(|text| body_value(text, content_type.as_deref(), notes));
 
     // Some servers refuse a request without a type, even if it has no body.
     let without_body = content_type.take_if(|_| body.is_none());
@@ -132,6 +68,125 @@ pub(super) fn to_redacted_request_spec(
     }
     redact_body_secrets(&mut request, raw.has_cookies, notes);
     request
+}
+
+/// JSON is easier to edit as a value. It stays text where its line breaks matter.
+fn body_value(text: &str, content_type: Option<&str>, notes: &mut Notes) -> Value {
+    let is_text = content_type.is_some_and(|kind| {
+        ["ndjson", "jsonl", "octet-stream"].iter().any(|name| kind.contains(name))
+    });
+    let json = parse_lenient_json(text).filter(|_| !is_text && !text.contains("\"$repeat\""));
+    if json.is_some() && text.contains('“') && parse_json_object_or_array(text).is_none() {
+        notes.push("The typographic quotes in a body became plain ones.".into());
+    }
+    json.unwrap_or_else(|| Value::String(text.into()))
+}
+
+/// What becomes of one header of an imported request.
+enum HeaderRole {
+    ContentType,
+    /// It is kept as it is, and replaces an earlier one of its name.
+    Verbatim,
+    Cookie,
+    /// A CSRF token whose cookie is not sent.
+    OrphanedCsrfToken,
+    Secret,
+    /// `Host`, with another value than the request's address.
+    OtherHost,
+    /// fwit sends the same by itself.
+    Implied,
+    SetByBrowser,
+    /// It is kept, and joined with an earlier one of its name.
+    Ordinary,
+}
+
+/// `value` and `name` are trimmed.
+fn classify_header(
+    name: &str,
+    value: &str,
+    raw: &ImportedRequest,
+    is_from_browser: bool,
+) -> HeaderRole {
+    let lower = name.to_ascii_lowercase();
+    match lower.as_str() {
+        "content-type" => HeaderRole::ContentType,
+        "cookie" => HeaderRole::Cookie,
+        _ if raw.is_step && is_template(value) => HeaderRole::Verbatim,
+        _ if raw.has_cookies && is_csrf_name(name) => HeaderRole::Verbatim,
+        _ if lower.contains("csrf") || lower.contains("xsrf") => HeaderRole::OrphanedCsrfToken,
+        // Jira's `X-Atlassian-Token: no-check` is a constant.
+        _ if is_secret_name(name) && value != "no-check" => HeaderRole::Secret,
+        "host" if !raw.origin.is_empty() && !raw.origin.ends_with(value) => HeaderRole::OtherHost,
+        "host" | "content-length" => HeaderRole::Implied,
+        "accept" if value == "*/*" => HeaderRole::Implied,
+        _ if is_forbidden_header(&lower) => HeaderRole::SetByBrowser,
+        other if is_from_browser && BROWSER_MANAGED_HEADERS.contains(&other) && value != "*" => {
+            HeaderRole::SetByBrowser
+        }
+        _ => HeaderRole::Ordinary,
+    }
+}
+
+/// Whether a request was recorded by a browser, or copied from one.
+fn is_from_browser(raw: &ImportedRequest) -> bool {
+    raw.is_recorded
+        || raw.headers.iter().any(|(name, _)| {
+            name.to_ascii_lowercase().starts_with("sec-fetch-")
+                || name.eq_ignore_ascii_case("sec-ch-ua")
+        })
+}
+
+struct SortedHeaders {
+    /// Those that the protocol keeps.
+    headers: BTreeMap<String, String>,
+    content_type: Option<String>,
+    secrets: Vec<AuthSpec>,
+}
+
+fn sort_headers(raw: &ImportedRequest, notes: &mut Notes) -> SortedHeaders {
+    let is_from_browser = is_from_browser(raw);
+    let mut headers = BTreeMap::<String, String>::new();
+    let mut content_type = None;
+    let mut secrets: Vec<_> = raw.auth.iter().cloned().collect();
+    let mut spellings = BTreeMap::new();
+    for (name, value) in &raw.headers {
+        let name = name.trim();
+        let value = value.trim();
+        match classify_header(name, value, raw, is_from_browser) {
+            HeaderRole::ContentType => {
+                content_type = Some(value.to_string()).filter(|kind| !kind.is_empty())
+            }
+            HeaderRole::Verbatim => {
+                headers.insert(name.into(), value.into());
+            }
+            HeaderRole::Cookie => notes.push(COOKIES_LEFT_OUT_NOTE.into()),
+            HeaderRole::OrphanedCsrfToken => notes.push(format!(
+                "{name} was left out: it belongs to a cookie, and a page can't set cookies."
+            )),
+            HeaderRole::Secret => secrets.push(auth_spec_from_header(name, value)),
+            HeaderRole::OtherHost => notes.push(format!(
+                "A page can't set the header Host: {value}. The requests go to the site {}.",
+                raw.origin
+            )),
+            HeaderRole::Implied => {}
+            HeaderRole::SetByBrowser => {
+                notes.add(NoteKind::OmittedHeader, name.to_ascii_lowercase())
+            }
+            HeaderRole::Ordinary => {
+                if name.eq_ignore_ascii_case("idempotency-key") && !value.contains("${") {
+                    notes.push(format!(
+                        "{name} is the same in all requests: the server may do only the first."
+                    ));
+                }
+                let first_spelling = spellings.entry(name.to_ascii_lowercase()).or_insert(name);
+                match headers.get_mut(*first_spelling) {
+                    Some(list) => list.extend([", ", value]),
+                    None => drop(headers.insert(name.to_string(), value.to_string())),
+                }
+            }
+        }
+    }
+    SortedHeaders { headers, content_type, secrets }
 }
 
 /// Whether a header has a value of its pass, or the run's key.
@@ -160,74 +215,4 @@ pub(super) fn merge_header_notes(notes: &mut Notes) {
             Vec::from_iter(names).join(", ")
         ));
     }
-}
-
-fn parse_json_object_or_array(text: &str) -> Option<Value> {
-    let json = fwit_plan::json::parse_json(keep_digits_of_body(text).as_bytes()).ok();
-    json.filter(|json: &Value| {
-        (json.is_object() || json.is_array())
-            && count_object_members(json) == count_colons_outside_strings(text)
-    })
-}
-
-/// Parses a text as a JSON array or object. Typographic quotes are read as plain ones, and unquoted
-/// placeholders get quotes. An object with duplicate member names gives `None`, because a `Value`
-/// can't represent it.
-pub(super) fn parse_lenient_json(text: &str) -> Option<Value> {
-    if !text.trim_start().starts_with(['{', '[']) {
-        return None;
-    }
-    let read = parse_json_object_or_array;
-    let plain = |text: &str| text.replace(['“', '”', '„'], "\"");
-    read(text)
-        .or_else(|| read(&quote_bare_placeholders(text)).filter(|_| text.contains("${")))
-        .or_else(|| read(&quote_bare_placeholders(&plain(text))).filter(|_| text.contains('“')))
-}
-
-/// The number of members of all objects in a value.
-fn count_object_members(json: &Value) -> usize {
-    match json {
-        Value::Array(list) => list.iter().map(count_object_members).sum(),
-        Value::Object(fields) => {
-            fields.len() + fields.values().map(count_object_members).sum::<usize>()
-        }
-        _ => 0,
-    }
-}
-
-/// The number of colons in a JSON text that are outside of its strings.
-fn count_colons_outside_strings(text: &str) -> usize {
-    chars_outside_strings(text).filter(|(_, c)| *c == ':').count()
-}
-
-/// The characters of a JSON text that are outside of its strings, with their positions.
-fn chars_outside_strings(text: &str) -> impl Iterator<Item = (usize, char)> {
-    let mut inside = false;
-    let mut escaped = false;
-    text.char_indices().filter(move |(_, c)| {
-        let quote = *c == '"' && !escaped;
-        escaped = *c == '\\' && !escaped;
-        inside ^= quote;
-        !inside && !quote
-    })
-}
-
-/// Quotes the placeholders that are outside of JSON strings.
-fn quote_bare_placeholders(text: &str) -> String {
-    let starts = chars_outside_strings(text).filter(|(at, _)| text[*at..].starts_with("${"));
-    let mut out = String::new();
-    let mut done = 0;
-    for (at, _) in starts {
-        if at < done {
-            continue;
-        }
-        let Some(end) = text[at..].find('}').map(|end| at + end + 1) else { break };
-        let name = &text[at + 2..end - 1];
-        // Keys and values are always strings. Others keep the type that the user intended.
-        let encoder =
-            if ["key", "value"].contains(&name) || name.contains('|') { "" } else { "|typed" };
-        out += &format!("{}\"${{{name}{encoder}}}\"", &text[done..at]);
-        done = end;
-    }
-    out + &text[done..]
 }

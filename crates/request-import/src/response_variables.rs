@@ -1,7 +1,7 @@
 //! Connects commands through the variables that get values from responses, such as `ID` in
 //! `ID=$(curl … | jq -r .id)`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::protocol::edit::{
     item_id_in_path, link_item_operations, make_key_provider, removes_item, strip_query, use_pool,
@@ -12,7 +12,7 @@ use fwit_plan::protocol::{is_identifier, is_reserved_name};
 
 use super::shell::OutputAssignment;
 use super::urls::{is_id_or_key_name, looks_like_url, split_before_path};
-use super::{ImportedRequest, VARIABLE_MARKERS, last_path_segment};
+use super::{ImportedRequest, VARIABLE_END, VARIABLE_START, last_path_segment};
 use crate::notes::Notes;
 
 /// The start of the placeholder that stands for such a variable during the import:
@@ -43,42 +43,57 @@ pub(super) struct FixedValue {
     pub template: String,
 }
 
+/// Where the request that created an item was sent.
+#[derive(Debug)]
+struct CollectionUrl {
+    origin: String,
+    path: String,
+}
+
 /// The current marker of each variable, while the commands are read in order.
 #[derive(Debug, Default)]
 pub(super) struct ResponseVariables {
     markers: BTreeMap<String, String>,
-    /// For the variables that have a `Location`, the origin and the path of its collection.
-    collections: BTreeMap<String, [String; 2]>,
+    /// For the variables that have a `Location`.
+    collections: BTreeMap<String, CollectionUrl>,
     count: usize,
 }
 
 impl ResponseVariables {
     /// Replaces the variables in a word that have values from responses.
     pub fn mark_uses(&self, word: &str) -> String {
-        let mut parts = word.split(VARIABLE_MARKERS[0]);
-        let start = parts.next().unwrap_or_default().to_string();
-        parts.fold(start, |out, part| {
-            let known = part
-                .split_once(VARIABLE_MARKERS[1])
-                .and_then(|(name, rest)| Some((name, self.markers.get(name)?, rest)));
-            match known {
-                Some((name, marker, rest)) => {
-                    let is_whole_path =
-                        out.ends_with('/') && split_before_path(&out).1 == "/" && rest.is_empty();
-                    let collection =
-                        match self.collections.get(name).filter(|_| !out.ends_with('/')) {
-                            Some([origin, path]) if out.is_empty() => format!("{origin}{path}/"),
-                            Some([_, path]) if looks_like_url(&out) => format!("{path}/"),
-                            _ => String::new(),
-                        };
-                    // A whole path, such as `projects/1/items/2`, keeps its slashes.
-                    let encoder =
-                        if is_whole_path && !is_id_or_key_name(name) { "|raw" } else { "" };
-                    format!("{out}{collection}{marker}{encoder}}}{rest}")
-                }
-                None => format!("{out}{}{part}", VARIABLE_MARKERS[0]),
+        let mut parts = word.split(VARIABLE_START);
+        let mut out = parts.next().unwrap_or_default().to_string();
+        for part in parts {
+            if let Some((name, rest)) = part.split_once(VARIABLE_END)
+                && let Some(marker) = self.markers.get(name)
+            {
+                // A whole path, such as `projects/1/items/2`, keeps its slashes.
+                let is_whole_path =
+                    out.ends_with('/') && split_before_path(&out).1 == "/" && rest.is_empty();
+                let encoder = if is_whole_path && !is_id_or_key_name(name) { "|raw" } else { "" };
+                let collection = self.missing_collection(name, &out);
+                out += &format!("{collection}{marker}{encoder}}}{rest}");
+            } else {
+                out.push(VARIABLE_START);
+                out.push_str(part);
             }
-        })
+        }
+        out
+    }
+
+    /// Only the ID is captured from a `Location`. Returns the part of its URL that the text before
+    /// the variable lacks.
+    fn missing_collection(&self, name: &str, before: &str) -> String {
+        match self.collections.get(name) {
+            Some(CollectionUrl { origin, path }) if before.is_empty() => format!("{origin}{path}/"),
+            Some(CollectionUrl { path, .. })
+                if !before.ends_with('/') && looks_like_url(before) =>
+            {
+                format!("{path}/")
+            }
+            _ => String::new(),
+        }
     }
 
     /// Makes all later uses of a variable the same generated value.
@@ -113,7 +128,8 @@ impl ResponseVariables {
             self.collections.remove(&name);
             if header.as_deref() == Some("location") {
                 let path = strip_query(&request.path).trim_end_matches('/');
-                self.collections.insert(name.clone(), [request.origin.clone(), path.into()]);
+                let url = CollectionUrl { origin: request.origin.clone(), path: path.into() };
+                self.collections.insert(name.clone(), url);
             }
             let place = cookie
                 .map(CaptureSpec::Cookie)
@@ -164,66 +180,102 @@ pub(super) fn connect_operations(
     for (provider, variables) in
         outputs.iter().enumerate().filter(|(_, variables)| !variables.is_empty())
     {
-        let uses = |spec: &OperationSpec, variables: &[ResponseVariable]| {
-            variables.iter().any(|variable| spec.request.contains(&variable.marker))
-        };
         let users: Vec<usize> =
-            (0..outputs.len()).filter(|op| uses(&file.operations[*op], variables)).collect();
+            (0..outputs.len()).filter(|op| uses_any(&file.operations[*op], variables)).collect();
         let needs_other_key = |op: &usize| {
             !outputs[*op].is_empty()
-                || outputs[provider + 1..].iter().any(|later| uses(&file.operations[*op], later))
+                || outputs[provider + 1..]
+                    .iter()
+                    .any(|later| uses_any(&file.operations[*op], later))
         };
         let is_setup = users.iter().any(needs_other_key);
-        let is_in_path = |variable: &&ResponseVariable| {
-            file.operations.iter().any(|spec| spec.request.path.contains(&variable.marker))
-        };
-        let key = variables
-            .iter()
-            .find(is_in_path)
-            .or_else(|| variables.iter().find(|variable| is_id_or_key_name(&variable.name)));
-        let key = key.or(variables.first()).filter(|_| !is_setup);
-        for variable in variables {
-            let is_key = key.is_some_and(|key| key.marker == variable.marker);
-            let name = if is_key { "key".into() } else { variable.capture_name() };
-            file.operations.iter_mut().for_each(|spec| {
-                replace_in_request(&mut spec.request, &variable.marker, &format!("${{{name}"));
-            });
-            if !is_key {
-                file.operations[provider].capture.insert(name, variable.place(notes));
-            }
-        }
+        let key = if is_setup { None } else { choose_key(file, variables) };
+        replace_markers(file, provider, variables, key, notes);
+
         let label = file.operations[provider].request.label();
         if let Some(key) = key {
             let place = key.place(notes);
-            let advice = match &place {
-                CaptureSpec::Header(name) if name == "location" => {
-                    " fwit takes the ID from it, and expects the item below the same path."
-                }
-                CaptureSpec::Pointer(_) if !is_id_or_key_name(&key.name) => {
-                    " If it has slashes, write ${key|raw} to keep them."
-                }
-                _ => "",
-            };
-            notes.push(format!(
-                "{} comes from {place} in the response to {label}.{advice}",
-                key.name
-            ));
+            notes.push(describe_key(&key.name, &place, &label));
             let pool = make_key_provider(file, provider, place).unwrap_or_default();
-            users.into_iter().for_each(|op| use_pool(&mut file.operations[op], &pool));
+            for op in users {
+                use_pool(&mut file.operations[op], &pool);
+            }
         } else {
             notes.push(format!("{label} is sent once before the load, because other requests create items in its result."));
             setup.push(provider);
-            let creates = file.operations[provider].kind == OperationKind::Write;
-            let deletes_it = |op: &usize| {
-                let request = &file.operations[*op].request;
-                creates
-                    && request.method == HttpMethod::Delete
-                    && removes_item(&file.operations[*op])
-                    && !request.contains(&format!("${{{RESPONSE_VARIABLE_PREFIX}"))
-            };
-            teardown.splice(0..0, users.into_iter().filter(deletes_it));
+            if file.operations[provider].kind == OperationKind::Write {
+                let deletes =
+                    users.into_iter().filter(|op| is_resolved_delete(&file.operations[*op]));
+                teardown.splice(0..0, deletes);
+            }
         }
     }
+    move_to_steps(file, &setup, teardown);
+}
+
+fn uses_any(spec: &OperationSpec, variables: &[ResponseVariable]) -> bool {
+    variables.iter().any(|variable| spec.request.contains(&variable.marker))
+}
+
+/// The variable that becomes `${key}`: one in a path, or else one named like an ID, or the first.
+fn choose_key<'v>(
+    file: &ProtocolFile,
+    variables: &'v [ResponseVariable],
+) -> Option<&'v ResponseVariable> {
+    let is_in_path = |variable: &&ResponseVariable| {
+        file.operations.iter().any(|spec| spec.request.path.contains(&variable.marker))
+    };
+    variables
+        .iter()
+        .find(is_in_path)
+        .or_else(|| variables.iter().find(|variable| is_id_or_key_name(&variable.name)))
+        .or(variables.first())
+}
+
+/// Gives the variables of one operation their placeholders. It captures all but the key.
+fn replace_markers(
+    file: &mut ProtocolFile,
+    provider: usize,
+    variables: &[ResponseVariable],
+    key: Option<&ResponseVariable>,
+    notes: &mut Notes,
+) {
+    for variable in variables {
+        let is_key = key.is_some_and(|key| key.marker == variable.marker);
+        let name = if is_key { "key".into() } else { variable.capture_name() };
+        for spec in &mut file.operations {
+            replace_in_request(&mut spec.request, &variable.marker, &format!("${{{name}"));
+        }
+        if !is_key {
+            file.operations[provider].capture.insert(name, variable.place(notes));
+        }
+    }
+}
+
+fn describe_key(name: &str, place: &CaptureSpec, provider_label: &str) -> String {
+    let advice = match place {
+        CaptureSpec::Header(header) if header == "location" => {
+            " fwit takes the ID from it, and expects the item below the same path."
+        }
+        CaptureSpec::Pointer(_) if !is_id_or_key_name(name) => {
+            " If it has slashes, write ${key|raw} to keep them."
+        }
+        _ => "",
+    };
+    format!("{name} comes from {place} in the response to {provider_label}.{advice}")
+}
+
+/// Whether it deletes an item, and waits for no further variable.
+fn is_resolved_delete(spec: &OperationSpec) -> bool {
+    spec.request.method == HttpMethod::Delete
+        && removes_item(spec)
+        && !spec.request.contains(&format!("${{{RESPONSE_VARIABLE_PREFIX}"))
+}
+
+/// Turns the operations with these indices into the steps of setup and teardown.
+fn move_to_steps(file: &mut ProtocolFile, setup: &[usize], mut teardown: Vec<usize>) {
+    let mut seen = BTreeSet::new();
+    teardown.retain(|op| seen.insert(*op));
     let step = |op: &usize| {
         let spec = &file.operations[*op];
         StepSpec {
@@ -233,13 +285,6 @@ pub(super) fn connect_operations(
             capture: spec.capture.clone(),
         }
     };
-    let mut seen = Vec::new();
-    teardown.retain(|op| {
-        !seen.contains(op) && {
-            seen.push(*op);
-            true
-        }
-    });
     file.setup = setup.iter().map(step).collect();
     file.teardown = teardown.iter().map(step).collect();
     let operations = std::mem::take(&mut file.operations).into_iter().enumerate();

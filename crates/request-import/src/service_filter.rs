@@ -30,6 +30,22 @@ const TRACKER_HOST_KEYWORDS: [&str; 14] = [
     "sentry",
 ];
 
+/// How likely an origin is the service under test, the least likely first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Affinity {
+    Tracker,
+    Unknown,
+    SameSite,
+}
+
+/// The requests to one origin.
+struct OriginCounts {
+    origin: String,
+    /// Those that are not for a login or a download.
+    relevant: usize,
+    total: usize,
+}
+
 /// Keeps a recorded page's requests to its own service: the one on the page's site, if any;
 /// otherwise the one that received the most. `pages` are the origins of the recorded pages.
 pub(super) fn keep_page_service_requests(
@@ -43,7 +59,13 @@ pub(super) fn keep_page_service_requests(
         });
         let is_tracker =
             TRACKER_HOST_KEYWORDS.iter().any(|word| origin_host(origin).contains(word));
-        if same_site { 2 } else { usize::from(!is_tracker) }
+        if same_site {
+            Affinity::SameSite
+        } else if is_tracker {
+            Affinity::Tracker
+        } else {
+            Affinity::Unknown
+        }
     };
     keep_best_ranked_service(requests, notes, rank, |raw, origin, _| {
         looks_like_same_cluster(&raw.origin, origin)
@@ -71,7 +93,7 @@ pub(super) fn keep_main_service_requests(
     requests: Vec<ImportedRequest>,
     notes: &mut Notes,
 ) -> Vec<ImportedRequest> {
-    let any = |_: &str| 0;
+    let any = |_: &str| Affinity::Unknown;
     keep_best_ranked_service(requests, notes, any, |raw, origin, paths| {
         raw.origin.is_empty()
             || looks_like_same_cluster(&raw.origin, origin)
@@ -90,25 +112,23 @@ pub(super) fn keep_main_service_requests(
 fn keep_best_ranked_service(
     mut requests: Vec<ImportedRequest>,
     notes: &mut Notes,
-    preference: impl Fn(&str) -> usize,
+    preference: impl Fn(&str) -> Affinity,
     belongs_to_service: impl Fn(&ImportedRequest, &str, &[String]) -> bool,
 ) -> Vec<ImportedRequest> {
     unify_origin_aliases(&mut requests);
-    let counts = relevant_and_total_per_origin(&requests);
-    // On a tie, prefer the origin in the local network, then the first.
-    let rank = |(origin, count): &(String, (usize, usize))| {
-        (preference(origin), count.0, is_local_or_private_origin(origin), count.1)
+    let counts = count_by_origin(&requests);
+    let rank = |counts: &OriginCounts| {
+        let is_local = is_local_or_private_origin(&counts.origin);
+        (preference(&counts.origin), counts.relevant, is_local, counts.total)
     };
-    let best_rank = counts.iter().map(rank).max().unwrap_or_default();
-    let Some(main_origin) = counts.iter().find(|entry| rank(entry) == best_rank) else {
-        return requests;
-    };
-    let main_origin = main_origin.0.clone();
+    // Reversed, so that the first origin wins a tie.
+    let Some(best) = counts.into_iter().rev().max_by_key(rank) else { return requests };
+    let main_origin = best.origin;
     let same_origin = requests.iter().filter(|raw| raw.origin == main_origin);
     let paths: Vec<String> = same_origin.map(|raw| strip_query(&raw.path).to_string()).collect();
     let (kept_requests, others): (Vec<ImportedRequest>, Vec<ImportedRequest>) =
         requests.into_iter().partition(|raw| belongs_to_service(raw, &main_origin, &paths));
-    for (origin, (_, count)) in relevant_and_total_per_origin(&others) {
+    for OriginCounts { origin, total: count, .. } in count_by_origin(&others) {
         let requests = if count == 1 { "1 request" } else { &format!("{count} requests") };
         notes
             .push(format!("Left out: {requests} to {origin}, another service than {main_origin}."));
@@ -133,20 +153,22 @@ fn unify_origin_aliases(requests: &mut [ImportedRequest]) {
     }
 }
 
-/// For each origin, its requests that are not for a login or a download, and all its requests.
-/// Requests without an origin are not counted.
-fn relevant_and_total_per_origin(requests: &[ImportedRequest]) -> Vec<(String, (usize, usize))> {
-    let mut counts: Vec<(String, (usize, usize))> = Vec::new();
+/// In the order of their first requests. Requests without an origin are not counted.
+fn count_by_origin(requests: &[ImportedRequest]) -> Vec<OriginCounts> {
+    let mut all: Vec<OriginCounts> = Vec::new();
     for raw in requests.iter().filter(|raw| !raw.origin.is_empty()) {
         let last = super::last_path_segment(&raw.path);
         let is_download = DOWNLOAD_EXTENSIONS.iter().any(|end| last.ends_with(end));
-        let work = usize::from(!LOGIN_ENDPOINTS.contains(&last) && !is_download);
-        match counts.iter_mut().find(|(origin, _)| *origin == raw.origin) {
-            Some((_, (others, all))) => (*others, *all) = (*others + work, *all + 1),
-            None => counts.push((raw.origin.clone(), (work, 1))),
+        let relevant = usize::from(!LOGIN_ENDPOINTS.contains(&last) && !is_download);
+        match all.iter_mut().find(|counts| counts.origin == raw.origin) {
+            Some(counts) => {
+                counts.relevant += relevant;
+                counts.total += 1;
+            }
+            None => all.push(OriginCounts { origin: raw.origin.clone(), relevant, total: 1 }),
         }
     }
-    counts
+    all
 }
 
 /// Whether an address is of this machine or of a private network.

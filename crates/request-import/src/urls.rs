@@ -5,7 +5,7 @@ use fwit_plan::protocol::encode_query_value;
 use fwit_plan::protocol::is_url_safe_char;
 use fwit_plan::secret::is_secret_parameter;
 
-use super::{VARIABLE_MARKERS, last_path_segment};
+use super::{VARIABLE_MARKERS, VARIABLE_START, last_path_segment, mark_variable};
 use crate::notes::{NoteKind, Notes};
 
 /// Maximum number of requests generated from one URL with lists or ranges.
@@ -91,12 +91,8 @@ pub(super) fn mark_postman_variables(text: &str) -> String {
         match part.split_once("}}").filter(|(name, _)| is_name(name)) {
             Some((name, after)) => {
                 let name = name.trim().trim_start_matches('$');
-                out.extend([
-                    &VARIABLE_MARKERS[0].to_string(),
-                    name,
-                    &VARIABLE_MARKERS[1].to_string(),
-                    after,
-                ]);
+                out.push_str(&mark_variable(name));
+                out.push_str(after);
             }
             None => out.extend(["{{", part]),
         }
@@ -109,7 +105,7 @@ pub(super) fn looks_like_url(word: &str) -> bool {
     if word.contains("://") {
         return !word.starts_with("://");
     }
-    if word.starts_with(VARIABLE_MARKERS[0]) || word.starts_with("{{") {
+    if word.starts_with(VARIABLE_START) || word.starts_with("{{") {
         return true;
     }
     let (host, path) = split_before_path(word);
@@ -124,7 +120,7 @@ pub(super) fn looks_like_url(word: &str) -> bool {
     let is_port = |port: &str| !port.is_empty() && port.bytes().all(|b| b.is_ascii_digit());
     is_name
         && match port {
-            Some(port) => is_port(port) || port.starts_with(VARIABLE_MARKERS[0]),
+            Some(port) => is_port(port) || port.starts_with(VARIABLE_START),
             None => name.contains('.') || name == "localhost" || path.len() > 1,
         }
 }
@@ -243,10 +239,12 @@ pub(super) fn expand_globs_and_mark_placeholders(url: &str, notes: &mut Notes) -
     while let Some(at) = rest.find(['{', '[', '<', '\\']) {
         let (before, from) = rest.split_at(at);
         if let Some(escaped) = from.strip_prefix('\\') {
-            let length = usize::from(escaped.starts_with(['{', '}', '[', ']']));
-            let literal = if length == 0 { "\\" } else { &escaped[..1] };
+            // A backslash escapes only brackets and braces.
+            let escapes_bracket = escaped.starts_with(['{', '}', '[', ']']);
+            let (literal, after) =
+                if escapes_bracket { escaped.split_at(1) } else { ("\\", escaped) };
             urls.iter_mut().for_each(|start| start.extend([before, literal]));
-            rest = &escaped[length..];
+            rest = after;
             continue;
         }
         let close = match from.chars().next() {
@@ -270,7 +268,7 @@ pub(super) fn expand_globs_and_mark_placeholders(url: &str, notes: &mut Notes) -
         };
         let choices = match urls.len() * choices.len() {
             0..=MAX_GLOB_EXPANSIONS => choices,
-            _ => vec![VARIABLE_MARKERS.iter().collect()],
+            _ => vec![mark_variable("")],
         };
         if let [choice] = choices.as_slice() {
             urls.iter_mut().for_each(|start| *start += &format!("{before}{choice}"));
@@ -288,7 +286,7 @@ pub(super) fn expand_globs_and_mark_placeholders(url: &str, notes: &mut Notes) -
 /// The alternatives of a list or range, or a marker for a placeholder. `None` if it is neither.
 fn glob_alternatives(inside: &str, close: char) -> Option<Vec<String>> {
     let name = inside.trim().replace(' ', "_");
-    let mark = || vec![format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1])];
+    let mark = || vec![mark_variable(&name)];
     if !inside.chars().all(|c| c.is_alphanumeric() || "_-.,: ".contains(c)) {
         return None;
     }

@@ -6,7 +6,7 @@ use super::variables::restore_variable_syntax;
 use crate::multipart::MultipartField;
 use crate::notes::Notes;
 use crate::response_variables::RESPONSE_VARIABLE_PREFIX;
-use crate::{VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_MARKERS};
+use crate::{VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_END, VARIABLE_START};
 
 fn unreadable_file_note(file: &str) -> String {
     if file == "-" {
@@ -57,10 +57,9 @@ fn encode_except_placeholders(mut text: &str) -> String {
         let placeholder = placeholder.filter(|name| {
             name.starts_with(RESPONSE_VARIABLE_PREFIX) || is_request_placeholder(name)
         });
-        let variable =
-            text.strip_prefix(VARIABLE_MARKERS[0]).and_then(|_| text.find(VARIABLE_MARKERS[1]));
+        let variable = text.strip_prefix(VARIABLE_START).and_then(|_| text.find(VARIABLE_END));
         let kept = placeholder.map(|name| name.len() + "${}".len());
-        let kept = kept.or(variable.map(|end| end + VARIABLE_MARKERS[1].len_utf8()));
+        let kept = kept.or(variable.map(|end| end + VARIABLE_END.len_utf8()));
         let (part, rest) = text.split_at(kept.unwrap_or(c.len_utf8()));
         out += &if kept.is_some() {
             part.into()

@@ -1,6 +1,7 @@
 //! Finds the curl commands of a text, and connects them through their variables.
 
 mod arguments;
+mod option_syntax;
 mod options;
 mod variables;
 
@@ -15,7 +16,9 @@ use crate::plain_urls::is_url;
 use crate::response_variables::{FixedValue, ResponseVariables};
 use crate::shell::{self, OutputAssignment, ShellCommand, is_curl_program};
 use crate::urls::looks_like_url;
-use crate::{RequestOrder, RequestsAndNotes, VARIABLE_MARKERS, login, service_filter};
+use crate::{
+    ImportedRequest, RequestOrder, RequestsAndNotes, VARIABLE_START, login, service_filter,
+};
 
 /// Reads all curl commands of a text.
 pub(super) fn import_curl_commands(
@@ -73,8 +76,10 @@ fn collect_curl_requests(
         record_variable_assignments(&words, &mut variables);
         if order == RequestOrder::Kept {
             let fixed = fix_generated_variables(&mut variables, &mut outputs);
-            // They say that the value is new in each place.
-            notes.0.truncate(if fixed.is_empty() { notes.0.len() } else { notes_before });
+            if !fixed.is_empty() {
+                // This command's notes say that the value is new in each place, which it no longer is.
+                notes.0.truncate(notes_before);
+            }
             fixed_values.extend(fixed);
         }
         // An ID that several requests share must not be generated anew for each.
@@ -98,20 +103,27 @@ fn collect_curl_requests(
             outputs.record(assignment, &mut requests);
         }
     }
-    // The login may be at another service.
-    let login = match order {
-        RequestOrder::Ignored => login::take_login_request(&mut requests, &mut notes),
-        RequestOrder::Kept => login::take_foreign_login(&mut requests, &mut notes),
-    };
+    let login = take_login(&mut requests, order, &mut notes);
     if order == RequestOrder::Kept {
+        // A flow has a cookie jar, and one key for all of its steps.
         notes.take(NoteKind::CookieFile);
-        notes
-            .0
-            .retain(|(kind, text)| *kind != NoteKind::NewPlaceholder || !text.contains("${key}"));
+        notes.remove_about_placeholder("${key}");
     }
     let requests =
         login.into_iter().chain(service_filter::keep_main_service_requests(requests, &mut notes));
     Ok(has_command.then(|| (requests.collect(), notes)))
+}
+
+/// Takes the login out before the requests to other services are dropped, since it may be one.
+fn take_login(
+    requests: &mut Vec<ImportedRequest>,
+    order: RequestOrder,
+    notes: &mut Notes,
+) -> Option<ImportedRequest> {
+    match order {
+        RequestOrder::Ignored => login::take_login_request(requests, notes),
+        RequestOrder::Kept => login::take_foreign_login(requests, notes),
+    }
 }
 
 /// In a flow, a variable with a generated value keeps it for a pass, as it does in a script.
@@ -123,7 +135,7 @@ fn fix_generated_variables(
         .iter()
         .map(|(name, value)| (name.clone(), substitute_non_secret_variables(value, variables)));
     let is_generated = |value: &str| {
-        shell::is_generator(value) && !value.contains(VARIABLE_MARKERS[0]) && !value.contains("${~")
+        shell::is_generator(value) && !value.contains(VARIABLE_START) && !value.contains("${~")
     };
     let generated = Vec::from_iter(values.filter(|(_, value)| is_generated(value)));
     variables.retain(|name, _| generated.iter().all(|(other, _)| other != name));

@@ -4,6 +4,7 @@ use fwit_plan::protocol::HttpMethod;
 use fwit_plan::secret::is_secret_name;
 
 use super::arguments::{parse_multipart_argument, parse_urlencode_argument, resolve_data_argument};
+use super::option_syntax::{advice_for_unsupported, split_option_arg, takes_value};
 use super::variables::{
     ShellVariables, expand_loop_variables_in_host, resolve_origin_and_path,
     resolve_url_path_variables, restore_variable_syntax, substitute_non_secret_variables,
@@ -17,80 +18,10 @@ use crate::urls::{
     expand_globs_and_mark_placeholders, is_id_or_key_name, looks_like_url, mark_postman_variables,
     remove_dot_segments, split_before_path, strip_credentials,
 };
-use crate::{ImportedRequest, VALUE_PLACEHOLDER, VARIABLE_MARKERS};
+use crate::{ImportedRequest, VALUE_PLACEHOLDER, VARIABLE_START, mark_variable};
 
-/// Letters of short options that take a value.
-const SHORT_OPTIONS_WITH_VALUE: &str = "AbcCdDeEFHKmoPQrtTuUwxXyYz";
-/// Long options that take a value (curl 8.17), except those that affect the request.
-const LONG_OPTIONS_WITH_VALUE: &str = "--alt-svc --cacert --capath \
-    --cert --cert-type --ciphers --connect-timeout --continue-at \
-    --cookie-jar --create-file-mode --crlfile --curves --delegation --dns-interface \
-    --dns-ipv4-addr --dns-ipv6-addr --dns-servers --doh-url --dump-header --ech --egd-file \
-    --engine --etag-compare --etag-save --expect100-timeout --ftp-account \
-    --ftp-alternative-to-user --ftp-method --ftp-port --ftp-ssl-ccc-mode \
-    --httpsig-algo --httpsig-headers --httpsig-key --httpsig-keyid --ssl-sessions \
-    --happy-eyeballs-timeout-ms --haproxy-clientip --hostpubmd5 --hostpubsha256 --hsts \
-    --interface --ip-tos --ipfs-gateway --keepalive-cnt --keepalive-time --key --key-type \
-    --knownhosts --krb --libcurl --limit-rate --local-port --login-options --mail-auth \
-    --mail-from --mail-rcpt --max-filesize --max-redirs --max-time --netrc-file --noproxy \
-    --output --output-dir --parallel-max --parallel-max-host --pass --pinnedpubkey --preproxy \
-    --proto --proto-default --proto-redir --proxy --proxy-cacert --proxy-capath --proxy-cert \
-    --proxy-cert-type --proxy-ciphers --proxy-crlfile --proxy-header --proxy-key \
-    --proxy-key-type --proxy-pass --proxy-pinnedpubkey --proxy-service-name \
-    --proxy-tls13-ciphers --proxy-tlsauthtype --proxy-tlspassword --proxy-tlsuser --proxy-user \
-    --proxy1.0 --pubkey --quote --random-file --rate \
-    --retry --retry-delay --retry-max-time --sasl-authzid --service-name --sigalgs \
-    --socks4 --socks4a --socks5 --socks5-gssapi-service --socks5-hostname --speed-limit \
-    --speed-time --stderr --telnet-option --tftp-blksize --time-cond --tls-max --tls13-ciphers \
-    --tlsauthtype --tlspassword --tlsuser --trace --trace-ascii --trace-config \
-    --upload-flags --variable --vlan-priority --write-out";
-
-/// Options that change what is sent or how, and what to do instead.
-const UNSUPPORTED_OPTIONS: [(&str, &str); 8] = [
-    ("-E --cert --key", "pass the client certificate with --native, --cert and --key"),
-    (
-        "--cacert --capath",
-        "pass the certificate with --native and --ca, or install it in the browser",
-    ),
-    ("-k --insecure", "pass --insecure with --native, or trust the certificate in the browser"),
-    (
-        "-x --proxy --preproxy --socks4 --socks4a --socks5 --socks5-hostname",
-        "native runs use no proxy, and a browser uses its own",
-    ),
-    (
-        "-0 --http1.0 --http2-prior-knowledge --http3 --http3-only",
-        "fwit uses HTTP/1.1, or HTTP/2 if TLS negotiates it",
-    ),
-    (
-        "-z --time-cond --etag-compare -C --continue-at",
-        "add its header, such as If-Modified-Since, If-None-Match or Range",
-    ),
-    ("-n --netrc --netrc-file --netrc-optional", "type the credentials as the API key"),
-    ("--variable --httpsig-key --path-as-is --crlf --tr-encoding", "fwit has nothing like it"),
-];
-
-/// Splits options into single letters or long names, with their values if these are in the same
-/// word.
-fn split_option_arg(word: &str) -> Vec<(String, Option<String>)> {
-    if word.starts_with("--") {
-        return match word.split_once('=') {
-            Some((name, value)) => vec![(name.into(), Some(value.into()))],
-            None => vec![(word.into(), None)],
-        };
-    }
-    let mut list = Vec::new();
-    let letters = &word[1..];
-    for (at, letter) in letters.char_indices() {
-        let rest = &letters[at + letter.len_utf8()..];
-        if SHORT_OPTIONS_WITH_VALUE.contains(letter) {
-            let value = Some(rest.to_string()).filter(|rest| !rest.is_empty());
-            list.push((format!("-{letter}"), value));
-            return list;
-        }
-        list.push((format!("-{letter}"), None));
-    }
-    list
-}
+/// How much of the words that are no URLs a note quotes.
+const MAX_QUOTED_CHARS: usize = 60;
 
 /// What the options of one command specify.
 #[derive(Default)]
@@ -130,145 +61,45 @@ pub(super) fn parse_curl_args(
     while let Some(word) = rest.next() {
         if !word.starts_with('-') || word.len() < 2 {
             if looks_like_url(word) {
-                // In a sentence, a comma or a full stop may follow.
-                let end = if word.contains('?') { &[][..] } else { &['.', ','] };
-                let url = if word.ends_with("/.") || word.ends_with("/..") {
-                    word
-                } else {
-                    word.trim_end_matches(end)
-                };
-                notes.extend(
-                    (url != word).then(|| "The punctuation after an address was left out.".into()),
-                );
-                settings.urls.push(url.into());
-            } else {
-                // Brackets and the like belong to the text around the command.
-                others.extend(
-                    word.contains(char::is_alphanumeric).then(|| restore_variable_syntax(word)),
-                );
+                settings.urls.push(without_trailing_punctuation(word, notes).into());
+            } else if word.contains(char::is_alphanumeric) {
+                // Brackets and the like belong to the text around the command, and need no note.
+                others.push(restore_variable_syntax(word));
             }
             continue;
         }
         for (name, inline) in split_option_arg(word) {
             let mut value = || inline.clone().or_else(|| rest.next().cloned()).unwrap_or_default();
-            if let Some((_, advice)) = UNSUPPORTED_OPTIONS
-                .iter()
-                .find(|(names, _)| names.split(' ').any(|known| known == name))
-            {
+            if let Some(advice) = advice_for_unsupported(&name) {
                 notes.push(format!("{name} was left out: {advice}."));
             }
-            settings.apply_option(&name, &mut value, (stdin, variables), notes)?;
+            settings.apply_option(&name, &mut value, stdin, variables, notes)?;
         }
     }
     if !others.is_empty() {
-        let text: String = others.join(" ").chars().take(60).collect();
+        let text: String = others.join(" ").chars().take(MAX_QUOTED_CHARS).collect();
         notes.push(format!("“{text}” is not a URL: it was left out."));
     }
     settings.into_requests(stdin, variables, notes)
 }
 
 impl CurlOptions {
+    /// `value` takes the option's value from the arguments, so only options that have one may call it.
     fn apply_option(
         &mut self,
         name: &str,
         value: &mut dyn FnMut() -> String,
-        (stdin, variables): (Option<&str>, &ShellVariables),
+        stdin: Option<&str>,
+        variables: &ShellVariables,
         notes: &mut Notes,
     ) -> Result<(), String> {
-        let known = |text: String| {
-            substitute_non_secret_variables(&mark_postman_variables(&text), variables)
-        };
+        if self.try_header_option(name, value, notes)
+            || self.try_body_option(name, value, stdin, variables, notes)
+        {
+            return Ok(());
+        }
         match name {
-            "-X" | "--request" => {
-                let text = value();
-                let method =
-                    HttpMethod::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(&text));
-                notes.extend(
-                    method
-                        .filter(|method| method.name() != text)
-                        .map(|method| format!("The method {text} became {}.", method.name())),
-                );
-                self.raw.method = Some(method.ok_or_else(|| {
-                    format!(
-                        "{} is a method that was left out: fwit sends GET, HEAD, POST, PUT, PATCH, \
-                         DELETE and OPTIONS.",
-                        restore_variable_syntax(&text)
-                    )
-                })?);
-            }
-            "-H" | "--header" => {
-                let text = value();
-                if let Some(file) = text.strip_prefix('@') {
-                    let file = restore_variable_syntax(file);
-                    notes.push(format!("The headers in {file} can't be read here: add them."));
-                } else if let Some((name, value)) = text.split_once(':') {
-                    match value.trim() {
-                        "" => self.removed_headers.push(name.to_ascii_lowercase()),
-                        value => self.add_header(name, value),
-                    }
-                } else if let Some(name) = text.strip_suffix(';') {
-                    self.add_header(name, "");
-                }
-            }
-            "-A" | "--user-agent" => {
-                self.user_agent = Some(value()).filter(|text| !text.is_empty());
-            }
-            "-e" | "--referer" => self.add_header("Referer", &value()),
-            "-b" | "--cookie" => {
-                let cookies = value();
-                if cookies.contains('=') || cookies.contains(crate::SECRET_MASK) {
-                    self.add_header("Cookie", &cookies);
-                } else if !cookies.is_empty() {
-                    self.raw.uses_cookie_jar = true;
-                    notes.add(NoteKind::CookieFile, r#"A file with cookies can't be read. Paste the cookies themselves, or set "cookies": true and add a login."#.into());
-                }
-            }
-            "-d" | "--data" | "--data-ascii" => {
-                let value = value();
-                let text = resolve_data_argument(&value, stdin, notes);
-                // curl removes the line breaks of files only.
-                let is_file = value.starts_with('@');
-                self.add_data("&", &if is_file { text.replace(['\r', '\n'], "") } else { text });
-            }
-            "--data-binary" => self.add_data("&", &resolve_data_argument(&value(), stdin, notes)),
-            "--data-raw" => self.add_data("&", &value()),
-            "--data-urlencode" => {
-                self.add_data("&", &parse_urlencode_argument(&known(value()), stdin, notes));
-            }
-            "--url-query" => {
-                let text = known(value());
-                let unencoded = text.strip_prefix('+').map(String::from);
-                self.query.push(
-                    unencoded.unwrap_or_else(|| parse_urlencode_argument(&text, stdin, notes)),
-                );
-            }
-            "--json" => {
-                self.is_json = true;
-                self.add_data("", &resolve_data_argument(&value(), stdin, notes));
-            }
-            "-F" | "--form" | "--form-string" => {
-                let text = known(value());
-                self.form.push(parse_multipart_argument(&text, name != "--form-string", notes));
-            }
-            "-T" | "--upload-file" => self.upload = Some(value()),
-            "-u" | "--user" => {
-                // curl prefers a bearer token.
-                let bearer = self.authorization.take().filter(|known| known.starts_with("Bearer"));
-                self.authorization = bearer.or(Some(basic_authorization(&value())));
-            }
-            "--oauth2-bearer" => self.authorization = Some(format!("Bearer {}", value())),
-            "--digest" | "--ntlm" | "--negotiate" => self.signed = Some(name.into()),
-            "--aws-sigv4" => {
-                if value().ends_with(":s3") {
-                    notes.push(r#"For S3, write "auth": {"sigv4": true}, and the key as ACCESS_KEY:SECRET:REGION."#.into());
-                }
-                self.signed = Some(name.into());
-            }
-            "-r" | "--range" => {
-                let range = value();
-                self.range =
-                    Some(format!("bytes={range}{}", if range.contains('-') { "" } else { "-" }));
-            }
+            "-X" | "--request" => self.raw.method = Some(parse_method(&value(), notes)?),
             "-K" | "--config" => {
                 let file = value();
                 notes.push(format!(
@@ -300,13 +131,114 @@ impl CurlOptions {
                 value();
                 notes.push(format!("{name} was left out: write its values out."));
             }
-            long if LONG_OPTIONS_WITH_VALUE.split(' ').any(|known| known == long) => drop(value()),
-            short if short.len() == 2 && SHORT_OPTIONS_WITH_VALUE.contains(&short[1..]) => {
-                drop(value());
-            }
+            ignored if takes_value(ignored) => drop(value()),
             _ => {}
         }
         Ok(())
+    }
+
+    /// Returns `false` if the option is not about headers or credentials.
+    fn try_header_option(
+        &mut self,
+        name: &str,
+        value: &mut dyn FnMut() -> String,
+        notes: &mut Notes,
+    ) -> bool {
+        match name {
+            "-H" | "--header" => self.apply_header_argument(&value(), notes),
+            "-A" | "--user-agent" => {
+                self.user_agent = Some(value()).filter(|text| !text.is_empty());
+            }
+            "-e" | "--referer" => self.add_header("Referer", &value()),
+            "-b" | "--cookie" => {
+                let cookies = value();
+                if cookies.contains('=') || cookies.contains(crate::SECRET_MASK) {
+                    self.add_header("Cookie", &cookies);
+                } else if !cookies.is_empty() {
+                    self.raw.uses_cookie_jar = true;
+                    notes.add(NoteKind::CookieFile, r#"A file with cookies can't be read. Paste the cookies themselves, or set "cookies": true and add a login."#.into());
+                }
+            }
+            "-u" | "--user" => {
+                // curl prefers a bearer token.
+                let bearer = self.authorization.take().filter(|known| known.starts_with("Bearer"));
+                self.authorization = bearer.or(Some(basic_authorization(&value())));
+            }
+            "--oauth2-bearer" => self.authorization = Some(format!("Bearer {}", value())),
+            "--digest" | "--ntlm" | "--negotiate" => self.signed = Some(name.into()),
+            "--aws-sigv4" => {
+                if value().ends_with(":s3") {
+                    notes.push(r#"For S3, write "auth": {"sigv4": true}, and the key as ACCESS_KEY:SECRET:REGION."#.into());
+                }
+                self.signed = Some(name.into());
+            }
+            "-r" | "--range" => {
+                let range = value();
+                self.range =
+                    Some(format!("bytes={range}{}", if range.contains('-') { "" } else { "-" }));
+            }
+            _ => return false,
+        }
+        true
+    }
+
+    /// Returns `false` if the option does not add data to the body or the query.
+    fn try_body_option(
+        &mut self,
+        name: &str,
+        value: &mut dyn FnMut() -> String,
+        stdin: Option<&str>,
+        variables: &ShellVariables,
+        notes: &mut Notes,
+    ) -> bool {
+        match name {
+            "-d" | "--data" | "--data-ascii" => {
+                let value = value();
+                let text = resolve_data_argument(&value, stdin, notes);
+                // curl removes the line breaks of files only.
+                let is_file = value.starts_with('@');
+                self.add_data("&", &if is_file { text.replace(['\r', '\n'], "") } else { text });
+            }
+            "--data-binary" => self.add_data("&", &resolve_data_argument(&value(), stdin, notes)),
+            "--data-raw" => self.add_data("&", &value()),
+            "--data-urlencode" => {
+                let text = substitute_variables(&value(), variables);
+                self.add_data("&", &parse_urlencode_argument(&text, stdin, notes));
+            }
+            "--url-query" => {
+                let text = substitute_variables(&value(), variables);
+                let unencoded = text.strip_prefix('+').map(String::from);
+                self.query.push(
+                    unencoded.unwrap_or_else(|| parse_urlencode_argument(&text, stdin, notes)),
+                );
+            }
+            "--json" => {
+                self.is_json = true;
+                self.add_data("", &resolve_data_argument(&value(), stdin, notes));
+            }
+            "-F" | "--form" | "--form-string" => {
+                let text = substitute_variables(&value(), variables);
+                self.form.push(parse_multipart_argument(&text, name != "--form-string", notes));
+            }
+            "-T" | "--upload-file" => self.upload = Some(value()),
+            _ => return false,
+        }
+        true
+    }
+
+    /// `NAME: VALUE` adds a header, `NAME:` removes one of curl's own, and `NAME;` adds an empty one.
+    fn apply_header_argument(&mut self, text: &str, notes: &mut Notes) {
+        if let Some(file) = text.strip_prefix('@') {
+            let file = restore_variable_syntax(file);
+            notes.push(format!("The headers in {file} can't be read here: add them."));
+        } else if let Some((name, value)) = text.split_once(':') {
+            match value.trim() {
+                "" => self.removed_headers.push(name.to_ascii_lowercase()),
+                value => self.add_header(name, value),
+            }
+        } else if let Some(name) = text.strip_suffix(';') {
+            self.add_header(name, "");
+        }
     }
 
     fn add_header(&mut self, name: &str, value: &str) {
@@ -333,34 +265,13 @@ impl CurlOptions {
     }
 
     fn choose_body(&mut self, stdin: Option<&str>, notes: &mut Notes) {
-        let mut has_type = false;
-        self.raw.headers.retain(|(name, _)| {
-            let is_second =
-                name.eq_ignore_ascii_case("content-type") && std::mem::replace(&mut has_type, true);
-            notes.extend(
-                is_second.then(|| "Content-Type is given twice: only the first is sent.".into()),
-            );
-            !is_second
-        });
+        self.keep_first_content_type(notes);
         if self.is_json {
             self.add_default_header("Content-Type", "application/json");
             self.add_default_header("Accept", "application/json");
         }
         if !self.form.is_empty() {
-            if self.removed_headers.extract_if(.., |name| name == "content-type").count() > 0 {
-                notes.push("A form's body needs its Content-Type, so that is sent.".into());
-            }
-            self.add_default_header("Content-Type", "multipart/form-data");
-            let mut is_form = true;
-            if let Some(kind) = self.header_mut("Content-Type") {
-                let kept =
-                    kind.split("boundary=").next().unwrap_or_default().trim_end_matches([';', ' ']);
-                *kind = format!("{kept}; boundary={MULTIPART_BOUNDARY}");
-                is_form = kind.to_ascii_lowercase().starts_with("multipart/form-data");
-            }
-            let disposition = if is_form { "form-data" } else { "attachment" };
-            self.raw.body =
-                Some(multipart::build_parts(&self.form, MULTIPART_BOUNDARY, disposition));
+            self.use_form_as_body(notes);
         } else if self.as_query {
             if self.data.as_ref().is_some_and(|data| data.contains('#') || !self.query.is_empty()) {
                 notes.push("With --get, curl may drop --url-query and the data after “#”. fwit keeps both in an address.".into());
@@ -377,6 +288,37 @@ impl CurlOptions {
         }
     }
 
+    fn keep_first_content_type(&mut self, notes: &mut Notes) {
+        let mut has_type = false;
+        self.raw.headers.retain(|(name, _)| {
+            if !name.eq_ignore_ascii_case("content-type") {
+                return true;
+            }
+            if has_type {
+                notes.push("Content-Type is given twice: only the first is sent.".into());
+                return false;
+            }
+            has_type = true;
+            true
+        });
+    }
+
+    fn use_form_as_body(&mut self, notes: &mut Notes) {
+        if self.removed_headers.extract_if(.., |name| name == "content-type").count() > 0 {
+            notes.push("A form's body needs its Content-Type, so that is sent.".into());
+        }
+        self.add_default_header("Content-Type", "multipart/form-data");
+        let mut is_form = true;
+        if let Some(kind) = self.header_mut("Content-Type") {
+            let kept =
+                kind.split("boundary=").next().unwrap_or_default().trim_end_matches([';', ' ']);
+            *kind = format!("{kept}; boundary={MULTIPART_BOUNDARY}");
+            is_form = kind.to_ascii_lowercase().starts_with("multipart/form-data");
+        }
+        let disposition = if is_form { "form-data" } else { "attachment" };
+        self.raw.body = Some(multipart::build_parts(&self.form, MULTIPART_BOUNDARY, disposition));
+    }
+
     fn complete_headers(&mut self, notes: &mut Notes) {
         let has_range = self.range.is_some();
         let authorization = self.authorization.take().filter(|_| self.signed.is_none());
@@ -386,7 +328,9 @@ impl CurlOptions {
             ("Range", self.range.take()),
         ];
         for (name, value) in implied {
-            value.inspect(|value| self.add_default_header(name, value));
+            if let Some(value) = value {
+                self.add_default_header(name, &value);
+            }
         }
         if let Some(option) = &self.signed {
             notes.push(format!("fwit can't sign requests ({option}): the nodes may refuse them."));
@@ -415,38 +359,12 @@ impl CurlOptions {
     ) -> Result<Vec<ImportedRequest>, String> {
         self.choose_body(stdin, notes);
         self.complete_headers(notes);
-        let paths: String = self.urls.iter().map(|url| split_before_path(url).1).collect();
-        let body_placeholder = |name: &str| {
-            let in_path =
-                paths.contains(&format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]));
-            match name {
-                "version" => "${version}",
-                _ if is_id_or_key_name(name) || in_path => "${key}",
-                _ => VALUE_PLACEHOLDER,
-            }
-        };
-        let body =
-            self.raw.body.take().map(|text| {
-                substitute_non_secret_variables(&mark_postman_variables(&text), variables)
-            });
-        self.raw.body = body.map(|text| variables_to_placeholders(&text, body_placeholder, notes));
-        for (name, value) in &mut self.raw.headers {
-            *value = substitute_non_secret_variables(&mark_postman_variables(value), variables);
-            let variable = value.contains(VARIABLE_MARKERS[0]);
-            *value = variables_to_placeholders(value, |_| "", notes);
-            if variable && !is_secret_name(name) {
-                let lacks = if value.is_empty() {
-                    "has no value yet"
-                } else {
-                    "lacks the value of a variable"
-                };
-                notes.push(format!("The header {name} {lacks}."));
-            }
-        }
+        self.resolve_body_variables(variables, notes);
+        self.resolve_header_variables(variables, notes);
         if self.urls.is_empty() {
             return Err("A curl command without an address was left out.".into());
         }
-        let has_socket = !self.raw.origin.is_empty();
+
         let mut found = Vec::new();
         let urls = self
             .urls
@@ -460,39 +378,120 @@ impl CurlOptions {
             if crate::has_unencoded_password(url) {
                 return Err(crate::UNENCODED_PASSWORD_ADVICE.into());
             }
-            let credentials =
-                TypedUrl::parse(url).and_then(|url| url.credentials).unwrap_or_default();
-            let (url, has_user) = strip_credentials(url);
-            let Some((origin, path)) = resolve_origin_and_path(&url, variables, notes) else {
-                let url = restore_variable_syntax(&url);
-                notes.push(format!("“{url}” is not an HTTP URL: it was left out."));
-                continue;
-            };
-            let mut raw = ImportedRequest {
-                origin: if has_socket { String::new() } else { origin },
-                ..self.raw.clone()
-            };
-            let named = |(name, _): &(String, String)| name.eq_ignore_ascii_case("authorization");
-            if has_user && !raw.headers.iter().any(named) {
-                raw.headers.push(("Authorization".into(), basic_authorization(&credentials)));
-            }
-            let mut path = self.target.clone().unwrap_or_else(|| remove_dot_segments(&path));
-            if let Some(file) = self.upload.as_ref().filter(|_| path.ends_with('/')) {
-                path.push_str(file.rsplit('/').next().unwrap_or_default());
-            }
-            raw.path = resolve_url_path_variables(&path, variables, notes);
-            for part in &self.query {
-                if !raw.path.ends_with(['?', '&']) {
-                    raw.path.push(if raw.path.contains('?') { '&' } else { '?' });
-                }
-                raw.path.push_str(&variables_to_placeholders(
-                    &substitute_non_secret_variables(&mark_postman_variables(part), variables),
-                    |name| if name == "key" { "${key}" } else { VALUE_PLACEHOLDER },
-                    notes,
-                ));
-            }
-            found.push(raw);
+            found.extend(self.request_for_url(url, variables, notes));
         }
         Ok(found)
     }
+
+    /// A variable becomes the key if it is named like one, or is also in a URL's path.
+    fn resolve_body_variables(&mut self, variables: &ShellVariables, notes: &mut Notes) {
+        let Some(body) = self.raw.body.take() else { return };
+        let paths: String = self.urls.iter().map(|url| split_before_path(url).1).collect();
+        let placeholder = |name: &str| match name {
+            "version" => "${version}",
+            _ if is_id_or_key_name(name) || paths.contains(&mark_variable(name)) => "${key}",
+            _ => VALUE_PLACEHOLDER,
+        };
+        let body = substitute_variables(&body, variables);
+        self.raw.body = Some(variables_to_placeholders(&body, placeholder, notes));
+    }
+
+    /// Variables without a known value are removed.
+    fn resolve_header_variables(&mut self, variables: &ShellVariables, notes: &mut Notes) {
+        for (name, value) in &mut self.raw.headers {
+            *value = substitute_variables(value, variables);
+            let has_unknown_variable = value.contains(VARIABLE_START);
+            *value = variables_to_placeholders(value, |_| "", notes);
+            if has_unknown_variable && !is_secret_name(name) {
+                let lacks = if value.is_empty() {
+                    "has no value yet"
+                } else {
+                    "lacks the value of a variable"
+                };
+                notes.push(format!("The header {name} {lacks}."));
+            }
+        }
+    }
+
+    /// `None` if it is no HTTP URL.
+    fn request_for_url(
+        &self,
+        url: &str,
+        variables: &ShellVariables,
+        notes: &mut Notes,
+    ) -> Option<ImportedRequest> {
+        let credentials = TypedUrl::parse(url).and_then(|url| url.credentials).unwrap_or_default();
+        let (url, has_user) = strip_credentials(url);
+        let Some((origin, path)) = resolve_origin_and_path(&url, variables, notes) else {
+            let url = restore_variable_syntax(&url);
+            notes.push(format!("“{url}” is not an HTTP URL: it was left out."));
+            return None;
+        };
+        let has_socket = !self.raw.origin.is_empty();
+        let mut raw = ImportedRequest {
+            origin: if has_socket { String::new() } else { origin },
+            path: self.path_and_query(&path, variables, notes),
+            ..self.raw.clone()
+        };
+        if has_user && raw.header("authorization").is_none() {
+            raw.headers.push(("Authorization".into(), basic_authorization(&credentials)));
+        }
+        Some(raw)
+    }
+
+    fn path_and_query(
+        &self,
+        url_path: &str,
+        variables: &ShellVariables,
+        notes: &mut Notes,
+    ) -> String {
+        let mut path = self.target.clone().unwrap_or_else(|| remove_dot_segments(url_path));
+        if let Some(file) = self.upload.as_ref().filter(|_| path.ends_with('/')) {
+            path.push_str(file.rsplit('/').next().unwrap_or_default());
+        }
+        let mut path = resolve_url_path_variables(&path, variables, notes);
+        for part in &self.query {
+            if !path.ends_with(['?', '&']) {
+                path.push(if path.contains('?') { '&' } else { '?' });
+            }
+            path.push_str(&variables_to_placeholders(
+                &substitute_variables(part, variables),
+                |name| if name == "key" { "${key}" } else { VALUE_PLACEHOLDER },
+                notes,
+            ));
+        }
+        path
+    }
+}
+
+/// Substitutes the known variables of the shell and of Postman, except secrets.
+fn substitute_variables(text: &str, variables: &ShellVariables) -> String {
+    substitute_non_secret_variables(&mark_postman_variables(text), variables)
+}
+
+/// In a sentence, a comma or a full stop may follow a URL.
+fn without_trailing_punctuation<'w>(word: &'w str, notes: &mut Notes) -> &'w str {
+    if word.contains('?') || word.ends_with("/.") || word.ends_with("/..") {
+        return word;
+    }
+    let url = word.trim_end_matches(['.', ',']);
+    if url != word {
+        notes.push("The punctuation after an address was left out.".into());
+    }
+    url
+}
+
+fn parse_method(text: &str, notes: &mut Notes) -> Result<HttpMethod, String> {
+    let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name().eq_ignore_ascii_case(text))
+    else {
+        return Err(format!(
+            "{} is a method that was left out: fwit sends GET, HEAD, POST, PUT, PATCH, \
+             DELETE and OPTIONS.",
+            restore_variable_syntax(text)
+        ));
+    };
+    if method.name() != text {
+        notes.push(format!("The method {text} became {}.", method.name()));
+    }
+    Ok(method)
 }

@@ -10,7 +10,9 @@ use crate::shell::{self, ShellCommand, is_curl_program, is_generator};
 use crate::urls::{
     is_key_container_name, looks_like_url, split_before_path, split_origin_and_path,
 };
-use crate::{VARIABLE_MARKERS, escape_unknown_placeholders};
+use crate::{
+    VARIABLE_END, VARIABLE_MARKERS, VARIABLE_START, escape_unknown_placeholders, mark_variable,
+};
 
 /// Variables that are set in the text, and their values.
 pub(super) type ShellVariables = BTreeMap<String, String>;
@@ -21,8 +23,8 @@ const LOOP_VARIABLE_PREFIX: char = '@';
 pub(super) fn variables_in_urls(commands: &[ShellCommand]) -> BTreeSet<String> {
     let words = commands.iter().flat_map(|command| &command.args);
     let paths = words.filter(|word| looks_like_url(word)).map(|url| split_before_path(url).1);
-    let names = paths.flat_map(|path| path.split(VARIABLE_MARKERS[0]).skip(1));
-    names.filter_map(|rest| Some(rest.split_once(VARIABLE_MARKERS[1])?.0.into())).collect()
+    let names = paths.flat_map(|path| path.split(VARIABLE_START).skip(1));
+    names.filter_map(|rest| Some(rest.split_once(VARIABLE_END)?.0.into())).collect()
 }
 
 /// Records the variables that a command sets: `NAME=value`, or with a `$` in PowerShell.
@@ -44,7 +46,7 @@ pub(super) fn record_variable_assignments(args: &[String], variables: &mut Shell
     {
         let list = format!("{{{}}}", values.join(","));
         // The values of an array are not known.
-        let known = name(variable).filter(|_| !list.contains(VARIABLE_MARKERS[0]));
+        let known = name(variable).filter(|_| !list.contains(VARIABLE_START));
         variables.extend(known.map(|name| (format!("{LOOP_VARIABLE_PREFIX}{name}"), list)));
         return;
     }
@@ -58,14 +60,16 @@ pub(super) fn record_variable_assignments(args: &[String], variables: &mut Shell
 /// Maximum length of a text after variable substitution.
 const MAX_EXPANDED_BYTES: usize = 1 << 20;
 
+/// A variable's value may contain another variable, up to this depth.
+const MAX_VARIABLE_DEPTH: usize = 4;
+
 /// Replaces the variables of loops in the host by lists of their values.
 pub(super) fn expand_loop_variables_in_host(url: &str, variables: &ShellVariables) -> String {
     let (host, path) = split_before_path(url);
     let mut host = host.to_string();
     for (name, list) in variables {
         if let Some(name) = name.strip_prefix(LOOP_VARIABLE_PREFIX) {
-            host = host
-                .replace(&format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]), list);
+            host = host.replace(&mark_variable(name), list);
         }
     }
     host + path
@@ -78,17 +82,16 @@ pub(super) fn resolve_origin_and_path(
     notes: &mut Notes,
 ) -> Option<(String, String)> {
     let mut url = url.to_string();
-    // A variable's value may contain another variable.
-    for _ in 0..4 {
+    for _ in 0..MAX_VARIABLE_DEPTH {
         let (host, path) = split_before_path(&url);
-        let Some((start, rest)) = host.split_once(VARIABLE_MARKERS[0]) else { break };
-        let Some((name, end)) = rest.split_once(VARIABLE_MARKERS[1]) else { break };
+        let Some((start, rest)) = host.split_once(VARIABLE_START) else { break };
+        let Some((name, end)) = rest.split_once(VARIABLE_END) else { break };
         let Some(value) = variables.get(name) else { break };
         let value = if end.is_empty() { value.trim_end_matches('/') } else { value };
         url = format!("{start}{value}{end}{path}");
     }
     let (host, path) = split_before_path(&url);
-    if host.contains(VARIABLE_MARKERS[0]) {
+    if host.contains(VARIABLE_START) {
         notes.push(format!(
             "{} is a variable: type the cluster's address.",
             restore_variable_syntax(host)
@@ -111,11 +114,10 @@ fn is_plain_path(value: &str) -> bool {
 /// Replaces the variables that are set in the text by their values, except secrets.
 pub(super) fn substitute_non_secret_variables(text: &str, variables: &ShellVariables) -> String {
     let mut text = text.to_string();
-    // A variable's value may contain another variable.
-    for _ in 0..4 {
+    for _ in 0..MAX_VARIABLE_DEPTH {
         let mut out = String::new();
-        for (i, part) in text.split(VARIABLE_MARKERS[0]).enumerate() {
-            match part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) {
+        for (i, part) in text.split(VARIABLE_START).enumerate() {
+            match part.split_once(VARIABLE_END).filter(|_| i > 0) {
                 None => out.push_str(part),
                 Some((name, after)) => {
                     let value = variables.get(name).filter(|value| {
@@ -124,11 +126,7 @@ pub(super) fn substitute_non_secret_variables(text: &str, variables: &ShellVaria
                     // Without the output of a command, the value is not known.
                     match value.filter(|value| !value.contains(shell::COMMAND_OUTPUT_NAME)) {
                         Some(value) => out.push_str(value),
-                        None => out.extend([
-                            &VARIABLE_MARKERS[0].to_string(),
-                            name,
-                            &VARIABLE_MARKERS[1].to_string(),
-                        ]),
+                        None => out.push_str(&mark_variable(name)),
                     }
                     out.push_str(after);
                 }
@@ -150,16 +148,16 @@ pub(super) fn resolve_url_path_variables(
     notes: &mut Notes,
 ) -> String {
     let (path, query) = path.split_at(path.find('?').unwrap_or(path.len()));
-    let last = path.matches(VARIABLE_MARKERS[0]).count();
+    let last = path.matches(VARIABLE_START).count();
     let mut out = String::new();
-    for (i, part) in path.split(VARIABLE_MARKERS[0]).enumerate() {
-        let Some((name, after)) = part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) else {
+    for (i, part) in path.split(VARIABLE_START).enumerate() {
+        let Some((name, after)) = part.split_once(VARIABLE_END).filter(|_| i > 0) else {
             out.push_str(&escape_unknown_placeholders(part));
             continue;
         };
-        let mark = format!("{}{name}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]);
+        let mark = mark_variable(name);
         let known = Some(substitute_non_secret_variables(&mark, variables))
-            .filter(|text| !text.contains(VARIABLE_MARKERS[0]));
+            .filter(|text| !text.contains(VARIABLE_START));
         let is_key = i == last && !is_key_container_name(name);
         let has_name = !name.is_empty() && name != shell::COMMAND_OUTPUT_NAME;
         match known {
@@ -191,8 +189,8 @@ pub(super) fn variables_to_placeholders(
     notes: &mut Notes,
 ) -> String {
     let mut out = String::new();
-    for (i, part) in text.split(VARIABLE_MARKERS[0]).enumerate() {
-        match part.split_once(VARIABLE_MARKERS[1]).filter(|_| i > 0) {
+    for (i, part) in text.split(VARIABLE_START).enumerate() {
+        match part.split_once(VARIABLE_END).filter(|_| i > 0) {
             None => out.push_str(&escape_unknown_placeholders(part)),
             Some((name, after)) => {
                 let placeholder = placeholder(name);
@@ -220,5 +218,5 @@ pub(super) fn variables_to_placeholders(
 
 /// Turns variable markers back into `$NAME`, as the user typed it.
 pub(super) fn restore_variable_syntax(text: &str) -> String {
-    text.replace(VARIABLE_MARKERS[0], "$").replace(VARIABLE_MARKERS[1], "")
+    text.replace(VARIABLE_START, "$").replace(VARIABLE_END, "")
 }

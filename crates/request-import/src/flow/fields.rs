@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::ImportedRequest;
 use crate::auth::auth_spec_from_header;
-use crate::request::parse_lenient_json;
+use crate::lenient_json::parse_lenient_json;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FieldPlace {

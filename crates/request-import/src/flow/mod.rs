@@ -13,13 +13,15 @@ pub(crate) mod recording;
 mod tests;
 mod unique_values;
 
+use std::collections::BTreeSet;
+
 use fwit_plan::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile};
 use fwit_plan::protocol::{MAX_FLOW_STEPS, OperationKind};
 
 pub use self::login::USERS_FILE;
 use self::protocol::{FlowDraft, Step};
 use crate::auth::{AuthHeaderCounts, ImportedCredentials, remove_header_secrets_elsewhere};
-use crate::notes::{NoteKind, Notes};
+use crate::notes::Notes;
 use crate::response_variables::{FixedValue, reference_marker};
 use crate::source_comparison::note_different_credentials;
 use crate::{
@@ -52,17 +54,7 @@ pub(crate) fn build_flow(
     remove_header_secrets_elsewhere(&mut requests, &mut notes);
 
     let mut keys = AuthHeaderCounts::default();
-    let mut draft = FlowDraft::default();
-    for (index, raw) in requests.iter_mut().enumerate() {
-        raw.has_cookies &= !has_jar;
-        let mut step = Step::new(to_operation(raw, &mut keys, &mut notes), raw);
-        // Frameworks such as Django refuse a form over https that names no origin.
-        if has_jar && raw.origin.starts_with("https:") && raw.header("origin").is_some() {
-            step.operation.request.headers.insert("Origin".into(), raw.origin.clone());
-        }
-        draft.fixed_values.extend(raw.fixed_values.iter().cloned());
-        if setup.contains(&index) { &mut draft.setup } else { &mut draft.steps }.push(step);
-    }
+    let mut draft = build_draft(&mut requests, &setup, has_jar, &mut keys, &mut notes);
     draft.leave_out_unsafe_steps(&mut notes);
     if draft.steps.is_empty() {
         return Err(crate::no_request_error(notes));
@@ -90,13 +82,38 @@ pub(crate) fn build_flow(
     if let Some(login) = login {
         // Its variables have become credentials instead.
         if requests.iter().all(|raw| !raw.contains(VALUE_PLACEHOLDER)) {
-            notes.0.retain(|(kind, text)| {
-                *kind != NoteKind::NewPlaceholder || !text.contains(VALUE_PLACEHOLDER)
-            });
+            notes.remove_about_placeholder(VALUE_PLACEHOLDER);
         }
         notes.push_front(login.describe());
     }
     Ok(ImportedProtocol::new(file, nodes, notes, credentials))
+}
+
+/// `setup` has the indices of the requests that each client sends once. With a cookie jar, no
+/// request keeps its pasted cookies.
+fn build_draft(
+    requests: &mut [ImportedRequest],
+    setup: &BTreeSet<usize>,
+    has_jar: bool,
+    keys: &mut AuthHeaderCounts,
+    notes: &mut Notes,
+) -> FlowDraft {
+    let mut draft = FlowDraft::default();
+    for (index, raw) in requests.iter_mut().enumerate() {
+        raw.has_cookies &= !has_jar;
+        let mut step = Step::new(to_operation(raw, keys, notes), raw);
+        // Frameworks such as Django refuse a form over https that names no origin.
+        if has_jar && raw.origin.starts_with("https:") && raw.header("origin").is_some() {
+            step.operation.request.headers.insert("Origin".into(), raw.origin.clone());
+        }
+        draft.fixed_values.extend(raw.fixed_values.iter().cloned());
+        if setup.contains(&index) {
+            draft.setup.push(step);
+        } else {
+            draft.steps.push(step);
+        }
+    }
+    draft
 }
 
 /// The operation has no name yet.

@@ -14,6 +14,7 @@ use fwit_plan::protocol::{
 };
 use fwit_plan::secret::is_csrf_name;
 
+use super::recording::TimeSpan;
 use crate::existing_records::{find_risk, fixed_identifying_fields, note_fixed_bodies};
 use crate::notes::Notes;
 use crate::response_variables::{
@@ -36,7 +37,7 @@ pub(super) struct Step {
     outputs: Vec<ResponseVariable>,
     /// The markers in its request, without their closing braces.
     inputs: BTreeSet<String>,
-    period_ms: Option<(f64, f64)>,
+    span: Option<TimeSpan>,
     /// Why it must be left out, if only the source shows that.
     risk: Option<&'static str>,
 }
@@ -59,7 +60,7 @@ impl Step {
             label,
             risk: raw.risk,
             outputs: raw.outputs.clone(),
-            period_ms: raw.response.as_ref().and_then(|response| response.period_ms),
+            span: raw.response.as_ref().and_then(|response| response.span),
         }
     }
 }
@@ -293,6 +294,6 @@ impl FlowDraft {
 }
 
 fn pause_between(step: &Step, next: &Step) -> Option<String> {
-    let pause_ms = (next.period_ms?.0 - step.period_ms?.1).clamp(0.0, MAX_PAUSE_MS);
+    let pause_ms = (next.span?.start_ms - step.span?.end_ms).clamp(0.0, MAX_PAUSE_MS);
     Some(format!("{}ms", (pause_ms / PAUSE_STEP_MS).round() * PAUSE_STEP_MS))
 }

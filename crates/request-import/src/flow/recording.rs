@@ -24,8 +24,14 @@ pub(crate) struct RecordedResponse {
     pub is_page: bool,
     /// The path that the redirects have led to.
     pub final_path: Option<String>,
-    /// From the start of the request to the end of the response, in Unix milliseconds.
-    pub period_ms: Option<(f64, f64)>,
+    pub span: Option<TimeSpan>,
+}
+
+/// From the start of a request to the end of its response, in Unix milliseconds.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct TimeSpan {
+    pub start_ms: f64,
+    pub end_ms: f64,
 }
 
 impl RecordedResponse {
@@ -71,7 +77,10 @@ pub(crate) fn merge_redirects(requests: &mut Vec<ImportedRequest>) {
         requests[index].response = Some(Rc::new(RecordedResponse {
             headers: [first.headers.clone(), last.headers].concat(),
             final_path: last.final_path.or(Some(next.path)),
-            period_ms: first.period_ms.zip(last.period_ms).map(|(first, last)| (first.0, last.1)),
+            span: first
+                .span
+                .zip(last.span)
+                .map(|(first, last)| TimeSpan { end_ms: last.end_ms, ..first }),
             ..last
         }));
     }
@@ -85,6 +94,7 @@ fn find_next_hop(request: &ImportedRequest, later: &[ImportedRequest]) -> Option
         None if location.starts_with('/') => location.split('#').next()?.into(),
         None => format!("{}/{location}", request.path.split('?').next()?.rsplit_once('/')?.0),
     };
+    // Only 307 and 308 keep the method.
     let method = if response.status >= 307 { request.method } else { Some(HttpMethod::Get) };
     let mut candidates = later.iter().take(MAX_REQUESTS_BEFORE_NEXT_HOP);
     candidates.position(|next| {

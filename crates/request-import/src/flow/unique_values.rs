@@ -27,13 +27,7 @@ pub(super) fn make_names_unique(requests: &mut [ImportedRequest], setup: &BTreeS
                     .as_ref()
                     .is_some_and(|response| response.json.iter().any(|found| found.text == value))
             };
-            // Rails has `group[name]`.
-            let name = name
-                .trim_end_matches(']')
-                .rsplit('[')
-                .next()
-                .unwrap_or_default()
-                .to_ascii_lowercase();
+            let name = innermost_name(&name).to_ascii_lowercase();
             if value.is_empty()
                 || !is_repeatable(&value)
                 || !names_new_record(&name, &value, later)
@@ -43,19 +37,28 @@ pub(super) fn make_names_unique(requests: &mut [ImportedRequest], setup: &BTreeS
             }
             count += 1;
             let marker = reference_marker(&format!("unique-{count}"));
-            later.iter_mut().for_each(|request| replace_value(request, &value, &marker));
+            for request in later.iter_mut() {
+                replace_value(request, &value, &marker);
+            }
+            let create = &mut later[0];
             // Only literal fields are replaced above.
-            later[0].body = later[0].body.take().map(|body| match value.contains("${") {
-                true => body.replacen(&value, &format!("{marker}}}"), 1),
-                false => body,
-            });
-            later[0].fixed_values.push(FixedValue {
+            if value.contains("${")
+                && let Some(body) = &mut create.body
+            {
+                *body = body.replacen(&value, &format!("{marker}}}"), 1);
+            }
+            create.fixed_values.push(FixedValue {
                 name,
                 marker,
                 template: unique_template(&value),
             });
         }
     }
+}
+
+/// `name` for `group[name]`, as Rails calls its fields.
+fn innermost_name(field: &str) -> &str {
+    field.trim_end_matches(']').rsplit('[').next().unwrap_or_default()
 }
 
 /// Whether it is a literal, or has only small random numbers and times.

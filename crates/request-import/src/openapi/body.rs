@@ -4,7 +4,7 @@ use fwit_plan::protocol::encode_form_value;
 use serde_json::{Map, Value};
 
 use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
-use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
+use super::super::{VALUE_MARKER, VARIABLE_START};
 use super::collections::properties;
 use super::parameter::{has_location, is_required, json_to_text, parameter_name};
 use super::refs::resolve_ref;
@@ -24,7 +24,7 @@ pub(super) fn body_and_content_type(
 ) -> Option<(String, String)> {
     if let Some(body) = operation.get("requestBody") {
         let content = resolve_ref(document, body).get("content").and_then(Value::as_object)?;
-        let (kind, media) = content.iter().min_by_key(|(kind, _)| content_type_rank(kind))?;
+        let (kind, media) = content.iter().min_by_key(|(kind, _)| body_format(kind))?;
         let schema = media.get("schema").unwrap_or(&Value::Null);
         let example = schema::first_example(document, media);
         return Some(render_body(document, kind, schema, example, notes));
@@ -48,8 +48,7 @@ pub(super) fn body_and_content_type(
         return Some(render_body(document, kind, &schema, None, notes));
     }
     let schema = parameters.iter().find(|p| has_location(p, "body"))?.get("schema")?;
-    let kind =
-        kinds.iter().min_by_key(|kind| content_type_rank(kind)).copied().unwrap_or(JSON_TYPE);
+    let kind = kinds.iter().min_by_key(|kind| body_format(kind)).copied().unwrap_or(JSON_TYPE);
     Some(render_body(document, kind, schema, None, notes))
 }
 
@@ -71,17 +70,28 @@ pub(super) fn field_names(
     fields.map(|(name, _)| name.as_str()).chain(named).map(Into::into).collect()
 }
 
-/// Lower is preferred: JSON first, then forms, then types whose body the user has to write.
-fn content_type_rank(content_type: &str) -> usize {
-    let is_any = content_type.contains('*') || content_type.is_empty();
-    let matching = [
-        content_type == JSON_TYPE,
-        is_json_content_type(content_type),
-        is_any,
-        content_type == FORM_TYPE,
-        content_type.starts_with(MULTIPART_TYPE),
-    ];
-    matching.iter().position(|matches| *matches).unwrap_or(matching.len())
+/// In the order of preference: JSON first, then forms, then types whose body the user has to write.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum BodyFormat {
+    Json,
+    /// Such as `application/merge-patch+json`.
+    OtherJson,
+    /// Any type is accepted.
+    Wildcard,
+    Form,
+    Multipart,
+    Other,
+}
+
+fn body_format(content_type: &str) -> BodyFormat {
+    match content_type {
+        JSON_TYPE => BodyFormat::Json,
+        _ if is_json_content_type(content_type) => BodyFormat::OtherJson,
+        _ if content_type.contains('*') || content_type.is_empty() => BodyFormat::Wildcard,
+        FORM_TYPE => BodyFormat::Form,
+        _ if content_type.starts_with(MULTIPART_TYPE) => BodyFormat::Multipart,
+        _ => BodyFormat::Other,
+    }
 }
 
 fn is_json_content_type(content_type: &str) -> bool {
@@ -100,65 +110,64 @@ fn render_body(
     let has_example = example.is_some();
     let value = example.unwrap_or_else(|| schema::generate_sample(document, schema));
     let whole = resolve_ref(document, schema);
-    match content_type_rank(content_type) {
-        0..=2 => {
-            let content_type =
-                if is_json_content_type(content_type) { content_type } else { JSON_TYPE };
-            // An example may be the JSON's text. A schema for strings may contain any text.
-            let is_string = whole.get("type").is_some_and(|content_type| content_type == "string");
-            let is_text = (has_example || !is_string)
-                && value
-                    .as_str()
-                    .is_some_and(|text| text.trim_start().starts_with(['{', '[', '"']));
-            let body = if is_text {
-                json_to_text(&value)
-            } else {
-                fwit_plan::json::to_compact_string(&value)
-            };
-            (body, content_type.to_string())
+    match body_format(content_type) {
+        BodyFormat::Json | BodyFormat::OtherJson => {
+            (render_json(&value, whole, has_example), content_type.into())
         }
-        3 => (encode_as_form(&value), content_type.to_string()),
-        4 => {
-            let part = |(name, value): (&String, &Value)| {
-                let schema =
-                    whole.pointer(&format!("/properties/{}", escape_json_pointer_segment(name)));
-                if schema.is_some_and(|schema| is_file_schema(document, schema)) {
-                    let name = name.clone();
-                    let text = VALUE_MARKER.to_string();
-                    return vec![MultipartField {
-                        file_name: Some(name.clone()),
-                        name,
-                        text,
-                        content_type: None,
-                    }];
-                }
-                let part = |value: &Value| MultipartField {
-                    name: name.clone(),
-                    text: json_to_text(value),
-                    file_name: None,
-                    content_type: value.is_object().then(|| JSON_TYPE.to_string()),
-                };
-                array_items_or_self(value).iter().map(part).collect()
-            };
-            let parts: Vec<MultipartField> =
-                value.as_object().into_iter().flatten().flat_map(part).collect();
+        BodyFormat::Wildcard => (render_json(&value, whole, has_example), JSON_TYPE.into()),
+        BodyFormat::Form => (encode_as_form(&value), content_type.into()),
+        BodyFormat::Multipart => {
+            let parts = multipart_fields(document, whole, &value);
             (
                 multipart::build_multipart_body(&parts, MULTIPART_BOUNDARY),
                 multipart::multipart_content_type(),
             )
         }
-        _ => {
-            if value.is_object() || value.is_array() {
-                if value.as_object().is_none_or(|fields| !fields.is_empty()) {
-                    notes.push(format!(
-                        "Bodies of the type {content_type} are not generated: write them yourself."
-                    ));
-                }
-                return (VALUE_MARKER.into(), content_type.to_string());
+        BodyFormat::Other if value.is_object() || value.is_array() => {
+            if value.as_object().is_none_or(|fields| !fields.is_empty()) {
+                notes.push(format!(
+                    "Bodies of the type {content_type} are not generated: write them yourself."
+                ));
             }
-            (json_to_text(&value), content_type.to_string())
+            (VALUE_MARKER.into(), content_type.into())
         }
+        BodyFormat::Other => (json_to_text(&value), content_type.into()),
     }
+}
+
+fn render_json(value: &Value, schema: &Value, is_example: bool) -> String {
+    // An example may be the JSON's text. A schema for strings may contain any text.
+    let is_string_schema = schema.get("type").is_some_and(|kind| kind == "string");
+    let looks_like_json =
+        value.as_str().is_some_and(|text| text.trim_start().starts_with(['{', '[', '"']));
+    if looks_like_json && (is_example || !is_string_schema) {
+        json_to_text(value)
+    } else {
+        fwit_plan::json::to_compact_string(value)
+    }
+}
+
+fn multipart_fields(document: &Value, schema: &Value, body: &Value) -> Vec<MultipartField> {
+    let mut parts = Vec::new();
+    for (name, value) in body.as_object().into_iter().flatten() {
+        let field = schema.pointer(&format!("/properties/{}", escape_json_pointer_segment(name)));
+        if field.is_some_and(|field| is_file_schema(document, field)) {
+            parts.push(MultipartField {
+                name: name.clone(),
+                text: VALUE_MARKER.into(),
+                file_name: Some(name.clone()),
+                content_type: None,
+            });
+            continue;
+        }
+        parts.extend(array_items_or_self(value).iter().map(|item| MultipartField {
+            name: name.clone(),
+            text: json_to_text(item),
+            file_name: None,
+            content_type: item.is_object().then(|| JSON_TYPE.to_string()),
+        }));
+    }
+    parts
 }
 
 fn escape_json_pointer_segment(name: &str) -> String {
@@ -174,7 +183,7 @@ fn array_items_or_self(value: &Value) -> &[Value] {
 fn encode_as_form(value: &Value) -> String {
     let Some(fields) = value.as_object() else { return json_to_text(value) };
     let encoded = |text: &str| {
-        if text.starts_with(VARIABLE_MARKERS[0]) { text.into() } else { encode_form_value(text) }
+        if text.starts_with(VARIABLE_START) { text.into() } else { encode_form_value(text) }
     };
     let pairs = fields.iter().flat_map(|(name, value)| {
         array_items_or_self(value).iter().map(move |value| {

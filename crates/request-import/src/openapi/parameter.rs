@@ -6,7 +6,7 @@ use fwit_plan::protocol::encode_query_value;
 use serde_json::{Map, Value};
 
 use super::super::urls::is_key_container_name;
-use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
+use super::super::{VALUE_MARKER, VARIABLE_MARKERS, VARIABLE_START};
 use super::refs::resolve_ref;
 use super::schema;
 use crate::response_variables::reference_marker;
@@ -141,7 +141,7 @@ pub(super) fn fill_path_and_query(
         };
         out = out.replacen(&format!("{{{variable}}}"), &text, 1);
     }
-    let encode = |text: &str| match text.starts_with(VARIABLE_MARKERS[0]) {
+    let encode = |text: &str| match text.starts_with(VARIABLE_START) {
         true => text.into(),
         false => encode_query_value(text),
     };

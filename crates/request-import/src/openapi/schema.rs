@@ -2,13 +2,15 @@
 
 use serde_json::{Map, Value, json};
 
-use super::super::{VALUE_MARKER, VARIABLE_MARKERS};
+use super::super::{VALUE_MARKER, VARIABLE_START, mark_variable};
 use super::refs::resolve_ref;
 use crate::urls::referenced_noun;
 
 const MAX_SCHEMA_DEPTH: usize = 12;
 /// Limit per schema.
 const MAX_GENERATED_VALUES: u32 = 500;
+/// A long example counts as one more value for each this many bytes.
+const EXAMPLE_BYTES_PER_VALUE: usize = 1000;
 const MAX_ARRAY_ITEMS: u64 = 10;
 
 /// Usual length of the request's value, characters.
@@ -81,8 +83,7 @@ impl<'a> SchemaSampleGenerator<'a> {
         if let Some(known) = example_or_default_value(self.json, schema)
             .or_else(|| example_or_default_value(self.json, whole))
         {
-            // Long examples count as several values.
-            let length = known.as_str().map_or(0, str::len) / 1000;
+            let length = known.as_str().map_or(0, str::len) / EXAMPLE_BYTES_PER_VALUE;
             self.remaining_values =
                 self.remaining_values.saturating_sub(u32::try_from(length).unwrap_or(u32::MAX));
             return Some(known);
@@ -203,7 +204,7 @@ impl<'a> SchemaSampleGenerator<'a> {
 
 fn has_reference(value: &Value) -> bool {
     match value {
-        Value::String(text) => text.starts_with(VARIABLE_MARKERS[0]) && text != VALUE_MARKER,
+        Value::String(text) => text.starts_with(VARIABLE_START) && text != VALUE_MARKER,
         Value::Array(items) => items.iter().any(has_reference),
         Value::Object(fields) => fields.values().any(has_reference),
         _ => false,
@@ -229,7 +230,7 @@ pub(super) fn reference_sample(document: &Value, name: &str, field: &Value) -> O
         "boolean" | "object" => return None,
         _ => "",
     };
-    let marker = json!(format!("{}{name}{encoder}{}", VARIABLE_MARKERS[0], VARIABLE_MARKERS[1]));
+    let marker = Value::String(mark_variable(&format!("{name}{encoder}")));
     Some(if items.is_some() { json!([marker]) } else { marker })
 }
 

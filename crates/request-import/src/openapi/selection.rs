@@ -100,7 +100,42 @@ pub(super) fn find_operations<'a>(
 fn find_risk(method: HttpMethod, path: &str, operation: &Value) -> Option<&'static str> {
     let path = path.to_ascii_lowercase();
     let segments: Vec<&str> = path.split('/').filter(|segment| !segment.is_empty()).collect();
-    let is_parameter = |segment: &str| segment.contains('{');
+    let id = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
+    let id = id.to_ascii_lowercase().replace(['_', '-'], "");
+    let is_bulk_delete = ["deleteall", "deletebyquery", "deletemany", "bulkdelete"]
+        .iter()
+        .any(|name| id.contains(name));
+    if method == HttpMethod::Delete && addresses_collection(&segments) || is_bulk_delete {
+        Some("deletes a collection")
+    } else if segments.iter().any(|segment| INTERACTIVE_SEGMENTS.contains(segment)) {
+        Some("runs commands or opens a stream")
+    } else if method.has_body() && is_administrative(&segments, operation) {
+        Some("administers the system")
+    } else {
+        find_account_risk(method, &path)
+    }
+}
+
+fn is_parameter(segment: &str) -> bool {
+    segment.contains('{')
+}
+
+/// Whether a path names many records, and not a single one.
+fn addresses_collection(segments: &[&str]) -> bool {
+    match segments {
+        [.., parent, last] if is_parameter(last) => {
+            is_key_container_name(last.trim_matches(['{', '}']))
+                || !is_parameter(parent) && is_key_container_name(parent)
+        }
+        [last] if is_parameter(last) => is_key_container_name(last.trim_matches(['{', '}'])),
+        // A delete below an item updates that item.
+        [.., item, _] if is_parameter(item) => is_key_container_name(item.trim_matches(['{', '}'])),
+        _ => true,
+    }
+}
+
+/// Whether the fixed segments of a path, or the operation's tags, suggest administration.
+fn is_administrative(segments: &[&str], operation: &Value) -> bool {
     // `/namespaces/{namespace}/pods` only uses a namespace.
     let is_parent = |index: usize| segments[index] == "namespaces" && index + 2 < segments.len();
     let tags = operation
@@ -117,33 +152,7 @@ fn find_risk(method: HttpMethod, path: &str, operation: &Value) -> Option<&'stat
         .map(|(_, segment)| *segment)
         .chain(tags)
         .flat_map(|text| text.split(|c: char| !c.is_alphanumeric()));
-    let deletes_many = match segments.as_slice() {
-        [.., parent, last] if is_parameter(last) => {
-            is_key_container_name(last.trim_matches(['{', '}']))
-                || !is_parameter(parent) && is_key_container_name(parent)
-        }
-        [last] if is_parameter(last) => is_key_container_name(last.trim_matches(['{', '}'])),
-        // A delete below an item updates that item.
-        [.., item, _] if is_parameter(item) => is_key_container_name(item.trim_matches(['{', '}'])),
-        _ => true,
-    };
-    let id = operation.get("operationId").and_then(Value::as_str).unwrap_or_default();
-    let id = id.to_ascii_lowercase().replace(['_', '-'], "");
-    let is_bulk_delete = ["deleteall", "deletebyquery", "deletemany", "bulkdelete"]
-        .iter()
-        .any(|name| id.contains(name));
-    if method == HttpMethod::Delete && deletes_many || is_bulk_delete {
-        Some("deletes a collection")
-    } else if segments.iter().any(|segment| INTERACTIVE_SEGMENTS.contains(segment)) {
-        Some("runs commands or opens a stream")
-    } else if method.has_body()
-        && words
-            .any(|word| ADMINISTRATIVE_WORDS.iter().any(|known| known.eq_ignore_ascii_case(word)))
-    {
-        Some("administers the system")
-    } else {
-        find_account_risk(method, &path)
-    }
+    words.any(|word| ADMINISTRATIVE_WORDS.iter().any(|known| known.eq_ignore_ascii_case(word)))
 }
 
 /// The operations that `only` selects, or without patterns all harmless ones. A risky operation
@@ -186,7 +195,10 @@ pub(super) fn select_operations<'a>(
         let named: Vec<String> = risky.iter().take(MAX_NAMED_OPERATIONS).map(describe).collect();
         let more = risky.len() - named.len();
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        notes.push_front( format!("Left out as dangerous: {}{more}. To include one, name its method and path with --only.", named.join(", ")));
+        notes.push_front(format!(
+            "Left out as dangerous: {}{more}. To include one, name its method and path with --only.",
+            named.join(", ")
+        ));
     }
     Ok(selected)
 }

@@ -2,7 +2,8 @@
 
 use fwit_plan::protocol::file::CaptureSpec;
 
-use super::{OutputAssignment, ShellCommand, VARIABLE_MARKERS, is_curl_program};
+use super::{OutputAssignment, ShellCommand, is_curl_program};
+use crate::{VARIABLE_END, VARIABLE_START};
 
 /// Marks the first command of a substitution that follows `NAME=`, if it has a response.
 pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCommand]) {
@@ -22,9 +23,7 @@ pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCo
     let cookie = header.as_ref().and_then(|_| find_filtered_cookie(&pipeline[curl? + 1..]));
     let source = pipeline.first().filter(|_| curl.is_none() && jq.is_some()).and_then(|first| {
         let input = first.stdin.as_ref().or(first.args.last())?.trim();
-        Some(
-            input.strip_prefix(VARIABLE_MARKERS[0])?.strip_suffix(VARIABLE_MARKERS[1])?.to_string(),
-        )
+        Some(input.strip_prefix(VARIABLE_START)?.strip_suffix(VARIABLE_END)?.to_string())
     });
     let for_flow = match curl {
         Some(curl) => find_grep_pattern(&pipeline[curl + 1..]),

@@ -11,7 +11,7 @@ mod windows;
 
 use fwit_plan::protocol::file::CaptureSpec;
 
-use super::VARIABLE_MARKERS;
+use super::{VARIABLE_END, VARIABLE_MARKERS, VARIABLE_START};
 pub(super) use generators::{explain_generators, is_generator};
 
 /// Maximum depth of nested commands.
@@ -206,9 +206,9 @@ fn unclosed_quote_message(quote: &str) -> String {
 /// Appends a variable's name between variable markers.
 fn push_variable_marker(word: &mut Option<String>, name: &str) {
     let word = word.get_or_insert_default();
-    word.push(VARIABLE_MARKERS[0]);
+    word.push(VARIABLE_START);
     word.push_str(name);
-    word.push(VARIABLE_MARKERS[1]);
+    word.push(VARIABLE_END);
 }
 
 /// Whether a token names curl, possibly with a directory, or as a container image with a version.

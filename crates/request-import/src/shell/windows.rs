@@ -3,10 +3,8 @@
 
 use std::iter::Peekable;
 
-use super::{
-    COMMAND_OUTPUT_NAME, ShellCommand, VARIABLE_MARKERS, push_variable_marker,
-    unclosed_quote_message,
-};
+use super::{COMMAND_OUTPUT_NAME, ShellCommand, push_variable_marker, unclosed_quote_message};
+use crate::mark_variable;
 
 /// Parses commands of Windows' command prompt. `^` escapes a character.
 pub(super) fn parse_cmd_commands(text: &str) -> Vec<ShellCommand> {
@@ -17,9 +15,7 @@ pub(super) fn parse_cmd_commands(text: &str) -> Vec<ShellCommand> {
     while let Some(c) = rest.chars().next() {
         let Some(line) = lines.last_mut() else { break };
         if let Some(name) = leading_cmd_variable(rest) {
-            line.extend([VARIABLE_MARKERS[0]]);
-            line.push_str(name);
-            line.push(VARIABLE_MARKERS[1]);
+            line.push_str(&mark_variable(name));
             rest = rest.get(name.len() + 2..).unwrap_or_default();
             continue;
         }
@@ -140,24 +136,7 @@ pub(super) fn parse_powershell_commands(text: &str) -> Result<Vec<ShellCommand>,
             '\'' if word.as_ref().is_some_and(|w| w.ends_with(char::is_alphanumeric)) => {
                 word.get_or_insert_default().push(c);
             }
-            '\'' | '"' => {
-                word.get_or_insert_default();
-                loop {
-                    match chars.next() {
-                        Some(quote) if quote == c => match chars.next_if_eq(&c) {
-                            Some(_) => word.get_or_insert_default().push(c),
-                            None => break,
-                        },
-                        Some('`') if c == '"' => word.get_or_insert_default().extend(chars.next()),
-                        Some('$') if c == '"' => read_dollar_expansion(&mut chars, &mut word),
-                        Some('\\') => read_backslashes(&mut chars, word.get_or_insert_default()),
-                        Some(other) => word.get_or_insert_default().push(other),
-                        None => {
-                            return Err(unclosed_quote_message(if c == '"' { "\"" } else { "'" }));
-                        }
-                    }
-                }
-            }
+            '\'' | '"' => read_powershell_quoted(c, &mut chars, &mut word)?,
             '$' => read_dollar_expansion(&mut chars, &mut word),
             '#' if word.is_none() => while chars.next_if(|c| *c != '\n').is_some() {},
             '\n' | ';' | '|' => {
@@ -170,6 +149,29 @@ pub(super) fn parse_powershell_commands(text: &str) -> Result<Vec<ShellCommand>,
     }
     end(&mut all, &mut word);
     Ok(all)
+}
+
+/// Reads up to the closing `quote`. Backticks and variables have a meaning only in double quotes.
+fn read_powershell_quoted(
+    quote: char,
+    chars: &mut Peekable<std::str::Chars<'_>>,
+    word: &mut Option<String>,
+) -> Result<(), String> {
+    let is_double = quote == '"';
+    word.get_or_insert_default();
+    loop {
+        match chars.next() {
+            Some(c) if c == quote => match chars.next_if_eq(&quote) {
+                Some(_) => word.get_or_insert_default().push(quote),
+                None => return Ok(()),
+            },
+            Some('`') if is_double => word.get_or_insert_default().extend(chars.next()),
+            Some('$') if is_double => read_dollar_expansion(chars, word),
+            Some('\\') => read_backslashes(chars, word.get_or_insert_default()),
+            Some(other) => word.get_or_insert_default().push(other),
+            None => return Err(unclosed_quote_message(if is_double { "\"" } else { "'" })),
+        }
+    }
 }
 
 /// Whether `@` begins a here-string.

@@ -1,24 +1,18 @@
 //! Commands of a POSIX shell, including bash's `$'…'`, `<<<` and `<(…)`.
 
+mod ansi_c;
+mod heredoc;
+
 use std::iter::Peekable;
 use std::str::Chars;
 
+use self::heredoc::PendingHeredoc;
 use super::generators::{RANDOM_PLACEHOLDER, generator_for_command};
 use super::{
-    COMMAND_OUTPUT_NAME, MAX_NESTING_DEPTH, ShellCommand, VARIABLE_MARKERS, is_curl_program,
-    push_variable_marker, unclosed_quote_message,
+    COMMAND_OUTPUT_NAME, MAX_NESTING_DEPTH, ShellCommand, is_curl_program, push_variable_marker,
+    unclosed_quote_message,
 };
-
-/// A here-document that begins after this line.
-struct PendingHeredoc {
-    /// The index of its command.
-    command: usize,
-    delimiter: String,
-    /// Whether tabs at the beginning of its lines are removed.
-    strip_tabs: bool,
-    /// Whether variables in it are replaced.
-    has_variables: bool,
-}
+use crate::VARIABLE_START;
 
 struct PosixParser<'t> {
     chars: Peekable<Chars<'t>>,
@@ -151,16 +145,7 @@ impl<'t> PosixParser<'t> {
                     self.end_command();
                 }
                 '<' if self.chars.next_if_eq(&'<').is_some() => self.read_heredoc_start(),
-                '<' if self.chars.next_if_eq(&'(').is_some() => {
-                    // The command reads this as a file.
-                    let text = self.read_command_substitution()?;
-                    if let (Some(text), Some(command)) = (text, self.commands.last_mut()) {
-                        command.stdin = Some(text);
-                        self.push_char('-');
-                    } else {
-                        push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME);
-                    }
-                }
+                '<' if self.chars.next_if_eq(&'(').is_some() => self.read_process_substitution()?,
                 '<' if !begins && self.is_angle_placeholder() => {
                     self.push_char(c);
                     while let Some(c) = self.chars.next_if(|c| *c != '>') {
@@ -176,14 +161,7 @@ impl<'t> PosixParser<'t> {
                     self.read_heredoc_bodies();
                 }
                 ';' => self.end_command(),
-                '|' => {
-                    let piped = self.chars.next_if_eq(&'|').is_none();
-                    self.chars.next_if_eq(&'&');
-                    self.end_command();
-                    if let Some(command) = self.commands.last_mut() {
-                        command.piped = piped;
-                    }
-                }
+                '|' => self.read_pipe(),
                 '&' if self.ampersand_ends_command() => self.end_command(),
                 c if c.is_whitespace() => self.end_word(),
                 c => self.push_char(c),
@@ -194,13 +172,36 @@ impl<'t> PosixParser<'t> {
         Ok(())
     }
 
+    /// Reads the rest of `<(…)`.
+    fn read_process_substitution(&mut self) -> Result<(), String> {
+        // The command reads this as a file.
+        let text = self.read_command_substitution()?;
+        if let (Some(text), Some(command)) = (text, self.commands.last_mut()) {
+            command.stdin = Some(text);
+            self.push_char('-');
+        } else {
+            push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME);
+        }
+        Ok(())
+    }
+
+    /// Reads the rest of `|`, `|&` or `||`.
+    fn read_pipe(&mut self) {
+        let piped = self.chars.next_if_eq(&'|').is_none();
+        self.chars.next_if_eq(&'&');
+        self.end_command();
+        if let Some(command) = self.commands.last_mut() {
+            command.piped = piped;
+        }
+    }
+
     /// Whether the last words are a curl command, or the beginning of one.
     fn is_in_curl_command(&self) -> bool {
         let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
         self.curl_index.is_some_and(|at| {
             let next = args.get(at + 1).or(self.word.as_ref());
             next.is_none_or(|next| {
-                next.starts_with(['-', VARIABLE_MARKERS[0]]) || next.contains(['.', ':', '/'])
+                next.starts_with(['-', VARIABLE_START]) || next.contains(['.', ':', '/'])
             })
         })
     }
@@ -460,161 +461,5 @@ impl<'t> PosixParser<'t> {
             command.substitutions.append(&mut inner);
         }
         text
-    }
-
-    /// Reads the rest of `$'…'`. Its escapes are for bytes and for characters.
-    fn read_ansi_c_quoted(&mut self) -> Result<(), String> {
-        let mut bytes = Vec::new();
-        let mut high_surrogate = None;
-        loop {
-            let c = match self.chars.next() {
-                Some('\'') => break,
-                Some('\\') => self.read_ansi_c_escape(&mut bytes, &mut high_surrogate),
-                Some(c) => Some(c),
-                None => return Err(unclosed_quote_message("$'")),
-            };
-            if let Some(c) = c {
-                bytes.extend(c.encode_utf8(&mut [0; 4]).bytes());
-            }
-        }
-        let word = self.word.get_or_insert_default();
-        for chunk in bytes.utf8_chunks() {
-            word.push_str(chunk.valid());
-            word.extend(chunk.invalid().iter().map(|b| char::from(*b)));
-        }
-        Ok(())
-    }
-
-    /// Reads an escape. Returns its character, or adds its byte to `bytes`. Browsers write a
-    /// character above U+FFFF as two escapes; `high_surrogate` is the first of them.
-    fn read_ansi_c_escape(
-        &mut self,
-        bytes: &mut Vec<u8>,
-        high_surrogate: &mut Option<u32>,
-    ) -> Option<char> {
-        let letter = self.chars.next()?;
-        let mut digits = |radix: u32, max_digits: usize| {
-            let mut code = None;
-            for _ in 0..max_digits {
-                let Some(c) = self.chars.next_if(|c| c.is_digit(radix)) else { break };
-                code = Some(code.unwrap_or(0) * radix + c.to_digit(radix).unwrap_or_default());
-            }
-            code
-        };
-        Some(match letter {
-            'n' => '\n',
-            'r' => '\r',
-            't' => '\t',
-            'a' => '\u{7}',
-            'b' => '\u{8}',
-            'e' | 'E' => '\u{1b}',
-            'f' => '\u{c}',
-            'v' => '\u{b}',
-            'x' => {
-                bytes.extend(digits(16, 2).and_then(|code| u8::try_from(code).ok()));
-                return None;
-            }
-            '0'..='7' => {
-                let first = letter.to_digit(8).unwrap_or_default();
-                let code = match (digits(8, 1), digits(8, 1)) {
-                    (Some(a), Some(b)) => (first * 8 + a) * 8 + b,
-                    (Some(a), None) => first * 8 + a,
-                    _ => first,
-                };
-                bytes.push(code as u8);
-                return None;
-            }
-            'u' | 'U' => {
-                let code = digits(16, if letter == 'u' { 4 } else { 8 })?;
-                match (high_surrogate.take(), code) {
-                    (_, 0xd800..=0xdbff) => {
-                        *high_surrogate = Some(code);
-                        return None;
-                    }
-                    (Some(first), 0xdc00..=0xdfff) => {
-                        char::from_u32(0x10000 + ((first - 0xd800) << 10) + (code - 0xdc00))?
-                    }
-                    _ => char::from_u32(code).unwrap_or('\u{fffd}'),
-                }
-            }
-            '\\' | '\'' | '"' | '?' => letter,
-            other => {
-                bytes.push(b'\\');
-                other
-            }
-        })
-    }
-
-    /// Reads what follows `<<`: a here-document's delimiter, or a here-string.
-    fn read_heredoc_start(&mut self) {
-        self.end_word();
-        if self.chars.next_if_eq(&'<').is_some() {
-            while self.chars.next_if_eq(&' ').is_some() {}
-            self.is_here_string_next = true;
-            return;
-        }
-        let tabs = self.chars.next_if_eq(&'-').is_some();
-        while self.chars.next_if_eq(&' ').is_some() {}
-        let quote = self.chars.next_if(|c| matches!(c, '\'' | '"' | '\\'));
-        let is_name = |c: &char| match quote {
-            Some(quote) if quote != '\\' => *c != quote && *c != '\n',
-            _ => !c.is_whitespace() && !";|>&)".contains(*c),
-        };
-        let last: String = std::iter::from_fn(|| self.chars.next_if(is_name)).collect();
-        if let Some(quote) = quote {
-            self.chars.next_if_eq(&quote);
-        }
-        let command = self.commands.len() - 1;
-        self.pending_heredocs.push(PendingHeredoc {
-            command,
-            delimiter: last,
-            strip_tabs: tabs,
-            has_variables: quote.is_none(),
-        });
-    }
-
-    fn read_heredoc_bodies(&mut self) {
-        for PendingHeredoc { command, delimiter: last, strip_tabs: tabs, has_variables } in
-            std::mem::take(&mut self.pending_heredocs)
-        {
-            let mut text = String::new();
-            while self.chars.peek().is_some() {
-                let line: String =
-                    std::iter::from_fn(|| self.chars.next_if(|c| *c != '\n')).collect();
-                self.chars.next();
-                let line = line.trim_end_matches('\r');
-                if line.trim() == last {
-                    break;
-                }
-                text.push_str(if tabs { line.trim_start_matches('\t') } else { line });
-                text.push('\n');
-            }
-            let text = if has_variables { self.expand_heredoc(&text) } else { text };
-            if let Some(command) = self.commands.get_mut(command) {
-                command.stdin = Some(text);
-            }
-        }
-    }
-
-    /// A here-document's text with its variables replaced by markers.
-    fn expand_heredoc(&self, text: &str) -> String {
-        let mut inner = PosixParser::new(text.chars().peekable(), self.depth + 1);
-        while let Some(c) = inner.chars.next() {
-            let next = inner.chars.peek().copied();
-            match (c, next) {
-                ('\\', Some('\n')) => drop(inner.chars.next()),
-                ('\\', Some('$' | '`' | '\\')) => {
-                    inner.chars.next();
-                    inner.word.get_or_insert_default().extend(next);
-                }
-                ('$', Some(next)) if next != '\'' => {
-                    if inner.read_dollar_expansion().is_err() {
-                        return text.to_string();
-                    }
-                }
-                _ => inner.push_char(c),
-            }
-        }
-        inner.word.unwrap_or_default()
     }
 }
