@@ -94,9 +94,10 @@ pub fn address_probe_plan(plan: &Plan, is_selected: impl Fn(&NodeConfig) -> bool
     let mut probe_plan = plan.clone();
     probe_plan.cluster.nodes.retain(|n| n.url.is_loopback() && is_selected(n));
     for node in &mut probe_plan.cluster.nodes {
-        let names = candidate_addresses(plan, node, count);
-        node.extra_addresses = names.into_iter().skip(1).collect();
-        node.extra_addresses.drain(1..node.extra_addresses.len().saturating_sub(1).max(1));
+        // The first candidate is the node's own address.
+        let mut aliases = candidate_addresses(plan, node, count).into_iter().skip(1);
+        let first = aliases.next();
+        node.extra_addresses = first.into_iter().chain(aliases.next_back()).collect();
     }
     (!probe_plan.cluster.nodes.is_empty()).then_some(probe_plan)
 }

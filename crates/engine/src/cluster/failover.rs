@@ -45,11 +45,17 @@ pub struct ClientPauseTotals {
     pub retry_after: Micros,
 }
 
+#[derive(Clone, Copy, Debug, Default)]
+struct Pause {
+    from: Micros,
+    until: Micros,
+    cause: ClientPauseReason,
+}
+
 /// The pauses of a client.
 #[derive(Debug, Default)]
 pub struct ClientPauseTracker {
-    /// The last one: from, until, cause.
-    last: Cell<(Micros, Micros, ClientPauseReason)>,
+    last: Cell<Pause>,
     /// All before it, as far as they were in the measured window.
     before: Cell<ClientPauseTotals>,
 }
@@ -64,13 +70,16 @@ impl ClientPauseTracker {
         window: (Micros, Micros),
     ) {
         self.before.set(self.totals_in_window(window));
-        self.last.set((from, until, cause));
+        self.last.set(Pause { from, until, cause });
     }
 
     /// How long the client has paused in this window.
-    pub fn totals_in_window(&self, window: (Micros, Micros)) -> ClientPauseTotals {
-        let (from, until, cause) = self.last.get();
-        let time = until.min(window.1).since(from.max(window.0));
+    pub fn totals_in_window(
+        &self,
+        (window_from, window_to): (Micros, Micros),
+    ) -> ClientPauseTotals {
+        let Pause { from, until, cause } = self.last.get();
+        let time = until.min(window_to).since(from.max(window_from));
         let mut all = self.before.get();
         match cause {
             ClientPauseReason::Failure => all.after_failures += time,

@@ -42,6 +42,25 @@ impl FaultState {
         merge_result(&mut self.results.borrow_mut(), rule_text, update);
     }
 
+    /// Changes an active fault, unless it has been undone in the meantime.
+    pub(crate) fn update_active(&self, id: u64, change: impl FnOnce(&mut ActiveFault)) {
+        if let Some(active) = self.active.borrow_mut().iter_mut().find(|active| active.id == id) {
+            change(active);
+        }
+    }
+
+    /// Forgets a fault that needs no undo any more, and releases its reserved connection.
+    pub(crate) fn remove_active(&self, id: u64) {
+        self.active.borrow_mut().retain(|active| active.id != id);
+    }
+
+    /// Updates the observations of the rolling fault, if one is in progress.
+    pub(crate) fn observe_rolling(&self, change: impl FnOnce(&mut RollingObservations)) {
+        if let Some(observations) = self.rolling.borrow_mut().as_deref_mut() {
+            change(observations);
+        }
+    }
+
     /// The results if the run ended now, without undoing its active faults.
     pub(crate) fn results_so_far(&self) -> Vec<FaultResult> {
         let mut results = self.results.borrow().clone();

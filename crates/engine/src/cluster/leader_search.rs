@@ -1,31 +1,27 @@
 //! Finds the leader from the status of the node that redirected a request, or from the status of
 //! all nodes. All clients that need the leader share one search.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod role_polling;
+
 use std::pin::pin;
 
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::NodeStatus;
-use fwit_plan::protocol::OperationKind;
+use fwit_plan::protocol::{NodeStatus, OperationKind};
 use fwit_quantities::units::Micros;
 
-use crate::environment::RedirectMode;
 use crate::environment::{
-    Clock, TimingAvailability, Transport, TransportRequest, next_or_never, with_timeout,
+    Clock, RedirectMode, TimingAvailability, Transport, TransportRequest, with_timeout,
 };
 use crate::run_state::SharedRunState;
 
 /// How long a search waits for further statuses after the first one, or three times the first one's
 /// response time if that is longer.
 const STATUS_GRACE_PERIOD: Micros = Micros(1_000_000);
-/// Interval and timeout of the status requests that poll all nodes for their role during a run.
-/// With a high round-trip time, the interval is five times the response time, so that polling uses
-/// at most a fifth of a connection.
+/// The shortest interval at which all nodes are polled for their role during a run.
 pub const ROLE_POLL_INTERVAL: Micros = Micros(1_000_000);
-const ROLE_POLL_TIMEOUT: Micros = Micros(2_000_000);
 /// Interval at which the leader is updated while requests are redirected to it.
 const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
 
@@ -68,62 +64,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// Polls all nodes for their role, to record which node was the leader when. If the protocol
-    /// has no leader, probes the nodes that clients have abandoned instead. Never returns.
-    pub async fn poll_node_roles(&self) {
-        if !self.protocol.supports_leader_discovery() {
-            return self.probe_unreachable_nodes().await;
-        }
-        let poll_node = |node| async move {
-            let sent = self.clock.now();
-            let response =
-                with_timeout(&self.clock, ROLE_POLL_TIMEOUT, self.fetch_node_status(node)).await;
-            // The request may only have waited for a permit, because the node is busy.
-            let responded_recently =
-                self.recording.leadership.borrow().has_responded_recently(node, self.clock.now());
-            if response.is_none() && !responded_recently {
-                self.record_node_downtime(node, sent);
-                self.record_missing_status(node);
-            }
-            (node, response.flatten().map(|_| self.clock.now().since(sent)))
-        };
-        // The shortest response time of each node, because a single slow response does not mean
-        // that the round-trip time is high.
-        let mut min_latency: BTreeMap<u16, Micros> = BTreeMap::new();
-        let mut requests = FuturesUnordered::new();
-        let mut busy = BTreeSet::new();
-        loop {
-            self.recording.leadership.borrow_mut().polls += 1;
-            // An unresponsive node does not delay the others.
-            let nodes = self.routing.topology.borrow().nodes.len() as u16;
-            for node in (0..nodes).filter(|node| busy.insert(*node)).collect::<Vec<_>>() {
-                requests.push(poll_node(node));
-            }
-            let max_rtt_us =
-                min_latency.values().max().map_or(0, |us| us.0.min(ROLE_POLL_INTERVAL.0));
-            let pause = ROLE_POLL_INTERVAL.max(Micros(5 * max_rtt_us));
-            let mut next = pin!(self.clock.sleep_until(self.clock.now() + pause));
-            while let Either::Left(((node, elapsed), _)) =
-                select(pin!(next_or_never(&mut requests)), next.as_mut()).await
-            {
-                busy.remove(&node);
-                if let Some(elapsed) = elapsed {
-                    let known = min_latency.entry(node).or_insert(elapsed);
-                    *known = elapsed.min(*known);
-                }
-            }
-        }
-    }
-
-    fn record_missing_status(&self, node: u16) {
-        self.recording.leadership.borrow_mut().record_leader_report(
-            node,
-            None,
-            None,
-            self.clock.now(),
-        );
-    }
-
     /// Searches for the leader, or waits for the search in progress. A node that redirected is
     /// asked first.
     async fn run_or_join_leader_search(
@@ -153,7 +93,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         // If a status names an untrusted leader, a redirect would lead there too.
         let saw_untrusted_leader = trust.borrow().current_search_found_untrusted();
-        if let (None, Some(node), false) = (found, redirected, saw_untrusted_leader) {
+        if found.is_none()
+            && !saw_untrusted_leader
+            && let Some(node) = redirected
+        {
             found = self.find_leader_by_following_redirect(node).await;
         }
         self.routing.leader_cache.record_result(self.clock.now(), found);
@@ -235,21 +178,21 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 None => hosts.extend(status.leader_host),
             }
         }
-        // A restarted node may still name an earlier leader.
-        let most_named =
-            hosts.iter().max_by_key(|host| hosts.iter().filter(|other| other == host).count());
-        if let (None, Some(named)) = (
-            leader,
-            most_named.and_then(|host| self.routing.topology.borrow().node_with_raft_address(host)),
-        ) {
-            (0..)
-                .zip(self.routing.leader_claims.borrow_mut().iter_mut())
-                .for_each(|(node, leads)| *leads = leads.or(Some(node == named)));
-            leader = Some(named);
-        }
-        leader.or_else(|| {
+        leader.or_else(|| self.adopt_most_named_leader(&hosts)).or_else(|| {
             leader_urls.iter().find_map(|(url, from)| self.leader_node_from_url(url, *from))
         })
+    }
+
+    /// The node whose Raft address most statuses name, because a restarted node may still name an
+    /// earlier leader. It determines the roles of the nodes that report none.
+    fn adopt_most_named_leader(&self, hosts: &[String]) -> Option<u16> {
+        let most_named =
+            hosts.iter().max_by_key(|host| hosts.iter().filter(|other| other == host).count())?;
+        let leader = self.routing.topology.borrow().node_with_raft_address(most_named)?;
+        for (node, claim) in self.routing.leader_claims.borrow_mut().iter_mut().enumerate() {
+            claim.get_or_insert(node == usize::from(leader));
+        }
+        Some(leader)
     }
 
     /// Requests one node's status. If that names the leader by an unknown Raft address, the node's
@@ -333,6 +276,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         self.record_status(node, status.as_ref());
         status
+    }
+
+    fn record_missing_status(&self, node: u16) {
+        self.recording.leadership.borrow_mut().record_leader_report(
+            node,
+            None,
+            None,
+            self.clock.now(),
+        );
     }
 
     fn record_status(&self, node: u16, status: Option<&NodeStatus>) {

@@ -14,6 +14,12 @@ const RESPONSIVENESS_WINDOW: Micros = Micros(1_000_000);
 const NEW_LEADER_GRACE: Micros = Micros(4_000_000);
 /// Maximum number of stored gaps. Beyond it, the longest ones are kept.
 const MAX_WRITE_GAPS: usize = 500;
+/// With fewer acknowledged writes, their mean rate is too uncertain to find gaps.
+const MIN_WRITES_FOR_GAPS: f64 = 10.0;
+const MIN_SIGNIFICANT_GAP_US: f64 = 500_000.0;
+/// The longest of `n` random pauses exceeds `ln n` plus this many mean pauses with a probability of
+/// about `exp(-5)`, or one in 150.
+const GAP_MARGIN_IN_MEAN_PAUSES: f64 = 5.0;
 
 /// A time range in which one node was the leader, or no leader was known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,8 +60,8 @@ pub struct WriteRoutingCounts {
 #[derive(Clone, Debug, Default)]
 pub struct LeadershipTracker {
     reports: Vec<NodeLeaderReport>,
-    /// The leader as last seen, and its term.
-    current_leader: (Option<u16>, Option<u64>),
+    /// The leader as last seen.
+    current_leader: Option<u16>,
     spans: Vec<ObservedLeaderSpan>,
     /// How many nodes must name a new leader, if statuses have neither a role nor a term. Otherwise
     /// 0.
@@ -102,32 +108,43 @@ impl LeadershipTracker {
         }
         report.leader = leader;
         report.term = term;
-        // A leader that was cut off still reports that it leads. So the higher term counts, or else
-        // the newer report.
+
         let last_leader = self.spans.iter().rev().find_map(|span| span.leader);
-        let votes = |w: &NodeLeaderReport| {
-            self.reports
-                .iter()
-                .filter(|other| self.required_votes > 0 && other.leader == w.leader)
-                .count()
-        };
-        let claims = self.reports.iter().filter(|w| {
-            w.leader.is_some()
-                && (last_leader.is_none()
-                    || w.leader == last_leader
-                    || votes(w) >= self.required_votes)
-        });
-        let best = claims.max_by_key(|w| {
-            (w.term, votes(w), self.required_votes > 0 && w.leader == last_leader, w.since)
-        });
-        let (leader, term) = best.map_or((None, None), |w| (w.leader, w.term));
-        self.current_leader = (leader, term);
-        if self.required_votes > 0 && leader.is_some() && leader == last_leader {
+        let best = self.most_credible_report(last_leader).unwrap_or_default();
+        self.current_leader = best.leader;
+        if self.required_votes > 0 && best.leader.is_some() && best.leader == last_leader {
             // Without a term, a moment of empty statuses proves no election.
             self.spans.pop_if(|span| {
                 span.leader.is_none() && now.since(span.from) < RESPONSIVENESS_WINDOW
             });
         }
+        self.extend_spans(best.leader, best.term, now);
+    }
+
+    /// A leader that was cut off still reports that it leads. So reports are ranked by their term,
+    /// then by their votes if those are required, and then the newer one counts.
+    fn most_credible_report(&self, last_leader: Option<u16>) -> Option<NodeLeaderReport> {
+        let counts_votes = self.required_votes > 0;
+        let votes_for = |leader: Option<u16>| {
+            self.reports.iter().filter(|report| counts_votes && report.leader == leader).count()
+        };
+        let has_enough_votes = |leader: Option<u16>| {
+            last_leader.is_none()
+                || leader == last_leader
+                || votes_for(leader) >= self.required_votes
+        };
+        let credibility = |report: &NodeLeaderReport| {
+            let is_incumbent = counts_votes && report.leader == last_leader;
+            (report.term, votes_for(report.leader), is_incumbent, report.since)
+        };
+        let reports = self.reports.iter().copied();
+        reports
+            .filter(|report| report.leader.is_some() && has_enough_votes(report.leader))
+            .max_by_key(credibility)
+    }
+
+    /// Begins a new span if the leader or the term has changed.
+    fn extend_spans(&mut self, leader: Option<u16>, term: Option<u64>, now: Micros) {
         let full = self.spans.len() >= MAX_LEADER_SPANS;
         // Every election starts a new term. If a new leader was first reported with the previous
         // leader's term, a higher term corrects that report, and is no second election.
@@ -160,16 +177,14 @@ impl LeadershipTracker {
 
     /// Whether a node responded recently: within the time of its slow responses plus a second.
     pub fn has_responded_recently(&self, node: u16, now: Micros) -> bool {
-        let report = self.reports.get(usize::from(node));
-        report.is_some_and(|w| {
-            w.last_response_at
-                .is_some_and(|at| now.since(at) <= w.recent_max_latency + RESPONSIVENESS_WINDOW)
-        })
+        let Some(report) = self.reports.get(usize::from(node)) else { return false };
+        let window = report.recent_max_latency + RESPONSIVENESS_WINDOW;
+        report.last_response_at.is_some_and(|at| now.since(at) <= window)
     }
 
     /// The last known leader.
     pub fn current_leader(&self) -> Option<u16> {
-        self.current_leader.0
+        self.current_leader
     }
 
     /// The last known leader, and since when it has led without interruption.
@@ -236,16 +251,16 @@ impl LeadershipTracker {
     /// together.
     pub fn significant_write_gaps(&self, load_duration: Micros) -> Vec<(Micros, Micros)> {
         let n = self.acknowledged as f64;
-        if n < 10.0 {
+        if n < MIN_WRITES_FOR_GAPS {
             return Vec::new();
         }
-        let min_gap_us = (2.0 * self.total_write_latency.0 as f64 / n).max(500_000.0);
+        let min_gap_us = (2.0 * self.total_write_latency.0 as f64 / n).max(MIN_SIGNIFICANT_GAP_US);
         let mut found: Vec<(Micros, Micros)> = Vec::new();
         loop {
             // The time of the gaps is excluded from the mean rate.
             let gap_total_us: u64 = found.iter().map(|(from, to)| to.since(*from).0).sum();
             let mean = load_duration.0.saturating_sub(gap_total_us) as f64 / n;
-            let limit = (mean * (libm::log(n) + 5.0)).max(min_gap_us);
+            let limit = (mean * (libm::log(n) + GAP_MARGIN_IN_MEAN_PAUSES)).max(min_gap_us);
             let long = |(from, to): &&(Micros, Micros)| to.since(*from).0 as f64 >= limit;
             let longer: Vec<_> = self.gaps.iter().filter(long).copied().collect();
             // The limit decreases with each gap that is found, so the list can only grow.

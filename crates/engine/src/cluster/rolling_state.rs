@@ -68,7 +68,9 @@ impl RollingObservations {
     }
 
     pub fn record_served(&mut self, node: u16) {
-        self.nodes.get_mut(usize::from(node)).into_iter().for_each(|node| node.has_served = true);
+        if let Some(node) = self.nodes.get_mut(usize::from(node)) {
+            node.has_served = true;
+        }
     }
 
     pub fn record_request(&mut self, outcome: RequestOutcome, latency: Micros) {

@@ -3,18 +3,21 @@
 //!
 //! Values are stored as 64-bit hashes. All stored data is limited.
 
+mod read_check;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use fwit_plan::plan::MIN_UNIQUE_VALUE_BYTES;
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_run_file::verification::ViolationKind;
 
-use super::linearizability::{LinearizabilityChecker, ReadGuarantee, TimedOperation};
-use super::register::hash_value;
-use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement};
-use super::results::{ConsistencyFinding, ConsistencyFindings, ReadCheckCounts};
+pub use self::read_check::ReadContext;
+use super::linearizability::{LinearizabilityChecker, TimedOperation};
+use super::register::{
+    KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement, hash_value,
+};
+use super::results::{ConsistencyFindings, ReadCheckCounts};
 use super::value_locator::ResponseValueLocator;
 
 /// Maximum number of keys that are tracked and read back.
@@ -97,9 +100,17 @@ pub struct CounterHistory {
 /// Writes without a clear result. The cluster may apply them at any later time.
 #[derive(Clone, Debug, Default)]
 pub struct UnresolvedWrites {
-    /// The key, and the hash of the value; `None` for a delete.
-    writes: Vec<(KeyPool, String, Option<u64>)>,
+    writes: Vec<UnresolvedWrite>,
+    /// The number of increments of each counter.
     increments: Vec<(String, u64)>,
+}
+
+#[derive(Clone, Debug)]
+struct UnresolvedWrite {
+    pool: KeyPool,
+    key: String,
+    /// The hash of its value. `None` for a delete.
+    value: Option<u64>,
 }
 
 /// A write in progress.
@@ -108,27 +119,6 @@ pub struct WriteInProgress {
     number: u32,
     /// The hash of its value. `None` for deletes and counters.
     value: Option<u64>,
-}
-
-/// The details of a read that a finding reports.
-#[derive(Clone, Copy, Debug)]
-pub struct ReadContext<'a> {
-    /// Index of its operation.
-    pub op: u8,
-    /// The node that responded.
-    pub node: u16,
-    /// Whether that node was the leader.
-    pub is_leader: bool,
-    /// Whether the leader may still be applying the writes of the previous one.
-    pub is_new_leader: bool,
-    pub client: u32,
-    pub key: &'a str,
-    /// When it began.
-    pub began: Micros,
-    /// When its response arrived.
-    pub ended: Micros,
-    /// When it began, µs since the start of the load.
-    pub at_us: u64,
 }
 
 impl OperationHistory {
@@ -248,8 +238,9 @@ impl OperationHistory {
             return;
         }
         let pool = operation.key.pool().unwrap_or(KeyPool::None);
-        if let (KeyPool::Values, true, Some(value)) =
-            (pool, is_acknowledged, started_write.and_then(|b| b.value))
+        if pool == KeyPool::Values
+            && is_acknowledged
+            && let Some(value) = started_write.and_then(|write| write.value)
         {
             self.linearizability.record_write_acknowledged(key, value, at);
         }
@@ -267,115 +258,6 @@ impl OperationHistory {
         } else if !is_outcome_unknown {
             self.tracked_writes -= register.remove_rejected_write(number);
         }
-    }
-
-    /// Checks the response to a read during the load.
-    pub fn check_read(
-        &mut self,
-        operation: &Operation,
-        read: ReadContext<'_>,
-        found: ObservedValue,
-    ) {
-        let (KeySelection::Any(pool) | KeySelection::Known(pool)) = operation.key else { return };
-        if !self.is_enabled || operation.kind != OperationKind::Read {
-            return;
-        }
-        let register = self.key_histories_mut(pool).and_then(|registers| registers.get(read.key));
-        let verdict = register.map(|register| register.classify_read(found, read.began));
-        let is_allowed_stale = read.is_new_leader && matches!(verdict, Some(ReadVerdict::Stale(_)));
-        if let (KeyPool::Values, ObservedValue::Value(value)) = (pool, found) {
-            let guarantee = match (operation.linearizable, read.is_leader && !is_allowed_stale) {
-                (true, _) => ReadGuarantee::Linearizable,
-                (false, true) => ReadGuarantee::LinearizableIfLeader,
-                (false, false) => ReadGuarantee::None,
-            };
-            let event = TimedOperation::new(false, read.op, read.node, read.client, read.began);
-            self.linearizability.record_read(
-                read.key,
-                value,
-                event.with_end(read.ended),
-                guarantee,
-            );
-        }
-        let rejections_are_final = self.rejections_are_final;
-        let register = self.key_histories_mut(pool).and_then(|registers| registers.get(read.key));
-        // Nothing is known about a key that this run has not written.
-        let (Some(register), Some(verdict)) = (register, verdict) else { return };
-        let must_be_fresh = operation.linearizable || read.is_leader && !read.is_new_leader;
-        let is_foreign = matches!(verdict, ReadVerdict::Foreign(_));
-        let verdict = match verdict {
-            ReadVerdict::Rejected if !rejections_are_final => ReadVerdict::Allowed,
-            // Such a read may return what was there before the run.
-            ReadVerdict::Foreign(by) if !must_be_fresh => ReadVerdict::Stale(by),
-            verdict => verdict,
-        };
-        let is_comparison = match verdict {
-            ReadVerdict::Allowed => {
-                found != ObservedValue::Present && register.has_ever_stored_value()
-            }
-            ReadVerdict::Rejected => true,
-            _ => register.has_acknowledged_write(),
-        };
-        if !is_comparison {
-            return;
-        }
-        let acknowledged = match verdict {
-            ReadVerdict::Stale(_) | ReadVerdict::Foreign(_) => {
-                register.last_acknowledged_write(read.began)
-            }
-            _ => None,
-        };
-        if verdict == ReadVerdict::Allowed && matches!(found, ObservedValue::Value(_)) {
-            self.proven_reads.insert(read.op.into());
-        }
-        let tally = self.reads.entry((read.op, read.node)).or_default();
-        if verdict != ReadVerdict::Forgotten {
-            tally.checked += 1;
-            self.values_compared += u64::from(matches!(found, ObservedValue::Value(_)));
-        }
-        let (violation, stale_us, description) = match verdict {
-            ReadVerdict::Allowed => return,
-            ReadVerdict::Forgotten => {
-                tally.not_checked += 1;
-                return;
-            }
-            ReadVerdict::Stale(by) => {
-                tally.stale += 1;
-                tally.stale_violations += u64::from(must_be_fresh);
-                tally.stale_foreign += u64::from(is_foreign);
-                tally.stale_sum_us += by.0;
-                tally.stale_max_us = tally.stale_max_us.max(by.0);
-                let found =
-                    if found == ObservedValue::Absent { "nothing" } else { "an older value" };
-                let description =
-                    format!("found {found}, replaced at least {by} before the read began");
-                (ViolationKind::StaleRead, Some(by.0), description)
-            }
-            ReadVerdict::Foreign(_) => {
-                tally.foreign += 1;
-                (
-                    ViolationKind::ForeignRead,
-                    None,
-                    "found a value that this run did not write".into(),
-                )
-            }
-            ReadVerdict::Rejected => {
-                tally.rejected += 1;
-                (ViolationKind::RefusedRead, None, "found a value whose write was refused".into())
-            }
-        };
-        self.findings.add_finding(ConsistencyFinding {
-            violation,
-            key: read.key.to_string(),
-            op: read.op,
-            node: read.node,
-            client: Some(read.client),
-            at_us: read.at_us,
-            stale_us,
-            description,
-            acknowledged,
-            is_allowed: violation == ViolationKind::StaleRead && !must_be_fresh,
-        });
     }
 
     /// Reads during the load, by operation and node.
@@ -430,7 +312,9 @@ impl OperationHistory {
     pub fn unresolved_writes(&self) -> UnresolvedWrites {
         let of_key = |(pool, key, register): (KeyPool, &String, &KeyWriteHistory)| {
             let values = register.unacknowledged_values(MIN_OWN_WRITE_START);
-            values.map(|value| (pool, key.clone(), value)).collect::<Vec<_>>()
+            values
+                .map(|value| UnresolvedWrite { pool, key: key.clone(), value })
+                .collect::<Vec<_>>()
         };
         let open = self.counters.iter().filter(|(_, counter)| counter.unacknowledged > 0);
         UnresolvedWrites {
@@ -441,7 +325,7 @@ impl OperationHistory {
 
     /// Takes over writes of an earlier period, which may still take effect in this one.
     pub fn inherit_unresolved_writes(&mut self, pending: UnresolvedWrites) {
-        for (pool, key, value) in pending.writes {
+        for UnresolvedWrite { pool, key, value } in pending.writes {
             let number = self.next_write_number;
             self.next_write_number = self.next_write_number.wrapping_add(1);
             if let Some(registers) = self.key_histories_mut(pool) {
@@ -493,6 +377,7 @@ impl OperationHistory {
 #[cfg(test)]
 mod tests {
     use fwit_plan::protocol::built_in_protocol;
+    use fwit_run_file::verification::ViolationKind;
 
     use super::*;
 

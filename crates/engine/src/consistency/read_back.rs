@@ -3,28 +3,30 @@
 //! leader, it reads from every reachable node. It uses the same connections as the load.
 //! Counters are also read before the load.
 
+mod initial_counters;
+mod probes;
+mod verdicts;
+
 use std::future::Future;
 use std::pin::pin;
 
 use futures_util::future::{Either, join_all, select};
 use futures_util::stream::{self, StreamExt};
-use fwit_plan::protocol::{KeyPool, KeySelection, OperationArgs, OperationKind};
+use fwit_plan::protocol::{KeyPool, OperationArgs};
 use fwit_quantities::units::Micros;
-use fwit_run_file::verification::{UncheckedCount, UncheckedReason, ViolationKind};
+use fwit_run_file::verification::{UncheckedCount, UncheckedReason};
 
+use self::verdicts::ItemVerdict;
 use super::history::{CounterHistory, observed_value_from_outcome};
-use super::register::{ObservedValue, ReadVerdict};
-use super::results::{ConsistencyFinding, ReadBackResult};
+use super::register::ObservedValue;
+use super::results::ReadBackResult;
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::counter_key;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
 /// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
 const MIN_CONCURRENCY: usize = 2;
 const MAX_CONCURRENCY: usize = 64;
-/// With fewer, reading the counters at a distant leader delays a small load by many seconds.
-const MIN_INITIAL_CONCURRENCY: usize = 16;
 /// After failed reads, the concurrency is divided by this.
 const BACKOFF_FACTOR: usize = 4;
 /// An item is unreadable after this many failed reads, and all are after as many rounds without a
@@ -42,8 +44,6 @@ pub(super) const SETTLE_TIME_WITHOUT_LEADER: Micros = Micros(30_000_000);
 /// The pause between two rounds.
 pub(super) const ROUND_INTERVAL: Micros = Micros(1_000_000);
 const READ_BACK_TIMEOUT: Micros = Micros(120_000_000);
-/// How many responses are read to find out where the value is located in them.
-const MAX_LOCATION_PROBES: usize = 8;
 
 enum ReadBackItem {
     Key(KeyPool, String),
@@ -87,97 +87,16 @@ struct ReadBackProgress {
     last_error: Option<String>,
 }
 
-/// The node that responded, what it returned, and the value's text if the response has it.
-pub(super) type KeyReadResult = (u16, ObservedValue, Option<String>);
-
-/// The result for an item.
-enum ItemVerdict {
-    /// It matches the acknowledged writes.
-    Correct(ObservedValue),
-    Unknown(UncheckedReason),
-    /// This node has something else.
-    Wrong(u16, ViolationKind, String),
-    /// A counter is wrong by this many increments: missing if negative.
-    CounterMismatch(u16, i64, String),
+/// A valid response to the read of a key.
+pub(super) struct KeyReadResult {
+    /// The node that responded.
+    pub node: u16,
+    pub found: ObservedValue,
+    /// The value's text, if the response has it.
+    pub text: Option<String>,
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Reads the counters before the load, if they will be checked or cleaned up.
-    pub async fn read_initial_counters(&self) {
-        let mut mix = self.plan.operations_in_mix();
-        let increments =
-            mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
-        if !increments || !self.plan.verify && !self.plan.cleanup {
-            return;
-        }
-        let node = if self.protocol.supports_leader_discovery()
-            && !self.routing.leader_cache.is_leader_unidentified()
-        {
-            let non_member = self.routing.leader_cache.first_non_member();
-            self.routing.leader_cache.cached_leader().or(non_member)
-        } else {
-            self.find_reachable_nodes().await.first().copied()
-        };
-        // Any node can show that a counter exists, but only the leader has its newest value.
-        let (node, is_verified) = (node.unwrap_or_default(), node.is_some() && self.plan.verify);
-        if !self.routing.any_node_responded.get() && self.protocol.supports_leader_discovery()
-            || !is_verified && !self.plan.cleanup
-        {
-            return;
-        }
-        let numbers = 0..self.key_owners().counter_count();
-        let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
-        keys.retain(|key| {
-            is_verified || !self.session.created.borrow().counters_existed.contains_key(key)
-        });
-        let mut concurrency =
-            (self.plan.load.clients as usize).clamp(MIN_INITIAL_CONCURRENCY, MAX_CONCURRENCY);
-        let mut last_response = self.clock.now();
-        for _ in 0..MAX_ATTEMPTS {
-            let count = keys.len();
-            let reads = stream::iter(std::mem::take(&mut keys))
-                .map(|key| async move { (self.read_initial_counter(node, &key).await, key) });
-            let mut reads = pin!(reads.buffer_unordered(concurrency));
-            while let Some((read, key)) = reads.next().await {
-                match read {
-                    Ok(value) => {
-                        last_response = self.clock.now();
-                        if let Some(value) = value.filter(|_| is_verified) {
-                            self.recording
-                                .history
-                                .borrow_mut()
-                                .set_initial_counter_value(&key, value);
-                        }
-                    }
-                    Err(_) if self.clock.now().since(last_response) >= self.plan.load.timeout => {
-                        return;
-                    }
-                    Err(_) => keys.push(key),
-                }
-            }
-            if keys.len() == count {
-                return;
-            }
-            concurrency = concurrency.div_ceil(BACKOFF_FACTOR);
-        }
-    }
-
-    /// Records whether a counter exists, and returns its value if that is a number.
-    pub(crate) async fn read_initial_counter(
-        &self,
-        node: u16,
-        key: &str,
-    ) -> Result<Option<i64>, String> {
-        let (_, found, text) = self.read_key(node, KeyPool::Values, key).await?;
-        self.session
-            .created
-            .borrow_mut()
-            .counters_existed
-            .entry(key.into())
-            .or_insert(found != ObservedValue::Absent);
-        Ok(parse_counter_value(found, text.as_deref()))
-    }
-
     /// Reads back what the run wrote, at most until `stop` resolves. `None` if the plan does not
     /// request the check.
     pub async fn verify_writes(&self, stop: impl Future<Output = ()>) -> Option<ReadBackResult> {
@@ -215,14 +134,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             Ok(nodes) => {
                 let rounds = async {
                     let end = self.read_in_rounds(nodes, &items, &mut progress).await;
-                    // Counters come first, in case the time does not suffice for all.
-                    let (counters, keys): (Vec<_>, Vec<_>) =
-                        items.iter().partition(|item| matches!(item, ReadBackItem::Counter(..)));
-                    Box::pin(self.compare_replicas(
-                        counters.into_iter().chain(keys).map(ReadBackItem::pool_and_key).collect(),
-                        &mut progress.result.replicas,
-                    ))
-                    .await;
+                    let keys = keys_with_counters_first(&items);
+                    Box::pin(self.compare_replicas(keys, &mut progress.result.replicas)).await;
                     end
                 };
                 select(pin!(rounds), limit).await.factor_first().0
@@ -289,7 +202,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     let before =
                         if let ReadBackItemState::Failed(count) = *state { count } else { 0 };
                     *state = ReadBackItemState::Failed(before + 1);
-                    round.failures = round.failures + 1;
+                    round.failures += 1;
                     progress.last_error = Some(error);
                     if self.clock.now().since(last_response) >= self.plan.load.timeout {
                         break;
@@ -297,7 +210,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     continue;
                 }
             };
-            round.responses = round.responses + 1;
+            round.responses += 1;
             last_response = self.clock.now();
             let wrong_reads =
                 if let ReadBackItemState::Unsettled(count) = *state { count } else { 0 };
@@ -395,219 +308,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         known.or_else(|| self.protocol.any_key_reads(pool).find(is_proven))
     }
 
-    /// Reads some written keys one by one, to learn what the load has not shown: where responses
-    /// have the value, and which reads return it.
-    async fn probe_reads(&self, node: u16) {
-        for pool in self.protocol.key_pools() {
-            let known = self.protocol.read_back_operation_index(pool);
-            let is_settled = || match known {
-                Some(op) => {
-                    pool != KeyPool::Values
-                        || !self.must_discover_value_location(op)
-                        || self.recording.history.borrow().value_locations.has_location(op)
-                }
-                None => self.read_back_operation(pool).is_some(),
-            };
-            let candidates =
-                known.map_or_else(|| self.protocol.any_key_reads(pool).collect(), |op| vec![op]);
-            for op in candidates {
-                for key in self.keys_to_probe(pool) {
-                    if is_settled() {
-                        break;
-                    }
-                    let Ok((_, found, _)) = self.read_key_with(op, node, pool, &key).await else {
-                        break;
-                    };
-                    let mut history = self.recording.history.borrow_mut();
-                    if matches!(found, ObservedValue::Value(_))
-                        && history.classify_final_value(pool, &key, found) == ReadVerdict::Allowed
-                    {
-                        history.proven_reads.insert(op);
-                    }
-                }
-            }
-        }
-    }
-
-    /// Keys whose last value is known.
-    fn keys_to_probe(&self, pool: KeyPool) -> Vec<String> {
-        let history = self.recording.history.borrow();
-        let known =
-            history.value_locations.known_keys().filter(|_| pool == KeyPool::Values).cloned();
-        let stored = std::iter::once_with(|| history.ever_stored_keys()).flatten();
-        let stored = stored.filter_map(|(of, key)| (of == pool).then_some(key));
-        known
-            .chain(stored)
-            .filter(|key| self.has_usable_owner((pool, key)))
-            .take(MAX_LOCATION_PROBES)
-            .collect()
-    }
-
-    /// Compares an item with the acknowledged writes, at all these nodes. Also returns how many of
-    /// them responded.
-    ///
-    /// # Errors
-    /// When none of them returned a valid response.
-    async fn verify_item(
-        &self,
-        nodes: &[u16],
-        item: &ReadBackItem,
-    ) -> Result<(ItemVerdict, usize), String> {
-        let (pool, key) = item.pool_and_key();
-        let reads = join_all(nodes.iter().map(|node| self.read_key(*node, pool, key))).await;
-        let mut responses = Vec::<KeyReadResult>::new();
-        let mut error = String::new();
-        for read in reads {
-            match read {
-                // Several nodes may redirect to the same one.
-                Ok((node, ..)) if responses.iter().any(|(other, ..)| *other == node) => {}
-                Ok(read) => responses.push(read),
-                Err(message) => error = message,
-            }
-        }
-        let results = responses.iter().map(|(node, found, text)| match item {
-            ReadBackItem::Key(..) | ReadBackItem::Unstored(..) => {
-                self.evaluate_key(*node, pool, key, *found)
-            }
-            ReadBackItem::Counter(_, counter) => {
-                evaluate_counter(*node, *counter, *found, text.as_deref())
-            }
-        });
-        let severity = |verdict: &ItemVerdict| match verdict {
-            ItemVerdict::Correct(_) => 0,
-            ItemVerdict::Unknown(_) => 1,
-            ItemVerdict::Wrong(..) | ItemVerdict::CounterMismatch(..) => 2,
-        };
-        if self.replica_read_index(pool).is_some() {
-            // Any of these nodes may be the leader. The comparison of replicas reports the others.
-            return results.min_by_key(severity).map(|best| (best, responses.len())).ok_or(error);
-        }
-        let mut results = Vec::from_iter(results);
-        let correct = results
-            .iter()
-            .position(|verdict| severity(verdict) == 0)
-            .map(|index| &responses[index]);
-        // The most serious result counts.
-        results.sort_by_key(|verdict| std::cmp::Reverse(severity(verdict)));
-        let worst = results.into_iter().next().ok_or(error)?;
-        let Some((correct_node, correct_value, _)) = correct else {
-            return Ok((worst, responses.len()));
-        };
-        // If one node has the write, it is not lost, but the nodes disagree.
-        let differing =
-            responses.iter().find(|(_, found, _)| values_differ(*found, *correct_value));
-        let (node, difference) = match (&worst, differing) {
-            (ItemVerdict::Wrong(node, ViolationKind::Missing, _), _) => {
-                (*node, "lacks the key that")
-            }
-            (ItemVerdict::Wrong(node, ViolationKind::Outdated, _), _) => {
-                (*node, "has an older value than")
-            }
-            (ItemVerdict::Correct(_), Some((node, ..))) => (*node, "has another value than"),
-            _ => return Ok((worst, responses.len())),
-        };
-        let message =
-            format!("{} {difference} {} has", self.node_name(node), self.node_name(*correct_node));
-        let verdict = ItemVerdict::Wrong(node, ViolationKind::Differs, message);
-        Ok((verdict, responses.len()))
-    }
-
-    fn evaluate_key(
-        &self,
-        node: u16,
-        pool: KeyPool,
-        key: &str,
-        found: ObservedValue,
-    ) -> ItemVerdict {
-        let (violation, description) =
-            match (self.recording.history.borrow().classify_final_value(pool, key, found), found) {
-                (ReadVerdict::Allowed, _) => return ItemVerdict::Correct(found),
-                (ReadVerdict::Forgotten, _) => {
-                    return ItemVerdict::Unknown(UncheckedReason::HistoryLimit);
-                }
-                (ReadVerdict::Stale(_), ObservedValue::Absent) => {
-                    (ViolationKind::Missing, "the key is absent")
-                }
-                (ReadVerdict::Stale(_), _) => {
-                    (ViolationKind::Outdated, "the key has an older value")
-                }
-                (ReadVerdict::Foreign(_), _) => {
-                    (ViolationKind::Foreign, "the key has a value that this run did not write")
-                }
-                (ReadVerdict::Rejected, _) => {
-                    (ViolationKind::Refused, "the key has a value whose write was refused")
-                }
-            };
-        ItemVerdict::Wrong(node, violation, description.to_string())
-    }
-
-    /// Adds the final result of an item.
-    fn record_item_verdict(
-        &self,
-        result: &mut ReadBackResult,
-        item: &ReadBackItem,
-        verdict: ItemVerdict,
-    ) {
-        let (node, violation, description) = match verdict {
-            ItemVerdict::Correct(found) => {
-                match item {
-                    ReadBackItem::Key(..) => {
-                        result.present += 1;
-                        result.not_compared += u64::from(found == ObservedValue::Present);
-                        result.values_compared +=
-                            u64::from(matches!(found, ObservedValue::Value(_)));
-                    }
-                    ReadBackItem::Counter(..) => result.counters_right += 1,
-                    ReadBackItem::Unstored(..) => {}
-                }
-                return;
-            }
-            ItemVerdict::Unknown(reason) => {
-                return result.add_unchecked(item, UncheckedCount::new(reason, 1));
-            }
-            ItemVerdict::Wrong(node, violation, description) => {
-                *match violation {
-                    ViolationKind::Missing => &mut result.missing,
-                    ViolationKind::Outdated => &mut result.outdated,
-                    ViolationKind::Refused => &mut result.rejected,
-                    ViolationKind::Differs => &mut result.differs,
-                    _ => &mut result.foreign,
-                } += 1;
-                (node, violation, description)
-            }
-            ItemVerdict::CounterMismatch(node, difference, description) if difference < 0 => {
-                result.counters_low += 1;
-                result.increments_lost += difference.unsigned_abs();
-                (node, ViolationKind::CounterLow, description)
-            }
-            ItemVerdict::CounterMismatch(node, difference, description) => {
-                result.counters_high += 1;
-                result.increments_extra += difference.unsigned_abs();
-                (node, ViolationKind::CounterHigh, description)
-            }
-        };
-        let start = self.recording.windows.get().start;
-        let (pool, key) = item.pool_and_key();
-        let op = self.read_back_operation(pool);
-        let mut history = self.recording.history.borrow_mut();
-        let acknowledged = match violation {
-            ViolationKind::Refused => None,
-            _ => history.last_acknowledged_write(pool, key),
-        };
-        history.findings.add_finding(ConsistencyFinding {
-            violation,
-            key: key.to_string(),
-            op: op.unwrap_or_default() as u8,
-            node,
-            client: None,
-            at_us: self.clock.now().since(start).0,
-            stale_us: None,
-            description,
-            acknowledged,
-            is_allowed: false,
-        });
-    }
-
     /// Reads a key at a node.
     ///
     /// # Errors
@@ -640,7 +340,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let value = exchange.success_text().and_then(|text| self.extract_value(op, key, text));
         match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
-            Some(found) => Ok((exchange.node, found, value)),
+            Some(found) => Ok(KeyReadResult { node: exchange.node, found, text: value }),
             None => Err(self.error_message(&request, &exchange)),
         }
     }
@@ -688,10 +388,11 @@ impl ReadBackResult {
     }
 }
 
-impl ItemVerdict {
-    fn is_wrong(&self) -> bool {
-        matches!(self, ItemVerdict::Wrong(..) | ItemVerdict::CounterMismatch(..))
-    }
+/// The order in which replicas are compared, in case the time does not suffice for all items.
+fn keys_with_counters_first(items: &[ReadBackItem]) -> Vec<(KeyPool, &str)> {
+    let (counters, keys): (Vec<_>, Vec<_>) =
+        items.iter().partition(|item| matches!(item, ReadBackItem::Counter(..)));
+    counters.into_iter().chain(keys).map(ReadBackItem::pool_and_key).collect()
 }
 
 /// Whether two nodes have different values.
@@ -700,36 +401,6 @@ pub(super) fn values_differ(a: ObservedValue, b: ObservedValue) -> bool {
         (ObservedValue::Value(a), ObservedValue::Value(b)) => a != b,
         (a, b) => (a == ObservedValue::Absent) != (b == ObservedValue::Absent),
     }
-}
-
-/// Compares a counter with the increments of the run.
-fn evaluate_counter(
-    node: u16,
-    counter: CounterHistory,
-    found: ObservedValue,
-    text: Option<&str>,
-) -> ItemVerdict {
-    let (Some(before), Some(now)) = (counter.before, parse_counter_value(found, text)) else {
-        return ItemVerdict::Unknown(UncheckedReason::NotANumber);
-    };
-    let increase = now.saturating_sub(before);
-    let min_increase = i64::try_from(counter.acknowledged).unwrap_or(i64::MAX);
-    let uncertain = counter.unacknowledged.saturating_add(counter.inherited);
-    let max_increase = min_increase.saturating_add(i64::try_from(uncertain).unwrap_or(i64::MAX));
-    let difference = increase - increase.clamp(min_increase, max_increase);
-    if difference == 0 {
-        return ItemVerdict::Correct(found);
-    }
-    let unacknowledged_note = if counter.unacknowledged > 0 {
-        format!(", {} more were sent without a response", counter.unacknowledged)
-    } else {
-        String::new()
-    };
-    let description = format!(
-        "rose by {increase}; {} increments were acknowledged{unacknowledged_note}",
-        counter.acknowledged
-    );
-    ItemVerdict::CounterMismatch(node, difference, description)
 }
 
 /// The value of a counter, or 0 if it does not exist yet.

@@ -17,6 +17,35 @@ use crate::run_state::SharedRunState;
 /// A node is left out for the rest of a round after this many failed reads in a row.
 const MAX_CONSECUTIVE_FAILURES: u32 = 8;
 
+/// A key whose copies are compared.
+#[derive(Clone, Copy)]
+struct ComparedKey<'a> {
+    /// Index of the node-local read.
+    op: usize,
+    pool: KeyPool,
+    key: &'a str,
+    /// The node whose copy differed in an earlier round.
+    suspect: Option<u16>,
+}
+
+/// The copy that differs from the most others, and one of those others.
+struct Divergence<'a> {
+    outlier: &'a KeyReadResult,
+    other: &'a KeyReadResult,
+}
+
+fn find_divergence(copies: &[KeyReadResult]) -> Option<Divergence<'_>> {
+    let outlier = copies.iter().max_by_key(|copy| {
+        copies.iter().filter(|other| values_differ(copy.found, other.found)).count()
+    })?;
+    let other = copies.iter().find(|other| values_differ(outlier.found, other.found))?;
+    Some(Divergence { outlier, other })
+}
+
+fn has_copy_of(copies: &[KeyReadResult], node: u16) -> bool {
+    copies.iter().any(|copy| copy.node == node)
+}
+
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(super) fn replica_read_index(&self, pool: KeyPool) -> Option<usize> {
         self.protocol.local_read_index(pool).filter(|_| {
@@ -31,10 +60,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         keys: Vec<(KeyPool, &str)>,
         result: &mut Option<ReplicaComparison>,
     ) {
-        // With each key, the node that has differed.
-        let mut pending = Vec::from_iter(keys.into_iter().filter_map(|(pool, key)| {
-            Some(((self.replica_read_index(pool)?, pool, key), None::<u16>))
-        }));
+        let mut pending = Vec::new();
+        for (pool, key) in keys {
+            if let Some(op) = self.replica_read_index(pool) {
+                pending.push(ComparedKey { op, pool, key, suspect: None });
+            }
+        }
         if pending.is_empty() {
             return;
         }
@@ -45,7 +76,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .filter(|node| !nodes.contains(node))
                 .map(|node| self.node_name(node)),
         );
-        // They have no copy of their own.
+        // Nodes that are no members have no copy of their own.
         nodes.retain(|node| self.routing.leader_cache.is_member(*node));
         let settled_at = self.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
         while nodes.len() > 1 {
@@ -53,36 +84,15 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let failures = &RefCell::new(BTreeMap::from_iter(nodes.iter().map(|node| (*node, 0))));
             let due = std::mem::take(&mut pending)
                 .into_iter()
-                .filter(|(_, suspect)| suspect.is_some() || self.clock.now() < settled_at);
+                .filter(|item| item.suspect.is_some() || self.clock.now() < settled_at);
             let mut reads = stream::iter(due)
-                .map(|(item, suspect)| async move {
-                    (item, suspect, self.read_replicas(item, failures).await)
-                })
+                .map(|item| async move { (item, self.read_replicas(item, failures).await) })
                 .buffer_unordered(self.unmeasured_concurrency().div_ceil(nodes.len()));
-            while let Some((item, suspect, copies)) = reads.next().await {
-                let is_missing = |node: &u16| copies.iter().all(|copy| copy.0 != *node);
-                result.unreachable.extend(
-                    nodes.iter().copied().filter(is_missing).map(|node| self.node_name(node)),
-                );
-                let differing = |copy: &KeyReadResult| {
-                    Vec::from_iter(copies.iter().filter(|other| values_differ(copy.1, other.1)))
-                };
-                let outlier = copies
-                    .iter()
-                    .max_by_key(|copy| differing(copy).len())
-                    .and_then(|copy| Some((copy, *differing(copy).first()?)));
-                result.unconfirmed -= u64::from(suspect.is_some());
-                if let Some((outlier, other)) = outlier.filter(|_| is_final) {
-                    result.different += 1;
-                    self.record_divergence(item, outlier, other);
-                } else if let Some(node) = outlier
-                    .map(|(copy, _)| copy.0)
-                    .or(suspect.filter(|node| is_missing(node) || copies.len() < 2))
-                {
-                    result.unconfirmed += 1;
-                    pending.push((item, Some(node)));
-                } else {
-                    result.equal += u64::from(copies.len() > 1);
+            while let Some((item, copies)) = reads.next().await {
+                let silent = nodes.iter().filter(|node| !has_copy_of(&copies, **node));
+                result.unreachable.extend(silent.map(|node| self.node_name(*node)));
+                if let Some(suspect) = self.compare_copies(item, &copies, is_final, result) {
+                    pending.push(ComparedKey { suspect: Some(suspect), ..item });
                 }
             }
             if is_final || pending.is_empty() {
@@ -92,9 +102,40 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
+    /// Counts a key in `result`. If it has to be read again, returns the node that may be behind.
+    fn compare_copies(
+        &self,
+        item: ComparedKey<'_>,
+        copies: &[KeyReadResult],
+        is_final: bool,
+        result: &mut ReplicaComparison,
+    ) -> Option<u16> {
+        if item.suspect.is_some() {
+            result.unconfirmed -= 1;
+        }
+        let is_comparison = copies.len() > 1;
+        let suspect = match find_divergence(copies) {
+            Some(divergence) if is_final => {
+                result.different += 1;
+                self.record_divergence(item, &divergence);
+                return None;
+            }
+            Some(divergence) => Some(divergence.outlier.node),
+            // Only a comparison that includes a suspect clears it.
+            None => item.suspect.filter(|node| !(is_comparison && has_copy_of(copies, *node))),
+        };
+        if suspect.is_some() {
+            result.unconfirmed += 1;
+        } else if is_comparison {
+            result.equal += 1;
+        }
+        suspect
+    }
+
+    /// `failures` has the number of each node's failed reads in a row.
     async fn read_replicas(
         &self,
-        (op, pool, key): (usize, KeyPool, &str),
+        ComparedKey { op, pool, key, .. }: ComparedKey<'_>,
         failures: &RefCell<BTreeMap<u16, u32>>,
     ) -> Vec<KeyReadResult> {
         let nodes = Vec::from_iter(
@@ -107,7 +148,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let read = |node: u16| async move {
             // A redirected read shows another node's copy.
             let copy =
-                self.read_key_with(op, node, pool, key).await.ok().filter(|copy| copy.0 == node);
+                self.read_key_with(op, node, pool, key).await.ok().filter(|copy| copy.node == node);
             failures
                 .borrow_mut()
                 .entry(node)
@@ -117,29 +158,27 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         join_all(nodes.into_iter().map(read)).await.into_iter().flatten().collect()
     }
 
-    fn record_divergence(
-        &self,
-        (op, _, key): (usize, KeyPool, &str),
-        outlier: &KeyReadResult,
-        other: &KeyReadResult,
-    ) {
-        let [a, b] = [outlier, other].map(|(node, _, text)| {
-            self.node_name(*node)
-                + &text
-                    .as_ref()
-                    .and_then(|text| text.parse::<i32>().ok())
-                    .map(|count| format!(" ({count})"))
-                    .unwrap_or_default()
-        });
+    /// The node's name, and its value if that is a counter's: `node2 (17)`.
+    fn label_for_copy(&self, copy: &KeyReadResult) -> String {
+        let name = self.node_name(copy.node);
+        match copy.text.as_ref().and_then(|text| text.parse::<i32>().ok()) {
+            Some(count) => format!("{name} ({count})"),
+            None => name,
+        }
+    }
+
+    fn record_divergence(&self, item: ComparedKey<'_>, divergence: &Divergence<'_>) {
+        let outlier = self.label_for_copy(divergence.outlier);
+        let other = self.label_for_copy(divergence.other);
         self.recording.history.borrow_mut().findings.add_finding(ConsistencyFinding {
             violation: ViolationKind::Differs,
-            key: key.into(),
-            op: op as u8,
-            node: outlier.0,
+            key: item.key.into(),
+            op: item.op as u8,
+            node: divergence.outlier.node,
             client: None,
             at_us: self.clock.now().since(self.recording.windows.get().start).0,
             stale_us: None,
-            description: format!("{a} and {b} still have different values"),
+            description: format!("{outlier} and {other} still have different values"),
             acknowledged: None,
             is_allowed: false,
         });

@@ -76,6 +76,32 @@ pub struct ConnectionFinding {
     pub advice: String,
 }
 
+impl ConnectionFinding {
+    fn good(subject: &str) -> ConnectionFinding {
+        ConnectionFinding {
+            grade: FindingSeverity::Good,
+            subject: subject.into(),
+            advice: String::new(),
+        }
+    }
+
+    fn limited(subject: &str, advice: impl Into<String>) -> ConnectionFinding {
+        ConnectionFinding {
+            grade: FindingSeverity::Limited,
+            subject: subject.into(),
+            advice: advice.into(),
+        }
+    }
+
+    fn bad(subject: &str, advice: impl Into<String>) -> ConnectionFinding {
+        ConnectionFinding {
+            grade: FindingSeverity::Bad,
+            subject: subject.into(),
+            advice: advice.into(),
+        }
+    }
+}
+
 /// The connection check's results for one node.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct NodeConnectionCheck {
@@ -88,82 +114,79 @@ pub struct NodeConnectionCheck {
 impl AddressProbeResult {
     /// The findings, in the order in which a user would fix them.
     pub fn findings(&self) -> Vec<ConnectionFinding> {
-        let finding = |grade, label: &str, advice: String| ConnectionFinding {
-            grade,
-            subject: label.into(),
-            advice,
-        };
+        let mut findings = Vec::new();
+        if self.reachable || self.readable {
+            findings.push(ConnectionFinding::good("reachable"));
+        }
         if !self.readable {
-            let mut findings = Vec::new();
-            if self.reachable {
-                findings.push(finding(FindingSeverity::Good, "reachable", String::new()));
-            }
-            let (label, advice) = self.diagnose_unreadable_response();
-            findings.push(finding(FindingSeverity::Bad, label, advice));
+            let (subject, advice) = self.diagnose_unreadable_response();
+            findings.push(ConnectionFinding::bad(subject, advice));
             return findings;
         }
-        let mut findings = vec![finding(FindingSeverity::Good, "reachable", String::new())];
-        findings.extend(
-            (!self.is_native).then(|| finding(FindingSeverity::Good, "CORS", String::new())),
-        );
-        if let Some(to) = &self.redirects_to {
-            findings.push(finding(FindingSeverity::Limited, "redirects", self.redirect_advice(to)));
+
+        if !self.is_native {
+            findings.push(ConnectionFinding::good("CORS"));
         }
-        if let Some(waited) = self.waited_us {
-            let waited = Micros(waited);
+        if let Some(to) = &self.redirects_to {
+            findings.push(ConnectionFinding::limited("redirects", self.redirect_advice(to)));
+        }
+        if let Some(waited) = self.waited_us.map(Micros) {
             let advice = format!(
                 "One of a few small requests got no response within {waited}, the plan's timeout: \
                  is the node overloaded, or the timeout short?"
             );
-            findings.push(finding(FindingSeverity::Limited, "slow", advice));
+            findings.push(ConnectionFinding::limited("slow", advice));
         }
-        match self.status {
-            Some(401 | 403) if self.has_login => {}
-            Some(401 | 403) if self.redirects_to.is_some() => findings.push(finding(
-                FindingSeverity::Bad,
+        findings.extend(self.status_finding());
+        if !self.is_native {
+            findings.push(self.timing_finding());
+        }
+        findings
+    }
+
+    /// What is wrong with the response to the status request.
+    fn status_finding(&self) -> Option<ConnectionFinding> {
+        let finding = match self.status? {
+            401 | 403 if self.has_login => return None,
+            401 | 403 if self.redirects_to.is_some() => ConnectionFinding::bad(
                 "not authorized",
-                "The API key is not sent to the target of a redirect.".into(),
-            )),
-            Some(401 | 403) => findings.push(finding(
-                FindingSeverity::Bad,
+                "The API key is not sent to the target of a redirect.",
+            ),
+            401 | 403 => ConnectionFinding::bad(
                 "not authorized",
-                "The node requires a valid API key: type it into the API key field.".into(),
-            )),
-            Some(status) if status >= 500 => findings.push(finding(
-                FindingSeverity::Bad,
+                "The node requires a valid API key: type it into the API key field.",
+            ),
+            status @ 500.. => ConnectionFinding::bad(
                 &format!("HTTP {status}"),
-                "The node responds but can't serve requests: does the cluster have a leader?"
-                    .into(),
-            )),
-            Some(status @ 300..=399) if self.redirects_to.is_none() => findings.push(finding(
-                FindingSeverity::Bad,
+                "The node responds but can't serve requests: does the cluster have a leader?",
+            ),
+            status @ 300..=399 if self.redirects_to.is_none() => ConnectionFinding::bad(
                 "redirects",
                 format!(
                     "It responds with {status} but gives no redirect target: “curl -i {}{}” shows \
                      it. Give this node an address that does not redirect.",
                     self.url, self.path
                 ),
-            )),
-            Some(_) if !self.protocol_fits => findings.push(finding(
-                FindingSeverity::Bad,
+            ),
+            _ if !self.protocol_fits => ConnectionFinding::bad(
                 "another protocol",
                 "The status response does not match the selected protocol: check the address, the \
-                 port and the protocol."
-                    .into(),
-            )),
-            _ => {}
-        }
-        if self.is_native {
-            return findings;
-        }
+                 port and the protocol.",
+            ),
+            _ => return None,
+        };
+        Some(finding)
+    }
+
+    fn timing_finding(&self) -> ConnectionFinding {
         if self.timing_header {
-            findings.push(finding(FindingSeverity::Good, "timing header", String::new()));
-        } else {
-            let advice = "No “Timing-Allow-Origin: *”: service times use JavaScript timing and \
-                 include browser overhead. Let the node (or a proxy) send it on every response.";
-            findings.push(finding(FindingSeverity::Limited, "JavaScript timing", advice.into()));
+            return ConnectionFinding::good("timing header");
         }
-        findings
+        ConnectionFinding::limited(
+            "JavaScript timing",
+            "No “Timing-Allow-Origin: *”: service times use JavaScript timing and include browser \
+             overhead. Let the node (or a proxy) send it on every response.",
+        )
     }
 
     /// The worst grade of the findings.

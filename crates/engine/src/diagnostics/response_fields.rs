@@ -12,6 +12,8 @@ const MAX_FIELDS: usize = 60;
 const MAX_VALUE_CHARS: usize = 80;
 /// Shorter texts are not masked, except in a login's response, where any text may be the token.
 const MIN_TOKEN_CHARS: usize = 8;
+/// Masking ends at this length, because each replacement copies the whole text.
+const MAX_MASKED_TEXT_BYTES: usize = 65_536;
 const MASK: &str = "••••••";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,46 +32,63 @@ pub(super) fn list_response_fields(
     is_login: bool,
     mask: MaskFn,
 ) -> Vec<ResponseField> {
-    let mut fields: Vec<_> = headers
-        .iter()
-        .map(|(name, value)| {
-            (CaptureSpec::Header(name.clone()), value.clone(), is_secret_name(name))
-        })
-        .collect();
-    let json = fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| match text.trim() {
+    let mut list = FieldList { fields: Vec::new(), is_login, mask };
+    for (name, value) in headers {
+        list.add(CaptureSpec::Header(name.clone()), value, is_secret_name(name));
+    }
+    list.add_json(String::new(), "", &parse_body(text));
+    list.fields
+}
+
+/// A body that is not JSON counts as a string if it is a single word.
+fn parse_body(text: &str) -> Value {
+    fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| match text.trim() {
         word if word.is_empty() || word.contains(char::is_whitespace) => Value::Null,
         word => word.into(),
-    });
-    let mut pending = vec![(String::new(), "", &json)];
-    while let Some((pointer, name, value)) = pending.pop().filter(|_| fields.len() < MAX_FIELDS) {
+    })
+}
+
+struct FieldList<'a> {
+    fields: Vec<ResponseField>,
+    is_login: bool,
+    mask: MaskFn<'a>,
+}
+
+impl FieldList<'_> {
+    fn add(&mut self, place: CaptureSpec, text: &str, is_secret: bool) {
+        let text =
+            if is_secret { MASK.into() } else { masked_excerpt(text, MAX_VALUE_CHARS, self.mask) };
+        self.fields.push(ResponseField { place, text, is_secret });
+    }
+
+    /// `name` is that of the innermost member that contains the value. The parser limits the depth.
+    fn add_json(&mut self, pointer: String, name: &str, value: &Value) {
+        if self.fields.len() >= MAX_FIELDS {
+            return;
+        }
         match value {
-            Value::Object(members) => pending.extend(members.iter().rev().map(|(name, value)| {
-                (
-                    format!("{pointer}/{}", name.replace('~', "~0").replace('/', "~1")),
-                    name.as_str(),
-                    value,
-                )
-            })),
-            Value::Array(items) => {
-                pending.extend(items.first().map(|item| (format!("{pointer}/*"), name, item)));
+            Value::Object(members) => {
+                for (name, member) in members {
+                    // RFC 6901.
+                    let escaped = name.replace('~', "~0").replace('/', "~1");
+                    self.add_json(format!("{pointer}/{escaped}"), name, member);
+                }
             }
-            Value::String(text) => fields.push((
-                CaptureSpec::Pointer(pointer),
-                text.clone(),
-                looks_like_token(name, text) || is_login,
-            )),
+            Value::Array(items) => {
+                if let Some(first) = items.first() {
+                    self.add_json(format!("{pointer}/*"), name, first);
+                }
+            }
+            Value::String(text) => {
+                let is_secret = self.is_login || looks_like_token(name, text);
+                self.add(CaptureSpec::Pointer(pointer), text, is_secret);
+            }
             Value::Number(number) => {
-                fields.push((CaptureSpec::Pointer(pointer), number.to_string(), false));
+                self.add(CaptureSpec::Pointer(pointer), &number.to_string(), false)
             }
             Value::Null | Value::Bool(_) => {}
         }
     }
-    let field = |(place, text, is_secret): (CaptureSpec, String, bool)| {
-        let text =
-            if is_secret { MASK.into() } else { masked_excerpt(&text, MAX_VALUE_CHARS, mask) };
-        ResponseField { place, text, is_secret }
-    };
-    fields.into_iter().map(field).collect()
 }
 
 /// A JSON Web Token begins with `eyJ`.
@@ -84,7 +103,7 @@ pub(super) fn mask_secret_fields(text: &str) -> String {
         fwit_plan::json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.trim().into());
     let mut masked = text.to_string();
     let mut pending = vec![("", &json)];
-    while let Some((name, value)) = pending.pop().filter(|_| masked.len() < 65_536) {
+    while let Some((name, value)) = pending.pop().filter(|_| masked.len() < MAX_MASKED_TEXT_BYTES) {
         match value {
             Value::Object(members) => {
                 pending.extend(members.iter().map(|(name, value)| (name.as_str(), value)));

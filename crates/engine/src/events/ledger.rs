@@ -73,6 +73,7 @@ struct SubscriberState {
 
 #[derive(Clone, Debug, Default)]
 struct ReceivedEvents {
+    /// One bit per sequence number.
     received_bits: Vec<u64>,
     highest_seq: u64,
     counts: DeliveryCounts,
@@ -224,19 +225,10 @@ impl EventDeliveryLedger {
             self.subscribers.get_mut(subscriber).and_then(|s| s.seen.get_mut(publisher as usize));
         // An event that this run did not publish is ignored, and must not use memory.
         let Some(seen) = seen.filter(|_| (1..=published).contains(&seq)) else { return false };
-        let word = (seq / 64) as usize;
-        let bit = 1_u64 << (seq % 64);
-        if seen.received_bits.len() <= word {
-            seen.received_bits.resize(word + 1, 0);
-        }
-        if seen.received_bits[word] & bit != 0 {
-            seen.counts.duplicates += 1;
+        if !seen.insert(seq) {
             return false;
         }
-        seen.received_bits[word] |= bit;
-        seen.counts.received += 1;
-        seen.counts.reordered += u64::from(seq < seen.highest_seq);
-        seen.highest_seq = seen.highest_seq.max(seq);
+
         if let Some(s) = self.subscribers.get_mut(subscriber) {
             s.end_subscribe_grace(now);
             // A stream that has resumed has caught up when an event from after the gap arrives.
@@ -261,19 +253,17 @@ impl EventDeliveryLedger {
         else {
             return DeliveryCounts::default();
         };
-        let due = |p: &PublishStatus| matches!(p, PublishStatus::Acknowledged(at) if s.first_opened_at.is_some_and(|from| *at >= from));
-        let lost = |(seq, p): &(u64, &PublishStatus)| due(p) && !seen.contains(*seq);
-        let mut all = 0;
-        let mut missed = 0;
-        let mut overdue = 0;
-        for (_, publishing) in (state.settled + 1..).zip(&state.pending).filter(lost) {
-            all += 1;
-            if let PublishStatus::Acknowledged(at) = publishing {
-                missed += u64::from(s.was_interrupted_at(*at));
-                overdue += u64::from(s.is_overdue(*at, now, self.timeout));
+        let mut counts = seen.counts;
+        for (seq, status) in (state.settled + 1..).zip(&state.pending) {
+            let PublishStatus::Acknowledged(sent) = *status else { continue };
+            let is_expected = s.first_opened_at.is_some_and(|opened| sent >= opened);
+            if is_expected && !seen.contains(seq) {
+                counts.lost += 1;
+                counts.missed += u64::from(s.was_interrupted_at(sent));
+                counts.overdue += u64::from(s.is_overdue(sent, now, self.timeout));
             }
         }
-        DeliveryCounts { lost: all, missed, overdue, ..seen.counts }
+        counts
     }
 
     /// A subscriber's counts for all publishers.
@@ -376,6 +366,23 @@ impl SubscriberState {
 }
 
 impl ReceivedEvents {
+    /// Counts an event. Returns `false` for a duplicate.
+    fn insert(&mut self, seq: u64) -> bool {
+        if self.contains(seq) {
+            self.counts.duplicates += 1;
+            return false;
+        }
+        let word = (seq / 64) as usize;
+        if self.received_bits.len() <= word {
+            self.received_bits.resize(word + 1, 0);
+        }
+        self.received_bits[word] |= 1 << (seq % 64);
+        self.counts.received += 1;
+        self.counts.reordered += u64::from(seq < self.highest_seq);
+        self.highest_seq = self.highest_seq.max(seq);
+        true
+    }
+
     fn contains(&self, seq: u64) -> bool {
         self.received_bits.get((seq / 64) as usize).is_some_and(|w| w & (1 << (seq % 64)) != 0)
     }

@@ -3,10 +3,12 @@
 
 use std::rc::Rc;
 
-use fwit_plan::protocol::{EventStreamKind, StreamPosition};
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{EventStreamKind, EventSubscription, StreamPosition};
 use fwit_quantities::units::Micros;
 
 use crate::environment::{Clock, EventStream, EventStreamItem, Transport, TransportError};
+use crate::identity::authenticator::Authenticator;
 use crate::request::error_message::extract_stream_error;
 use crate::run_state::SharedRunState;
 
@@ -15,11 +17,21 @@ const RECONNECT_DELAY: Micros = Micros(500_000);
 /// Shortest interval between long polls whose responses have nothing new. This limits the load on
 /// nodes that answer immediately.
 const MIN_IDLE_POLL_INTERVAL: Micros = Micros(1_000_000);
+/// The HTTP status for a position that the node no longer has.
+const GONE: u16 = 410;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The node that a subscriber listens at.
     pub fn subscriber_node(&self, subscriber: usize) -> usize {
         subscriber % self.plan.cluster.nodes.len().max(1)
+    }
+
+    /// The subscribers of a node use its addresses in turn.
+    fn subscriber_address(&self, subscriber: usize) -> Option<usize> {
+        let topology = self.routing.topology.borrow();
+        let addresses = &topology.nodes.get(self.subscriber_node(subscriber))?.addresses;
+        let turn = subscriber / self.plan.cluster.nodes.len().max(1);
+        addresses.get(turn % addresses.len().max(1)).copied()
     }
 
     /// Records that a node was paused or did not respond from `since` until now, so its subscribers
@@ -54,74 +66,41 @@ pub async fn run_subscriber<T: Transport, C: Clock>(
     // Events may be private, so all subscribers listen to those of the first identity.
     let auth = shared.auth_for(shared.identities.of_client(0));
     auth.wait_until_ready().await;
-    let subscription =
-        || shared.protocol.subscription(&shared.workload.topic, auth.subscription_key().as_deref());
-    let Some(stream) = subscription() else { return };
+    let Some(stream) =
+        shared.protocol.subscription(&shared.workload.topic, auth.subscription_key().as_deref())
+    else {
+        return;
+    };
     // The stream's URL can contain the API key, so only the plan's own nodes are used.
-    let nodes = &shared.plan.cluster.nodes;
-    let node_index = shared.subscriber_node(subscriber);
-    let Some(node) = nodes.get(node_index) else { return };
-    let addresses =
-        shared.routing.topology.borrow().nodes.get(node_index).map(|n| n.addresses.clone());
-    let address = addresses
-        .filter(|_| shared.protocol.stream_occupies_connection() || auth.stream_needs_http());
-    let address = address.and_then(|l| l.get(subscriber / nodes.len() % l.len().max(1)).copied());
-    let mut position = None;
-    let mut position_time = Micros::ZERO;
+    let Some(node) = shared.plan.cluster.nodes.get(shared.subscriber_node(subscriber)) else {
+        return;
+    };
+    // A stream that is not a WebSocket uses one of an address's connections while it is open.
+    let needs_connection = shared.protocol.stream_occupies_connection() || auth.stream_needs_http();
+    let address = shared.subscriber_address(subscriber).filter(|_| needs_connection);
+
+    let mut reader = SubscriptionReader {
+        shared: &shared,
+        auth: &auth,
+        subscriber,
+        is_long_poll: stream.kind == EventStreamKind::Poll,
+        position: None,
+        position_time: Micros::ZERO,
+        is_position_expired: false,
+        has_progress: false,
+        error: None,
+    };
     loop {
-        // A stream that is not a WebSocket uses one of the address's connections while it is open.
         let mut url = node.url.clone();
         let mut permit = None;
         if let Some(address) = address {
             permit = Some(shared.routing.permits.acquire_with_priority(address).await);
             url.clone_from(&shared.routing.topology.borrow().addresses[address].url);
         }
-        let is_long_poll = stream.kind == EventStreamKind::Poll;
-        let mut reader = SubscriptionReader {
-            shared: &shared,
-            subscriber,
-            is_long_poll,
-            position,
-            position_time,
-            is_position_expired: false,
-            has_progress: false,
-            error: None,
-        };
-        let reason = loop {
-            let after = reader.position.as_ref().and_then(|p| {
-                shared.protocol.resumed_subscription(
-                    &shared.workload.topic,
-                    auth.subscription_key().as_deref(),
-                    p,
-                )
-            });
-            let requested_at = shared.clock.now();
-            let Some(current) = after.or_else(subscription) else { return };
-            let events =
-                shared.transport.subscribe(&url, &auth.authorize_subscription(&url, current));
-            match reader.read_until_end(requested_at, events).await {
-                StreamEnd::Interrupted(reason) => match reader.error.take() {
-                    Some(error) => break format!("{reason}, after the error “{error}”"),
-                    None => break reason,
-                },
-                StreamEnd::PollCompleted if std::mem::take(&mut reader.has_progress) => {}
-                StreamEnd::PollCompleted => {
-                    shared.clock.sleep_until(requested_at + MIN_IDLE_POLL_INTERVAL).await;
-                }
-            }
-        };
-        position = reader.position;
-        position_time = reader.position_time;
-        if reader.is_position_expired && position.take().is_some() {
-            // The node no longer has the events since then, including those that were in flight.
-            let from = position_time - shared.plan.load.timeout;
-            shared.recording.ledger.borrow_mut().excuse_losses(
-                subscriber,
-                from,
-                shared.clock.now() + RECONNECT_DELAY,
-            );
-        }
+        let Some(reason) = reader.listen_until_interrupted(&url).await else { return };
+        reader.forget_expired_position();
         drop(permit);
+
         shared.recording.ledger.borrow_mut().record_stream_error(
             subscriber,
             reason,
@@ -142,6 +121,7 @@ enum StreamEnd {
 /// Reads a subscriber's stream, and tracks what it has received.
 struct SubscriptionReader<'a, T: Transport, C: Clock> {
     shared: &'a SharedRunState<T, C>,
+    auth: &'a Authenticator<'a, T, C>,
     subscriber: usize,
     is_long_poll: bool,
     /// The position in its stream, if it can continue from there.
@@ -157,6 +137,52 @@ struct SubscriptionReader<'a, T: Transport, C: Clock> {
 }
 
 impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
+    /// Opens a stream, or one long poll after another. Returns the reason for the interruption, or
+    /// `None` if the protocol has no subscription.
+    async fn listen_until_interrupted(&mut self, url: &BaseUrl) -> Option<String> {
+        let shared = self.shared;
+        self.has_progress = false;
+        loop {
+            let subscription = self.next_subscription()?;
+            let requested_at = shared.clock.now();
+            let events = shared
+                .transport
+                .subscribe(url, &self.auth.authorize_subscription(url, subscription));
+            if let StreamEnd::Interrupted(reason) = self.read_until_end(requested_at, events).await
+            {
+                return Some(match self.error.take() {
+                    Some(error) => format!("{reason}, after the error “{error}”"),
+                    None => reason,
+                });
+            }
+            if !std::mem::take(&mut self.has_progress) {
+                shared.clock.sleep_until(requested_at + MIN_IDLE_POLL_INTERVAL).await;
+            }
+        }
+    }
+
+    /// Continues at the last position, if there is one and the protocol can do that.
+    fn next_subscription(&self) -> Option<EventSubscription> {
+        let protocol = &self.shared.protocol;
+        let topic = &self.shared.workload.topic;
+        let key = self.auth.subscription_key();
+        let resumed = self
+            .position
+            .as_ref()
+            .and_then(|position| protocol.resumed_subscription(topic, key.as_deref(), position));
+        resumed.or_else(|| protocol.subscription(topic, key.as_deref()))
+    }
+
+    fn forget_expired_position(&mut self) {
+        let shared = self.shared;
+        if std::mem::take(&mut self.is_position_expired) && self.position.take().is_some() {
+            // The node no longer has the events since then, including those that were in flight.
+            let from = self.position_time - shared.plan.load.timeout;
+            let until = shared.clock.now() + RECONNECT_DELAY;
+            shared.recording.ledger.borrow_mut().excuse_losses(self.subscriber, from, until);
+        }
+    }
+
     async fn read_until_end(&mut self, requested_at: Micros, mut events: T::Events) -> StreamEnd {
         let shared = self.shared;
         let resumes = self.position.is_some();
@@ -204,7 +230,7 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
                     return StreamEnd::PollCompleted;
                 }
                 Err(reason) => {
-                    self.is_position_expired = reason == TransportError::StreamRefused(410);
+                    self.is_position_expired = reason == TransportError::StreamRefused(GONE);
                     return StreamEnd::Interrupted(shared.session.mask(&reason.to_string()));
                 }
             }
@@ -213,7 +239,8 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
 
     fn update_position(&mut self, position: Option<StreamPosition>) {
         if position != self.position {
-            (self.has_progress, self.position_time) = (true, self.shared.clock.now());
+            self.has_progress = true;
+            self.position_time = self.shared.clock.now();
         }
         self.position = position;
     }
@@ -241,5 +268,5 @@ impl<T: Transport, C: Clock> SubscriptionReader<'_, T, C> {
 fn is_gone_status(message: &str) -> bool {
     let json: serde_json::Value =
         fwit_plan::json::parse_json(message.as_bytes()).unwrap_or_default();
-    json["object"]["code"] == 410 || json["error"]["code"] == 410
+    json["object"]["code"] == GONE || json["error"]["code"] == GONE
 }

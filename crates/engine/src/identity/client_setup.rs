@@ -39,8 +39,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         steps
     }
 
-    /// Sets up the clients that no earlier period has. After a failure or a stop, no further request
-    /// is sent, but those in flight end, so that the teardown knows what they have created.
+    /// Sets up the clients that no earlier period has. After a failure or a stop, no further
+    /// request is sent, but those in flight end, so that the teardown knows what they have created.
     pub(crate) async fn set_up_clients(&self, is_stopped: &dyn Fn() -> bool) -> Result<(), String> {
         let pending =
             Vec::from_iter(self.identities.clients.iter().filter(|client| !client.is_set_up.get()));
@@ -114,7 +114,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// A client's own node if possible, because a session may exist only there.
     pub(super) fn node_for_steps(&self, client: &Identity, nodes: &[u16]) -> u16 {
         let home = home_node(&self.plan, client.index());
-        nodes.first().copied().filter(|_| !nodes.contains(&home)).unwrap_or(home)
+        if nodes.contains(&home) { home } else { nodes.first().copied().unwrap_or(home) }
     }
 
     /// Keeps the values that a step of a client has captured.
@@ -206,7 +206,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut last_success = self.clock.now();
         while let Some(ended) = teardowns.next().await {
             match ended {
-                Ok(()) => (done, last_success) = (done + 1, self.clock.now()),
+                Ok(()) => {
+                    done += 1;
+                    last_success = self.clock.now();
+                }
                 Err(error) => last_error = Some(error),
             }
             self.session.progress.set(Some(Progress {
@@ -229,13 +232,18 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// A note for each data file that has fewer rows than there are clients.
     pub fn describe_repeated_rows(&self) -> Vec<String> {
         let clients = u64::from(self.identities.owner_count());
-        let names = self.plan.data.iter().filter(|(_, entry)| entry.order == RowOrder::PerClient);
-        let describe = |(name, _): (&String, _)| {
-            let rows = self.session.inputs.file(name)?.table.as_ref()?.row_count() as u64;
-            let [rows_text, clients_text] = [(rows, "row"), (clients, "client")]
-                .map(|(count, noun)| format_count_with_noun(count, noun));
-            (rows < clients).then(|| format!("The data file “{name}” has {rows_text} for {clients_text}, so several clients share a row."))
-        };
-        names.filter_map(describe).collect()
+        let mut notes = Vec::new();
+        for (name, entry) in &self.plan.data {
+            let table = self.session.inputs.file(name).and_then(|file| file.table.as_ref());
+            let Some(rows) = table.map(|table| table.row_count() as u64) else { continue };
+            if entry.order == RowOrder::PerClient && rows < clients {
+                notes.push(format!(
+                    "The data file “{name}” has {} for {}, so several clients share a row.",
+                    format_count_with_noun(rows, "row"),
+                    format_count_with_noun(clients, "client")
+                ));
+            }
+        }
+        notes
     }
 }

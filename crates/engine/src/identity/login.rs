@@ -3,6 +3,8 @@
 //! Invariant: one task sends all logins of an identity, so several are in flight only while a
 //! renewal hangs.
 
+mod attempt;
+
 use std::future::poll_fn;
 use std::pin::pin;
 use std::task::Poll;
@@ -11,27 +13,15 @@ use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
 use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{Login, LoginCredentials, ProtocolRequest, SET_COOKIE};
-use fwit_quantities::sample::RequestOutcome;
-use fwit_quantities::units::Micros;
+use fwit_plan::protocol::{Login, LoginCredentials};
+use fwit_quantities::units::{Micros, capitalize};
 
 use super::authenticator::Authenticator;
-use super::login_form::{LOGIN_FORM_AGAIN, is_login_form_again};
 use super::signature::SigningKey;
 use super::token::MIN_LOGIN_INTERVAL;
-use crate::environment::{
-    Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
-    with_timeout,
-};
-use crate::load::client::home_node;
-use crate::request::error_message::failure_message;
-use crate::request::exchange::MAX_REDIRECTS;
-use crate::request::redirect_rules::{
-    method_after_redirect, redirected_request, split_origin_and_path,
-};
+use crate::environment::{Clock, Transport, TransportError, TransportResponse, with_timeout};
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
-use crate::workload::request_values::RequestValues;
 
 /// How long the first login is retried after timeouts and server errors.
 const FIRST_LOGIN_TIMEOUT: Micros = Micros(30_000_000);
@@ -54,12 +44,6 @@ pub(crate) struct LoginError {
     pub message: String,
     /// Whether another attempt would fail too.
     pub is_permanent: bool,
-}
-
-/// The last response to a login.
-struct LoginResponse {
-    reply: TransportResponse,
-    is_login_form_again: bool,
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
@@ -174,8 +158,8 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             };
             has_failed = true;
             // The logins of all clients pause together, and wait as long as some succeed.
-            if let (Ok(Some(reply @ TransportResponse { status: 429, .. })), Some(_)) =
-                (&response, self.identity.client)
+            if self.identity.client.is_some()
+                && let Ok(Some(reply @ TransportResponse { status: 429, .. })) = &response
                 && rate_limit.try_pause(reply.retry_after, self.clock.now())
             {
                 deadline = rate_limit.paused_until() + FIRST_LOGIN_TIMEOUT;
@@ -185,7 +169,7 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
                 || failed_connections >= max_connection_attempts
                 || self.clock.now() >= deadline
             {
-                return Err(format!("{}.", fwit_quantities::units::capitalize(&error.message)));
+                return Err(format!("{}.", capitalize(&error.message)));
             }
         }
         Ok(())
@@ -242,188 +226,5 @@ impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
             }
         }
         None
-    }
-
-    /// Sends one login. It goes one node further for each failed or hanging attempt.
-    pub(crate) async fn attempt_login(
-        &self,
-        login: &Login,
-        hanging_attempts: usize,
-    ) -> LoginAttempt {
-        let state = &self.identity.token;
-        let base_url = self.login_base_url(login, hanging_attempts);
-        let key = self.session.api_key.as_deref().unwrap_or_default();
-        let mut values = RequestValues::new(
-            self.plan,
-            self.session,
-            self.identity,
-            self.rng,
-            self.clock.unix_time_ms(),
-            None,
-        );
-        values.credentials = login.credentials().split(key).unwrap_or_default();
-        let request = login.build_request(key, &values);
-        values.keep_cells_secret();
-        let sent = self.clock.now();
-        state.record_attempt(sent);
-        let response = with_timeout(
-            self.clock,
-            self.plan.load.timeout,
-            self.send_login(login, &base_url, &request),
-        )
-        .await
-        .transpose();
-        state.record_attempt(self.clock.now());
-        let is_form = matches!(&response, Ok(Some(last)) if last.is_login_form_again);
-        let response = response.map(|last| last.map(|last| last.reply));
-        let error =
-            self.read_login_response(login, (&response, is_form), sent).err().map(|failure| {
-                let reason = failure_message(&response, &|text| values.mask(text));
-                failure.describe(&self.describe_login(login), &base_url, &reason)
-            });
-        if let Some(error) = &error {
-            state.record_failed_login();
-            state.result.borrow_mut().retried += u32::from(!error.is_permanent);
-        }
-        LoginAttempt { base_url, response, error }
-    }
-
-    fn login_base_url(&self, login: &Login, hanging_attempts: usize) -> String {
-        let nodes = &self.plan.cluster.nodes;
-        let has_own_token = self.plan.logs_in_per_client(login);
-        let first = self
-            .identity
-            .client
-            .filter(|_| has_own_token)
-            .map_or(0, |client| home_node(self.plan, client));
-        let failures = self.identity.token.result.borrow().retried as usize + hanging_attempts;
-        let node = nodes.get((usize::from(first) + failures) % nodes.len().max(1));
-        let origin = login.origin().and_then(|origin| BaseUrl::parse(origin).ok());
-        origin.as_ref().or(node.map(|node| &node.url)).map(ToString::to_string).unwrap_or_default()
-    }
-
-    fn describe_login(&self, login: &Login) -> String {
-        match self.identity.client.filter(|_| self.plan.logs_in_per_client(login)) {
-            Some(client) => format!("the login of client {client} ({})", login.label()),
-            None => format!("the login ({})", login.label()),
-        }
-    }
-
-    /// Follows the redirects within the origin that no rule decides about. The response has the
-    /// captured headers of all of them.
-    async fn send_login(
-        &self,
-        login: &Login,
-        base_url: &str,
-        request: &ProtocolRequest<'_>,
-    ) -> Result<LoginResponse, TransportError> {
-        let (origin, prefix) = split_origin_and_path(base_url).unwrap_or((base_url, ""));
-        let mut moved = None::<ProtocolRequest>;
-        let mut earlier_headers = Vec::new();
-        let mut redirects = 0;
-        loop {
-            let (base, current) =
-                moved.as_ref().map_or((base_url, request), |moved| (origin, moved));
-            let call =
-                TransportRequest::with_text(0, base, current).with_redirects(RedirectMode::Manual);
-            self.session.sent_requests.update(|count| count + 1);
-            let mut reply = self.send_with_cookies(&call).await?;
-            reply.headers.append(&mut earlier_headers);
-            let is_decided = login.classify(&reply.as_protocol_response()).is_some();
-            let location =
-                reply.location.as_deref().filter(|_| !is_decided && redirects < MAX_REDIRECTS);
-            let next = location.and_then(|location| {
-                let method = method_after_redirect(base, current, reply.status, location)?;
-                let (new_origin, path) = split_origin_and_path(location)?;
-                (new_origin == origin).then(|| redirected_request(current, method, path))
-            });
-            if next.is_none() {
-                let last_path = current
-                    .path
-                    .strip_prefix(prefix.trim_end_matches('/'))
-                    .unwrap_or(&current.path);
-                let is_login_form_again =
-                    !is_decided && is_login_form_again(request, last_path, &reply);
-                return Ok(LoginResponse { reply, is_login_form_again });
-            }
-            moved = next;
-            earlier_headers = reply.headers;
-            redirects = redirects + 1;
-        }
-    }
-
-    /// Stores the token of a successful login, which was sent at `sent`.
-    fn read_login_response(
-        &self,
-        login: &Login,
-        (response, is_login_form_again): (&Result<Option<TransportResponse>, TransportError>, bool),
-        sent: Micros,
-    ) -> Result<(), LoginFailure> {
-        let state = &self.identity.token;
-        let Ok(Some(reply)) = response else { return Err(LoginFailure::Temporary) };
-        if let Some(pause) = reply.retry_after {
-            state.postpone_login(
-                self.clock.now() + pause.min(self.session.rate_limit.max_wait.get()),
-            );
-        }
-        match (login.classify(&reply.as_protocol_response()), reply.status) {
-            _ if is_login_form_again => return Err(LoginFailure::FormAgain),
-            (Some(RequestOutcome::Ok), _) | (None, 200..300) => {}
-            (
-                Some(
-                    RequestOutcome::Unavailable
-                    | RequestOutcome::RateLimited
-                    | RequestOutcome::NotLeader,
-                ),
-                _,
-            )
-            | (None, ..400 | 408 | 421 | 425 | 429 | 500..) => return Err(LoginFailure::Temporary),
-            _ => return Err(LoginFailure::Rejected),
-        }
-        // A cookie may be from an earlier request.
-        let cookies = self.identity.cookies.borrow().list();
-        if login.token_place().is_none() && cookies.is_empty() {
-            return Err(LoginFailure::NoCookie);
-        }
-        let mut headers = reply.headers.clone();
-        headers.extend(cookies.into_iter().map(|cookie| (SET_COOKIE.into(), cookie)));
-        let (token, lifetime) = login
-            .read_token(reply.text.as_deref(), &headers, self.clock.unix_time_ms())
-            .map_err(LoginFailure::NoToken)?;
-        match self.plan.logs_in_per_client(login) {
-            true => self.session.add_secret(self.identity, "token", &token),
-            false => self.session.secrets.borrow_mut().add_token(&token),
-        }
-        state.record_login(token, lifetime, sent, self.clock.now());
-        Ok(())
-    }
-}
-
-enum LoginFailure {
-    Temporary,
-    Rejected,
-    FormAgain,
-    NoCookie,
-    /// Contains what is missing.
-    NoToken(String),
-}
-
-impl LoginFailure {
-    /// `reason` describes the response, or why there is none.
-    fn describe(&self, login: &str, base_url: &str, reason: &str) -> LoginError {
-        let message = match self {
-            LoginFailure::Temporary => format!("{login} at {base_url} failed: {reason}"),
-            LoginFailure::Rejected => format!(
-                "{login} was rejected with “{reason}”. Check the credentials. If the login creates a token whose name must be new, put ${{run}} into that name"
-            ),
-            LoginFailure::FormAgain => format!("{login} was rejected: {LOGIN_FORM_AGAIN}"),
-            LoginFailure::NoCookie => format!(
-                "{login} succeeded, but set no cookie. If its response has a token, add “token” to the login"
-            ),
-            LoginFailure::NoToken(missing) => {
-                format!("{login} succeeded, but {missing}. Correct “token” in the protocol")
-            }
-        };
-        LoginError { message, is_permanent: !matches!(self, LoginFailure::Temporary) }
     }
 }

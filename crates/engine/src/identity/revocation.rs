@@ -100,11 +100,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             return record_failure(error);
         }
         let now = self.clock.now();
-        client
-            .revocation
-            .borrow_mut()
-            .iter_mut()
-            .for_each(|revocation| revocation.confirmed_at = Some(now));
+        if let Some(revocation) = client.revocation.borrow_mut().as_mut() {
+            revocation.confirmed_at = Some(now);
+        }
         self.faults
             .record_result(rule_text, &FaultResult { injected: 1, ..FaultResult::default() });
         self.add_timeline_event(

@@ -20,11 +20,14 @@ use serde::{Deserialize, Serialize};
 const DEFAULT_MAX_RATE_FACTOR: f64 = 10.0;
 /// The same default for closed loads, which have no rate, in requests per second.
 const DEFAULT_CLOSED_MAX_RATE: f64 = 10_000.0;
+/// The first rate is at least the highest one divided by this, to limit the number of coarse steps.
+const MAX_RATE_SPAN: f64 = 1e4;
 pub const DEFAULT_CAPACITY_LIMIT: &str = "cluster.p99 < 500ms";
 pub const DEFAULT_SEARCH_DURATION: Micros = Micros(180_000_000);
 /// Measured duration of a coarse step, and the minimum and maximum for other steps, in seconds.
 const COARSE_STEP_S: f64 = 3.0;
-const STEP_BOUNDS_S: [f64; 2] = [5.0, 20.0];
+const MIN_STEP_S: f64 = 5.0;
+const MAX_STEP_S: f64 = 20.0;
 /// Length of a step as a multiple of the latency limit. An overload of 4 % then exceeds the limit
 /// before the step ends.
 const STEP_TO_LIMIT_RATIO: f64 = 25.0;
@@ -52,9 +55,25 @@ pub struct CapacitySearch {
     max_rate: f64,
     /// The plan's thresholds and faults, which a search skips.
     skipped_checks: Vec<String>,
-    state: RefCell<(CapacityEstimator, Vec<StepMeasurements>)>,
+    state: RefCell<SearchState>,
     /// Updated after each step. The fit takes milliseconds, which is too long for a snapshot.
     result: RefCell<CapacityResult>,
+}
+
+#[derive(Debug)]
+struct SearchState {
+    estimator: CapacityEstimator,
+    steps: Vec<StepMeasurements>,
+}
+
+impl SearchState {
+    /// Returns whether the step has met the limit.
+    fn add_step(&mut self, measured: StepMeasurements) -> bool {
+        self.estimator.add_step(to_rate_step_result(&measured));
+        let has_passed = self.estimator.is_within_limit(&to_rate_step_result(&measured));
+        self.steps.push(measured);
+        has_passed
+    }
 }
 
 impl CapacityOptions {
@@ -96,7 +115,8 @@ impl CapacityOptions {
                 "The highest rate must be between 0.1 and 1,000,000 requests per second.".into()
             );
         }
-        let initial_rate = rate.clamp(at_most / 1e4, at_most);
+
+        let initial_rate = rate.clamp(at_most / MAX_RATE_SPAN, at_most);
         plan.load.model = LoadModel::Open { rate_per_s: initial_rate, arrivals };
         plan.load.duration = self.length;
         plan.load.stages.clear();
@@ -105,22 +125,17 @@ impl CapacityOptions {
         let thresholds = plan.thresholds.drain(..).filter(|t| t.text != limit.text);
         let skipped_checks = thresholds.map(|t| t.text).chain(faults.map(|c| c.text)).collect();
         plan.name = format!("Capacity with {}", limit.text);
-        let state = RefCell::new((
-            CapacityEstimator::new(
-                initial_rate,
-                [initial_rate / DEFAULT_MAX_RATE_FACTOR, at_most],
-                allowed_fraction,
-            ),
-            vec![],
-        ));
-        let found = RefCell::default();
+
+        let rate_bounds = [initial_rate / DEFAULT_MAX_RATE_FACTOR, at_most];
+        let estimator = CapacityEstimator::new(initial_rate, rate_bounds, allowed_fraction);
+        let state = RefCell::new(SearchState { estimator, steps: Vec::new() });
         let search = CapacitySearch {
             limit,
             measure,
             max_rate: at_most,
             skipped_checks,
             state,
-            result: found,
+            result: RefCell::default(),
         };
         let empty_result = search.estimate_capacity(|_| Default::default(), &[]);
         search.result.replace(empty_result);
@@ -158,12 +173,13 @@ impl CapacitySearch {
     /// Length of the measured part of a step at this rate, s.
     fn step_duration_s(&self, rate: f64) -> u64 {
         let preferred_s = match self.limit.metric {
-            _ if self.state.borrow().0.is_still_bracketing() => COARSE_STEP_S,
-            ThresholdMetric::Latency(..) => (STEP_TO_LIMIT_RATIO * self.limit.limit / 1e6)
-                .clamp(STEP_BOUNDS_S[0], STEP_BOUNDS_S[1]),
-            _ => STEP_BOUNDS_S[0],
+            _ if self.state.borrow().estimator.is_still_bracketing() => COARSE_STEP_S,
+            ThresholdMetric::Latency(..) => {
+                (STEP_TO_LIMIT_RATIO * self.limit.limit / 1e6).clamp(MIN_STEP_S, MAX_STEP_S)
+            }
+            _ => MIN_STEP_S,
         };
-        preferred_s.max(MIN_REQUESTS_PER_STEP / rate).min(STEP_BOUNDS_S[1]).ceil() as u64
+        preferred_s.max(MIN_REQUESTS_PER_STEP / rate).min(MAX_STEP_S).ceil() as u64
     }
 
     /// The result so far.
@@ -173,25 +189,29 @@ impl CapacitySearch {
         ops: &[String],
     ) -> CapacityResult {
         let state = self.state.borrow();
-        let (search, steps) = &*state;
+        let SearchState { estimator, steps } = &*state;
         let mut capacity = CapacityResult {
             limit: self.limit.text.clone(),
             at_most_per_s: self.max_rate,
             skipped_checks: self.skipped_checks.clone(),
-            steps: steps.iter().map(|j| j.step).collect(),
+            steps: steps.iter().map(|measured| measured.step).collect(),
             ..CapacityResult::default()
         };
         capacity.passed_per_s = capacity.sustained_step().map(CapacityStep::delivered_per_s);
-        let passed = |j: &&StepMeasurements| search.is_within_limit(&to_rate_step_result(j));
+
+        let passed = |measured: &&StepMeasurements| {
+            estimator.is_within_limit(&to_rate_step_result(measured))
+        };
         let max_passed_rate =
-            steps.iter().filter(passed).map(|j| j.step.rate_per_s).reduce(f64::max);
+            steps.iter().filter(passed).map(|measured| measured.step.rate_per_s).reduce(f64::max);
         let step_s = self.step_duration_s(max_passed_rate.unwrap_or(self.max_rate)) as f64;
+        // An overload of less than this fraction would not exceed the limit within a step.
         let unseen = match self.limit.metric {
             ThresholdMetric::Latency(..) => self.limit.limit / 1e6 / step_s,
             _ => 0.0,
         };
-        let Some(estimate) = search.estimate(unseen) else {
-            let min_rate = steps.iter().map(|j| j.step.rate_per_s).reduce(f64::min);
+        let Some(estimate) = estimator.estimate(unseen) else {
+            let min_rate = steps.iter().map(|measured| measured.step.rate_per_s).reduce(f64::min);
             (capacity.found, capacity.per_s) = match (max_passed_rate, min_rate) {
                 (Some(max_passed_rate), _) => (CapacityFinding::AtLeast, max_passed_rate),
                 (None, Some(min_rate)) => (CapacityFinding::Missed, min_rate),
@@ -203,10 +223,11 @@ impl CapacitySearch {
             }
             return capacity;
         };
+
         let CapacityInterval { mut low, mut best, high } = estimate;
         // After a few steps, the fitted curve can be above the highest measured rate of responses.
         if let Some(max_success_rate) =
-            steps.iter().map(|j| j.step.successes_per_s).reduce(f64::max)
+            steps.iter().map(|measured| measured.step.successes_per_s).reduce(f64::max)
         {
             low = low.min(max_success_rate);
             best = best.min(max_success_rate);

@@ -1,22 +1,23 @@
-//! One simulated client. In a loop it chooses an operation or a flow, and for each request waits for
-//! a connection permit, sends it, records the result, and waits for its think time.
+//! One simulated client. In a loop it chooses an operation or a flow, and for each request waits
+//! for a connection permit, sends it, records the result, and waits for its think time.
+
+mod routing;
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use fwit_plan::plan::{LoadModel, Plan};
-use fwit_plan::protocol::{Operation, OperationKind};
+use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
+use self::routing::LeaderLoss;
 use super::completed_request::CompletedRequest;
 use super::guards::ActiveClientGuard;
 use super::pending_request::PendingRequest;
 use super::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::cluster::failover::{
-    AbandonedNodes, ClientPauseReason, ClientPauseTracker, backoff_duration, failover_node,
-};
+use crate::cluster::failover::{AbandonedNodes, ClientPauseReason, ClientPauseTracker};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, TimingAvailability, Transport};
 use crate::request::exchange::{Exchange, Hop, OperationRequest};
@@ -26,21 +27,6 @@ use crate::workload::client_keys::{ClientKeys, ReservedOperation};
 use crate::workload::pass::step_outcome;
 use crate::workload::pass_state::Pass;
 use crate::workload::request_values::SharedPoolItem;
-
-/// Longest pause that a node's `Retry-After` can cause.
-const MAX_RETRY_AFTER: Micros = Micros(60_000_000);
-/// Pause after a search that found no leader, because an election is probably in progress.
-const NO_LEADER_PAUSE: Micros = Micros(250_000);
-
-/// A failure after which a client looks for the leader.
-#[derive(Clone, Copy, Debug)]
-struct LeaderLoss {
-    /// Only a search that ends after this time counts.
-    at: Micros,
-    had_response: bool,
-    /// The leader that was known at the failure.
-    leader: Option<u16>,
-}
 
 /// How a request has ended, for its pass.
 #[derive(Clone, Copy, Debug)]
@@ -174,67 +160,8 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         until
     }
 
-    /// Before a request, switches back to an abandoned node that responds again, or to the current
-    /// leader if the plan asks for that.
-    fn update_sticky_node(&self) {
-        let shared = &*self.shared;
-        if !self.abandoned_nodes.borrow().is_empty() {
-            let mut abandoned = self.abandoned_nodes.borrow_mut();
-            abandoned.retain(|node, since| {
-                !shared.routing.unreachable_nodes.has_recovered_since(*node, *since)
-            });
-            let nodes = shared.plan.cluster.nodes.len() as u16;
-            let node = failover_node(self.home, self.number, nodes, &abandoned);
-            self.sticky_node.set(Some(node).filter(|node| *node != self.home));
-        }
-        let sticks = !shared.plan.disable_leader_stickiness;
-        if shared.plan.send_to_leader && sticks && self.leader_loss.get().is_none() {
-            let leader = shared.recording.leadership.borrow().current_leader();
-            self.sticky_node.set(leader.or(self.sticky_node.get()));
-        }
-    }
-
-    /// Backs off after a failed connection and, if the protocol has no leader, abandons an
-    /// unreachable node. Also backs off when this machine has run out of a resource, to leave it to
-    /// other clients.
-    fn back_off_after_failure(&self, node: u16, outcome: RequestOutcome) {
-        let shared = &*self.shared;
-        let is_local_failure = outcome == RequestOutcome::Aborted;
-        if !is_local_failure
-            && !matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout)
-        {
-            self.consecutive_failures.set(0);
-            return;
-        }
-        if !is_local_failure && !shared.plan.load.failover {
-            return;
-        }
-        let now = shared.clock.now();
-        if outcome != RequestOutcome::Timeout {
-            self.consecutive_failures.set(self.consecutive_failures.get().saturating_add(1));
-            let pause = backoff_duration(
-                self.consecutive_failures.get(),
-                self.backoff_rng.borrow_mut().uniform_unit(),
-            );
-            self.not_before.set((now + pause, ClientPauseReason::Failure));
-        }
-        // Only a status request can show that an abandoned node is back.
-        if !is_local_failure
-            && !shared.protocol.supports_leader_discovery()
-            && shared.protocol.sends_status_requests()
-        {
-            self.abandoned_nodes.borrow_mut().insert(node, now);
-            shared.routing.unreachable_nodes.mark_unreachable(node);
-        }
-    }
-
-    /// The node for the next request.
-    fn target_node(&self) -> u16 {
-        self.sticky_node.get().unwrap_or(self.home)
-    }
-
-    /// Sends the next operation or flow, whose first request is due at `due`. Returns the think time
-    /// of a flow's last step, if that has its own.
+    /// Sends the next operation or flow, whose first request is due at `due`. Returns the think
+    /// time of a flow's last step, if that has its own.
     pub async fn execute_pass(&self, due: Micros, now: Micros) -> Option<Micros> {
         let shared = &*self.shared;
         let deferred = self.keys.as_ref().and_then(|keys| keys.take_deferred());
@@ -282,36 +209,18 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         if shared.login().is_some() {
             Box::pin(shared.auth_for(identity).wait_for_token()).await;
         }
-        let mut chosen = self.reusable_request.take();
-        chosen.op = op;
-        self.generator.borrow_mut().fill_key_and_value(
-            operations,
-            &shared.workload.topic,
-            || shared.clock.now(),
-            &mut chosen,
-        );
-        if chosen.is_shared_blob
-            && let Some(version) = shared.session.blob_versions.borrow().get(&chosen.key)
-        {
-            chosen.version.clone_from(version);
-        }
+        let mut chosen = self.generate_request(op);
         let values = self.keys.as_ref().map(|keys| {
             Box::new(keys.prepare(shared, identity, reserved, &mut chosen).in_pass(pass))
         });
         let mut request =
             OperationRequest::new(&operations[op], identity, &chosen.as_operation_args(), values);
         request.needs_text = shared.needs_response_value(op);
+
         pending.record_issued();
         let issued = pending.sample.issued;
         if request.operation.kind != OperationKind::Read {
-            shared.observe_write_attempt(pending.sample.due);
-            if issued >= shared.recording.windows.get().measured_from {
-                shared
-                    .recording
-                    .leadership
-                    .borrow_mut()
-                    .record_write_issued(pending.sample.first_node);
-            }
+            self.record_write_attempt(&pending.sample);
         }
         let write =
             TimedOperation::new(true, op as u8, pending.sample.first_node, self.number, issued);
@@ -320,6 +229,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         if let Some(seq) = chosen.event.filter(|_| identity.index() == 0) {
             shared.recording.ledger.borrow_mut().record_published(self.number, seq);
         }
+
         let hop = Hop { node, permit, sent: issued };
         let mut exchange = shared.exchange(&request, hop, &mut pending).await?;
         let items = shared.record_operation_end(&chosen, &request, write, &mut exchange);
@@ -330,6 +240,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         self.finish_request(&mut pending, &chosen, &request, &exchange, items.last());
         shared.record_in_history(&pending.sample, &chosen, history_entry, &exchange);
+
         let outcome = step_outcome(&request, &exchange);
         if let (Some(keys), Some(item)) = (&self.keys, items.first())
             && shared.must_repeat_create(op, item)
@@ -347,6 +258,33 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
             response_time: pending.sample.response_time(),
             node: exchange.node,
         })
+    }
+
+    /// Chooses the key, the value and the version. Reuses the buffers of the previous request.
+    fn generate_request(&self, op: usize) -> GeneratedRequest {
+        let shared = &*self.shared;
+        let mut chosen = self.reusable_request.take();
+        chosen.op = op;
+        self.generator.borrow_mut().fill_key_and_value(
+            shared.protocol.operations(),
+            &shared.workload.topic,
+            || shared.clock.now(),
+            &mut chosen,
+        );
+        if chosen.is_shared_blob
+            && let Some(version) = shared.session.blob_versions.borrow().get(&chosen.key)
+        {
+            chosen.version.clone_from(version);
+        }
+        chosen
+    }
+
+    fn record_write_attempt(&self, sample: &RequestSample) {
+        let shared = &*self.shared;
+        shared.observe_write_attempt(sample.due);
+        if sample.issued >= shared.recording.windows.get().measured_from {
+            shared.recording.leadership.borrow_mut().record_write_issued(sample.first_node);
+        }
     }
 
     /// Records the outcome of a request, and updates the client's keys, leader and back-off.
@@ -394,115 +332,32 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         exchange: &Exchange,
     ) {
         let shared = &*self.shared;
-        let outcome = exchange.outcome;
-        let response = exchange.reply();
-        if outcome == RequestOutcome::Ok {
-            let operations = shared.protocol.operations();
-            if operations[chosen.op].kind != OperationKind::Read {
-                let latency = sample.done.since(sample.issued);
-                shared
-                    .recording
-                    .leadership
-                    .borrow_mut()
-                    .record_write_acknowledged(sample.done, latency);
-            }
-            let version = shared
-                .protocol
-                .extract_version(chosen.op, response.and_then(|reply| reply.text.as_deref()));
-            if chosen.is_shared_blob
-                && let Some(version) = &version
-            {
-                shared
-                    .session
-                    .blob_versions
-                    .borrow_mut()
-                    .insert(chosen.key.clone(), version.clone());
-            }
-            self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
-            if let Some(seq) = chosen.event {
-                shared.recording.ledger.borrow_mut().record_acknowledged(
-                    self.number,
-                    seq,
-                    sample.issued,
-                );
-            }
+        let operations = shared.protocol.operations();
+        if exchange.outcome == RequestOutcome::Conflict {
+            self.generator.borrow_mut().forget_version_after_conflict(operations, chosen);
         }
-        if outcome == RequestOutcome::Conflict {
-            self.generator
-                .borrow_mut()
-                .forget_version_after_conflict(shared.protocol.operations(), chosen);
-        }
-    }
-
-    /// Updates the client's back-off, and the node that it sticks to.
-    fn update_routing(&self, sample: &RequestSample, operation: &Operation, exchange: &Exchange) {
-        let shared = &*self.shared;
-        let outcome = exchange.outcome;
-        let response = exchange.reply();
-        let now = sample.done;
-        if let Some(pause) = response.and_then(|reply| reply.retry_after) {
-            self.not_before.set((now + pause.min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
-        }
-        self.back_off_after_failure(exchange.node, outcome);
-        // The remembered leader may have changed. The next redirected request asks for it again.
-        if sample.redirected
-            && matches!(
-                outcome,
-                RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
-            )
-        {
-            shared.routing.leader_cache.invalidate_if_leader_is(exchange.node);
-        }
-        // A node that accepts writes is as good as the leader. If no node has ever reported that it
-        // is the leader, so is any node that responds.
-        let writes = operation.kind != OperationKind::Read;
-        if outcome.is_success()
-            && (writes || !shared.routing.leader_cache.was_leader_ever_reported())
-        {
-            self.leader_loss.set(None);
-        }
-        if shared.plan.disable_leader_stickiness || !shared.protocol.supports_leader_discovery() {
+        if exchange.outcome != RequestOutcome::Ok {
             return;
         }
-        match outcome {
-            RequestOutcome::NotLeader | RequestOutcome::Unavailable | RequestOutcome::Network | RequestOutcome::Timeout
-                // Many requests can fail at the same node. A client that has switched to another
-                // node in the meantime stays there.
-                if self.target_node() == exchange.node => {
-                    self.sticky_node.set(None);
-                    let leader = shared.recording.leadership.borrow().current_leader();
-                    self.leader_loss.set(Some(LeaderLoss { at: now, had_response: response.is_some(), leader }));
-                }
-            _ if sample.redirected && response.is_some() && exchange.node != self.target_node() => {
-                self.sticky_node.set(Some(exchange.node));
-            }
-            _ => {}
-        }
-    }
 
-    /// After a failure, a leader-sticky client looks for the leader before it continues. Returns the
-    /// time without a leader, which is latency, because a user of the cluster would wait too. If the
-    /// leader was well, the pause is fwit's own, and counts as waiting.
-    async fn rediscover_leader(&self, loss: LeaderLoss) -> Micros {
-        let shared = &*self.shared;
-        let start = shared.clock.now();
-        let found = shared.find_leader(loss.at).await;
-        let is_leader_well = match found {
-            Some(_) => found == loss.leader,
-            None => shared.routing.leader_cache.is_leader_hidden(),
-        };
-        if found.is_some() {
-            self.sticky_node.set(found);
-            self.leader_loss.set(None);
-        } else {
-            // The leader has really been lost, even if the same node is elected again.
-            self.leader_loss.set(Some(LeaderLoss { at: shared.clock.now(), leader: None, ..loss }));
-            shared.clock.sleep_until(shared.clock.now() + NO_LEADER_PAUSE).await;
+        if operations[chosen.op].kind != OperationKind::Read {
+            let latency = sample.done.since(sample.issued);
+            shared
+                .recording
+                .leadership
+                .borrow_mut()
+                .record_write_acknowledged(sample.done, latency);
         }
-        if loss.had_response && is_leader_well {
-            Micros::ZERO
-        } else {
-            shared.clock.now().since(start)
+        let version = shared.protocol.extract_version(chosen.op, exchange.success_text());
+        if chosen.is_shared_blob
+            && let Some(version) = &version
+        {
+            shared.session.blob_versions.borrow_mut().insert(chosen.key.clone(), version.clone());
+        }
+        self.generator.borrow_mut().remember_key_after_success(operations, chosen, version);
+        if let Some(seq) = chosen.event {
+            let mut ledger = shared.recording.ledger.borrow_mut();
+            ledger.record_acknowledged(self.number, seq, sample.issued);
         }
     }
 }

@@ -30,6 +30,13 @@ pub enum RunControl {
 
 /// Highest rate that the user can set, requests per second.
 const MAX_RATE_PER_S: f64 = 100_000.0;
+/// A rate of 0 would have no next arrival.
+const MIN_RATE_PER_S: f64 = 0.01;
+/// Clients are created in advance. The user can raise their number to this multiple of the plan's,
+/// within the two bounds.
+const CLIENT_LIMIT_FACTOR: u32 = 4;
+const MIN_CLIENT_LIMIT: u32 = 100;
+const MAX_CLIENT_LIMIT: u32 = 10_000;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Maximum number of clients in a run, including those that the user may add to a closed load.
@@ -37,7 +44,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let clients = self.plan.load.clients;
         let may_grow = matches!(self.plan.load.model, LoadModel::Closed { .. })
             && self.plan.cluster.sim.is_none();
-        if may_grow { clients.saturating_mul(4).clamp(100, 10_000).max(clients) } else { clients }
+        if !may_grow {
+            return clients;
+        }
+        let limit = clients.saturating_mul(CLIENT_LIMIT_FACTOR);
+        limit.clamp(MIN_CLIENT_LIMIT, MAX_CLIENT_LIMIT).max(clients)
     }
 
     /// Executes the user's actions as they arrive. Returns when the channel is closed and all
@@ -68,24 +79,25 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     faults.confirm_manual_action(index as usize);
                 }
                 Some(RunControl::InjectFault(text)) => {
-                    let names: Vec<String> =
-                        self.plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
-                    match chaos::parse_chaos_action(&text, &self.protocol, &names) {
-                        Ok(action) => actions.push(async move {
-                            faults
-                                .execute_chaos_action(
-                                    &text,
-                                    &action,
-                                    &mut faults.manual_fault_rng(),
-                                )
-                                .await;
-                        }),
-                        Err(error) => self.add_timeline_event(
-                            TimelineEventKind::Fault,
-                            &format!("{text}: {error}"),
-                        ),
-                    }
+                    let Some(action) = self.parse_manual_fault(&text) else { continue };
+                    actions.push(async move {
+                        let mut random = faults.manual_fault_rng();
+                        faults.execute_chaos_action(&text, &action, &mut random).await;
+                    });
                 }
+            }
+        }
+    }
+
+    /// If the text is invalid, the timeline says why.
+    fn parse_manual_fault(&self, text: &str) -> Option<chaos::ChaosAction> {
+        let names: Vec<String> =
+            self.plan.cluster.nodes.iter().map(|node| node.name.clone()).collect();
+        match chaos::parse_chaos_action(text, &self.protocol, &names) {
+            Ok(action) => Some(action),
+            Err(error) => {
+                self.add_timeline_event(TimelineEventKind::Fault, &format!("{text}: {error}"));
+                None
             }
         }
     }
@@ -107,7 +119,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 (level, format!("{level} clients"))
             }
             LoadModel::Open { .. } => {
-                let level = level.clamp(0.01, MAX_RATE_PER_S);
+                let level = level.clamp(MIN_RATE_PER_S, MAX_RATE_PER_S);
                 (level, format!("{level} requests/s"))
             }
         };

@@ -97,8 +97,9 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
     pub fn record_issued(&mut self) {
         let shared = self.shared;
         let now = shared.clock.now();
-        (self.sample.issued, self.sample.sent, self.current_node) =
-            (now, now, Some(self.sample.first_node));
+        self.sample.issued = now;
+        self.sample.sent = now;
+        self.current_node = Some(self.sample.first_node);
         self.issued = true;
         shared.recording.recorder.borrow_mut().record_request_issued(
             self.sample.op,

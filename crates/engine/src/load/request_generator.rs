@@ -53,6 +53,12 @@ struct RememberedKeys {
     oldest: usize,
 }
 
+struct ChosenKey {
+    number: u32,
+    /// Its version, if choosing the key has removed it from the remembered ones.
+    forgotten_version: Option<String>,
+}
+
 /// The parameters of one request. [`RequestGenerator::pick_operation`] and
 /// [`RequestGenerator::fill_key_and_value`] fill it, and it is reused for the next request.
 #[derive(Debug, Default)]
@@ -189,6 +195,34 @@ impl RequestGenerator {
         out.key.clear();
         out.value.clear();
         out.version.clear();
+
+        let operation = operations.get(out.op);
+        let selection = operation.map_or(KeySelection::Counter, |operation| operation.key);
+        out.is_shared_blob = selection == KeySelection::Known(KeyPool::Blobs)
+            && self.preloaded_pool == Some(KeyPool::Blobs);
+        // A client only knows the versions of the values that it remembers.
+        let is_preloaded_value = selection == KeySelection::Known(KeyPool::Values)
+            && self.preloaded_pool == Some(KeyPool::Values)
+            && operation.is_some_and(|operation| !operation.sends_version);
+        let key = self.choose_key(selection, out.is_shared_blob || is_preloaded_value);
+        out.key_number = key.number;
+        self.write_key_name(selection, topic, out);
+
+        if selection == KeySelection::Topic {
+            self.write_event(now(), out);
+        } else if operation.is_some_and(|operation| operation.takes_value) {
+            self.append_random_value(&mut out.value);
+        }
+        if operation.is_some_and(|operation| operation.has_version) {
+            let remembered = selection.pool().and_then(|pool| self.key_pool_mut(pool));
+            let version = remembered.and_then(|remembered| remembered.versions.get(&key.number));
+            let version = version.or(key.forgotten_version.as_ref());
+            out.version.push_str(version.map_or("0", String::as_str));
+        }
+    }
+
+    /// With `is_preloaded`, all keys exist, so the client need not use one that it remembers.
+    fn choose_key(&mut self, selection: KeySelection, is_preloaded: bool) -> ChosenKey {
         // Every operation draws once for the key, so that the pools don't affect later draws.
         let pick = self.key_rng.next_u64();
         let drawn = match self.keys.distribution {
@@ -199,27 +233,19 @@ impl RequestGenerator {
             }
         };
         let random_key = self.owners.own_key(self.client, drawn);
-        let operation = operations.get(out.op);
-        let key_use = operation.map_or(KeySelection::Counter, |o| o.key);
-        let mut forgotten = None;
-        out.is_shared_blob = key_use == KeySelection::Known(KeyPool::Blobs)
-            && self.preloaded_pool == Some(KeyPool::Blobs);
-        // A client only knows the versions of the values that it remembers.
-        let uses_key_space = out.is_shared_blob
-            || key_use == KeySelection::Known(KeyPool::Values)
-                && self.preloaded_pool == Some(KeyPool::Values)
-                && operation.is_some_and(|o| !o.sends_version);
-        out.key_number = match key_use {
-            _ if uses_key_space => random_key,
+
+        let number = match selection {
+            _ if is_preloaded => random_key,
             KeySelection::Known(pool) => {
-                self.key_pool_mut(pool).and_then(|p| p.random_key(pick)).unwrap_or(random_key)
+                self.key_pool_mut(pool).and_then(|keys| keys.random_key(pick)).unwrap_or(random_key)
             }
             KeySelection::Forget(pool) => {
-                let taken = self.key_pool_mut(pool).and_then(|p| p.remove_random_key(pick));
-                taken.map_or(random_key, |(key, version)| {
-                    forgotten = version;
-                    key
-                })
+                match self.key_pool_mut(pool).and_then(|keys| keys.remove_random_key(pick)) {
+                    Some((number, forgotten_version)) => {
+                        return ChosenKey { number, forgotten_version };
+                    }
+                    None => random_key,
+                }
             }
             KeySelection::Fresh(_) => {
                 self.fresh_key_count += 1;
@@ -228,62 +254,54 @@ impl RequestGenerator {
             KeySelection::Counter => self.owners.own_counter(self.client, drawn),
             KeySelection::Any(_) | KeySelection::Topic => random_key,
         };
+        ChosenKey { number, forgotten_version: None }
+    }
+
+    /// Writes the name of `out.key_number` to `out.key`. This runs for each request, so it reuses
+    /// the buffer and avoids `format!`.
+    fn write_key_name(&self, selection: KeySelection, topic: &str, out: &mut GeneratedRequest) {
         let number = u64::from(out.key_number);
         let first = u64::from(self.keys.first);
-        let mut write_key = |pieces: &[&str], number| {
-            pieces.iter().for_each(|piece| out.key.push_str(piece));
-            append_integer(&mut out.key, number);
-        };
-        match key_use {
+        match selection {
             _ if out.is_shared_blob => out.key = self.shared_blob_key(out.key_number),
-            // The caller inserts a key of the pool.
-            KeySelection::Known(KeyPool::Named(_))
-            | KeySelection::Forget(KeyPool::Named(_))
-            | KeySelection::Any(_)
-            | KeySelection::Known(KeyPool::Values | KeyPool::None)
-            | KeySelection::Forget(KeyPool::Values | KeyPool::None) => {
-                write_key(&[VALUE_KEY_PREFIX], first + number);
+            // For a named pool, the caller replaces it with a key of that pool.
+            KeySelection::Any(_)
+            | KeySelection::Known(KeyPool::Values | KeyPool::None | KeyPool::Named(_))
+            | KeySelection::Forget(KeyPool::Values | KeyPool::None | KeyPool::Named(_)) => {
+                out.key.push_str(VALUE_KEY_PREFIX);
+                append_integer(&mut out.key, first + number);
             }
             KeySelection::Fresh(_)
             | KeySelection::Known(KeyPool::Blobs)
             | KeySelection::Forget(KeyPool::Blobs) => {
-                write_key(&[BLOB_KEY_PREFIX, &self.run_id, "-"], u64::from(self.client));
+                out.key.push_str(BLOB_KEY_PREFIX);
+                out.key.push_str(&self.run_id);
+                out.key.push('-');
+                append_integer(&mut out.key, u64::from(self.client));
                 out.key.push('-');
                 append_integer(&mut out.key, number);
             }
             KeySelection::Counter => {
-                write_key(&[COUNTER_KEY_PREFIX], first + number);
+                out.key.push_str(COUNTER_KEY_PREFIX);
+                append_integer(&mut out.key, first + number);
             }
             KeySelection::Topic => out.key.push_str(topic),
         }
-        match key_use {
-            KeySelection::Topic => {
-                self.published_count += 1;
-                out.event = Some(self.published_count);
-                out.value.push_str("{\"run\":\"");
-                out.value.push_str(&self.run_id);
-                let numbers = [
-                    ("\",\"publisher\":", u64::from(self.client)),
-                    (",\"seq\":", self.published_count),
-                    (",\"sent_us\":", now().0),
-                ];
-                for (name, number) in numbers {
-                    out.value.push_str(name);
-                    append_integer(&mut out.value, number);
-                }
-                out.value.push('}');
-            }
-            _ if operation.is_some_and(|o| o.takes_value) => {
-                self.append_random_value(&mut out.value);
-            }
-            _ => {}
-        }
-        if operation.is_some_and(|o| o.has_version) {
-            let known = key_use.pool().and_then(|pool| self.key_pool_mut(pool));
-            let version = known.and_then(|known| known.versions.get(&out.key_number).cloned());
-            let version = version.or(forgotten);
-            out.version.push_str(version.as_deref().unwrap_or("0"));
-        }
+    }
+
+    /// Makes the client's next event the request's value, as JSON.
+    fn write_event(&mut self, now: Micros, out: &mut GeneratedRequest) {
+        self.published_count += 1;
+        out.event = Some(self.published_count);
+        out.value.push_str(r#"{"run":""#);
+        out.value.push_str(&self.run_id);
+        out.value.push_str(r#"","publisher":"#);
+        append_integer(&mut out.value, u64::from(self.client));
+        out.value.push_str(r#","seq":"#);
+        append_integer(&mut out.value, self.published_count);
+        out.value.push_str(r#","sent_us":"#);
+        append_integer(&mut out.value, now.0);
+        out.value.push('}');
     }
 
     /// Remembers the key of a successful operation, and the key's version from the response.

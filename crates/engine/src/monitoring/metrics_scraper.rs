@@ -2,6 +2,7 @@
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::units::Micros;
 
 use super::server_metrics::{ServerMetricsSample, parse_prometheus_metrics};
@@ -14,6 +15,13 @@ const SCRAPE_INTERVAL: Micros = Micros(2_000_000);
 const LARGE_SCRAPE_INTERVAL: Micros = Micros(10_000_000);
 const LARGE_RESPONSE_BYTES: u64 = 32_768;
 const SCRAPE_TIMEOUT: Micros = Micros(2_000_000);
+
+/// A node's metrics in the Prometheus format, and when they arrived.
+struct Scrape {
+    text: String,
+    at: Micros,
+}
+
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Reads the nodes' metrics repeatedly. Returns only if the protocol has none, or the cluster
     /// is simulated.
@@ -33,47 +41,38 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let request = &request;
             let mut requests: FuturesUnordered<_> = (0..nodes)
                 .filter(|node| self.recording.server_metrics.borrow().should_scrape(*node))
-                .map(|node| async move {
-                    let found = with_timeout(
-                        &self.clock,
-                        SCRAPE_TIMEOUT,
-                        self.fetch_metrics_text(node, request),
-                    )
-                    .await;
-                    (node, found.flatten().map(|text| (text, self.clock.now())))
-                })
+                .map(|node| async move { (node, self.scrape_node(node, request).await) })
                 .collect();
             if requests.is_empty() {
                 return;
             }
+
             let mut readings = Vec::new();
-            let mut longest = 0;
-            while let Some((node, text)) = requests.next().await {
-                longest = longest.max(text.as_ref().map_or(0, |(text, _)| text.len() as u64));
-                let reading = text.and_then(|(text, at)| {
-                    Some(ServerMetricsSample {
-                        at,
-                        values: parse_prometheus_metrics(&text, &names)?,
-                    })
-                });
+            let mut pause = SCRAPE_INTERVAL;
+            while let Some((node, scrape)) = requests.next().await {
+                let mut reading = None;
+                if let Some(Scrape { text, at }) = scrape {
+                    if text.len() as u64 > LARGE_RESPONSE_BYTES {
+                        pause = LARGE_SCRAPE_INTERVAL;
+                    }
+                    reading = parse_prometheus_metrics(&text, &names)
+                        .map(|values| ServerMetricsSample { at, values });
+                }
                 readings.push((node, reading));
             }
             drop(requests);
             self.recording.server_metrics.borrow_mut().add_scrape_round(at, &readings);
-            let pause = if longest > LARGE_RESPONSE_BYTES {
-                LARGE_SCRAPE_INTERVAL
-            } else {
-                SCRAPE_INTERVAL
-            };
             self.clock.sleep_until(at + pause).await;
         }
     }
 
-    async fn fetch_metrics_text(
-        &self,
-        node: u16,
-        request: &fwit_plan::protocol::ProtocolRequest<'_>,
-    ) -> Option<String> {
+    async fn scrape_node(&self, node: u16, request: &ProtocolRequest<'_>) -> Option<Scrape> {
+        let response =
+            with_timeout(&self.clock, SCRAPE_TIMEOUT, self.fetch_metrics_text(node, request)).await;
+        Some(Scrape { text: response.flatten()?, at: self.clock.now() })
+    }
+
+    async fn fetch_metrics_text(&self, node: u16, request: &ProtocolRequest<'_>) -> Option<String> {
         let (address, base) = self.routing.topology.borrow().first_address(node)?;
         let _permit = self.routing.permits.acquire_with_priority(address).await;
         self.recording.recorder.borrow_mut().record_status_request(node);

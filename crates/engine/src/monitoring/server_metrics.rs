@@ -29,10 +29,24 @@ pub struct ServerMetricsSample {
 pub struct ServerMetricsLog {
     /// When each round began.
     rounds: Vec<Micros>,
-    /// The readings of each node, one per round.
-    nodes: Vec<Vec<Option<ServerMetricsSample>>>,
-    failures: Vec<u32>,
-    has_responded: Vec<bool>,
+    nodes: Vec<NodeScrapes>,
+}
+
+#[derive(Clone, Debug, Default)]
+struct NodeScrapes {
+    /// One per round.
+    readings: Vec<Option<ServerMetricsSample>>,
+    consecutive_failures: u32,
+    has_responded: bool,
+}
+
+/// Keeps the first, the third, and so on.
+fn remove_every_other<T>(list: &mut Vec<T>) {
+    let mut is_kept = false;
+    list.retain(|_| {
+        is_kept = !is_kept;
+        is_kept
+    });
 }
 
 impl ServerMetricsLog {
@@ -43,41 +57,35 @@ impl ServerMetricsLog {
         readings: &[(u16, Option<ServerMetricsSample>)],
     ) {
         if self.rounds.len() >= MAX_ROUNDS {
-            let mut keep = false;
-            let mut thin = || {
-                keep = !keep;
-                keep
-            };
-            self.rounds.retain(|_| thin());
+            remove_every_other(&mut self.rounds);
             for node in &mut self.nodes {
-                let mut i = 0;
-                node.retain(|_| {
-                    i += 1;
-                    i % 2 == 1
-                });
+                remove_every_other(&mut node.readings);
             }
         }
+
         let round = self.rounds.len();
         self.rounds.push(at);
         for (node, reading) in readings {
             let index = usize::from(*node);
             if self.nodes.len() <= index {
-                self.nodes.resize(index + 1, Vec::new());
-                self.failures.resize(index + 1, 0);
-                self.has_responded.resize(index + 1, false);
+                self.nodes.resize(index + 1, NodeScrapes::default());
             }
-            self.nodes[index].resize(round, None);
-            self.nodes[index].push(*reading);
-            self.has_responded[index] |= reading.is_some();
-            self.failures[index] = if reading.is_some() { 0 } else { self.failures[index] + 1 };
+            let node = &mut self.nodes[index];
+            node.readings.resize(round, None);
+            node.readings.push(*reading);
+            if reading.is_some() {
+                node.has_responded = true;
+                node.consecutive_failures = 0;
+            } else {
+                node.consecutive_failures += 1;
+            }
         }
     }
 
     /// Whether to scrape a node again. If it has responded before, it may only be down for a while.
     pub(crate) fn should_scrape(&self, node: u16) -> bool {
-        let index = usize::from(node);
-        self.has_responded.get(index).is_some_and(|responded| *responded)
-            || self.failures.get(index).is_none_or(|failures| *failures < MAX_SCRAPE_FAILURES)
+        let Some(node) = self.nodes.get(usize::from(node)) else { return true };
+        node.has_responded || node.consecutive_failures < MAX_SCRAPE_FAILURES
     }
 
     /// When each round began.
@@ -87,9 +95,8 @@ impl ServerMetricsLog {
 
     /// The readings of each node, one per round. Nodes without any readings are omitted.
     pub fn samples_by_node(&self) -> impl Iterator<Item = (u16, &[Option<ServerMetricsSample>])> {
-        let has_readings =
-            |(_, list): &(u16, &Vec<Option<ServerMetricsSample>>)| list.iter().any(Option::is_some);
-        (0..).zip(&self.nodes).filter(has_readings).map(|(node, list)| (node, list.as_slice()))
+        let all = (0..).zip(self.nodes.iter().map(|node| node.readings.as_slice()));
+        all.filter(|(_, readings)| readings.iter().any(Option::is_some))
     }
 
     /// Removes all readings from before the load.
@@ -162,12 +169,12 @@ mod tests {
         vitals.add_scrape_round(Micros(3), &[(0, reading(3)), (1, None), (2, None)]);
         let nodes: Vec<_> = vitals.samples_by_node().map(|(n, list)| (n, list.len())).collect();
         assert_eq!(nodes, [(0, 3), (1, 3)]);
-        assert!(vitals.should_scrape(1) && vitals.nodes[0][1].is_none());
+        assert!(vitals.should_scrape(1) && vitals.nodes[0].readings[1].is_none());
         for i in 4..3_000 {
             vitals.add_scrape_round(Micros(i), &[(0, reading(i)), (1, None), (2, None)]);
         }
         assert!(vitals.round_start_times().len() <= MAX_ROUNDS);
-        assert_eq!(vitals.nodes[0].len(), vitals.round_start_times().len());
+        assert_eq!(vitals.nodes[0].readings.len(), vitals.round_start_times().len());
         // A node that has responded once is scraped again. One that never has is not.
         assert!(
             vitals.should_scrape(1)

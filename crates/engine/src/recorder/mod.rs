@@ -12,34 +12,37 @@
 //! Times from the network stack can arrive after the response. Until then, the request has a
 //! pending entry. If they never arrive, the page's clock is used instead.
 
+mod accessors;
+mod earlier_hops;
+mod nodes;
+mod outcomes;
+mod passes;
+mod tallies;
+#[cfg(test)]
+mod tests;
+
 use std::collections::HashMap;
 
+use fwit_quantities::sample::{HttpVersion, NetworkTiming, RequestSample, TimeSourceCounts};
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::{MAX_SERIES_BUCKETS, OperationSecondStats};
+use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
+use fwit_run_file::traffic::TrafficCounts;
+use fwit_stats::error_groups::ErrorAggregator;
+use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
+use fwit_stats::histogram::new_latency_histogram;
+use fwit_stats::moments::Moments;
+use fwit_stats::slowest::SlowestPerOperationTracker;
+use fwit_stats::sparse::SparseHistogram;
 use hdrhistogram::Histogram;
 
 use self::earlier_hops::EarlierHop;
 pub use self::earlier_hops::HopOverhead;
 pub use self::passes::PassSample;
 pub use self::tallies::{ClientTally, NodeConnectionTally, SecondTally, SlowestSample};
-use fwit_quantities::sample::{
-    HttpVersion, NetworkTiming, RequestOutcome, RequestSample, TimeSource, TimeSourceCounts,
-};
-use fwit_quantities::units::Micros;
-use fwit_run_file::format::MAX_SERIES_BUCKETS;
-use fwit_run_file::format::OperationSecondStats;
-use fwit_run_file::latency_histograms::LatencyHistograms;
-use fwit_run_file::measurements::{Measurements, RequestCounts, RunPhase};
-use fwit_run_file::traffic::TrafficCounts;
-use fwit_stats::error_groups::ErrorAggregator;
-use fwit_stats::gauge::{TimeWeightedGauge, WindowedGauge};
-use fwit_stats::histogram::{new_latency_histogram, record_latency};
-use fwit_stats::moments::Moments;
-use fwit_stats::slowest::SlowestPerOperationTracker;
-use fwit_stats::sparse::SparseHistogram;
 
-/// The maximum time from a response's last byte until our code runs. If it takes longer, the page
-/// was not running (a suspended tab, a long task), and the excess does not count as time in the
-/// system.
-const MAX_PAGE_PROCESSING: Micros = Micros(100_000);
+/// 25 hours, which is longer than any plan. This limits the memory if the clock is wrong.
+const MAX_SECONDS: usize = 90_000;
 
 /// The aggregated data of a run: its measurements, and what only a running load needs.
 #[derive(Debug)]
@@ -96,13 +99,13 @@ impl Recorder {
         nodes: Vec<String>,
         clients: usize,
         start: Micros,
-        measured: (Micros, Micros),
+        (measured_from, measured_to): (Micros, Micros),
     ) -> Recorder {
         let ops = operations.len();
         let mut recorder = Recorder {
             start,
-            measured_from: measured.0,
-            measured_to: measured.1,
+            measured_from,
+            measured_to,
             measurements: Measurements::new(operations),
             seconds: Vec::new(),
             cells: 0,
@@ -115,10 +118,10 @@ impl Recorder {
             in_flight: TimeWeightedGauge::new(start),
             waiting: TimeWeightedGauge::new(start),
             in_system: TimeWeightedGauge::new(start),
-            in_flight_window: WindowedGauge::new(measured.0, measured.1),
-            waiting_window: WindowedGauge::new(measured.0, measured.1),
-            active_window: WindowedGauge::new(measured.0, measured.1),
-            system_window: WindowedGauge::new(measured.0, measured.1),
+            in_flight_window: WindowedGauge::new(measured_from, measured_to),
+            waiting_window: WindowedGauge::new(measured_from, measured_to),
+            active_window: WindowedGauge::new(measured_from, measured_to),
+            system_window: WindowedGauge::new(measured_from, measured_to),
             recorded_us: 0,
             stall: new_latency_histogram(),
             server: new_latency_histogram(),
@@ -225,7 +228,8 @@ impl Recorder {
     pub fn record_status(&mut self, status: u16) {
         match self.statuses.iter_mut().find(|(known, _)| *known == status) {
             Some((_, count)) => *count += 1,
-            None => self.statuses.extend((status > 0).then_some((status, 1))),
+            None if status > 0 => self.statuses.push((status, 1)),
+            None => {}
         }
     }
 
@@ -252,7 +256,9 @@ impl Recorder {
     }
 
     pub fn record_http_version(&mut self, node: usize, version: HttpVersion) {
-        self.nodes.get_mut(node).into_iter().for_each(|node| node.http_version = version);
+        if let Some(node) = self.nodes.get_mut(node) {
+            node.http_version = version;
+        }
     }
 
     /// Copies the nodes' protocols and `timing_header` from another recorder.
@@ -260,89 +266,6 @@ impl Recorder {
         for (node, known) in self.nodes.iter_mut().zip(&other.nodes) {
             node.http_version = known.http_version;
             node.timing_header = known.timing_header;
-        }
-    }
-
-    /// A request ended. `last_hop_node` is the node of its last hop, if that hop is still in
-    /// flight. `wire` has the times from the network stack, if they have arrived. Otherwise,
-    /// `timing_ticket` is the ticket with which they will arrive.
-    pub fn record_request_outcome(
-        &mut self,
-        sample: RequestSample,
-        last_hop_node: Option<u16>,
-        wire: Option<NetworkTiming>,
-        timing_ticket: Option<u64>,
-    ) {
-        if let Some(last_hop_node) = last_hop_node {
-            self.decrement_in_flight(last_hop_node, sample.done);
-        }
-        let window = self.phase_at(sample.issued);
-        let counts = self.counts_mut(window, sample.first_node, sample.op);
-        counts.outcomes[sample.outcome.index()] += 1;
-        counts.redirected += u64::from(sample.redirected);
-        let last_node = last_hop_node.or(sample.responding_node).unwrap_or(sample.first_node);
-        self.counts_mut(window, last_node, sample.op).last_hop_outcomes[sample.outcome.index()] +=
-            1;
-        if sample.outcome.is_success() && sample.done < self.measured_to {
-            let counts = self.counts_mut(self.phase_at(sample.done), sample.first_node, sample.op);
-            counts.completed += 1;
-            counts.bytes.merge(sample.bytes);
-        }
-        let response = sample.response_time().0;
-        if let Some(op) = self.op_second_stats_mut(sample.done, sample.op) {
-            op.count_outcome(sample.outcome);
-        }
-        if sample.outcome.is_success() {
-            self.record_latency_in_second(sample.done, sample.op, |op| &mut op.response, response);
-        }
-        if !sample.outcome.is_success() {
-            if window == RunPhase::Measured
-                && sample.outcome.is_error()
-                && let Some(client) = self.clients.get_mut(sample.client as usize)
-            {
-                client.errors += 1;
-            }
-            if sample.outcome.is_error() {
-                self.record_node_failure(sample.done, sample.first_node);
-                if let Some(cell) = self.second_tally_mut(sample.done) {
-                    let latency = sample.done.since(sample.issued);
-                    cell.slowest = cell.slowest.max(SlowestSample {
-                        latency,
-                        op: sample.op,
-                        node: sample.first_node,
-                    });
-                }
-            }
-            self.add_time_in_system(sample.due, sample.done);
-            // The response would have taken longer than this, so the time is a lower bound.
-            if matches!(sample.outcome, RequestOutcome::Timeout | RequestOutcome::Aborted)
-                && !sample.is_expected_refusal
-            {
-                let last_hop = sample.done.since(sample.sent);
-                let issued = self.is_in_measured_window(sample.issued);
-                let due = self.is_in_measured_window(sample.due);
-                if issued || due {
-                    self.latency_histograms_mut(&sample)
-                        .record_without_response(&sample, last_hop, issued, due);
-                }
-            }
-            return;
-        }
-        match (wire, timing_ticket) {
-            (Some(wire), _) => self.record_latencies(&sample, Some(&wire)),
-            (None, Some(ticket)) => {
-                self.pending_timings
-                    .insert(ticket, SampleAwaitingTiming { sample, hop_overhead: None });
-            }
-            (None, None) => self.record_latencies(&sample, None),
-        }
-    }
-
-    /// A request was due, but got no connection before the load ended.
-    pub fn record_never_issued(&mut self, sample: &RequestSample) {
-        self.add_time_in_system(sample.due, sample.done);
-        if self.is_in_measured_window(sample.due) && sample.due < self.measured_to {
-            self.latency_histograms_mut(sample).record_never_issued(sample.done.since(sample.due));
         }
     }
 
@@ -355,9 +278,7 @@ impl Recorder {
 
     /// Adds the time that a request spent in the system.
     fn add_time_in_system(&mut self, from: Micros, until: Micros) {
-        let inside =
-            |from: Micros, until: Micros, a: Micros, b: Micros| until.min(b).since(from.max(a));
-        self.recorded_us += inside(from, until, self.measured_from, self.measured_to).0;
+        self.recorded_us += until.min(self.measured_to).since(from.max(self.measured_from)).0;
         let mut at = from.max(self.start);
         while at < until {
             let second = (at.since(self.start).0 / 1_000_000 + 1) * 1_000_000;
@@ -366,126 +287,6 @@ impl Recorder {
             cell.recorded_us += stop.since(at).0;
             at = stop;
         }
-    }
-
-    /// The times of a request arrived from the network stack. The transport delivers them only
-    /// after [`Recorder::record_request_outcome`].
-    pub fn record_network_timing(&mut self, ticket: u64, timing: Option<&NetworkTiming>) {
-        if let (Some(hop), Some(timing)) = (self.pending_hops.remove(&ticket), timing) {
-            hop.add_overhead(timing);
-        }
-        if let Some(SampleAwaitingTiming { mut sample, hop_overhead }) =
-            self.pending_timings.remove(&ticket)
-        {
-            sample.redirect_overhead = hop_overhead.map_or(Micros::ZERO, |time| time.get());
-            self.record_latencies(&sample, timing.filter(|timing| timing.is_detailed()));
-        }
-    }
-
-    /// Stops waiting for the network stack's times of requests that ended before `before`, and uses
-    /// the page's clock for them.
-    pub fn expire_pending_timings(&mut self, before: Micros) {
-        self.pending_hops.retain(|_, hop| hop.done >= before);
-        let mut expired: Vec<u64> = self
-            .pending_timings
-            .iter()
-            .filter(|(_, p)| p.sample.done < before)
-            .map(|(t, _)| *t)
-            .collect();
-        expired.sort_unstable();
-        for ticket in expired {
-            if let Some(pending) = self.pending_timings.remove(&ticket) {
-                self.record_latencies(&pending.sample, None);
-            }
-        }
-    }
-
-    /// Number of requests whose times from the network stack have not arrived yet.
-    pub fn pending_timing_count(&self) -> usize {
-        self.pending_timings.len()
-    }
-
-    fn record_latencies(&mut self, sample: &RequestSample, wire: Option<&NetworkTiming>) {
-        let measured = self.is_in_measured_window(sample.issued);
-        let due = self.is_in_measured_window(sample.due);
-        let parts = sample.latency_breakdown(wire);
-        // The page was not running during this time.
-        let suspended = parts.page_processing - MAX_PAGE_PROCESSING;
-        self.add_time_in_system(sample.due, sample.due + (parts.total() - suspended));
-        let source = if wire.is_some() { TimeSource::Wire } else { TimeSource::PageClock };
-        self.record_latency_in_second(
-            sample.done,
-            sample.op,
-            |op| &mut op.cluster,
-            parts.redirect_plus_service_time().0,
-        );
-        self.record_node_success(
-            sample.done,
-            sample.first_node,
-            parts.redirect_plus_service_time(),
-        );
-        // These times belong to the node that responded.
-        let responder = sample.responding_node.unwrap_or(sample.first_node);
-        if let Some(node) = self.nodes.get_mut(usize::from(responder)) {
-            if !wire.is_some_and(|wire| wire.from_cache) {
-                let latency = parts.first_byte.unwrap_or(parts.service);
-                node.update_min_rtt(latency);
-            }
-            node.sources.increment(source);
-            if let Some(wire) = wire {
-                node.timing_header = true;
-                node.http_version = wire.http_version;
-                if wire.new_connection && measured {
-                    node.new_connections += 1;
-                    node.connect_time += wire.connect;
-                }
-                node.cached += u64::from(wire.from_cache && measured);
-            }
-        }
-        let server = wire.and_then(|wire| wire.server);
-        let second = self.second_tally_mut(sample.done);
-        if let Some(cell) = second {
-            cell.parts.add_request(parts, server, source);
-            cell.slowest = cell.slowest.max(SlowestSample {
-                latency: parts.redirect_plus_service_time(),
-                op: sample.op,
-                node: sample.first_node,
-            });
-        }
-        self.slowest.record_latency_breakdown(sample, parts);
-        if measured {
-            self.latency_histograms_mut(sample).record_service_and_cluster_time(parts);
-        }
-        if due {
-            self.latency_histograms_mut(sample)
-                .record_wait_and_response_time(parts, server, source);
-        }
-        if !measured {
-            return;
-        }
-        self.measurements.time_sources.increment(source);
-        if let Some(client) = self.clients.get_mut(sample.client as usize)
-            && let Some(moments) = client.ops.get_mut(usize::from(sample.op))
-        {
-            moments.add(parts.redirect_plus_service_time().0);
-        }
-        if let Some(wire) = wire {
-            record_latency(
-                &mut self.stall,
-                (parts.browser_queue - sample.redirect_overhead - wire.connect).0,
-            );
-        }
-        if let Some(server) = server {
-            record_latency(&mut self.server, server.0);
-        }
-        if sample.redirected {
-            record_latency(&mut self.redirect, parts.redirect.0);
-        }
-    }
-
-    fn latency_histograms_mut(&mut self, sample: &RequestSample) -> &mut LatencyHistograms {
-        let cell = self.measurements.stats_mut(sample.op.into(), sample.first_node.into());
-        cell.latencies_mut(sample.redirected)
     }
 
     fn counts_mut(&mut self, window: RunPhase, node: u16, op: u8) -> &mut RequestCounts {
@@ -528,8 +329,7 @@ impl Recorder {
 
     #[cold]
     fn add_seconds_up_to(&mut self, second: usize) {
-        // 25 hours, which is longer than any plan. This limits the memory if the clock is wrong.
-        if second > 90_000 {
+        if second > MAX_SECONDS {
             return;
         }
         let ops = vec![OperationSecondStats::default(); self.measurements.operations.len()];
@@ -569,11 +369,3 @@ impl Recorder {
         self.nodes.iter_mut().for_each(|node| node.in_flight.end_window_at(self.measured_to));
     }
 }
-
-mod accessors;
-mod earlier_hops;
-mod nodes;
-mod passes;
-mod tallies;
-#[cfg(test)]
-mod tests;

@@ -1,28 +1,19 @@
-//! One request from its template to its result: build, authenticate, send, follow redirects,
-//! classify and capture. Responses are interpreted as they arrive, and only messages are masked.
+//! One request of an operation, and the result of its last hop. [`hops`] sends it.
 
-use std::pin::pin;
-use std::rc::Rc;
+mod hops;
 
-use futures_util::future::{Either, select};
 use fwit_plan::protocol::{
-    CapturedValues, DynamicValues as _, Operation, OperationArgs, OperationKind, ProtocolRequest,
-    SET_COOKIE,
+    CapturedValues, DynamicValues as _, Operation, OperationArgs, ProtocolRequest,
 };
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
 
-use super::error_message::{failure_message, protocol_mismatch_message};
 use super::other_page::ReachedPage;
 use super::redirect_rules::{redirect_target_label, split_origin_and_path};
-use crate::consistency::history::may_have_taken_effect;
-use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
-use crate::environment::{RedirectMode, TimingAvailability};
-use crate::identity::authenticator::Authenticator;
+use crate::environment::{TimingAvailability, TransportError, TransportResponse};
 use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;
-use crate::run_state::SharedRunState;
 use crate::workload::request_values::{RequestValues, SharedPoolItem};
 
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
@@ -124,7 +115,8 @@ pub(crate) struct Exchange {
     pub was_redirected: bool,
     pub(super) followed: Option<Box<FollowedRedirects>>,
     /// Whether its response is from another page, and so no evidence about the requested record. A
-    /// write may redirect to its result, unless reads end on that page too, or it is an interstitial.
+    /// write may redirect to its result, unless reads end on that page too, or it is an
+    /// interstitial.
     pub is_unproven: bool,
     /// Whether it refuses the credentials of a client that a fault has revoked.
     pub is_expected_refusal: bool,
@@ -169,6 +161,19 @@ impl Exchange {
         let first_status =
             self.followed.as_ref().map_or(self.status(), |followed| followed.first_status);
         self.followed = Some(Box::new(FollowedRedirects { first_status, target, page }));
+    }
+
+    /// A browser reveals only the URL at which its redirects have ended.
+    fn record_redirect_followed_by_browser(&mut self, requested_path: &str, base: &str) {
+        let final_url = self.reply().and_then(|reply| reply.final_url.as_deref());
+        self.followed = final_url.map(|url| {
+            let path = split_origin_and_path(url).map_or("", |(_, path)| path);
+            Box::new(FollowedRedirects {
+                first_status: 0,
+                target: redirect_target_label(url, base),
+                page: ReachedPage::classify(requested_path, path),
+            })
+        });
     }
 
     /// The page that a successful response is from, unless that is the requested one. Not masked.
@@ -226,232 +231,5 @@ impl Exchange {
     pub fn reject_response(&mut self, problem: String) {
         self.outcome = RequestOutcome::WrongAnswer;
         self.problem = Some(problem);
-    }
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// Sends a request, and follows it from node to node within the plan's timeout. `None` if the
-    /// observer has abandoned it.
-    pub(crate) async fn exchange(
-        &self,
-        request: &OperationRequest<'_>,
-        mut hop: Hop,
-        observer: &mut impl HopObserver,
-    ) -> Option<Exchange> {
-        let issued = hop.sent;
-        let first_node = hop.node;
-        let operation = request.operation;
-        let mut deadline = issued + self.plan.load.timeout;
-        let wants_text =
-            |status| request.needs_text || self.protocol.needs_body_text(operation, status);
-        let mut exchange = Exchange::new(hop.node, issued);
-        let mut moved: Option<Box<MovedRequest>> = None;
-        for redirects in 0.. {
-            let address = hop.permit.address_index();
-            let base = match self.admin_base_url(operation, exchange.node) {
-                Some(base) => base,
-                None => self.routing.topology.borrow().addresses[address].base.clone(),
-            };
-            let auth = Authenticator {
-                is_client_step: operation.is_client_step,
-                ..self.auth_for(request.identity)
-            };
-            let (base, http) = moved
-                .as_ref()
-                .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));
-            let is_followed =
-                self.session.followed_in_browser.borrow().get(&operation.name) == Some(&true);
-            let call = TransportRequest {
-                address,
-                base,
-                request: http,
-                wants_text: &wants_text,
-                redirects: if is_followed { RedirectMode::Any } else { RedirectMode::Manual },
-            };
-            exchange.response = match select(
-                pin!(auth.send(&call)),
-                pin!(self.clock.sleep_until(deadline)),
-            )
-            .await
-            {
-                Either::Left((reply, _)) => reply.map(Some),
-                Either::Right(_) => Ok(None),
-            };
-            observer.record_hop(http, exchange.reply());
-            if let (Some(moved), Ok(Some(reply))) = (&moved, &mut exchange.response) {
-                reply.headers.extend_from_slice(&moved.headers);
-            }
-            self.interpret_response(request, &mut exchange);
-            if is_followed {
-                self.check_followed_redirect(request, base, &mut exchange);
-                let target = exchange.reply().and_then(|reply| reply.final_url.as_deref());
-                exchange.followed = target.map(|url| {
-                    let path = split_origin_and_path(url).map_or("", |(_, path)| path);
-                    Box::new(FollowedRedirects {
-                        first_status: 0,
-                        target: redirect_target_label(url, base),
-                        page: ReachedPage::classify(&request.http.path, path),
-                    })
-                });
-            }
-            if exchange.outcome != RequestOutcome::NotLeader {
-                break;
-            }
-            // The node has responded, so another request can use the permit during the search.
-            observer.record_redirect(
-                exchange.reply().map(|reply| reply.network_timing).unwrap_or_default(),
-            );
-            drop(hop.permit);
-            let next = exchange
-                .reply()
-                .filter(|_| redirects < MAX_REDIRECTS)
-                .and_then(|reply| self.moved_request((exchange.node, base), http, reply));
-            let next_node = if next.is_some()
-                || !is_followed && self.try_following_in_browser(request, &exchange)
-            {
-                let node = next.as_ref().map_or(exchange.node, |next| next.node);
-                moved = next;
-                exchange.was_redirected = true;
-                Ok(node)
-            } else if http.method == request.http.method
-                && self.may_name_next_node(request, &exchange)
-            {
-                moved = None;
-                // Rare paths are boxed, so that their state is not copied for every request.
-                Box::pin(self.find_next_hop_node(&mut exchange, redirects, issued)).await
-            } else {
-                Err(None)
-            };
-            let node = match next_node {
-                Ok(node) if self.clock.now() < deadline => node,
-                Ok(_) => {
-                    exchange.outcome = RequestOutcome::Timeout;
-                    exchange.problem = Some("the leader was not found within the timeout".into());
-                    break;
-                }
-                Err(problem) => {
-                    match self.describe_unfollowed_redirect(request, &exchange) {
-                        Some(_) if redirects >= MAX_REDIRECTS => exchange
-                            .reject_response(format!("redirected more than {MAX_REDIRECTS} times")),
-                        Some(problem) => exchange.reject_response(problem),
-                        None => exchange.problem = problem,
-                    }
-                    break;
-                }
-            };
-            if exchange.reply().is_some_and(|reply| reply.redirect || reply.location.is_some()) {
-                let page = moved.as_ref().map_or(ReachedPage::Requested, |moved| {
-                    ReachedPage::classify(&request.http.path, &moved.http.path)
-                });
-                exchange.record_followed_redirect(
-                    self.redirect_target(first_node, moved.as_deref(), node),
-                    page,
-                );
-            }
-            let queued = self.clock.now();
-            hop = observer.begin_next_hop(node).await?;
-            // The plan's timeout applies to the cluster, not to the wait for a permit.
-            deadline += hop.sent.since(queued);
-            exchange.node = node;
-            exchange.sent = hop.sent;
-        }
-        // The write has been executed, whatever the response to the GET after it says.
-        if moved.is_some_and(|moved| moved.http.method != request.http.method)
-            && exchange.outcome != RequestOutcome::Ok
-            && !may_have_taken_effect(exchange.outcome)
-        {
-            exchange.is_token_rejected = false;
-            exchange.reject_response(format!(
-                "after a redirect: {}",
-                self.error_message(request, &exchange)
-            ));
-        }
-        if let Some(page) = exchange.other_page() {
-            let mut pages = self.session.pages_of_reads.borrow_mut();
-            if operation.kind == OperationKind::Read {
-                pages.add(page);
-            }
-            exchange.is_unproven = pages.contains(page) || exchange.has_reached_interstitial();
-        }
-        if let Some(revocation) =
-            request.identity.revocation.borrow_mut().as_mut().filter(|_| !operation.is_client_step)
-        {
-            exchange.is_expected_refusal = revocation.record(operation, &exchange);
-        }
-        Some(exchange)
-    }
-
-    /// `None` unless the operation goes to an admin address, and the node has one.
-    pub(crate) fn admin_base_url(&self, operation: &Operation, node: u16) -> Option<Rc<str>> {
-        let node = self
-            .plan
-            .cluster
-            .nodes
-            .get(usize::from(node))
-            .filter(|_| operation.is_sent_to_admin)?;
-        Some(node.admin.as_ref()?.to_string().into())
-    }
-
-    /// The path that a redirect names, or else the node that gets the same request.
-    fn redirect_target(&self, first_node: u16, moved: Option<&MovedRequest>, node: u16) -> String {
-        let Some(moved) = moved else { return self.node_name(node) };
-        let own_origin = if node == first_node { moved.origin.as_str() } else { "" };
-        redirect_target_label(&format!("{}{}", moved.origin, moved.http.path), own_origin)
-    }
-
-    /// Sets the outcome and the captured values, and requests a login if the response asks for one.
-    fn interpret_response(&self, request: &OperationRequest<'_>, exchange: &mut Exchange) {
-        let OperationRequest { operation, identity, .. } = *request;
-        exchange.outcome = match &exchange.response {
-            Ok(Some(reply)) => reply.outcome(&self.protocol, operation),
-            Ok(None) => RequestOutcome::Timeout,
-            Err(error) if error.is_client_side() => RequestOutcome::Aborted,
-            Err(_) => RequestOutcome::Network,
-        };
-        let Ok(Some(reply)) = &mut exchange.response else { return };
-        if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
-            // A cookie may be from an earlier response.
-            if operation.captures_cookie() {
-                let cookies = identity.cookies.borrow().list().into_iter();
-                reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
-            }
-            let random = || request.values.as_ref().map_or(0, |values| values.random_number());
-            exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers, random);
-        } else if exchange.outcome.is_error()
-            && let Some(login) = self.auth_for(identity).login()
-            && login.is_token_rejection(&reply.as_protocol_response())
-        {
-            exchange.is_token_rejected = true;
-            if !identity.is_revoked() {
-                identity.token.record_unauthorized(exchange.sent, self.clock.now());
-            }
-        }
-    }
-
-    /// Why a request failed, without secrets.
-    pub(crate) fn error_message(
-        &self,
-        request: &OperationRequest<'_>,
-        exchange: &Exchange,
-    ) -> String {
-        let mask = |text: &str| self.mask_for_request(request, text);
-        match (&exchange.problem, exchange.reply()) {
-            (Some(problem), _) => problem.clone(),
-            _ if let Some(page) = exchange.other_page() => {
-                format!("redirected to {}, which says nothing about the record", mask(page))
-            }
-            (_, Some(reply)) if exchange.outcome == RequestOutcome::WrongAnswer => {
-                protocol_mismatch_message(reply, &mask)
-            }
-            _ if matches!(exchange.response, Ok(None)) => {
-                format!("no response within the timeout of {} (--timeout)", self.plan.load.timeout)
-            }
-            _ => failure_message(&exchange.response, &mask),
-        }
-    }
-
-    /// Removes the session's secrets and the request's own data from a text of its response.
-    pub(crate) fn mask_for_request(&self, request: &OperationRequest<'_>, text: &str) -> String {
-        request.values.as_ref().map_or_else(|| self.session.mask(text), |values| values.mask(text))
     }
 }

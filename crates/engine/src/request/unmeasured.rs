@@ -30,14 +30,17 @@ pub(crate) enum RetryPolicy {
     SameNode,
 }
 
-struct UnmeasuredHops<'a, T, C>(&'a SharedRunState<T, C>, &'a Identity);
+struct UnmeasuredHops<'a, T, C> {
+    shared: &'a SharedRunState<T, C>,
+    identity: &'a Identity,
+}
 
 impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
     async fn begin_next_hop(&mut self, node: u16) -> Option<Hop> {
-        let address = self.0.routing.topology.borrow_mut().assign_next_address(node)?;
-        let permit = self.0.routing.permits.acquire_for_next_hop(address).await?;
-        self.0.auth_for(self.1).wait_for_token().await;
-        Some(Hop { node, permit, sent: self.0.clock.now() })
+        let address = self.shared.routing.topology.borrow_mut().assign_next_address(node)?;
+        let permit = self.shared.routing.permits.acquire_for_next_hop(address).await?;
+        self.shared.auth_for(self.identity).wait_for_token().await;
+        Some(Hop { node, permit, sent: self.shared.clock.now() })
     }
 }
 
@@ -108,12 +111,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             while self.clock.now() < rate_limit.paused_until() {
                 self.clock.sleep_until(rate_limit.paused_until()).await;
             }
-            node = self
-                .routing
-                .leader_cache
-                .cached_leader()
-                .filter(|_| follows_leader)
-                .unwrap_or(node);
+            if follows_leader && let Some(leader) = self.routing.leader_cache.cached_leader() {
+                node = leader;
+            }
             let exchange = self.send_unmeasured_attempt(request, node).await;
             let outcome = exchange.outcome;
             if outcome != RequestOutcome::RateLimited {
@@ -121,6 +121,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             } else if rate_limit.try_pause(exchange.retry_after(), self.clock.now()) {
                 continue;
             }
+
             let is_temporary =
                 outcome != RequestOutcome::WrongAnswer && may_have_taken_effect(outcome);
             let is_retried = exchange.is_token_rejected && !exchange.is_expected_refusal
@@ -131,6 +132,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if !is_retried || attempt == MAX_ATTEMPTS || pause > rate_limit.max_wait.get() {
                 return Exchange { has_pending_attempt, ..exchange };
             }
+
             has_pending_attempt |= may_have_taken_effect(outcome);
             if follows_leader && !exchange.is_token_rejected {
                 self.find_leader(exchange.sent).await;
@@ -155,7 +157,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Some(format!("it was not sent, because no step had captured “{name}”"));
             return exchange;
         }
-        let mut hops = UnmeasuredHops(self, request.identity);
+        let mut hops = UnmeasuredHops { shared: self, identity: request.identity };
         let attempt =
             async { self.exchange(request, hops.begin_next_hop(node).await?, &mut hops).await };
         Box::pin(attempt).await.unwrap_or_else(|| Exchange {

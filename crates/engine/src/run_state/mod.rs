@@ -1,5 +1,7 @@
 //! The state that the clients of a run share.
 
+mod named_leaders;
+mod observations;
 mod recording;
 mod routing;
 mod workload;
@@ -10,18 +12,16 @@ use std::sync::Arc;
 use fwit_plan::data::PROXY_AUTHORIZATION;
 use fwit_plan::plan::{BaseUrl, LoadModel, Plan};
 use fwit_plan::protocol::{Login, Protocol};
-use fwit_quantities::sample::{HttpVersion, RequestSample};
+use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::TrafficCounts;
-use fwit_stats::error_groups::ErrorGroupKey;
 
 pub use self::recording::RecordingState;
 pub use self::routing::RoutingState;
 pub use self::workload::WorkloadState;
 use crate::cluster::fault_state::FaultState;
-use crate::cluster::rolling_state::proves_membership;
 use crate::cluster::topology::TopologyNode;
-use crate::cluster::write_outage::{LongestOutage, WriteOutageTracker};
+use crate::cluster::write_outage::WriteOutageTracker;
 use crate::environment::{Clock, ConcurrencyLimits, Transport, TransportRequestCounts};
 use crate::events::ledger::EventDeliveryLedger;
 use crate::identity::authenticator::Authenticator;
@@ -34,6 +34,8 @@ use crate::workload::session::WorkloadSession;
 /// Concurrent requests per address with HTTP/2 or HTTP/3. Browsers assume a limit of 100 streams
 /// until the server sends another one.
 pub const MAX_MULTIPLEXED_STREAMS: u32 = 100;
+/// If a network timing has not arrived this long after the response, the browser has dropped it.
+const NETWORK_TIMING_TIMEOUT: Micros = Micros(2_000_000);
 
 /// The state that the clients of a run share. Borrows are never held across an `await`.
 #[derive(Debug)]
@@ -138,51 +140,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         KeyOwners::new(&self.plan.keys, self.identities.owner_count())
     }
 
-    /// The longest write outage of the measured window so far. `None` if no write was attempted.
-    pub fn longest_outage(&self) -> Option<LongestOutage> {
-        self.recording
-            .write_outages
-            .borrow()
-            .longest_until(self.clock.now(), &self.recording.disturbances.borrow())
-    }
-
-    /// Updates the outages and the observations of a rolling fault when a write is issued. It
-    /// counts from when it was due, because hanging reads may have occupied all connections since
-    /// then.
-    pub(crate) fn observe_write_attempt(&self, due: Micros) {
-        self.recording.write_outages.borrow_mut().record_attempt(due);
-        self.faults
-            .rolling
-            .borrow_mut()
-            .iter_mut()
-            .for_each(|seen| seen.outages.record_attempt(due));
-    }
-
-    /// The same when any request ends.
-    pub(crate) fn observe_request_end(&self, is_write: bool, sample: &RequestSample) {
-        let record = |outages: &mut WriteOutageTracker| {
-            if is_write {
-                outages.record_end(
-                    sample.due,
-                    sample.outcome,
-                    sample.done,
-                    &self.recording.disturbances.borrow(),
-                );
-            }
-        };
-        record(&mut self.recording.write_outages.borrow_mut());
-        if let Some(seen) = self.faults.rolling.borrow_mut().as_mut() {
-            seen.record_request(sample.outcome, sample.done.since(sample.issued));
-            record(&mut seen.outages);
-            let operation = &self.protocol.operations()[usize::from(sample.op)];
-            if let Some(node) = sample.responding_node
-                && proves_membership(&self.protocol, operation, sample.outcome)
-            {
-                seen.record_served(node);
-            }
-        }
-    }
-
     /// Whether no client has a request waiting or in flight.
     pub(crate) fn is_drained(&self) -> bool {
         self.recording.recorder.borrow().requests_in_system() == 0
@@ -224,25 +181,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// The leader that the status of `reporting_node` names by its base URL. If the plan does not
-    /// have it, it is added, provided that requests may go there.
-    pub fn leader_node_from_url(&self, url: &str, reporting_node: u16) -> Option<u16> {
-        self.find_or_add_leader_node(&BaseUrl::parse(url).ok()?, None, reporting_node)
-    }
-
-    /// The node at the URL to which `redirecting_node` redirected a request. If the plan does not
-    /// have it, it is added, provided that requests may go there.
-    pub fn node_from_redirect_url(
-        &self,
-        url: &str,
-        path: &str,
-        served_by: Option<&str>,
-        redirecting_node: u16,
-    ) -> Option<u16> {
-        let base = self.routing.topology.borrow().base_url_from_response_url(url, path).ok()?;
-        self.find_or_add_leader_node(&base, served_by, redirecting_node)
-    }
-
     /// A node's URL for results. That of a discovered node is text from a server.
     pub fn label_for_url(&self, node: &TopologyNode, url: &BaseUrl) -> String {
         if node.discovered { self.session.mask(&url.to_string()) } else { url.to_string() }
@@ -251,42 +189,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub fn node_name(&self, node: u16) -> String {
         let topology = self.routing.topology.borrow();
         topology.nodes.get(usize::from(node)).map_or_else(String::new, |n| n.name.clone())
-    }
-
-    fn find_or_add_leader_node(
-        &self,
-        base: &BaseUrl,
-        served_by: Option<&str>,
-        reporting_node: u16,
-    ) -> Option<u16> {
-        let mut planned = self.plan.cluster.nodes.iter();
-        if let Some(node) = planned.position(|node| node.admin.as_ref() == Some(base)) {
-            return Some(node as u16);
-        }
-        // Requests to a known node use the node's own address, and not the one that was found.
-        if let Some(known) = self.routing.topology.borrow().find_node(base, served_by) {
-            return self.routing.topology.borrow().can_be_leader(known).then_some(known);
-        }
-        if !self.routing.trust.borrow().is_allowed(base) {
-            self.routing.trust.borrow_mut().record_untrusted_leader(
-                self.session.mask(&base.origin()),
-                &self.node_name(reporting_node),
-            );
-            return None;
-        }
-        let name =
-            served_by.filter(|name| !name.is_empty()).map_or_else(|| base.to_string(), Into::into);
-        let (node, new) = self
-            .routing
-            .topology
-            .borrow_mut()
-            .find_or_add_node(base, Some(&self.session.mask(&name)))?;
-        if new {
-            self.routing.permits.add_address(self.transport.concurrency_limits().per_address);
-            self.recording.recorder.borrow_mut().add_node(self.node_name(node));
-            self.routing.leader_claims.borrow_mut().push(None);
-        }
-        Some(node)
     }
 
     /// Periodic tasks, a few times per second: records network timings, and adapts the connection
@@ -300,9 +202,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         );
         self.record_resource_timings();
         let mut recorder = self.recording.recorder.borrow_mut();
-        // If a network timing has not arrived two seconds after the response, the browser has
-        // dropped it.
-        recorder.expire_pending_timings(now - Micros(2_000_000));
+        recorder.expire_pending_timings(now - NETWORK_TIMING_TIMEOUT);
         recorder.advance_gauges(now);
         drop(recorder);
         self.update_limits_of_multiplexed_addresses();
@@ -366,39 +266,5 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 _ => recorder.record_network_timing(ticket, timing.as_ref()),
             }
         }
-    }
-
-    /// If the last search only found a leader that is not trusted, counts a request that fails for
-    /// this reason, and returns the reason.
-    pub fn record_untrusted_leader_failure(&self, issued: Micros) -> Option<String> {
-        let mut trust = self.routing.trust.borrow_mut();
-        // Only the CLI has this flag.
-        let remedy = if self.transport.allows_only_plan_origins() { " (--trust)" } else { "" };
-        let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
-        trust.failed_requests += u64::from(issued >= self.recording.windows.get().measured_from);
-        Some(message)
-    }
-
-    /// Counts a request that failed because this machine ran out of a resource.
-    pub(crate) fn record_local_resource_error(&self, message: String, issued: Micros) {
-        if issued >= self.recording.windows.get().measured_from {
-            *self.recording.resource_errors.borrow_mut().entry(message).or_default() += 1;
-        }
-    }
-
-    /// Counts a failed request among the errors.
-    pub fn record_error(&self, key: ErrorGroupKey, client: u32, status: u16, issued: Micros) {
-        let now = self.clock.now();
-        let RunWindows { start, measured_from, .. } = self.recording.windows.get();
-        if issued < measured_from {
-            return;
-        }
-        let sample = fwit_stats::error_groups::ErrorSample {
-            at_us: now.since(start).0,
-            client,
-            status,
-            took_us: now.since(issued).0,
-        };
-        self.recording.recorder.borrow_mut().errors.record(key, sample);
     }
 }

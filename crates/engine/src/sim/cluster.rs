@@ -176,100 +176,126 @@ impl SimClusterState {
         now: Micros,
         is_forwarded: bool,
     ) -> RequestDisposition {
-        let respond = |at, status, body| RequestDisposition::Respond { at, status, body };
-        match request {
-            SimRequest::Ping => return respond(now, 200, SimResponseBody::Role),
-            SimRequest::Unknown => {
-                return respond(now, 404, SimResponseBody::Text("404 page not found"));
-            }
-            _ => {}
-        }
-        if !is_forwarded && let Some(wait) = self.rate_limit_wait(node, now) {
+        let is_operation = matches!(request, SimRequest::Read(_) | SimRequest::Write(_));
+        if is_operation
+            && !is_forwarded
+            && let Some(wait) = self.rate_limit_wait(node, now)
+        {
             return respond(now, 429, SimResponseBody::RateLimited(wait));
         }
-        let leader = self.timeline.leader_at(now);
-        let (needs_leader, forwards) = match request {
-            SimRequest::Read(_) => (
-                self.sim.reads != FollowerReadMode::Local,
-                self.sim.reads == FollowerReadMode::Forward,
-            ),
-            _ => (true, self.sim.writes == FollowerWriteMode::Forward),
-        };
-        if needs_leader && leader != Some(node) {
-            let at = self.enqueue_work(node, ServerWork::Redirect, now);
-            return match (self.check_crash_and_clear_queue(node, now, at), leader) {
-                (Err(crash), _) => crash,
-                (Ok(()), None) => respond(at, 503, SimResponseBody::Text(NO_LEADER_MESSAGE)),
-                (Ok(()), Some(to)) if forwards && !is_forwarded => {
-                    RequestDisposition::Forward { at, to }
-                }
-                (Ok(()), Some(to)) => RequestDisposition::Redirect { at, to },
-            };
-        }
+
+        let is_leader = self.timeline.leader_at(now) == Some(node);
         let factor = self.factors.get(operation).copied().unwrap_or(1.0);
         match request {
-            SimRequest::Read(name) => {
-                let at = self.enqueue_work(node, ServerWork::Read(factor), now);
-                if let Err(crash) = self.check_crash_and_clear_queue(node, now, at) {
-                    return crash;
-                }
-                if let Some(count) = self.store.counter_value(name) {
-                    return respond(at, 200, SimResponseBody::Count(count));
-                }
-                let lag = leader.map_or(Micros::ZERO, |l| self.replication_lag(l, node));
-                let found = if self.sim.uncommitted_reads && leader == Some(node) {
-                    self.store.read_uncommitted(name, at)
-                } else {
-                    self.store.read_committed(name, at - lag)
-                };
-                match found {
-                    Some(value) => respond(at, 200, SimResponseBody::Value(value)),
-                    None => respond(at, 404, SimResponseBody::Text("404 page not found")),
-                }
+            SimRequest::Ping => respond(now, 200, SimResponseBody::Role),
+            SimRequest::Unknown => respond(now, 404, NOT_FOUND_BODY),
+            SimRequest::Read(name) if is_leader || self.sim.reads == FollowerReadMode::Local => {
+                self.handle_read(node, name, factor, now)
             }
-            SimRequest::Write(change) => {
-                let done = self.enqueue_work(node, ServerWork::Write(factor), now);
-                if let Err(crash) = self.check_crash_and_clear_queue(node, now, done) {
-                    return crash;
-                }
-                // The key is looked up when the request is processed, like everything that the
-                // leader decides.
-                if let SimWrite::Set { name, fresh: true, .. } = change
-                    && self.store.read_committed(name, Micros::MAX).is_some()
-                {
-                    return respond(done, 400, SimResponseBody::Text("Blob already exists"));
-                }
-                let Some(at) = self.majority_commit_time(node, done) else {
-                    return respond(done, 503, SimResponseBody::Text("lost the majority"));
-                };
-                // The server continues with other requests during the commit.
-                let survives = self.check_no_crash(node, now, at);
-                if let (true, SimWrite::Set { name, value, .. }) =
-                    (self.sim.uncommitted_reads, change)
-                {
-                    let until = if let Err(RequestDisposition::Crash { at: crash }) = survives {
-                        crash
-                    } else {
-                        at
-                    };
-                    self.store.expose_uncommitted(name, value, done, until);
-                }
-                if let Err(crash) = survives {
-                    return crash;
-                }
-                match change {
-                    SimWrite::Set { name, value, .. } => {
-                        self.store.commit_write(name, Some(value), at);
-                    }
-                    SimWrite::Delete(name) => self.store.commit_write(name, None, at),
-                    SimWrite::Count(name) => self.store.increment_counter(name),
-                    SimWrite::Publish => self.publish_event(node, text, at),
-                    SimWrite::Nothing => {}
-                }
-                respond(at, 200, SimResponseBody::Bytes(0))
+            SimRequest::Read(_) => {
+                let may_forward = self.sim.reads == FollowerReadMode::Forward && !is_forwarded;
+                self.pass_on_to_leader(node, may_forward, now)
             }
-            SimRequest::Ping | SimRequest::Unknown => respond(now, 404, SimResponseBody::Bytes(0)),
+            SimRequest::Write(change) if is_leader => {
+                self.handle_write(node, change, factor, text, now)
+            }
+            SimRequest::Write(_) => {
+                let may_forward = self.sim.writes == FollowerWriteMode::Forward && !is_forwarded;
+                self.pass_on_to_leader(node, may_forward, now)
+            }
         }
+    }
+
+    /// A follower forwards or redirects a request that only the leader can serve.
+    fn pass_on_to_leader(
+        &mut self,
+        node: usize,
+        may_forward: bool,
+        now: Micros,
+    ) -> RequestDisposition {
+        let at = self.enqueue_work(node, ServerWork::Redirect, now);
+        if let Some(crash) = self.crash_and_clear_queue(node, now, at) {
+            return crash;
+        }
+        match self.timeline.leader_at(now) {
+            None => respond(at, 503, SimResponseBody::Text(NO_LEADER_MESSAGE)),
+            Some(to) if may_forward => RequestDisposition::Forward { at, to },
+            Some(to) => RequestDisposition::Redirect { at, to },
+        }
+    }
+
+    fn handle_read(
+        &mut self,
+        node: usize,
+        name: u64,
+        factor: f64,
+        now: Micros,
+    ) -> RequestDisposition {
+        let at = self.enqueue_work(node, ServerWork::Read(factor), now);
+        if let Some(crash) = self.crash_and_clear_queue(node, now, at) {
+            return crash;
+        }
+        if let Some(count) = self.store.counter_value(name) {
+            return respond(at, 200, SimResponseBody::Count(count));
+        }
+
+        let leader = self.timeline.leader_at(now);
+        let found = if self.sim.uncommitted_reads && leader == Some(node) {
+            self.store.read_uncommitted(name, at)
+        } else {
+            let lag = leader.map_or(Micros::ZERO, |leader| self.replication_lag(leader, node));
+            self.store.read_committed(name, at - lag)
+        };
+        match found {
+            Some(value) => respond(at, 200, SimResponseBody::Value(value)),
+            None => respond(at, 404, NOT_FOUND_BODY),
+        }
+    }
+
+    fn handle_write(
+        &mut self,
+        leader: usize,
+        change: SimWrite,
+        factor: f64,
+        text: &str,
+        now: Micros,
+    ) -> RequestDisposition {
+        let done = self.enqueue_work(leader, ServerWork::Write(factor), now);
+        if let Some(crash) = self.crash_and_clear_queue(leader, now, done) {
+            return crash;
+        }
+        // The key is looked up when the request is processed, like everything that the leader
+        // decides.
+        if let SimWrite::Set { name, fresh: true, .. } = change
+            && self.store.read_committed(name, Micros::MAX).is_some()
+        {
+            return respond(done, 400, SimResponseBody::Text("Blob already exists"));
+        }
+        let Some(committed) = self.majority_commit_time(leader, done) else {
+            return respond(done, 503, SimResponseBody::Text("lost the majority"));
+        };
+
+        // The server continues with other requests during the commit.
+        let crash = self.crash_between(leader, now, committed);
+        if self.sim.uncommitted_reads
+            && let SimWrite::Set { name, value, .. } = change
+        {
+            self.store.expose_uncommitted(name, value, done, crash.unwrap_or(committed));
+        }
+        if let Some(at) = crash {
+            return RequestDisposition::Crash { at };
+        }
+
+        match change {
+            SimWrite::Set { name, value, .. } => {
+                self.store.commit_write(name, Some(value), committed)
+            }
+            SimWrite::Delete(name) => self.store.commit_write(name, None, committed),
+            SimWrite::Count(name) => self.store.increment_counter(name),
+            SimWrite::Publish => self.publish_event(leader, text, committed),
+            SimWrite::Nothing => {}
+        }
+        respond(committed, 200, SimResponseBody::Bytes(0))
     }
 
     /// Adds work to the queue of a node's server, and returns when it is done.
@@ -285,30 +311,23 @@ impl SimClusterState {
         n.busy_until
     }
 
-    /// Checks that a node does not crash between `now` and `until`.
-    fn check_no_crash(
-        &self,
-        node: usize,
-        now: Micros,
-        until: Micros,
-    ) -> Result<(), RequestDisposition> {
-        let crashes_at = self.timeline.next_outage_after(node, now);
-        if crashes_at > until { Ok(()) } else { Err(RequestDisposition::Crash { at: crashes_at }) }
+    /// When a node crashes, if that is after `now` and not after `until`.
+    fn crash_between(&self, node: usize, now: Micros, until: Micros) -> Option<Micros> {
+        Some(self.timeline.next_outage_after(node, now)).filter(|at| *at <= until)
     }
 
-    /// Like `check_no_crash`. If the node crashes, its queue is cleared.
-    fn check_crash_and_clear_queue(
+    /// If the node crashes before its work is `done`, it loses its queue.
+    fn crash_and_clear_queue(
         &mut self,
         node: usize,
         now: Micros,
-        until: Micros,
-    ) -> Result<(), RequestDisposition> {
-        let result = self.check_no_crash(node, now, until);
-        if let (Err(RequestDisposition::Crash { at }), Some(n)) = (result, self.nodes.get_mut(node))
-        {
-            n.busy_until = at;
+        done: Micros,
+    ) -> Option<RequestDisposition> {
+        let at = self.crash_between(node, now, done)?;
+        if let Some(state) = self.nodes.get_mut(node) {
+            state.busy_until = at;
         }
-        result
+        Some(RequestDisposition::Crash { at })
     }
 
     /// When a write that the leader finished at `done` is durable at a majority. This depends on
@@ -368,6 +387,12 @@ impl SimClusterState {
         Some(Micros::from_secs(((1.0 - n.tokens) / per_s).ceil()))
     }
 }
+
+fn respond(at: Micros, status: u16, body: SimResponseBody) -> RequestDisposition {
+    RequestDisposition::Respond { at, status, body }
+}
+
+const NOT_FOUND_BODY: SimResponseBody = SimResponseBody::Text("404 page not found");
 
 /// The response of a node that knows no leader.
 pub const NO_LEADER_MESSAGE: &str = "no current leader";

@@ -31,6 +31,20 @@ pub enum SimWrite {
     Publish,
 }
 
+/// In the order of [`OPERATION_NAMES`].
+#[derive(Clone, Copy)]
+enum SimOperation {
+    Set,
+    Get,
+    Delete,
+    CacheSet,
+    Publish,
+    Bump,
+    BlobSet,
+    BlobGet,
+    BlobDelete,
+}
+
 /// The names of the operations in plans. [`parse_request_and_op_index`] returns their indices.
 const OPERATION_NAMES: [&str; 9] =
     ["set", "get", "delete", "cache_set", "publish", "bump", "blob_set", "blob_get", "blob_delete"];
@@ -63,28 +77,29 @@ pub fn parse_request_and_op_index(request: &ProtocolRequest) -> (SimRequest, usi
     };
     let json_key = || substring_between(body, "{\"key\":\"", b'"');
     let query_key = || substring_between(query, "?key=", b'&');
-    match path {
-        "set" => (SimRequest::Write(set("value", json_key(), false)), 0),
-        "get" => (SimRequest::Read(store::hash_key("value", query_key())), 1),
-        "delete" => (SimRequest::Write(SimWrite::Delete(store::hash_key("value", json_key()))), 2),
-        "cache/set" | "cache/delete" => (SimRequest::Write(SimWrite::Nothing), 3),
-        "events" => (SimRequest::Write(SimWrite::Publish), 4),
-        "bump" => (SimRequest::Write(SimWrite::Count(store::hash_key("value", json_key()))), 5),
-        "blob/set" => (
-            SimRequest::Write(set(
-                "blob",
-                substring_between(body, "name=\"key\"\r\n\r\n", b'\r'),
-                true,
-            )),
-            6,
-        ),
-        "blob/get" => (SimRequest::Read(store::hash_key("blob", query_key())), 7),
-        "blob/delete" => {
-            (SimRequest::Write(SimWrite::Delete(store::hash_key("blob", json_key()))), 8)
+    let blob_key = || substring_between(body, "name=\"key\"\r\n\r\n", b'\r');
+    let read = |kind, key: &str| SimRequest::Read(store::hash_key(kind, key));
+    let delete = |kind| SimRequest::Write(SimWrite::Delete(store::hash_key(kind, json_key())));
+    let (request, operation) = match path {
+        "set" => (SimRequest::Write(set("value", json_key(), false)), SimOperation::Set),
+        "get" => (read("value", query_key()), SimOperation::Get),
+        "delete" => (delete("value"), SimOperation::Delete),
+        "cache/set" | "cache/delete" => {
+            (SimRequest::Write(SimWrite::Nothing), SimOperation::CacheSet)
         }
-        "ping" => (SimRequest::Ping, 0),
-        _ => (SimRequest::Unknown, 0),
-    }
+        "events" => (SimRequest::Write(SimWrite::Publish), SimOperation::Publish),
+        "bump" => {
+            let counter = store::hash_key("value", json_key());
+            (SimRequest::Write(SimWrite::Count(counter)), SimOperation::Bump)
+        }
+        "blob/set" => (SimRequest::Write(set("blob", blob_key(), true)), SimOperation::BlobSet),
+        "blob/get" => (read("blob", query_key()), SimOperation::BlobGet),
+        "blob/delete" => (delete("blob"), SimOperation::BlobDelete),
+        // These take no service time, so their index has no effect.
+        "ping" => return (SimRequest::Ping, 0),
+        _ => return (SimRequest::Unknown, 0),
+    };
+    (request, operation as usize)
 }
 
 /// The file in a multipart body: the text of its last part.

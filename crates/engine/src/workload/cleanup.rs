@@ -3,6 +3,7 @@
 //! Invariant: a key is deleted only if it has a name that fwit generated, or if there is
 //! [evidence](super::created_items) that this run has created it.
 
+use std::collections::HashMap;
 use std::pin::pin;
 
 use futures_util::{StreamExt, stream};
@@ -12,7 +13,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
-use super::created_items::{CreatedItem, Deletion, ItemOrigin, Permission};
+use super::created_items::{CreatedItem, Deletion, ItemOrigin, Permission, PoolItem};
 use super::created_keys::{CreatedKey, CreatedKeys};
 use super::session::Progress;
 use crate::environment::{Clock, Transport, with_timeout};
@@ -27,8 +28,12 @@ const VISIBILITY_DELAY: Micros = Micros(3_000_000);
 /// S3 sends it if a delete has only hidden the object's versions.
 const DELETE_MARKER_HEADER: &str = "x-amz-delete-marker";
 
-/// A key, and the operation that deletes it.
-type KeyToDelete = (usize, String, CreatedKey);
+struct KeyToDelete {
+    /// Index of the operation that deletes it.
+    delete: usize,
+    key: String,
+    created: CreatedKey,
+}
 
 enum DeleteResult {
     Deleted,
@@ -98,16 +103,11 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let mut is_deleted = vec![false; keys.len()];
         if self.session.keeps_evidence.get() {
             result.skipped = Some(CleanupSkipReason::VerificationFailed);
-        } else if !keys.is_empty()
-            && with_timeout(
-                &self.clock,
-                CLEANUP_TIMEOUT,
-                self.delete_keys(&keys, &mut is_deleted, &mut result),
-            )
-            .await
-            .is_none()
-        {
-            result.errors.push("the time limit of ten minutes was reached".into());
+        } else if !keys.is_empty() {
+            let deletes = self.delete_keys(&keys, &mut is_deleted, &mut result);
+            if with_timeout(&self.clock, CLEANUP_TIMEOUT, deletes).await.is_none() {
+                result.errors.push("the time limit of ten minutes was reached".into());
+            }
         }
         for (key, _) in keys.iter().zip(is_deleted).filter(|(_, is_deleted)| !is_deleted) {
             self.add_remaining_key(&mut result, key, RemainingReason::NotDeleted);
@@ -118,84 +118,90 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
     /// Adds everything else that the run has written to the result.
     fn take_deletable_keys(&self, result: &mut CleanupResult) -> Vec<KeyToDelete> {
-        let CreatedKeys { keys, other_writes, counters_existed } = self.session.created.take();
-        let operations = self.protocol.operations();
-        let mut created = self.session.items.borrow_mut();
-        let keys = keys.into_iter().flat_map(|(delete, keys)| {
-            keys.into_iter().map(move |(key, created)| (delete, key, created))
-        });
-        let items = std::mem::take(&mut created.items)
-            .into_values()
-            .filter(|_| self.plan.cleanup)
-            .filter_map(|CreatedItem { item, op, node, deletion }| {
-                let CleanupRule::DeleteWith(delete) = operations[op].cleanup else { return None };
-                let key = item.borrow().key.clone();
-                Some((
-                    delete,
-                    key,
-                    CreatedKey {
-                        op,
-                        node,
-                        item: Some(item),
-                        writes: 1,
-                        pending_writes: 0,
-                        must_exist: deletion != Deletion::Unknown,
-                    },
-                ))
-            });
-        let mut keys: Vec<KeyToDelete> = keys.chain(items).collect();
-        keys.sort_unstable_by(|a, b| (a.0, &a.1).cmp(&(b.0, &b.1)));
-        let is_out_of_reach = |(_, key, created): &mut KeyToDelete| {
-            !self.owner_of(key, created.item.as_ref()).is_usable()
-        };
-        for key in keys.extract_if(.., is_out_of_reach) {
+        let CreatedKeys { keys: keys_by_delete, other_writes, counters_existed } =
+            self.session.created.take();
+        let mut keys: Vec<KeyToDelete> = Vec::new();
+        for (delete, of_delete) in keys_by_delete {
+            keys.extend(of_delete.into_iter().map(|(key, created)| KeyToDelete {
+                delete,
+                key,
+                created,
+            }));
+        }
+        let items = std::mem::take(&mut self.session.items.borrow_mut().items);
+        if self.plan.cleanup {
+            keys.extend(items.into_values().filter_map(|item| self.key_of_item(item)));
+        }
+        keys.sort_unstable_by(|a, b| (a.delete, &a.key).cmp(&(b.delete, &b.key)));
+
+        let is_revoked =
+            |key: &mut KeyToDelete| !self.owner_of(&key.key, key.created.item.as_ref()).is_usable();
+        for key in keys.extract_if(.., is_revoked) {
             self.add_remaining_key(result, &key, RemainingReason::Revoked);
         }
-        let reason_to_keep =
-            |(_, key, CreatedKey { op, item, must_exist, .. }): &KeyToDelete| match item
-                .as_ref()
-                .map(|item| item.borrow())
-            {
-                Some(item)
-                    if matches!(
-                        item.origin,
-                        ItemOrigin::Returned { is_literal_or_cell: true, .. }
-                    ) =>
-                {
-                    Some(RemainingReason::MayBeRealRecord)
-                }
-                Some(item) if !must_exist && item.has_reusable_id() => {
-                    Some(RemainingReason::DeleteUnconfirmed)
-                }
-                Some(item) => (created.permission_by_evidence(&item) != Permission::Allowed)
-                    .then_some(RemainingReason::NotProvenNew),
-                None if operations[*op].key != KeySelection::Counter => None,
-                None => counters_existed
-                    .get(key)
-                    .map_or(Some(RemainingReason::NotProvenNew), |existed| {
-                        existed.then_some(RemainingReason::ExistedBefore)
-                    }),
-            };
-        keys.retain(|key| {
-            reason_to_keep(key)
-                .inspect(|reason| self.add_remaining_key(result, key, *reason))
-                .is_none()
-        });
-        for ((op, reason), count) in other_writes {
-            result.add_remaining(RemainingData {
-                op: operations[op].name.clone(),
-                reason,
-                count,
-                examples: Vec::new(),
-            });
+        let mut deletable = Vec::new();
+        for key in keys {
+            match self.reason_to_keep(&key, &counters_existed) {
+                Some(reason) => self.add_remaining_key(result, &key, reason),
+                None => deletable.push(key),
+            }
         }
-        keys
+
+        for ((op, reason), count) in other_writes {
+            let op = self.protocol.operations()[op].name.clone();
+            result.add_remaining(RemainingData { op, reason, count, examples: Vec::new() });
+        }
+        deletable
+    }
+
+    /// `None` if no operation deletes it.
+    fn key_of_item(&self, item: CreatedItem) -> Option<KeyToDelete> {
+        let CreatedItem { item, op, node, deletion } = item;
+        let CleanupRule::DeleteWith(delete) = self.protocol.operations()[op].cleanup else {
+            return None;
+        };
+        let key = item.borrow().key.clone();
+        let must_exist = deletion != Deletion::Unknown;
+        let created =
+            CreatedKey { op, node, item: Some(item), writes: 1, pending_writes: 0, must_exist };
+        Some(KeyToDelete { delete, key, created })
+    }
+
+    /// Why deleting a key could destroy data that this run has not created.
+    fn reason_to_keep(
+        &self,
+        KeyToDelete { key, created, .. }: &KeyToDelete,
+        counters_existed: &HashMap<String, bool>,
+    ) -> Option<RemainingReason> {
+        if let Some(item) = &created.item {
+            return self.reason_to_keep_item(&item.borrow(), created.must_exist);
+        }
+        if self.protocol.operations()[created.op].key != KeySelection::Counter {
+            return None;
+        }
+        match counters_existed.get(key) {
+            Some(false) => None,
+            Some(true) => Some(RemainingReason::ExistedBefore),
+            None => Some(RemainingReason::NotProvenNew),
+        }
+    }
+
+    fn reason_to_keep_item(&self, item: &PoolItem, must_exist: bool) -> Option<RemainingReason> {
+        if matches!(item.origin, ItemOrigin::Returned { is_literal_or_cell: true, .. }) {
+            Some(RemainingReason::MayBeRealRecord)
+        } else if !must_exist && item.has_reusable_id() {
+            Some(RemainingReason::DeleteUnconfirmed)
+        } else if self.session.items.borrow().permission_by_evidence(item) != Permission::Allowed {
+            Some(RemainingReason::NotProvenNew)
+        } else {
+            None
+        }
     }
 
     fn add_remaining_key(
         &self,
         result: &mut CleanupResult,
-        (_, key, created): &KeyToDelete,
+        KeyToDelete { key, created, .. }: &KeyToDelete,
         reason: RemainingReason,
     ) {
         let is_cell = created.item.as_ref().is_some_and(|item| item.borrow().is_cell);
@@ -227,7 +233,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             match response {
                 Ok(DeleteResult::NotFound { has_pending_attempt }) => {
                     result.not_found += 1;
-                    let (_, _, created) = &keys[index];
+                    let created = &keys[index].created;
                     if (created.must_exist || created.pending_writes > 0) && !has_pending_attempt {
                         self.add_remaining_key(result, &keys[index], RemainingReason::NotFound);
                     }
@@ -245,7 +251,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                     );
                 }
                 Err(error) => {
-                    let name = &self.protocol.delete_operation(keys[index].0).name;
+                    let name = &self.protocol.delete_operation(keys[index].delete).name;
                     result.errors = vec![format!("“{name}” failed: {error}")];
                     if self.clock.now().since(last_success) >= self.plan.load.timeout {
                         return;
@@ -268,7 +274,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// yet.
     async fn delete_key(
         &self,
-        (delete, key, created): &KeyToDelete,
+        KeyToDelete { delete, key, created }: &KeyToDelete,
         visible_at: Micros,
     ) -> Result<DeleteResult, String> {
         let operation = self.protocol.delete_operation(*delete);

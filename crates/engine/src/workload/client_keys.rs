@@ -81,7 +81,7 @@ impl ClientKeys {
         };
         let provider = shared.plan.key_provider(pool).unwrap_or(op);
         if permission == Some(Permission::Denied) {
-            *created.withheld.entry((op, provider)).or_default() += 1;
+            created.count_withheld(op, provider);
         }
         ReservedOperation { op: provider, item: None, sent_for: Some(op), permission }
     }
@@ -157,12 +157,7 @@ impl ClientKeys {
         }
         for item in new_items {
             // A list returns the same keys again.
-            let is_known = || {
-                self.pools.borrow().get(&pool).is_some_and(|items| {
-                    items.iter().any(|other| other.borrow().key == item.borrow().key)
-                })
-            };
-            if operation.kind == OperationKind::Write || !is_known() {
+            if operation.kind == OperationKind::Write || !self.has_key(pool, &item.borrow().key) {
                 self.add_item(pool, item.clone(), shared.plan.keys.known);
             }
         }
@@ -182,8 +177,15 @@ impl ClientKeys {
     pub fn adopt_items(&self, items: Vec<SharedPoolItem>, capacity: u32) {
         for item in items {
             let pool = item.borrow().id.pool;
-            pool.into_iter().for_each(|pool| self.add_item(pool, item.clone(), capacity));
+            if let Some(pool) = pool {
+                self.add_item(pool, item, capacity);
+            }
         }
+    }
+
+    fn has_key(&self, pool: u8, key: &str) -> bool {
+        let pools = self.pools.borrow();
+        pools.get(&pool).is_some_and(|items| items.iter().any(|item| item.borrow().key == key))
     }
 
     fn add_item(&self, pool: u8, item: SharedPoolItem, capacity: u32) {

@@ -163,7 +163,8 @@ impl CreatedItems {
     pub fn try_insert(&mut self, op: usize, node: u16, item: &SharedPoolItem) -> bool {
         let id = item.borrow().id.clone();
         if let Some(known) = self.items.get(&id).filter(|known| !known.may_be_deleted()) {
-            [&known.item, item].iter().for_each(|item| item.borrow_mut().is_duplicate = true);
+            known.item.borrow_mut().is_duplicate = true;
+            item.borrow_mut().is_duplicate = true;
         } else if self.items.len() < MAX_CREATED_KEYS {
             self.items
                 .insert(id, CreatedItem { item: item.clone(), op, node, deletion: Deletion::None });
@@ -216,8 +217,15 @@ impl CreatedItems {
         evidence.failed_repetitions += u32::from(create.repeats.is_some() && !is_useful);
     }
 
+    /// Counts a request of `op` that was not sent, because the items of `provider` may not be new.
+    pub fn count_withheld(&mut self, op: usize, provider: usize) {
+        *self.withheld.entry((op, provider)).or_default() += 1;
+    }
+
     pub fn record_delete_start(&mut self, id: &ItemId) {
-        self.items.get_mut(id).into_iter().for_each(|known| known.deletion = Deletion::Unknown);
+        if let Some(known) = self.items.get_mut(id) {
+            known.deletion = Deletion::Unknown;
+        }
     }
 
     pub fn record_delete_end(&mut self, id: &ItemId, outcome: RequestOutcome) {
@@ -251,11 +259,10 @@ impl CreatedItems {
         let relies_on_status = has_status_201
             && evidence.has_distinct_ids
             && evidence.failed_repetitions >= MIN_REFUSALS;
+        let has_untested_column = filled_columns & !evidence.tested_columns != 0;
         if item.is_duplicate || may_have_existed {
             Permission::Denied
-        } else if evidence.is_tested && filled_columns & !evidence.tested_columns == 0
-            || relies_on_status
-        {
+        } else if evidence.is_tested && !has_untested_column || relies_on_status {
             Permission::Allowed
         } else if evidence.failed_repetitions < MAX_FAILED_REPETITIONS {
             Permission::Undecided
@@ -275,20 +282,15 @@ impl CreatedItems {
         }
         // An upsert has overwritten its record already. But an “ID” that never changes is probably
         // another value, such as a version, and addresses an unrelated record.
-        match self.evidence.get(&op) {
-            Some(evidence)
-                if operation.overwrites()
-                    && !is_literal_or_cell
-                    && !evidence.has_distinct_ids
-                    && evidence.refusals < MIN_REFUSALS =>
-            {
-                if evidence.successes < 2 {
-                    Permission::Undecided
-                } else {
-                    Permission::Denied
-                }
-            }
-            _ => Permission::Allowed,
+        let Some(evidence) = self.evidence.get(&op) else { return Permission::Allowed };
+        let is_id_trusted =
+            is_literal_or_cell || evidence.has_distinct_ids || evidence.refusals >= MIN_REFUSALS;
+        if is_id_trusted || !operation.overwrites() {
+            Permission::Allowed
+        } else if evidence.successes < 2 {
+            Permission::Undecided
+        } else {
+            Permission::Denied
         }
     }
 

@@ -17,6 +17,13 @@ pub(crate) struct WrittenRecord {
     pub op: String,
     /// The key as results show it.
     pub label: String,
-    /// The index of its named pool, and its key.
-    pub(super) id: (Option<u8>, String),
+    /// The index of its named pool.
+    pub(super) pool: Option<u8>,
+    pub(super) key: String,
+}
+
+impl WrittenRecord {
+    pub(super) fn has_id(&self, pool: Option<u8>, key: &str) -> bool {
+        self.pool == pool && self.key == key
+    }
 }

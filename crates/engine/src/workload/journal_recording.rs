@@ -9,6 +9,7 @@ use crate::consistency::history::may_have_taken_effect;
 use crate::environment::{Clock, Transport};
 use crate::request::exchange::{Exchange, OperationRequest};
 use crate::run_state::SharedRunState;
+
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     pub(super) fn record_in_journal(
         &self,
@@ -28,14 +29,16 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let pool = operation.named_pool();
         if operation.is_delete() {
             if matches!(outcome, RequestOutcome::Ok | RequestOutcome::NotFound) {
-                journal.records.retain(|record| (record.id.0, record.id.1.as_str()) != (pool, key));
+                journal.records.retain(|record| !record.has_id(pool, key));
             }
             return;
         }
+
         let is_update = request.item().is_some();
         if is_update || outcome != RequestOutcome::Ok && !may_have_taken_effect(outcome) {
             return;
         }
+
         let mut keys = Vec::from_iter(new_items.iter().map(|item| {
             let item = item.borrow();
             (item.key.clone(), self.label_for_item(&item))
@@ -47,9 +50,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             *journal.without_key.entry(operation.name.clone()).or_default() += 1;
         }
         for (key, label) in keys {
-            let id = (pool, key);
-            if journal.records.iter().all(|record| record.id != id) {
-                journal.records.push(WrittenRecord { op: operation.name.clone(), label, id });
+            if !journal.records.iter().any(|record| record.has_id(pool, &key)) {
+                journal.records.push(WrittenRecord {
+                    op: operation.name.clone(),
+                    label,
+                    pool,
+                    key,
+                });
             }
         }
     }

@@ -81,13 +81,7 @@ impl Pass {
                 Some(ReservedOperation::new(step.op, item))
             }
             _ => {
-                *shared
-                    .session
-                    .items
-                    .borrow_mut()
-                    .withheld
-                    .entry((step.op, creator))
-                    .or_default() += 1;
+                shared.session.items.borrow_mut().count_withheld(step.op, creator);
                 None
             }
         }

@@ -1,13 +1,12 @@
 //! Records what an operation has changed, for the verification, the pools and the cleanup.
 
-use std::cell::RefCell;
-use std::rc::Rc;
+mod captured_items;
 
-use fwit_plan::protocol::{Operation, OperationKind, percent_decode};
+use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
-use super::created_items::{CompletedCreate, ItemId, ItemOrigin, PoolItem, SharedPoolItem};
+use super::created_items::{CompletedCreate, PoolItem, SharedPoolItem};
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
@@ -205,79 +204,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if item.is_cell { "…".into() } else { self.session.mask(&item.key) }
     }
 
-    /// Updates the item that the request addressed. Without one, returns new items.
-    fn store_captured_values(
-        &self,
-        chosen: &GeneratedRequest,
-        request: &OperationRequest<'_>,
-        exchange: &Exchange,
-    ) -> Vec<SharedPoolItem> {
-        let (Ok(captured), Some(values)) = (&exchange.captured, &request.values) else {
-            return Vec::new();
-        };
-        let version = self.protocol.extract_version(chosen.op, exchange.success_text());
-        if let Some(item) = request.item() {
-            let item = &mut *item.borrow_mut();
-            item.captured.retain(|(name, _)| captured.values.iter().all(|(new, _)| new != name));
-            item.captured.extend_from_slice(&captured.values);
-            item.version = version.unwrap_or_else(|| std::mem::take(&mut item.version));
-            return Vec::new();
-        }
-        let traits = &request.operation.create;
-        let all_values = [values.pass_values(), captured.values.clone()].concat();
-        let value_of = |name: &String| {
-            all_values.iter().rfind(|(other, _)| other == name).map(|(_, value)| value)
-        };
-        let keys = match (&traits.id_name, request.operation.key_source()) {
-            (Some(name), _) => value_of(name).map(std::slice::from_ref).unwrap_or_default(),
-            (None, Some(_)) => &captured.keys,
-            (None, None) => std::slice::from_ref(&chosen.key),
-        };
-        let mut rows = values.rows.borrow().clone();
-        rows.retain(|(file, _)| request.operation.addresses_row_of(file));
-        let is_parent = |name: &&String| traits.id_name.as_ref().is_some_and(|id| id != *name);
-        let parents = Vec::from_iter(
-            traits.id_captures.iter().filter(is_parent).filter_map(value_of).cloned(),
-        );
-        let ids = captured
-            .values
-            .iter()
-            .filter(|(name, _)| traits.id_name.is_none() && traits.id_captures.contains(name));
-        let captured_id = ids.map(|(_, value)| value.clone()).reduce(|a, b| a + "/" + &b);
-        let owner = request.identity.index();
-        // Each user may have IDs of its own, so a new record can have the ID of another user's. If a
-        // record may not be new, equal IDs stand for one record.
-        let is_new = exchange.status() == 201 || request.operation.create.always_creates;
-        let has_tenant = request.identity.client.is_some() || !rows.is_empty();
-        let tenant = (is_new && has_tenant && request.operation.key_source().is_some())
-            .then(|| format!("{owner} {rows:?}"));
-        let new_item = |key: &String| {
-            let text = captured_id.as_ref().unwrap_or(key).clone();
-            PoolItem {
-                key: key.clone(),
-                tracked_key: tenant.as_ref().map(|tenant| format!("{key}\n{tenant}")),
-                origin: item_origin(&text, chosen, request, exchange.status()),
-                id: ItemId {
-                    pool: request.operation.named_pool(),
-                    owner,
-                    text,
-                    parents: parents.clone(),
-                    rows: rows.clone(),
-                },
-                is_duplicate: false,
-                is_cell: values.has_cell(key),
-                version: version.clone().unwrap_or_else(|| "0".into()),
-                captured: all_values.clone(),
-                rows: if values.is_in_pass() { values.rows.borrow().clone() } else { rows.clone() },
-            }
-        };
-        // Of a list, a client remembers only the last keys.
-        let is_list = request.operation.kind == OperationKind::Read;
-        let keys = &keys
-            [if is_list { keys.len().saturating_sub(self.plan.keys.known as usize) } else { 0 }..];
-        keys.iter().map(|key| Rc::new(RefCell::new(new_item(key)))).collect()
-    }
-
     /// The verification needs the captured values of each key that was written.
     fn remember_for_read_back(&self, operation: &Operation, item: &SharedPoolItem) {
         let mut items = self.workload.written_items.borrow_mut();
@@ -293,36 +219,4 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 /// An earlier attempt without a response may still overwrite a later value.
 fn write_outcome(exchange: &Exchange) -> RequestOutcome {
     if exchange.has_pending_attempt { RequestOutcome::Timeout } else { exchange.proven_outcome() }
-}
-
-fn item_origin(
-    id: &str,
-    chosen: &GeneratedRequest,
-    request: &OperationRequest<'_>,
-    status: u16,
-) -> ItemOrigin {
-    let OperationRequest { operation, http, values, .. } = request;
-    let Some(values) = values.as_ref().filter(|_| operation.kind == OperationKind::Write) else {
-        return ItemOrigin::Listed;
-    };
-    if values.unique_values.borrow().iter().chain([&chosen.key]).any(|value| id.contains(value)) {
-        return ItemOrigin::Generated;
-    }
-    let is_in_request = || {
-        values.has_cell(id)
-            || [&percent_decode(&http.path), &*http.body].iter().any(|text| {
-                text.split(|c: char| !c.is_alphanumeric() && !id.contains(c)).any(|word| word == id)
-            })
-    };
-    ItemOrigin::Returned {
-        op: chosen.op,
-        has_status_201: status == 201,
-        filled_columns: if operation.create.always_creates {
-            0
-        } else {
-            values.filled_columns.get()
-        },
-        is_supplied: operation.create.supplies_id && is_in_request(),
-        is_literal_or_cell: values.has_cell(id) || operation.has_literal(id),
-    }
 }

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::cell::RefCell;
 
+use fwit_plan::protocol::ProtocolRequest;
 use fwit_run_file::count_format::format_count_with_noun;
 
 use super::created_items::{CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem};
@@ -16,11 +17,21 @@ use crate::run_state::SharedRunState;
 pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from, and give each record a unique value such as ${uuid}, or set “always_creates”";
 
 /// Ends an operation's repetition, also if it is cancelled.
-struct RepetitionGuard<'a>(&'a RefCell<CreatedItems>, usize);
+struct RepetitionGuard<'a> {
+    items: &'a RefCell<CreatedItems>,
+    op: usize,
+}
+
+impl<'a> RepetitionGuard<'a> {
+    fn begin(items: &'a RefCell<CreatedItems>, op: usize) -> Self {
+        items.borrow_mut().repeating.push(op);
+        RepetitionGuard { items, op }
+    }
+}
 
 impl Drop for RepetitionGuard<'_> {
     fn drop(&mut self) {
-        self.0.borrow_mut().repeating.retain(|op| *op != self.1);
+        self.items.borrow_mut().repeating.retain(|op| *op != self.op);
     }
 }
 
@@ -43,8 +54,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         item: &SharedPoolItem,
         node: u16,
     ) -> Vec<SharedPoolItem> {
-        self.session.items.borrow_mut().repeating.push(chosen.op);
-        let _guard = RepetitionGuard(&self.session.items, chosen.op);
+        let _guard = RepetitionGuard::begin(&self.session.items, chosen.op);
         request.repeats = Some(item.clone());
         for _ in 0..MIN_REFUSALS {
             self.renew_unique_values(&mut chosen.key, &mut request);
@@ -63,24 +73,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     fn renew_unique_values(&self, key: &mut String, request: &mut OperationRequest<'_>) {
         let mut unique_values =
             request.values.as_ref().map(|values| values.unique_values.borrow_mut());
-        let http = &mut request.http;
+        // 24 random bits replace the end of each value.
         let suffix = format!("{:06x}", self.workload.unmeasured_rng.borrow_mut().next_u64() >> 40);
         for value in unique_values.iter_mut().flat_map(|values| values.iter_mut()).chain([key]) {
-            let new = format!(
-                "{}{suffix}",
-                &value[..value.floor_char_boundary(value.len().saturating_sub(suffix.len()))]
-            );
-            let headers = match &mut http.headers {
-                Cow::Owned(headers) => &mut headers.list[..],
-                Cow::Borrowed(_) => &mut [],
-            };
-            for text in headers
-                .iter_mut()
-                .map(|(_, text)| text)
-                .chain([http.path.to_mut(), http.body.to_mut()])
-            {
-                *text = text.replace(value.as_str(), &new);
-            }
+            let kept = value.floor_char_boundary(value.len().saturating_sub(suffix.len()));
+            let new = format!("{}{suffix}", &value[..kept]);
+            replace_in_request(&mut request.http, value, &new);
             *value = new;
         }
     }
@@ -108,8 +106,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         {
             return;
         }
-        self.session.items.borrow_mut().repeating.push(op);
-        let _guard = RepetitionGuard(&self.session.items, op);
+        let _guard = RepetitionGuard::begin(&self.session.items, op);
         let mut chosen = self.generate_unmeasured(op);
         chosen.key.clone_from(&item.borrow().key);
         chosen.tracked_key.clone_from(&item.borrow().tracked_key);
@@ -149,5 +146,17 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             )
         };
         self.session.items.borrow().withheld.iter().map(describe).collect()
+    }
+}
+
+fn replace_in_request(http: &mut ProtocolRequest<'_>, old: &str, new: &str) {
+    // Borrowed headers are the protocol's constants, so they have no generated values.
+    if let Cow::Owned(headers) = &mut http.headers {
+        for (_, value) in &mut headers.list {
+            *value = value.replace(old, new);
+        }
+    }
+    for text in [http.path.to_mut(), http.body.to_mut()] {
+        *text = text.replace(old, new);
     }
 }

@@ -27,20 +27,26 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             statuses.into_iter().map(Option::unwrap_or_default).collect();
         let mut unjoined = Vec::new();
         for (node, status) in nodes.zip(&statuses) {
-            let has_served = self
-                .state
-                .rolling
-                .borrow()
-                .as_ref()
-                .is_some_and(|seen| seen.nodes[usize::from(node)].has_served);
-            if !agrees_on_leader(status, &statuses)
-                && (has_other_leader(status, &statuses)
-                    || !has_served && !self.completes_operation(node).await)
-            {
+            if !self.is_member(node, status, &statuses).await {
                 unjoined.push(run.node_name(node));
             }
         }
         unjoined
+    }
+
+    async fn is_member(&self, node: u16, status: &NodeStatus, all: &[NodeStatus]) -> bool {
+        if agrees_on_leader(status, all) {
+            return true;
+        }
+        if has_other_leader(status, all) {
+            return false;
+        }
+        self.has_served_load(node) || self.completes_operation(node).await
+    }
+
+    fn has_served_load(&self, node: u16) -> bool {
+        let seen = self.state.rolling.borrow();
+        seen.as_ref().is_some_and(|seen| seen.nodes[usize::from(node)].has_served)
     }
 
     /// Sends an operation to a node, which may have no clients. A write must be one of the mix.
@@ -88,9 +94,11 @@ fn agrees_on_leader(status: &NodeStatus, all: &[NodeStatus]) -> bool {
 /// nothing.
 fn has_other_leader(status: &NodeStatus, all: &[NodeStatus]) -> bool {
     let leads = |status: &NodeStatus| status.is_leader == Some(true);
-    named_leader(status).is_some()
-        && all.iter().any(|other| named_leader(other).is_some() && agrees_on_leader(other, all))
-        || leads(status) && all.iter().filter(|other| leads(other)).count() > 1
+    let has_majority_leader =
+        all.iter().any(|other| named_leader(other).is_some() && agrees_on_leader(other, all));
+    let is_one_of_several_leaders =
+        leads(status) && all.iter().filter(|other| leads(other)).count() > 1;
+    (named_leader(status).is_some() && has_majority_leader) || is_one_of_several_leaders
 }
 
 /// Raft libraries use the ID 0 for “no leader”.

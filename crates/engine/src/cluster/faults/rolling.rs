@@ -6,7 +6,7 @@
 use std::pin::pin;
 
 use futures_util::future::{join_all, select};
-use fwit_plan::plan::chaos::FaultId;
+use fwit_plan::plan::chaos::{FaultId, FaultTarget};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::{FaultResult, RollingOutcome, RollingResult, RollingStep};
 
@@ -15,6 +15,7 @@ use crate::cluster::leader_search::TOO_MANY_REQUESTS;
 use crate::cluster::rolling_state::RollingObservations;
 use crate::environment::{Clock, Transport, with_timeout};
 
+/// How long all nodes must respond before the cluster counts as recovered.
 const STABLE_TIME: Micros = Micros(5_000_000);
 /// The resolution of the measured downtime.
 const PROBE_INTERVAL: Micros = Micros(100_000);
@@ -33,6 +34,37 @@ pub(super) struct RollingFault<'a> {
     pub timeout: Micros,
 }
 
+/// Why the cluster was not stable within the timeout. The lists have the names of nodes.
+enum Instability {
+    NoLeader,
+    Unjoined(Vec<String>),
+    Down(Vec<String>),
+}
+
+impl Instability {
+    fn describe(&self, timeout: Micros) -> String {
+        match self {
+            Instability::NoLeader => format!("no leader was elected within {timeout}"),
+            Instability::Unjoined(nodes) => format!(
+                "{} did not rejoin within {timeout}: it responds, but names another leader than \
+                 the other nodes, or none and completes no operation",
+                nodes.join(", ")
+            ),
+            Instability::Down(nodes) => {
+                format!("{} did not return within {timeout}", nodes.join(", "))
+            }
+        }
+    }
+}
+
+/// How the step at one node has ended.
+struct StepEnd {
+    /// Whether the fault was injected and undone.
+    is_applied: bool,
+    /// The leader after the step.
+    recovery: Result<Option<u16>, Instability>,
+}
+
 impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     pub(super) async fn run_rolling_fault(&self, rolling: RollingFault<'_>) {
         // Two at once would take two nodes down.
@@ -48,52 +80,96 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     async fn apply_to_each_node(&self, rolling: &RollingFault<'_>) {
-        let update = |change: &dyn Fn(&mut RollingResult)| {
-            self.update_rolling_result(rolling.rule_text, change);
-        };
-        let end = |outcome, problem: Option<String>| {
-            update(&|result| (result.outcome, result.problem) = (outcome, problem.clone()));
-        };
-        end(RollingOutcome::Unfinished, None);
+        self.set_rolling_outcome(rolling, RollingOutcome::Unfinished, None);
         let mut remaining: Vec<u16> = (0..self.run.plan.cluster.nodes.len() as u16).collect();
         let mut leader = match self.wait_until_stable(rolling.timeout).await {
             Ok(leader) => leader,
-            Err(problem) => return end(RollingOutcome::NotStarted, Some(problem)),
+            Err(problem) => {
+                return self.set_rolling_outcome(
+                    rolling,
+                    RollingOutcome::NotStarted,
+                    Some(&problem),
+                );
+            }
         };
+
         while !remaining.is_empty() && !self.run.routing.permits.is_closed_to_new_requests() {
+            // The leader comes last.
             let follower = remaining.iter().position(|node| Some(*node) != leader);
             let node = remaining.remove(follower.unwrap_or_default());
-            let step = self.begin_step(node, leader);
-            update(&|result| result.steps.push(step.clone()));
-            let save_step = |p50_after_us| {
-                let step = RollingStep { p50_after_us, ..self.measure_step(node, step.clone()) };
-                update(&|result| {
-                    result.steps.last_mut().into_iter().for_each(|last| last.clone_from(&step));
-                });
-            };
-            let mut work = pin!(async {
-                (
-                    self.inject_rolling_step(rolling, node).await,
-                    self.wait_until_stable(rolling.timeout).await,
-                )
-            });
-            // The run may end at any time, so the step's result is always up to date.
-            let (is_applied, recovery) = loop {
-                match with_timeout(&self.run.clock, PROBE_INTERVAL, work.as_mut()).await {
-                    Some(result) => break result,
-                    None => save_step(None),
-                }
-            };
-            save_step(self.healthy_median_us().filter(|_| recovery.is_ok()));
+            let StepEnd { is_applied, recovery } = self.run_step(rolling, node, leader).await;
             match recovery {
-                Err(problem) => return end(RollingOutcome::NotRecovered, Some(problem)),
+                Err(problem) => {
+                    return self.set_rolling_outcome(
+                        rolling,
+                        RollingOutcome::NotRecovered,
+                        Some(&problem),
+                    );
+                }
                 Ok(_) if !is_applied => return,
                 Ok(current) => leader = current,
             }
             if remaining.is_empty() {
-                end(RollingOutcome::Completed, None);
+                self.set_rolling_outcome(rolling, RollingOutcome::Completed, None);
             }
         }
+    }
+
+    /// Applies the fault to one node, and waits for the cluster to recover.
+    async fn run_step(
+        &self,
+        rolling: &RollingFault<'_>,
+        node: u16,
+        leader: Option<u16>,
+    ) -> StepEnd {
+        let step = self.begin_step(node, leader);
+        self.update_rolling_result(rolling.rule_text, &|result| result.steps.push(step.clone()));
+        let save_step = |p50_after_us| {
+            let step = RollingStep { p50_after_us, ..self.measure_step(node, step.clone()) };
+            self.update_rolling_result(rolling.rule_text, &|result| {
+                if let Some(last) = result.steps.last_mut() {
+                    last.clone_from(&step);
+                }
+            });
+        };
+
+        let mut work = pin!(async {
+            let is_applied = self.inject_rolling_step(rolling, node).await;
+            StepEnd { is_applied, recovery: self.wait_until_stable(rolling.timeout).await }
+        });
+        // The run may end at any time, so the step's result is always up to date.
+        let end = loop {
+            match with_timeout(&self.run.clock, PROBE_INTERVAL, work.as_mut()).await {
+                Some(end) => break end,
+                None => save_step(None),
+            }
+        };
+        save_step(self.healthy_median_us().filter(|_| end.recovery.is_ok()));
+        end
+    }
+
+    /// Injects and undoes the fault at one node. Returns whether both succeeded.
+    async fn inject_rolling_step(&self, rolling: &RollingFault<'_>, node: u16) -> bool {
+        let RollingFault { rule_text, fault, duration, .. } = *rolling;
+        let duration = (self.can_undo_fault(fault) == Some(true)).then_some(duration);
+        let mut random = self.manual_fault_rng();
+        self.inject_fault(rule_text, fault, FaultTarget::Node(node), duration, &mut random).await;
+
+        let results = self.state.results.borrow();
+        let has_failed = results.iter().any(|result| result.text == rule_text && result.failed > 0);
+        !has_failed && self.state.active.borrow().iter().all(|active| active.line != rule_text)
+    }
+
+    fn set_rolling_outcome(
+        &self,
+        rolling: &RollingFault<'_>,
+        outcome: RollingOutcome,
+        problem: Option<&Instability>,
+    ) {
+        self.update_rolling_result(rolling.rule_text, &|result| {
+            result.outcome = outcome;
+            result.problem = problem.map(|problem| problem.describe(rolling.timeout));
+        });
     }
 
     fn update_rolling_result(&self, rule_text: &str, change: &dyn Fn(&mut RollingResult)) {
@@ -113,11 +189,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     }
 
     fn begin_step(&self, node: u16, leader: Option<u16>) -> RollingStep {
-        self.state
-            .rolling
-            .borrow_mut()
-            .iter_mut()
-            .for_each(|seen| seen.begin_step(self.run.clock.now()));
+        self.state.observe_rolling(|seen| seen.begin_step(self.run.clock.now()));
         RollingStep {
             node: self.run.node_name(node),
             was_leader: leader == Some(node),
@@ -153,52 +225,55 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
     ///
     /// # Errors
     /// What was missing after the timeout.
-    async fn wait_until_stable(&self, timeout: Micros) -> Result<Option<u16>, String> {
-        self.state.rolling.borrow_mut().iter_mut().for_each(|seen| seen.healthy_since = None);
-        let deadline = self.run.clock.now() + timeout;
+    async fn wait_until_stable(&self, timeout: Micros) -> Result<Option<u16>, Instability> {
+        let clock = &self.run.clock;
+        self.state.observe_rolling(|seen| seen.healthy_since = None);
+        let deadline = clock.now() + timeout;
         loop {
-            self.run.clock.sleep_until(self.run.clock.now() + PROBE_INTERVAL).await;
-            let now = self.run.clock.now();
-            let healthy_since = self.healthy_since();
-            if healthy_since.is_some_and(|since| now.since(since) >= STABLE_TIME) {
-                // Some clusters never name a leader, such as insi on one host.
-                let has_leader = self
-                    .run
-                    .recording
-                    .leadership
-                    .borrow()
-                    .leader_spans()
-                    .iter()
-                    .any(|span| span.leader.is_some());
-                let leader = self.run.recording.leadership.borrow().current_leader();
-                match leader {
-                    None if has_leader && now >= deadline => {
-                        return Err(format!("no leader was elected within {timeout}"));
-                    }
-                    None if has_leader => {}
-                    _ => match self.find_unjoined_nodes().await.as_slice() {
-                        [] if self.healthy_since() == healthy_since => return Ok(leader),
-                        nodes @ [_, ..] if now >= deadline => {
-                            return Err(format!(
-                                "{} did not rejoin within {timeout}: it responds, but names another leader than the other nodes, or none and completes no operation",
-                                nodes.join(", ")
-                            ));
-                        }
-                        _ => self.run.clock.sleep_until(now + MEMBERSHIP_CHECK_INTERVAL).await,
-                    },
+            clock.sleep_until(clock.now() + PROBE_INTERVAL).await;
+            let now = clock.now();
+            let is_overdue = now >= deadline;
+            let Some(healthy_since) = self.healthy_since() else {
+                let down = self.names_of_down_nodes();
+                if is_overdue && !down.is_empty() {
+                    return Err(Instability::Down(down));
                 }
-            } else if now >= deadline && healthy_since.is_none() {
-                let seen = self.state.rolling.borrow();
-                let nodes = seen.iter().flat_map(|seen| (0..).zip(&seen.nodes));
-                let down: Vec<String> = nodes
-                    .filter(|(_, state)| state.down_since.is_some())
-                    .map(|(node, _)| self.run.node_name(node))
-                    .collect();
-                if !down.is_empty() {
-                    return Err(format!("{} did not return within {timeout}", down.join(", ")));
-                }
+                continue;
+            };
+            if now.since(healthy_since) < STABLE_TIME {
+                continue;
             }
+
+            let leader = self.run.recording.leadership.borrow().current_leader();
+            if leader.is_none() && self.has_ever_had_leader() {
+                if is_overdue {
+                    return Err(Instability::NoLeader);
+                }
+                continue;
+            }
+
+            let unjoined = self.find_unjoined_nodes().await;
+            if unjoined.is_empty() && self.healthy_since() == Some(healthy_since) {
+                return Ok(leader);
+            }
+            if is_overdue && !unjoined.is_empty() {
+                return Err(Instability::Unjoined(unjoined));
+            }
+            clock.sleep_until(now + MEMBERSHIP_CHECK_INTERVAL).await;
         }
+    }
+
+    /// Some clusters never name a leader, such as insi on one host.
+    fn has_ever_had_leader(&self) -> bool {
+        let leadership = self.run.recording.leadership.borrow();
+        leadership.leader_spans().iter().any(|span| span.leader.is_some())
+    }
+
+    fn names_of_down_nodes(&self) -> Vec<String> {
+        let seen = self.state.rolling.borrow();
+        let nodes = seen.iter().flat_map(|seen| (0..).zip(&seen.nodes));
+        let down = nodes.filter(|(_, state)| state.down_since.is_some());
+        down.map(|(node, _)| self.run.node_name(node)).collect()
     }
 
     /// Never returns.
@@ -221,10 +296,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             }
             let is_up = has_status || is_rate_limited;
             self.state
-                .rolling
-                .borrow_mut()
-                .iter_mut()
-                .for_each(|seen| seen.record_probe(node, is_up, sent, self.run.clock.now()));
+                .observe_rolling(|seen| seen.record_probe(node, is_up, sent, self.run.clock.now()));
             self.run.clock.sleep_until(self.run.clock.now() + interval).await;
         }
     }

@@ -32,91 +32,115 @@ pub(super) struct StepMeasurements {
     pub(super) ops: Vec<LatencyTotals>,
 }
 
-/// What was late or failed in the steps above the capacity, and not in those below it.
+/// The steps on both sides of the capacity.
+struct StepsByCapacity<'a> {
+    below: &'a [&'a StepMeasurements],
+    above: &'a [&'a StepMeasurements],
+}
+
+/// Selects the totals of a step's nodes, or those of its operations.
+type PartsOf = fn(&StepMeasurements) -> &[LatencyTotals];
+
+/// What was late or failed in the steps above the capacity, and not in those below it. `node_info`
+/// returns a node's name, and whether it is the leader.
 pub(super) fn find_bottleneck(
     steps_below_capacity: &[&StepMeasurements],
     steps_above_capacity: &[&StepMeasurements],
     node_info: impl Fn(usize) -> (String, bool),
     ops: &[String],
 ) -> Option<Bottleneck> {
-    let total = |value_of: fn(&StepMeasurements) -> f64| {
-        steps_above_capacity.iter().map(|j| value_of(j)).sum::<f64>()
-    };
-    let late = total(|j| j.step.late * to_rate_step_result(j).requests);
-    if steps_above_capacity.is_empty() || late <= 0.0 {
+    let steps = StepsByCapacity { below: steps_below_capacity, above: steps_above_capacity };
+    let late =
+        steps.sum_above(|measured| measured.step.late * to_rate_step_result(measured).requests);
+    if steps.above.is_empty() || late <= 0.0 {
         return None;
     }
-    let failed = total(|j| j.failures.iter().sum::<u64>() as f64);
+
+    let failed = steps.sum_above(|measured| measured.failures.iter().sum::<u64>() as f64);
     if 2.0 * failed > late {
-        let sum = |o: &RequestOutcome| {
-            steps_above_capacity.iter().map(|j| j.failures[o.index()]).sum::<u64>()
-        };
-        return RequestOutcome::ALL
-            .into_iter()
-            .filter(|o| o.is_error())
-            .max_by_key(sum)
-            .map(Bottleneck::Errors);
+        return steps.most_frequent_error().map(Bottleneck::Errors);
     }
-    let median = |list: &[&StepMeasurements]| {
-        let mut all: Vec<u64> = list.iter().map(|j| j.step.p50_us).collect();
-        all.sort_unstable();
-        all.get(all.len() / 2).copied().unwrap_or_default() as f64
-    };
-    // If the machine was as busy at lower rates, that is not what changed.
-    let mostly_busy = |list: &[&StepMeasurements]| {
-        2 * list.iter().filter(|j| j.cpu_overloaded).count() > list.len()
-    };
-    let busy = mostly_busy(steps_above_capacity) && !mostly_busy(steps_below_capacity);
-    let as_fast = !steps_below_capacity.is_empty()
-        && median(steps_above_capacity) < SLOWDOWN_FACTOR * median(steps_below_capacity);
-    if busy || (2.0 * total(|j| j.unsent) > late && as_fast) {
+    let is_mostly_unsent = 2.0 * steps.sum_above(|measured| measured.unsent) > late;
+    if steps.has_cpu_become_overloaded() || is_mostly_unsent && steps.is_latency_unchanged() {
         return Some(Bottleneck::Client);
     }
-    // The growth of each part's latency.
-    let sums = |list: &[&StepMeasurements],
-                parts_of: fn(&StepMeasurements) -> &[LatencyTotals],
-                i: usize| {
-        list.iter().filter_map(|j| parts_of(j).get(i)).fold(LatencyTotals::default(), |a, b| {
-            LatencyTotals {
-                requests: a.requests + b.requests,
-                latency_sum_us: a.latency_sum_us + b.latency_sum_us,
-            }
-        })
-    };
-    // An operation can only be the bottleneck if the mix has a second one. A node can be the
-    // bottleneck even if it alone got requests, provided that the plan has several nodes.
-    let dominant_part = |parts_of: fn(&StepMeasurements) -> &[LatencyTotals], min_parts: usize| {
-        let parts =
-            steps_above_capacity.iter().map(|j| parts_of(j).len()).max().unwrap_or_default();
-        let grown: Vec<(usize, f64)> = (0..parts)
-            .map(|i| {
-                (
-                    i,
-                    sums(steps_above_capacity, parts_of, i),
-                    sums(steps_below_capacity, parts_of, i),
-                )
-            })
-            .filter(|(_, steps_above_capacity, _)| steps_above_capacity.requests > 0.0)
-            .map(|(i, steps_above_capacity, steps_below_capacity)| {
-                let before =
-                    steps_below_capacity.latency_sum_us / steps_below_capacity.requests.max(1.0);
-                (
-                    i,
-                    (steps_above_capacity.latency_sum_us / steps_above_capacity.requests - before)
-                        .max(0.0)
-                        * steps_above_capacity.requests,
-                )
-            })
-            .collect();
-        let all: f64 = grown.iter().map(|(_, growth)| growth).sum();
-        let largest = grown.iter().max_by(|a, b| a.1.total_cmp(&b.1))?;
-        (parts > 1 && grown.len() >= min_parts && largest.1 > DOMINANT_FRACTION * all)
-            .then_some(largest.0)
-    };
-    if let Some(node) = dominant_part(|j| &j.nodes, 1) {
-        let (node_info, leads) = node_info(node);
-        return Some(Bottleneck::Node { name: node_info, leads });
+
+    // A node can be the bottleneck even if it alone got requests, provided that the plan has
+    // several nodes.
+    if let Some(node) = steps.dominant_part(|measured| &measured.nodes, 1) {
+        let (name, leads) = node_info(node);
+        return Some(Bottleneck::Node { name, leads });
     }
-    let op = dominant_part(|j| &j.ops, 2).and_then(|op| ops.get(op));
+    // An operation can only be the bottleneck if the mix has a second one.
+    let op = steps.dominant_part(|measured| &measured.ops, 2).and_then(|op| ops.get(op));
     Some(op.map_or(Bottleneck::Cluster, |op| Bottleneck::Operation(op.clone())))
+}
+
+impl StepsByCapacity<'_> {
+    fn sum_above(&self, value_of: fn(&StepMeasurements) -> f64) -> f64 {
+        self.above.iter().map(|measured| value_of(measured)).sum()
+    }
+
+    fn most_frequent_error(&self) -> Option<RequestOutcome> {
+        let count = |outcome: &RequestOutcome| {
+            self.above.iter().map(|measured| measured.failures[outcome.index()]).sum::<u64>()
+        };
+        RequestOutcome::ALL.into_iter().filter(|outcome| outcome.is_error()).max_by_key(count)
+    }
+
+    /// If the machine was as busy at lower rates, that is not what changed.
+    fn has_cpu_become_overloaded(&self) -> bool {
+        is_mostly_cpu_overloaded(self.above) && !is_mostly_cpu_overloaded(self.below)
+    }
+
+    fn is_latency_unchanged(&self) -> bool {
+        !self.below.is_empty()
+            && median_p50_us(self.above) < SLOWDOWN_FACTOR * median_p50_us(self.below)
+    }
+
+    /// The index of the node or operation that causes most of the additional latency. At least
+    /// `min_active_parts` must have had requests above the capacity.
+    fn dominant_part(&self, parts_of: PartsOf, min_active_parts: usize) -> Option<usize> {
+        let part_count = self.above.iter().map(|measured| parts_of(measured).len()).max()?;
+        let growths: Vec<(usize, f64)> = (0..part_count)
+            .filter_map(|part| Some((part, self.additional_latency_us(parts_of, part)?)))
+            .collect();
+        if part_count < 2 || growths.len() < min_active_parts {
+            return None;
+        }
+        let total: f64 = growths.iter().map(|(_, growth)| growth).sum();
+        let &(part, growth) = growths.iter().max_by(|(_, a), (_, b)| a.total_cmp(b))?;
+        (growth > DOMINANT_FRACTION * total).then_some(part)
+    }
+
+    /// How much longer a part's requests took above the capacity, together. `None` if it had none.
+    fn additional_latency_us(&self, parts_of: PartsOf, part: usize) -> Option<f64> {
+        let above = totals_of_part(self.above, parts_of, part);
+        let below = totals_of_part(self.below, parts_of, part);
+        if above.requests <= 0.0 {
+            return None;
+        }
+        let mean_above_us = above.latency_sum_us / above.requests;
+        let mean_below_us = below.latency_sum_us / below.requests.max(1.0);
+        Some((mean_above_us - mean_below_us).max(0.0) * above.requests)
+    }
+}
+
+fn is_mostly_cpu_overloaded(steps: &[&StepMeasurements]) -> bool {
+    2 * steps.iter().filter(|measured| measured.cpu_overloaded).count() > steps.len()
+}
+
+fn median_p50_us(steps: &[&StepMeasurements]) -> f64 {
+    let mut medians: Vec<u64> = steps.iter().map(|measured| measured.step.p50_us).collect();
+    medians.sort_unstable();
+    medians.get(medians.len() / 2).copied().unwrap_or_default() as f64
+}
+
+fn totals_of_part(steps: &[&StepMeasurements], parts_of: PartsOf, part: usize) -> LatencyTotals {
+    let mut sum = LatencyTotals::default();
+    for totals in steps.iter().filter_map(|measured| parts_of(measured).get(part)) {
+        sum.requests += totals.requests;
+        sum.latency_sum_us += totals.latency_sum_us;
+    }
+    sum
 }

@@ -1,0 +1,105 @@
+//! Reads the counters before the load. The verification needs their values, and the cleanup needs
+//! to know whether they existed.
+
+use std::pin::pin;
+
+use futures_util::stream::{self, StreamExt};
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
+
+use super::{BACKOFF_FACTOR, KeyReadResult, MAX_ATTEMPTS, MAX_CONCURRENCY, parse_counter_value};
+use crate::consistency::register::ObservedValue;
+use crate::environment::{Clock, Transport};
+use crate::load::request_generator::counter_key;
+use crate::run_state::SharedRunState;
+
+/// With fewer, reading the counters at a distant leader delays a small load by many seconds.
+const MIN_INITIAL_CONCURRENCY: usize = 16;
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Reads the counters before the load, if they will be checked or cleaned up.
+    pub async fn read_initial_counters(&self) {
+        let mut mix = self.plan.operations_in_mix();
+        let has_increments =
+            mix.any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
+        if !has_increments || !(self.plan.verify || self.plan.cleanup) {
+            return;
+        }
+
+        // Any node can show that a counter exists, but only the leader has its newest value.
+        let node = self.find_node_with_newest_values().await;
+        let is_verified = node.is_some() && self.plan.verify;
+        let is_cluster_silent =
+            self.protocol.supports_leader_discovery() && !self.routing.any_node_responded.get();
+        if is_cluster_silent || !(is_verified || self.plan.cleanup) {
+            return;
+        }
+
+        let numbers = 0..self.key_owners().counter_count();
+        let mut keys: Vec<_> = numbers.map(|n| counter_key(self.plan.keys.first + n)).collect();
+        if !is_verified {
+            keys.retain(|key| !self.session.created.borrow().counters_existed.contains_key(key));
+        }
+        self.read_counters_with_retries(node.unwrap_or_default(), keys, is_verified).await;
+    }
+
+    /// The leader, or a node that passes requests on to it. Any reachable node if the protocol has
+    /// no leader, or it can't be identified.
+    async fn find_node_with_newest_values(&self) -> Option<u16> {
+        let cache = &self.routing.leader_cache;
+        if self.protocol.supports_leader_discovery() && !cache.is_leader_unidentified() {
+            return cache.cached_leader().or(cache.first_non_member());
+        }
+        self.find_reachable_nodes().await.first().copied()
+    }
+
+    /// Gives up after a round without a response, or when none has come for the plan's timeout.
+    async fn read_counters_with_retries(
+        &self,
+        node: u16,
+        mut keys: Vec<String>,
+        is_verified: bool,
+    ) {
+        let mut concurrency =
+            (self.plan.load.clients as usize).clamp(MIN_INITIAL_CONCURRENCY, MAX_CONCURRENCY);
+        let mut last_response = self.clock.now();
+        for _ in 0..MAX_ATTEMPTS {
+            let count = keys.len();
+            let reads = stream::iter(std::mem::take(&mut keys))
+                .map(|key| async move { (self.read_initial_counter(node, &key).await, key) });
+            let mut reads = pin!(reads.buffer_unordered(concurrency));
+            while let Some((read, key)) = reads.next().await {
+                let Ok(value) = read else {
+                    if self.clock.now().since(last_response) >= self.plan.load.timeout {
+                        return;
+                    }
+                    keys.push(key);
+                    continue;
+                };
+                last_response = self.clock.now();
+                if is_verified && let Some(value) = value {
+                    self.recording.history.borrow_mut().set_initial_counter_value(&key, value);
+                }
+            }
+            if keys.len() == count {
+                return;
+            }
+            concurrency = concurrency.div_ceil(BACKOFF_FACTOR);
+        }
+    }
+
+    /// Records whether a counter exists, and returns its value if that is a number.
+    pub(crate) async fn read_initial_counter(
+        &self,
+        node: u16,
+        key: &str,
+    ) -> Result<Option<i64>, String> {
+        let KeyReadResult { found, text, .. } = self.read_key(node, KeyPool::Values, key).await?;
+        self.session
+            .created
+            .borrow_mut()
+            .counters_existed
+            .entry(key.into())
+            .or_insert(found != ObservedValue::Absent);
+        Ok(parse_counter_value(found, text.as_deref()))
+    }
+}

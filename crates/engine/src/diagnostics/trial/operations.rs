@@ -1,0 +1,279 @@
+//! Sends each operation and each flow of a trial once, with the creates that they depend on.
+
+use fwit_plan::protocol::{
+    CUSTOM_PROTOCOL, Flow, HttpMethod, KeySelection, Operation, OperationKind,
+};
+use fwit_quantities::sample::RequestOutcome;
+
+use super::description::lacks_captured_value;
+use super::{SuccessfulOperation, Trial, TrialRequestResult, TrialRole};
+use crate::environment::{Clock, Transport};
+use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
+use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::unmeasured::RetryPolicy;
+use crate::workload::client_keys::{ClientKeys, ReservedOperation};
+use crate::workload::created_items::{MIN_REFUSALS, Permission, SharedPoolItem};
+use crate::workload::pass::step_outcome;
+use crate::workload::pass_state::Pass;
+use crate::workload::upsert_check::EXISTING_RECORDS_ADVICE;
+
+/// Operations are sent in this order, so that an item exists when it is needed.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Stage {
+    Create,
+    Read,
+    Update,
+    Delete,
+}
+
+fn stage_of(operation: &Operation) -> Stage {
+    match (operation.kind, operation.key) {
+        (_, KeySelection::Forget(_)) => Stage::Delete,
+        (OperationKind::Read, _) => Stage::Read,
+        (_, KeySelection::Known(_)) => Stage::Update,
+        _ => Stage::Create,
+    }
+}
+
+impl<T: Transport, C: Clock> Trial<'_, T, C> {
+    pub(super) async fn send_operations(&mut self) {
+        let shared = self.shared;
+        let operations = shared.protocol.operations();
+        let mut order: Vec<usize> = (0..operations.len())
+            .filter(|op| shared.plan.mix.get(*op).is_some_and(|(_, weight)| *weight > 0))
+            .collect();
+        order.sort_by_key(|op| stage_of(&operations[*op]));
+
+        let keys = ClientKeys::new(shared.plan.seed, 0);
+        let mut generator = RequestGenerator::new(&shared.plan, 0, &shared.run_id);
+        for &op in &order {
+            self.obtain_item_and_send(op, &keys, &mut generator).await;
+        }
+        for (_, flow) in shared.plan.flows_in_mix() {
+            self.send_flow(flow, &keys, &mut generator).await;
+        }
+        self.delete_additional_items(&order, &keys, &mut generator).await;
+    }
+
+    /// Sends an operation. If it needs an item, first sends the requests that provide one and show
+    /// that it is new.
+    async fn obtain_item_and_send(
+        &mut self,
+        op: usize,
+        keys: &ClientKeys,
+        generator: &mut RequestGenerator,
+    ) {
+        let shared = self.shared;
+        let mut reserved = keys.reserve(shared, op);
+        let provider = reserved.op;
+        let is_pool_empty = reserved.sent_for.is_some() && reserved.permission.is_none();
+        if is_pool_empty && !self.has_failed_to_provide_item(provider) {
+            self.send_operation(keys, generator, &reserved, None).await;
+            reserved = keys.reserve(shared, op);
+        }
+        for _ in 0..MIN_REFUSALS {
+            if reserved.permission == Some(Permission::Undecided) {
+                let items = shared.send_additional_create(reserved.op, self.node).await;
+                self.adopt_additional_items(keys, items);
+                reserved = keys.reserve(shared, op);
+            }
+        }
+        if reserved.sent_for.is_none() {
+            self.send_operation(keys, generator, &reserved, None).await;
+            return;
+        }
+
+        let operations = shared.protocol.operations();
+        let provider_name = &operations[provider].name;
+        let problem = match reserved.permission {
+            None => format!("it needs an ID from “{provider_name}”"),
+            Some(_) => format!(
+                "it may change an existing record, because there is no evidence for a new ID from \
+                 “{provider_name}”. {EXISTING_RECORDS_ADVICE}"
+            ),
+        };
+        self.results.push(TrialRequestResult::not_sent(operations[op].name.clone(), op, problem));
+    }
+
+    fn has_failed_to_provide_item(&self, op: usize) -> bool {
+        self.results.iter().any(|step| {
+            step.role == TrialRole::Operation(op) && (step.is_error || step.captured.is_none())
+        })
+    }
+
+    /// Deletes the items of additional creates with one of `ops`. Only failures are shown.
+    async fn delete_additional_items(
+        &mut self,
+        ops: &[usize],
+        keys: &ClientKeys,
+        generator: &mut RequestGenerator,
+    ) {
+        let shared = self.shared;
+        let operations = shared.protocol.operations();
+        for pool in std::mem::take(&mut self.additional_items) {
+            let deletes_from_pool =
+                |op: &usize| operations[*op].is_delete() && operations[*op].named_pool() == pool;
+            let Some(delete) = ops.iter().copied().find(deletes_from_pool) else { continue };
+            let reserved = keys.reserve(shared, delete);
+            if reserved.sent_for.is_none() {
+                self.send_operation(keys, generator, &reserved, None).await;
+                self.results.pop_if(|step| !step.is_error);
+            }
+        }
+    }
+
+    /// A failed step ends it.
+    async fn send_flow(
+        &mut self,
+        flow: &Flow,
+        keys: &ClientKeys,
+        generator: &mut RequestGenerator,
+    ) {
+        let shared = self.shared;
+        let pass = Pass::default();
+        let operations = shared.protocol.operations();
+        for (index, step) in flow.steps.iter().enumerate() {
+            let name =
+                format!("{} (step {} of {})", operations[step.op].name, index + 1, flow.name);
+            pass.fix_values(
+                shared,
+                step,
+                &keys.values(shared, shared.identities.of_client(0), None),
+            );
+            let Some(reserved) = pass.reserve(shared, step).await else {
+                let problem = format!(
+                    "it may delete an existing record, because there is no evidence for a new ID. \
+                     {EXISTING_RECORDS_ADVICE}"
+                );
+                return self.results.push(TrialRequestResult::not_sent(name, step.op, problem));
+            };
+            let has_failed = self.send_operation(keys, generator, &reserved, Some(&pass)).await
+                != RequestOutcome::Ok;
+            let Some(result) = self.results.last_mut() else { return };
+            result.op = name;
+            if has_failed {
+                result.is_error = true;
+                result.problem.get_or_insert_with(|| "it ends the flow".into());
+                return;
+            }
+            pass.delete_additional_items(shared, step, self.node).await;
+        }
+    }
+
+    fn adopt_additional_items(&mut self, keys: &ClientKeys, items: Vec<SharedPoolItem>) {
+        self.additional_items.extend(items.iter().map(|item| item.borrow().id.pool));
+        keys.adopt_items(items, u32::MAX);
+    }
+
+    async fn send_operation(
+        &mut self,
+        keys: &ClientKeys,
+        generator: &mut RequestGenerator,
+        reserved: &ReservedOperation,
+        pass: Option<&Pass>,
+    ) -> RequestOutcome {
+        let shared = self.shared;
+        let op = reserved.op;
+        let operations = shared.protocol.operations();
+        let operation = &operations[op];
+        let mut chosen = self.generate_request(op, generator).await;
+        let identity = shared.identities.of_client(0);
+        let values = Box::new(keys.prepare(shared, identity, reserved, &mut chosen).in_pass(pass));
+        let mut request =
+            OperationRequest::new(operation, identity, &chosen.as_operation_args(), Some(values));
+        request.needs_text = true;
+        let may_return_id =
+            shared.protocol.name() == CUSTOM_PROTOCOL && request.http.method == HttpMethod::Post;
+        if may_return_id {
+            request.capture_header("Location");
+        }
+
+        let (mut result, items) = shared
+            .send_unmeasured_operation(&chosen, &request, self.node, RetryPolicy::AtMostOnce)
+            .await;
+        match pass {
+            Some(pass) => pass.complete_step(shared, op, &request, &mut result, &items),
+            None => keys.complete(shared, reserved, &mut result, &items),
+        }
+
+        let mut step = self.describe_operation(op, &request, &result, &items);
+        if result.outcome == RequestOutcome::Ok {
+            let text = result.success_text();
+            step.value = text
+                .and_then(|text| shared.protocol.extract_value(op, text))
+                .map(|value| self.excerpt(&value));
+            let version = shared.protocol.extract_version(op, text);
+            step.version = version.as_deref().map(|version| self.excerpt(version));
+            generator.remember_key_after_success(operations, &chosen, version);
+        }
+        let may_pick_id = pass.is_none() && (may_return_id || operation.fills_pool);
+        if !may_pick_id {
+            step.fields.clear();
+        }
+        self.results.push(step);
+        if result.outcome.is_success() {
+            self.record_success(&request, &result).await;
+        }
+
+        let outcome = step_outcome(&request, &result);
+        if let Some(item) = items.first().filter(|item| shared.must_repeat_create(op, item)) {
+            let repeated = shared.repeat_create(&mut chosen, request, item, result.node).await;
+            match pass {
+                Some(pass) => pass.add_additional_items(op, repeated),
+                None => self.adopt_additional_items(keys, repeated),
+            }
+        }
+        outcome
+    }
+
+    /// Chooses the key and the value. Reads a counter first, because the cleanup must know whether
+    /// it existed.
+    async fn generate_request(
+        &self,
+        op: usize,
+        generator: &mut RequestGenerator,
+    ) -> GeneratedRequest {
+        let shared = self.shared;
+        let operations = shared.protocol.operations();
+        let mut chosen = GeneratedRequest::default();
+        chosen.op = op;
+        generator.fill_key_and_value(
+            operations,
+            &shared.workload.topic,
+            || shared.clock.now(),
+            &mut chosen,
+        );
+        if shared.plan.cleanup && operations[op].key == KeySelection::Counter {
+            // If the read fails, cleanup keeps the counter.
+            let _ = shared.read_initial_counter(self.node, &chosen.key).await;
+        }
+        chosen
+    }
+
+    fn describe_operation(
+        &mut self,
+        op: usize,
+        request: &OperationRequest<'_>,
+        result: &Exchange,
+        items: &[SharedPoolItem],
+    ) -> TrialRequestResult {
+        let mut step = self.describe_exchange(request, result);
+        step.op.clone_from(&request.operation.name);
+        step.role = TrialRole::Operation(op);
+        step.captured = self.describe_captures(request.operation, result, items);
+        if lacks_captured_value(result) {
+            step.class = "no ID".into();
+        }
+        step
+    }
+
+    /// The first successful read is repeated at the other nodes.
+    async fn record_success(&mut self, request: &OperationRequest<'_>, result: &Exchange) {
+        let kind = request.operation.kind;
+        let other_page = result.other_page().map(|page| self.mask(page));
+        self.successes.push(SuccessfulOperation { kind, other_page });
+        if kind == OperationKind::Read && self.node_problems.is_none() {
+            self.read_at_other_nodes(request, result.node).await;
+        }
+    }
+}

@@ -1,0 +1,215 @@
+//! One login: sends its request, follows its redirects, and stores the token of its response.
+
+use fwit_plan::plan::BaseUrl;
+use fwit_plan::protocol::{Login, ProtocolRequest, SET_COOKIE};
+use fwit_quantities::sample::RequestOutcome;
+use fwit_quantities::units::Micros;
+
+use super::{LoginAttempt, LoginError};
+use crate::environment::{
+    Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
+    with_timeout,
+};
+use crate::identity::authenticator::Authenticator;
+use crate::identity::login_form::{LOGIN_FORM_AGAIN, is_login_form_again};
+use crate::load::client::home_node;
+use crate::request::error_message::failure_message;
+use crate::request::exchange::MAX_REDIRECTS;
+use crate::request::redirect_rules::{
+    method_after_redirect, redirected_request, split_origin_and_path,
+};
+use crate::workload::request_values::RequestValues;
+
+/// The last response to a login.
+struct LoginResponse {
+    reply: TransportResponse,
+    is_login_form_again: bool,
+}
+
+impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
+    /// Sends one login. It goes one node further for each failed or hanging attempt.
+    pub(crate) async fn attempt_login(
+        &self,
+        login: &Login,
+        hanging_attempts: usize,
+    ) -> LoginAttempt {
+        let state = &self.identity.token;
+        let base_url = self.login_base_url(login, hanging_attempts);
+        let key = self.session.api_key.as_deref().unwrap_or_default();
+        let mut values = RequestValues::new(
+            self.plan,
+            self.session,
+            self.identity,
+            self.rng,
+            self.clock.unix_time_ms(),
+            None,
+        );
+        values.credentials = login.credentials().split(key).unwrap_or_default();
+        let request = login.build_request(key, &values);
+        values.keep_cells_secret();
+        let sent = self.clock.now();
+        state.record_attempt(sent);
+        let response = with_timeout(
+            self.clock,
+            self.plan.load.timeout,
+            self.send_login(login, &base_url, &request),
+        )
+        .await
+        .transpose();
+        state.record_attempt(self.clock.now());
+
+        let result = match &response {
+            Ok(Some(last)) => self.read_login_response(login, last, sent),
+            _ => Err(LoginFailure::Temporary),
+        };
+        let response = response.map(|last| last.map(|last| last.reply));
+        let error = result.err().map(|failure| {
+            let reason = failure_message(&response, &|text| values.mask(text));
+            failure.describe(&self.describe_login(login), &base_url, &reason)
+        });
+        if let Some(error) = &error {
+            state.record_failed_login();
+            state.result.borrow_mut().retried += u32::from(!error.is_permanent);
+        }
+        LoginAttempt { base_url, response, error }
+    }
+
+    fn login_base_url(&self, login: &Login, hanging_attempts: usize) -> String {
+        let nodes = &self.plan.cluster.nodes;
+        let has_own_token = self.plan.logs_in_per_client(login);
+        let first = self
+            .identity
+            .client
+            .filter(|_| has_own_token)
+            .map_or(0, |client| home_node(self.plan, client));
+        let failures = self.identity.token.result.borrow().retried as usize + hanging_attempts;
+        let node = nodes.get((usize::from(first) + failures) % nodes.len().max(1));
+        let origin = login.origin().and_then(|origin| BaseUrl::parse(origin).ok());
+        origin.as_ref().or(node.map(|node| &node.url)).map(ToString::to_string).unwrap_or_default()
+    }
+
+    fn describe_login(&self, login: &Login) -> String {
+        match self.identity.client.filter(|_| self.plan.logs_in_per_client(login)) {
+            Some(client) => format!("the login of client {client} ({})", login.label()),
+            None => format!("the login ({})", login.label()),
+        }
+    }
+
+    /// Follows the redirects within the origin that no rule decides about. The response has the
+    /// captured headers of all of them.
+    async fn send_login(
+        &self,
+        login: &Login,
+        base_url: &str,
+        request: &ProtocolRequest<'_>,
+    ) -> Result<LoginResponse, TransportError> {
+        let (origin, prefix) = split_origin_and_path(base_url).unwrap_or((base_url, ""));
+        let mut moved = None::<ProtocolRequest>;
+        let mut earlier_headers = Vec::new();
+        let mut redirects = 0;
+        loop {
+            let (base, current) =
+                moved.as_ref().map_or((base_url, request), |moved| (origin, moved));
+            let call =
+                TransportRequest::with_text(0, base, current).with_redirects(RedirectMode::Manual);
+            self.session.sent_requests.update(|count| count + 1);
+            let mut reply = self.send_with_cookies(&call).await?;
+            reply.headers.append(&mut earlier_headers);
+            let is_decided = login.classify(&reply.as_protocol_response()).is_some();
+            let location =
+                reply.location.as_deref().filter(|_| !is_decided && redirects < MAX_REDIRECTS);
+            let next = location.and_then(|location| {
+                let method = method_after_redirect(base, current, reply.status, location)?;
+                let (new_origin, path) = split_origin_and_path(location)?;
+                (new_origin == origin).then(|| redirected_request(current, method, path))
+            });
+            if next.is_none() {
+                let last_path = current
+                    .path
+                    .strip_prefix(prefix.trim_end_matches('/'))
+                    .unwrap_or(&current.path);
+                let is_login_form_again =
+                    !is_decided && is_login_form_again(request, last_path, &reply);
+                return Ok(LoginResponse { reply, is_login_form_again });
+            }
+            moved = next;
+            earlier_headers = reply.headers;
+            redirects += 1;
+        }
+    }
+
+    /// Stores the token of a successful login, which was sent at `sent`.
+    fn read_login_response(
+        &self,
+        login: &Login,
+        response: &LoginResponse,
+        sent: Micros,
+    ) -> Result<(), LoginFailure> {
+        let state = &self.identity.token;
+        let reply = &response.reply;
+        if let Some(pause) = reply.retry_after {
+            state.postpone_login(
+                self.clock.now() + pause.min(self.session.rate_limit.max_wait.get()),
+            );
+        }
+        match (login.classify(&reply.as_protocol_response()), reply.status) {
+            _ if response.is_login_form_again => return Err(LoginFailure::FormAgain),
+            (Some(RequestOutcome::Ok), _) | (None, 200..300) => {}
+            (
+                Some(
+                    RequestOutcome::Unavailable
+                    | RequestOutcome::RateLimited
+                    | RequestOutcome::NotLeader,
+                ),
+                _,
+            )
+            | (None, ..400 | 408 | 421 | 425 | 429 | 500..) => return Err(LoginFailure::Temporary),
+            _ => return Err(LoginFailure::Rejected),
+        }
+        // A cookie may be from an earlier request.
+        let cookies = self.identity.cookies.borrow().list();
+        if login.token_place().is_none() && cookies.is_empty() {
+            return Err(LoginFailure::NoCookie);
+        }
+        let mut headers = reply.headers.clone();
+        headers.extend(cookies.into_iter().map(|cookie| (SET_COOKIE.into(), cookie)));
+        let (token, lifetime) = login
+            .read_token(reply.text.as_deref(), &headers, self.clock.unix_time_ms())
+            .map_err(LoginFailure::NoToken)?;
+        match self.plan.logs_in_per_client(login) {
+            true => self.session.add_secret(self.identity, "token", &token),
+            false => self.session.secrets.borrow_mut().add_token(&token),
+        }
+        state.record_login(token, lifetime, sent, self.clock.now());
+        Ok(())
+    }
+}
+
+enum LoginFailure {
+    Temporary,
+    Rejected,
+    FormAgain,
+    NoCookie,
+    /// Contains what is missing.
+    NoToken(String),
+}
+
+impl LoginFailure {
+    /// `reason` describes the response, or why there is none.
+    fn describe(&self, login: &str, base_url: &str, reason: &str) -> LoginError {
+        let message = match self {
+            LoginFailure::Temporary => format!("{login} at {base_url} failed: {reason}"),
+            LoginFailure::Rejected => format!(
+                "{login} was rejected with “{reason}”. Check the credentials. If the login creates a token whose name must be new, put ${{run}} into that name"
+            ),
+            LoginFailure::FormAgain => format!("{login} was rejected: {LOGIN_FORM_AGAIN}"),
+            LoginFailure::NoCookie => format!(
+                "{login} succeeded, but set no cookie. If its response has a token, add “token” to the login"
+            ),
+            LoginFailure::NoToken(missing) => {
+                format!("{login} succeeded, but {missing}. Correct “token” in the protocol")
+            }
+        };
+        LoginError { message, is_permanent: !matches!(self, LoginFailure::Temporary) }
+    }
+}
