@@ -5,6 +5,8 @@
 //! once in half of all cases. Its confidence bound from [`fwit_stats::sequential`] is therefore
 //! compared instead.
 
+use std::borrow::Cow;
+
 use fwit_analysis::run::columns::percentile_name;
 use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, StatsRow};
 use fwit_engine::environment::{Clock, Transport};
@@ -13,6 +15,7 @@ use fwit_engine::recorder::Recorder;
 use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::Threshold;
 use fwit_plan::plan::threshold::{ComparisonOperator, LatencyStatistic, ThresholdMetric};
+use fwit_quantities::sample::Measure;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::health::ThresholdResult;
 use fwit_stats::histogram::{histogram_mean, recorded_buckets};
@@ -51,6 +54,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         {
             return;
         }
+
         state.last_checked_second = seconds;
         let thresholds = &run.shared.plan.thresholds;
         let aborting_count = thresholds.iter().filter(|t| t.abort).count();
@@ -60,19 +64,21 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let is_first_with_data = has_finished_request && !state.had_finished_request;
         state.had_finished_request = has_finished_request;
         state.batches.resize(thresholds.len(), BatchedRatioEstimator::default());
+
+        let check = ThresholdCheckInput {
+            recorder: &recorder,
+            live,
+            measured,
+            has_finished_request,
+            is_first_with_data,
+            alpha,
+        };
         let list = thresholds.iter().zip(&live.view.file.thresholds).zip(&mut state.batches);
         let mut failed = None;
         for ((threshold, result), batches) in list.filter(|((t, _), _)| t.abort) {
-            let check = ThresholdCheckInput {
-                recorder: &recorder,
-                live,
-                measured,
-                has_finished_request,
-                is_first_with_data,
-                alpha,
-            };
             let bounds = check.update_confidence_bounds(threshold, result, batches);
-            if let (None, Some(bounds)) = (&failed, bounds)
+            if failed.is_none()
+                && let Some(bounds) = bounds
                 && is_certainly_violated(threshold.operator, threshold.limit, bounds)
             {
                 failed = Some((threshold.text.clone(), describe_violated_bound(threshold, bounds)));
@@ -110,35 +116,8 @@ impl ThresholdCheckInput<'_> {
         let empty_row = StatsRow::default();
         let row = self.live.view.row(threshold.op.as_deref()).unwrap_or(&empty_row);
         match threshold.metric {
-            ThresholdMetric::Latency(measure, stat) => {
-                let matches_op =
-                    |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
-                let mut flows = self.live.view.file.flows.iter();
-                let histogram = match flows.find(|flow| threshold.op.as_ref() == Some(&flow.name)) {
-                    Some(flow) => std::borrow::Cow::Owned(flow.durations.to_histogram()),
-                    None => {
-                        self.recorder.measurements().success_latency_histogram(measure, &matches_op)
-                    }
-                };
-                let n = histogram.len() as f64;
-                match stat {
-                    // The maximum can only grow.
-                    LatencyStatistic::Max => (n > 0.0).then(|| ConfidenceBounds {
-                        low: histogram.max() as f64,
-                        high: f64::INFINITY,
-                    }),
-                    LatencyStatistic::Mean => {
-                        batches.record_cumulative_sums(histogram_mean(&histogram) * n, n);
-                        sequential::mean_bounds(&histogram, batches, self.alpha)
-                    }
-                    LatencyStatistic::Percentile(p) => {
-                        batches.record_cumulative_sums(
-                            count_at_or_above(&histogram, threshold.limit),
-                            n,
-                        );
-                        sequential::quantile_bounds(&histogram, p, batches, self.alpha)
-                    }
-                }
+            ThresholdMetric::Latency(measure, statistic) => {
+                self.update_latency_bounds(threshold, measure, statistic, batches)
             }
             ThresholdMetric::Errors => {
                 let errors = row.errors() as f64;
@@ -163,6 +142,35 @@ impl ThresholdCheckInput<'_> {
             // The longest outage can only grow.
             ThresholdMetric::Outage => {
                 result.value.map(|ms| ConfidenceBounds { low: ms * 1e3, high: f64::INFINITY })
+            }
+        }
+    }
+
+    fn update_latency_bounds(
+        &self,
+        threshold: &Threshold,
+        measure: Measure,
+        statistic: LatencyStatistic,
+        batches: &mut BatchedRatioEstimator,
+    ) -> Option<ConfidenceBounds> {
+        let matches_op = |op: &str, _: &str| threshold.op.as_ref().is_none_or(|name| name == op);
+        let mut flows = self.live.view.file.flows.iter();
+        let histogram = match flows.find(|flow| threshold.op.as_ref() == Some(&flow.name)) {
+            Some(flow) => Cow::Owned(flow.durations.to_histogram()),
+            None => self.recorder.measurements().success_latency_histogram(measure, &matches_op),
+        };
+        let n = histogram.len() as f64;
+        match statistic {
+            // The maximum can only grow.
+            LatencyStatistic::Max => (n > 0.0)
+                .then(|| ConfidenceBounds { low: histogram.max() as f64, high: f64::INFINITY }),
+            LatencyStatistic::Mean => {
+                batches.record_cumulative_sums(histogram_mean(&histogram) * n, n);
+                sequential::mean_bounds(&histogram, batches, self.alpha)
+            }
+            LatencyStatistic::Percentile(p) => {
+                batches.record_cumulative_sums(count_at_or_above(&histogram, threshold.limit), n);
+                sequential::quantile_bounds(&histogram, p, batches, self.alpha)
             }
         }
     }

@@ -16,7 +16,7 @@ use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::run_state::SharedRunState;
 use fwit_engine::workload::session::WorkloadSession;
 use fwit_plan::data::RunInputs;
-use fwit_plan::plan::ClusterConfig;
+use fwit_plan::plan::{ClusterConfig, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::health::BrowserCalibration;
 use fwit_run_file::workload::CleanupResult;
@@ -97,30 +97,49 @@ pub async fn run_experiment<T: Transport, C: Clock + Clone>(
         period::run_period(experiment, which, environment, &snapshot).await
     };
     let outcome = run_periods_in_order(experiment, begin, period, on_event).await;
-    let mut cleanup: Option<CleanupResult> = None;
+    // Also after an error, because earlier periods may have created data.
+    let cleanup = clean_up_sessions(experiment, &sessions, &env).await;
+    let outcome = outcome?;
+    let login_error = sessions.iter().find_map(|session| session.login_result().error);
+    Ok(ExperimentOutcome { cleanup, error: outcome.error.or(login_error), ..outcome })
+}
 
+/// Cleans up each session once. `None` if no variant has anything to clean up.
+async fn clean_up_sessions<T: Transport, C: Clock + Clone>(
+    experiment: &Experiment,
+    sessions: &[Rc<WorkloadSession>],
+    env: &ExperimentEnvironment<'_, T, C>,
+) -> Option<CleanupResult> {
+    let mut cleanup: Option<CleanupResult> = None;
     let mut cleaned: Vec<&Rc<WorkloadSession>> = Vec::new();
-    for (index, (variant, session)) in experiment.variants.iter().zip(&sessions).enumerate() {
-        if !variant.plan.has_cleanup_or_teardown()
-            || cleaned.iter().any(|other| Rc::ptr_eq(other, session))
-        {
+    for (index, (variant, session)) in experiment.variants.iter().zip(sessions).enumerate() {
+        let is_cleaned = cleaned.iter().any(|other| Rc::ptr_eq(other, session));
+        if is_cleaned || !variant.plan.has_cleanup_or_teardown() {
             continue;
         }
         cleaned.push(session);
-        let shared = SharedRunState::new(
-            variant.plan.clone(),
-            (env.transport)(index),
-            env.clock.clone(),
-            env.id.clone(),
-            session.clone(),
-        );
+        let shared = state_outside_periods(env, index, &variant.plan, session.clone());
         if let Some(result) = Box::pin(shared.clean_up_session()).await {
             cleanup.get_or_insert_default().merge(result);
         }
     }
-    let outcome = outcome?;
-    let login_error = sessions.iter().find_map(|session| session.login_result().error);
-    Ok(ExperimentOutcome { cleanup, error: outcome.error.or(login_error), ..outcome })
+    cleanup
+}
+
+/// The state for a variant's requests before the first period, or after the last one.
+fn state_outside_periods<T: Transport, C: Clock + Clone>(
+    env: &ExperimentEnvironment<'_, T, C>,
+    variant: usize,
+    plan: &Plan,
+    session: Rc<WorkloadSession>,
+) -> SharedRunState<T, C> {
+    SharedRunState::new(
+        plan.clone(),
+        (env.transport)(variant),
+        env.clock.clone(),
+        env.id.clone(),
+        session,
+    )
 }
 
 /// A session for each variant. Variants with the same nodes and protocol share one.
@@ -171,16 +190,8 @@ async fn require_leader_for_stickiness<T: Transport, C: Clock + Clone>(
     if cluster.sim.is_some() || cluster.protocol.login_for_key(env.api_key.as_deref()).is_some() {
         return Ok(());
     }
-    let transport = (env.transport)(0);
-    let clock = env.clock.clone();
 
-    let shared = SharedRunState::new(
-        variant.plan.clone(),
-        transport,
-        clock,
-        env.id.clone(),
-        new_session(env),
-    );
+    let shared = state_outside_periods(env, 0, &variant.plan, new_session(env));
     for _ in 0..LEADER_DISCOVERY_ATTEMPTS {
         let leader = shared.find_initial_leader().await?;
         // If no node responds, the first period reports the cause.
@@ -215,17 +226,8 @@ async fn check_leaders_are_trusted<T: Transport, C: Clock + Clone>(
             continue;
         }
         seen.push(&variant.plan.cluster);
-        let transport = (env.transport)(i);
-        let clock = env.clock.clone();
-        SharedRunState::new(
-            variant.plan.clone(),
-            transport,
-            clock,
-            env.id.clone(),
-            new_session(env),
-        )
-        .find_initial_leader()
-        .await?;
+        let shared = state_outside_periods(env, i, &variant.plan, new_session(env));
+        shared.find_initial_leader().await?;
     }
     Ok(())
 }

@@ -1,42 +1,28 @@
 //! Creates the file of a finished run, and snapshots of a run in progress for the page.
 
+mod records;
+mod snapshot;
+
 use std::collections::BTreeMap;
-use std::ops::Range;
-use std::rc::Rc;
 
 use fwit_analysis::checks;
-use fwit_analysis::run::view::{
-    ErrorGroup, LiveRunPhase, LiveSnapshot, RunEndReason, RunView, SubscriberResults,
-    SubscriberStats,
-};
+use fwit_analysis::run::view::{RunEndReason, RunView, SubscriberResults};
 use fwit_analysis::run::{summary, warmup_check};
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::events::ledger::EventStreamStatus;
 use fwit_engine::live_run::LiveRun;
-use fwit_engine::load::client::VirtualClient;
-use fwit_engine::recorder::{ClientTally, Recorder};
 use fwit_engine::run_windows::RunWindows;
+use fwit_plan::plan::serialization;
 use fwit_plan::plan::threshold::ThresholdMetric;
-use fwit_plan::plan::{LoadModel, serialization};
-use fwit_quantities::sample::{HttpVersion, Measure};
+use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::{
-    ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord, OperationRecord, RunFile,
-    WindowDurations,
-};
-use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_run_file::format::{OperationRecord, RunFile, WindowDurations};
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::measurements::RunPhase;
-use fwit_run_file::slowest::SlowRequest;
-use fwit_run_file::warning::WarningKind;
-use fwit_run_file::warning::WarningLevel;
+use fwit_run_file::warning::{WarningKind, WarningLevel};
 use fwit_run_file::workload::{CleanupResult, CleanupSkipReason};
-use fwit_stats::slowest::SlowRequestRecord;
 
 use crate::cluster_events;
 use crate::verification::collect_verification;
-
-const MAX_LIVE_ERROR_GROUPS: usize = 20;
 
 /// Details of a run that only the caller knows.
 #[derive(Clone, Debug, Default)]
@@ -188,30 +174,18 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         };
         let total = row(&Measure::ALL, None, None);
         let has_weight = |op: usize| shared.plan.mix.get(op).is_some_and(|(_, weight)| *weight > 0);
-        let has_threshold = |measure: Measure| {
-            let mut metrics = shared.plan.thresholds.iter().map(|threshold| threshold.metric);
-            metrics.any(|metric| matches!(metric, ThresholdMetric::Latency(of, _) if of == measure))
-        };
-        let is_needed = |measure: &Measure| *measure == Measure::Cluster || has_threshold(*measure);
-        let op_measures = Vec::from_iter(Measure::ALL.into_iter().filter(is_needed));
+        let op_measures = self.measures_of_operations();
         let by_op = operations.iter().enumerate().filter_map(|(i, op)| {
             let row = row(&op_measures, Some(&op.name), None);
             (row.issued > 0 || has_weight(i)).then_some(row)
         });
         let by_op: Vec<_> = by_op.collect();
+
         let health = self.current_health(&recorder, to, &total);
-        let stopped_in_warmup = shared.clock.now().min(from).since(start);
-        // A part has no thresholds, but the joined run may.
-        let is_part = shared.session.is_of_part();
-        let has_outage_threshold =
-            shared.plan.thresholds.iter().any(|t| t.metric == ThresholdMetric::Outage);
-        let outage = shared.longest_outage().filter(|_| has_outage_threshold || is_part);
+        let outage = shared.longest_outage().filter(|_| self.reports_outage());
         let run = RunFile {
             id: shared.run_id.clone(),
-            window: WindowDurations {
-                warmup_s: if to > from { from.since(start) } else { stopped_in_warmup }.as_secs(),
-                measured_s: to.since(from).as_secs(),
-            },
+            window: self.window_durations(recorder.window_bounds(), to),
             time_sources: measured.time_sources,
             operations: operations
                 .iter()
@@ -242,250 +216,37 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         RunView { total, by_op, by_node, flows, ..RunView::new(run) }
     }
 
-    /// Returns a snapshot of the run so far. `from_second` is the first second that the page does
-    /// not have yet.
-    pub fn live_snapshot(&self, from_second: usize) -> LiveSnapshot {
+    /// The latency at the cluster, and those that a threshold needs.
+    fn measures_of_operations(&self) -> Vec<Measure> {
+        let has_threshold = |measure: Measure| {
+            let mut metrics =
+                self.run.shared.plan.thresholds.iter().map(|threshold| threshold.metric);
+            metrics.any(|metric| matches!(metric, ThresholdMetric::Latency(of, _) if of == measure))
+        };
+        let is_needed = |measure: &Measure| *measure == Measure::Cluster || has_threshold(*measure);
+        Measure::ALL.into_iter().filter(is_needed).collect()
+    }
+
+    /// Whether a threshold needs the longest outage. A part has no thresholds, but the joined run
+    /// may.
+    fn reports_outage(&self) -> bool {
         let shared = &self.run.shared;
-        let now = shared.clock.now();
-        // Events that are still in transit would count as lost.
-        let mut view = self.view_without_time_series(now, SubscriberResults::default());
-        view.file.thresholds = self.evaluate_thresholds(&view.total, &view.by_op, &view.file, now);
-        view.file.checks = view.file.thresholds.iter().map(checks::threshold_check).collect();
-        let recorder = shared.recording.recorder.borrow();
-        view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
-        view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
-        let start_warning = self.run.start_warning.borrow().clone();
-        view.headlines.splice(..0, start_warning.clone());
-        let new = self.finished_seconds(&recorder, from_second, now);
-        let new = new.map(|second| self.record_for_second(&recorder, second));
-        view.seconds = new.map(|cell| summary::build_live_second_view(&cell, &view.file)).collect();
-        // The leader found by polling is more recent than what the nodes reported before the start.
-        if let Some(leader) = shared.recording.leadership.borrow().current_leader() {
-            let nodes = view.file.nodes.iter_mut().enumerate();
-            nodes.for_each(|(i, node)| node.leads = Some(usize::from(leader) == i));
-        }
-        // A closed load has idle clients in reserve, in case the user adds some.
-        let active_clients = match shared.plan.load.model {
-            fwit_plan::plan::LoadModel::Closed { .. } => shared.target_load().round() as usize,
-            fwit_plan::plan::LoadModel::Open { .. } => usize::MAX,
+        let mut metrics = shared.plan.thresholds.iter().map(|threshold| threshold.metric);
+        metrics.any(|metric| metric == ThresholdMetric::Outage) || shared.session.is_of_part()
+    }
+
+    /// How long the warm-up and the measured window have lasted until `to`.
+    fn window_durations(&self, windows: RunWindows, to: Micros) -> WindowDurations {
+        let RunWindows { start, measured_from, .. } = windows;
+        // The run may have been stopped during its warm-up.
+        let warmup_end = if to > measured_from {
+            measured_from
+        } else {
+            self.run.shared.clock.now().min(measured_from)
         };
-        let clients_at = |node| {
-            self.run
-                .clients
-                .iter()
-                .take(active_clients)
-                .filter(|client| client.sticky_node.get().unwrap_or(client.home) == node)
-                .count() as u32
-        };
-        let is_starting = self.run.phase.get() == fwit_engine::live_run::LiveRunPhase::Starting;
-        let elapsed_us = if is_starting { 0 } else { now.since(recorder.window_bounds().start).0 };
-        let planned_us = shared.plan.load.total_duration().0;
-        let estimated_us = shared
-            .workload
-            .request_limit
-            .progress()
-            .map(|share| elapsed_us as f64 / share.max(1e-3));
-        LiveSnapshot {
-            clients_by_node: (0..)
-                .zip(&view.file.nodes)
-                .map(|(index, node)| (node.name.clone(), clients_at(index)))
-                .collect(),
-            view,
-            phase: self.run.phase.get(),
-            elapsed_us,
-            total_us: estimated_us.map_or(planned_us, |us| planned_us.min(us as u64)),
-            in_flight: recorder.in_flight_and_waiting_gauges().0.value(),
-            waiting: recorder.in_flight_and_waiting_gauges().1.value(),
-            events_received: shared.recording.ledger.borrow().total_received(),
-            pending_user_actions: cluster_events::pending_user_prompts(self.run),
-            target_load: shared.target_load(),
-            lacks_faults: shared.faults.is_unsupported.get(),
-            start_warning,
-            progress: shared.session.describe_progress(),
+        WindowDurations {
+            warmup_s: warmup_end.since(start).as_secs(),
+            measured_s: to.since(measured_from).as_secs(),
         }
-    }
-
-    /// The finished seconds from `from` on, after allowing time for their wire timings to arrive.
-    fn finished_seconds(&self, recorder: &Recorder, from: usize, now: Micros) -> Range<usize> {
-        let start = recorder.window_bounds().start;
-        match self.run.phase.get() {
-            // Time starts with the load. Before that, there are no seconds.
-            LiveRunPhase::Starting => 0..0,
-            LiveRunPhase::Draining => from..recorder.second_tallies().len(),
-            _ => from..((now - Micros(400_000)).since(start).0 / 1_000_000) as usize,
-        }
-    }
-
-    fn to_slow_request(&self, slow: &SlowRequestRecord) -> SlowRequest {
-        let shared = &self.run.shared;
-        let SlowRequestRecord { sample, parts, key, id } = slow;
-        let parts = parts.unwrap_or_default();
-        let operation = shared.protocol.operations().get(usize::from(sample.op));
-        SlowRequest {
-            op: operation.map(|op| op.name.clone()).unwrap_or_default(),
-            at_us: sample.issued.since(shared.recording.windows.get().start).0,
-            took_us: slow.latency().0,
-            client: Some(sample.client),
-            node: shared.node_name(sample.first_node),
-            responding_node: sample
-                .responding_node
-                .filter(|node| *node != sample.first_node)
-                .map(|node| shared.node_name(node))
-                .unwrap_or_default(),
-            key: key.clone(),
-            outcome: sample.outcome,
-            id: id.clone().unwrap_or_default(),
-            parts_us: [
-                parts.wait,
-                parts.redirect,
-                parts.browser_queue,
-                parts.service,
-                parts.page_processing,
-            ]
-            .map(|part| part.0),
-        }
-    }
-
-    fn concurrency_stats(&self, recorder: &Recorder, to: Micros) -> ConcurrencyStats {
-        let load = &self.run.shared.plan.load;
-        let (effective, waiting) = recorder.mean_in_flight_and_waiting(to);
-        ConcurrencyStats {
-            clients: load.clients,
-            effective: round_to_three_decimals(effective),
-            waiting: round_to_three_decimals(waiting),
-            littles_law_ratio: self.littles_law_ratio(recorder, to).map(round_to_three_decimals),
-            offered_per_s: self.offered_load_per_s(recorder, to).map(round_to_three_decimals),
-            dropped: self.run.dropped.get(),
-            due: matches!(load.model, LoadModel::Open { .. })
-                .then(|| self.run.shared.workload.due.get()),
-        }
-    }
-
-    fn error_groups(&self, recorder: &Recorder) -> Vec<ErrorGroup> {
-        let topology = self.run.shared.routing.topology.borrow();
-        let operations = self.run.shared.protocol.operations();
-        let list = recorder.errors.groups_by_frequency().into_iter();
-        list.map(|(key, tally)| ErrorGroup {
-            outcome: key.outcome,
-            op: operations.get(usize::from(key.op)).map_or_else(String::new, |o| o.name.clone()),
-            node: topology
-                .nodes
-                .get(usize::from(key.node))
-                .map_or_else(String::new, |n| n.name.clone()),
-            last_node: key.last_node.map(|node| self.run.shared.node_name(node)),
-            text: key.text.clone(),
-            count: tally.count,
-            first_us: tally.first_us,
-            last_us: tally.last_us,
-            samples: tally.samples.clone(),
-        })
-        .collect()
-    }
-
-    fn subscriber_stats(&self) -> SubscriberResults {
-        let ledger = self.run.shared.recording.ledger.borrow();
-        let topology = self.run.shared.routing.topology.borrow();
-        let subscriber = |s: usize| {
-            let counts = ledger.counts_for_subscriber(s, self.run.shared.clock.now());
-            let EventStreamStatus { disconnects, last_error, was_opened: connected } =
-                ledger.stream_status(s);
-            SubscriberStats {
-                node: topology
-                    .nodes
-                    .get(self.run.shared.subscriber_node(s))
-                    .map_or_else(String::new, |n| n.name.clone()),
-                received: counts.received,
-                duplicates: counts.duplicates,
-                reordered: counts.reordered,
-                lost: counts.lost,
-                missed: counts.missed,
-                overdue: Some(counts.overdue),
-                connected: Some(connected),
-                down_s: round_to_three_decimals(
-                    ledger.stream_downtime(s, self.run.shared.clock.now()).as_secs(),
-                ),
-                disconnects,
-                last_error: last_error.map(ToString::to_string),
-            }
-        };
-        SubscriberResults {
-            list: (0..self.run.shared.plan.subscribers as usize).map(subscriber).collect(),
-            published: ledger.total_acknowledged(),
-            delivery: summary::summarize_histogram(ledger.delivery_latency()),
-        }
-    }
-
-    fn node_records(&self, recorder: &Recorder, to: Micros) -> Vec<NodeRecord> {
-        let topology = self.run.shared.routing.topology.borrow();
-        let leads = self.run.shared.routing.leader_claims.borrow();
-        let list = topology.nodes.iter().enumerate();
-        list.map(|(i, node)| {
-            let tally = recorder.node_tallies().get(i);
-            let with_responses = tally.filter(|t| t.sources.wire + t.sources.page_clock > 0);
-            NodeRecord {
-                name: node.name.clone(),
-                url: self.run.shared.label_for_url(node, &node.url),
-                addresses: node
-                    .addresses
-                    .iter()
-                    .filter_map(|l| topology.addresses.get(*l))
-                    .map(|l| self.run.shared.label_for_url(node, &l.url))
-                    .collect(),
-                leads: leads.get(i).copied().flatten(),
-                http_version: tally.map_or(HttpVersion::Unknown, |t| t.http_version).label().into(),
-                timing_header: with_responses.map(|t| t.timing_header),
-                in_flight: tally
-                    .map_or(0.0, |t| round_to_three_decimals(t.in_flight.mean_until(to))),
-                slots: node
-                    .addresses
-                    .iter()
-                    .map(|l| self.run.shared.routing.permits.address_limit(*l))
-                    .sum(),
-                new_connections: tally.map_or(0, |t| t.new_connections),
-                hops: tally.map_or(0, |t| t.hops),
-                status_requests: tally.map_or(0, |t| t.status_requests),
-                rtt_us: tally.and_then(|t| t.min_rtt).map(|away| away.0),
-                discovered: node.discovered,
-            }
-        })
-        .collect()
-    }
-
-    fn client_records(&self, recorder: &Recorder) -> Vec<ClientRecord> {
-        let measured = recorder.measurements();
-        let name = |names: &[String], i: usize| names.get(i).cloned().unwrap_or_default();
-        let client_record =
-            |(client, tally): (&Rc<VirtualClient<T, C>>, &ClientTally)| ClientRecord {
-                name: format!("entity-{}", client.number),
-                home: name(&measured.nodes, client.home.into()),
-                sticky_node: client
-                    .sticky_node
-                    .get()
-                    .map(|node| name(&measured.nodes, node.into())),
-                errors: tally.errors,
-                ops: BTreeMap::from_iter(
-                    tally.ops.iter().enumerate().filter(|(_, m)| m.count() > 0).map(|(op, m)| {
-                        let count = m.count();
-                        let mean_us = round_to_three_decimals(m.mean());
-                        let sd_us = round_to_three_decimals(m.sd());
-                        (
-                            name(&measured.operations, op),
-                            ClientOperationStats { count, mean_us, sd_us },
-                        )
-                    }),
-                ),
-            };
-        // Clients beyond the plan are included only if the user added them.
-        let planned = self.run.shared.plan.load.clients;
-        let took_part = |(client, tally): &(&Rc<VirtualClient<T, C>>, &ClientTally)| {
-            client.number < planned || tally.errors > 0 || tally.ops.iter().any(|m| m.count() > 0)
-        };
-        self.run
-            .clients
-            .iter()
-            .zip(recorder.client_tallies())
-            .filter(took_part)
-            .map(client_record)
-            .collect()
     }
 }

@@ -3,19 +3,16 @@
 
 use fwit_analysis::run::headline_warnings::{self, SecondActivity};
 use fwit_analysis::run::threshold::{self, ThresholdInput};
-use fwit_analysis::run::view::Percentile;
 use fwit_analysis::run::view::{
-    ErrorGroup, GeneratorHealth, LiveRunPhase, StatsRow, ThresholdResult,
+    ErrorGroup, GeneratorHealth, LiveRunPhase, Percentile, StatsRow, ThresholdResult,
 };
 use fwit_engine::cluster::failover::ClientPauseTotals;
 use fwit_engine::environment::{Clock, Transport};
-use fwit_engine::recorder::SlowestSample;
-use fwit_engine::recorder::{Recorder, SecondTally};
+use fwit_engine::recorder::{Recorder, SecondTally, SlowestSample};
 use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::RunFile;
-use fwit_run_file::format::{FlowSecondStats, PerSecondRecord};
+use fwit_run_file::format::{FlowSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::traffic::TrafficCounts;
 
@@ -31,6 +28,9 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         now: Micros,
         total: &StatsRow,
     ) -> GeneratorHealth {
+        let service_us = |percentile: Percentile| {
+            if total.service.count > 0 { total.service.at_us[percentile] } else { 0 }
+        };
         health::evaluate_health(&HealthInput {
             plan: &self.run.shared.plan,
             recorder,
@@ -38,16 +38,8 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             now,
             due: self.run.shared.workload.due_measured.get(),
             dropped: self.run.dropped_measured.get(),
-            service_p50_us: if total.service.count > 0 {
-                total.service.at_us[Percentile::P50]
-            } else {
-                0
-            },
-            service_p99_us: if total.service.count > 0 {
-                total.service.at_us[Percentile::P99]
-            } else {
-                0
-            },
+            service_p50_us: service_us(Percentile::P50),
+            service_p99_us: service_us(Percentile::P99),
             calibration: self.run.calibration.borrow().as_ref(),
             trust: &self.run.shared.routing.trust.borrow(),
             is_finished: self.is_drained_and_recorded(),
@@ -99,14 +91,16 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
     fn mean_client_pauses(&self, recorder: &Recorder, now: Micros) -> ClientPauseTotals {
         let RunWindows { measured_from: from, measured_to: to, .. } = recorder.window_bounds();
         let window = (from, now.min(to));
-        let all = self.run.clients.iter().map(|client| client.pauses.totals_in_window(window));
-        let sum = all.fold((0, 0), |(failures, retry_after), paused| {
-            (failures + paused.after_failures.0, retry_after + paused.retry_after.0)
-        });
+        let mut sum = ClientPauseTotals::default();
+        for client in &self.run.clients {
+            let paused = client.pauses.totals_in_window(window);
+            sum.after_failures += paused.after_failures;
+            sum.retry_after += paused.retry_after;
+        }
         let clients = u64::from(self.run.shared.plan.load.clients.max(1));
         ClientPauseTotals {
-            after_failures: Micros(sum.0 / clients),
-            retry_after: Micros(sum.1 / clients),
+            after_failures: Micros(sum.after_failures.0 / clients),
+            retry_after: Micros(sum.retry_after.0 / clients),
         }
     }
 
@@ -119,26 +113,21 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         errors: &[ErrorGroup],
     ) -> Vec<String> {
         let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
-        if now <= from {
+        // Right after the warm-up, there may be no finished requests yet.
+        if now <= from || total.issued == 0 || total.successes() + total.errors() == 0 {
             return Vec::new();
         }
+
+        let (in_flight, waiting) = recorder.in_flight_and_waiting_gauges();
         let second = |at: Micros| (at.since(start).0 / 1_000_000) as usize;
         let cells = recorder.second_tallies();
         let facts = (second(from)..second(now.min(to))).map(|s| SecondActivity {
             t_s: s as u32,
             successes: cells.get(s).map_or(0, |cell| cell.ops.iter().map(|op| op.successes).sum()),
-            pending_requests: (recorder.in_flight_and_waiting_gauges().0.mean_in_second(s)
-                + recorder.in_flight_and_waiting_gauges().1.mean_in_second(s))
-                as f32,
+            pending_requests: (in_flight.mean_in_second(s) + waiting.mean_in_second(s)) as f32,
         });
-        // Right after the warm-up, there may be no finished requests yet.
-        let early = total.issued == 0 || total.successes() + total.errors() == 0;
         let facts: Vec<_> = facts.collect();
-        if early {
-            Vec::new()
-        } else {
-            headline_warnings::build_headline_warnings(total, errors, &facts)
-        }
+        headline_warnings::build_headline_warnings(total, errors, &facts)
     }
 
     /// Whether every request has ended and is recorded.
@@ -213,23 +202,21 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         list.collect()
     }
 
-    /// The Little's law ratio at `second`, and the planned load in the middle of that second if the
-    /// load has stages.
-    pub(crate) fn littles_law_ratio_and_target_load(
-        &self,
-        recorder: &Recorder,
-        second: usize,
-    ) -> (Option<f32>, Option<f32>) {
+    /// `None` while requests are in flight.
+    fn littles_law_ratio_at_second(&self, recorder: &Recorder, second: usize) -> Option<f32> {
+        if !self.is_drained_and_recorded() {
+            return None;
+        }
+        let ratio = littles_law::ratio_ending_at_second(recorder, second)?;
+        Some(round_to_three_decimals(ratio) as f32)
+    }
+
+    /// The planned load in the middle of a second. `None` if the load has no stages.
+    fn staged_load_at_second(&self, second: usize) -> Option<f32> {
         let load = &self.run.shared.plan.load;
         let middle = Micros(second as u64 * 1_000_000 + 500_000);
-        let target = (!load.stages.is_empty())
-            .then(|| round_to_three_decimals(load.target_load_at(middle)) as f32);
-        let ratio = if self.is_drained_and_recorded() {
-            littles_law::ratio_ending_at_second(recorder, second)
-        } else {
-            None
-        };
-        (ratio.map(|c| round_to_three_decimals(c) as f32), target)
+        (!load.stages.is_empty())
+            .then(|| round_to_three_decimals(load.target_load_at(middle)) as f32)
     }
 
     /// The run file's entry for one second.
@@ -237,7 +224,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         let empty = SecondTally::default();
         let measured = recorder.measurements();
         let cell = recorder.second_tallies().get(second).unwrap_or(&empty);
-        let (littles_law_ratio, target) = self.littles_law_ratio_and_target_load(recorder, second);
+        let (in_flight, waiting) = recorder.in_flight_and_waiting_gauges();
         let ops = measured.operations.iter().cloned().zip(cell.ops.iter().cloned());
         let nodes = measured.nodes.iter().zip(&cell.nodes);
         let flows = self.run.shared.protocol.flows().iter().zip(&cell.flows);
@@ -250,14 +237,10 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
         };
         PerSecondRecord {
             t_s: second as u32,
-            in_flight: round_to_three_decimals(
-                recorder.in_flight_and_waiting_gauges().0.mean_in_second(second),
-            ) as f32,
-            waiting: round_to_three_decimals(
-                recorder.in_flight_and_waiting_gauges().1.mean_in_second(second),
-            ) as f32,
-            littles_law_ratio,
-            target,
+            in_flight: round_to_three_decimals(in_flight.mean_in_second(second)) as f32,
+            waiting: round_to_three_decimals(waiting.mean_in_second(second)) as f32,
+            littles_law_ratio: self.littles_law_ratio_at_second(recorder, second),
+            target: self.staged_load_at_second(second),
             reported_us: None,
             flows: flows
                 .filter(|(_, durations)| !durations.is_empty())

@@ -1,0 +1,112 @@
+//! Snapshots of a run in progress, which the page and the CLI draw once per second.
+
+use std::ops::Range;
+
+use fwit_analysis::checks;
+use fwit_analysis::run::summary;
+use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, SubscriberResults};
+use fwit_engine::environment::{Clock, Transport};
+use fwit_engine::recorder::Recorder;
+use fwit_plan::plan::LoadModel;
+use fwit_quantities::units::Micros;
+use fwit_run_file::format::NodeRecord;
+
+use super::RunReporter;
+use crate::cluster_events;
+
+const MAX_LIVE_ERROR_GROUPS: usize = 20;
+/// A second is reported this long after its end, so that its wire timings have arrived.
+const WIRE_TIMING_DELAY: Micros = Micros(400_000);
+/// Keeps the estimated duration finite before the first request has ended.
+const MIN_PROGRESS: f64 = 1e-3;
+
+impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
+    /// Returns a snapshot of the run so far. `from_second` is the first second that the page does
+    /// not have yet.
+    pub fn live_snapshot(&self, from_second: usize) -> LiveSnapshot {
+        let shared = &self.run.shared;
+        let now = shared.clock.now();
+        // Events that are still in transit would count as lost.
+        let mut view = self.view_without_time_series(now, SubscriberResults::default());
+        view.file.thresholds = self.evaluate_thresholds(&view.total, &view.by_op, &view.file, now);
+        view.file.checks = view.file.thresholds.iter().map(checks::threshold_check).collect();
+
+        let recorder = shared.recording.recorder.borrow();
+        view.file.errors.truncate(MAX_LIVE_ERROR_GROUPS);
+        view.headlines = self.headline_warnings(&recorder, now, &view.total, &view.file.errors);
+        let start_warning = self.run.start_warning.borrow().clone();
+        if let Some(warning) = &start_warning {
+            view.headlines.insert(0, warning.clone());
+        }
+        let new = self.finished_seconds(&recorder, from_second, now);
+        let new = new.map(|second| self.record_for_second(&recorder, second));
+        view.seconds = new.map(|cell| summary::build_live_second_view(&cell, &view.file)).collect();
+        self.mark_current_leader(&mut view.file.nodes);
+
+        let phase = self.run.phase.get();
+        let elapsed_us = match phase {
+            LiveRunPhase::Starting => 0,
+            _ => now.since(recorder.window_bounds().start).0,
+        };
+        let (in_flight, waiting) = recorder.in_flight_and_waiting_gauges();
+        LiveSnapshot {
+            clients_by_node: (0..)
+                .zip(&view.file.nodes)
+                .map(|(index, node)| (node.name.clone(), self.active_clients_at(index)))
+                .collect(),
+            view,
+            phase,
+            elapsed_us,
+            total_us: self.expected_duration_us(elapsed_us),
+            in_flight: in_flight.value(),
+            waiting: waiting.value(),
+            events_received: shared.recording.ledger.borrow().total_received(),
+            pending_user_actions: cluster_events::pending_user_prompts(self.run),
+            target_load: shared.target_load(),
+            lacks_faults: shared.faults.is_unsupported.get(),
+            start_warning,
+            progress: shared.session.describe_progress(),
+        }
+    }
+
+    /// The leader found by polling is more recent than what the nodes reported before the start.
+    fn mark_current_leader(&self, nodes: &mut [NodeRecord]) {
+        let Some(leader) = self.run.shared.recording.leadership.borrow().current_leader() else {
+            return;
+        };
+        for (index, node) in nodes.iter_mut().enumerate() {
+            node.leads = Some(index == usize::from(leader));
+        }
+    }
+
+    fn active_clients_at(&self, node: u16) -> u32 {
+        let shared = &self.run.shared;
+        // A closed load has idle clients in reserve, in case the user adds some.
+        let active_count = match shared.plan.load.model {
+            LoadModel::Closed { .. } => shared.target_load().round() as usize,
+            LoadModel::Open { .. } => usize::MAX,
+        };
+        let active = self.run.clients.iter().take(active_count);
+        active.filter(|client| client.sticky_node.get().unwrap_or(client.home) == node).count()
+            as u32
+    }
+
+    /// The planned duration, or less if the request limit will be reached earlier at this pace.
+    fn expected_duration_us(&self, elapsed_us: u64) -> u64 {
+        let shared = &self.run.shared;
+        let planned_us = shared.plan.load.total_duration().0;
+        let Some(progress) = shared.workload.request_limit.progress() else { return planned_us };
+        planned_us.min((elapsed_us as f64 / progress.max(MIN_PROGRESS)) as u64)
+    }
+
+    /// The finished seconds from `from` on.
+    fn finished_seconds(&self, recorder: &Recorder, from: usize, now: Micros) -> Range<usize> {
+        let start = recorder.window_bounds().start;
+        match self.run.phase.get() {
+            // Time starts with the load. Before that, there are no seconds.
+            LiveRunPhase::Starting => 0..0,
+            LiveRunPhase::Draining => from..recorder.second_tallies().len(),
+            _ => from..((now - WIRE_TIMING_DELAY).since(start).0 / 1_000_000) as usize,
+        }
+    }
+}
