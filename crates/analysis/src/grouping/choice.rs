@@ -4,10 +4,11 @@
 use fwit_run_file::count_format::format_count_with_noun;
 
 use super::copies::without_copies;
+use super::dimensions::PatternMatches;
 use super::labels::{shortest_labels, with_positions};
 use super::layout::{BY_RUN, GroupRow, Grouping, GroupingChoice, ListReason, RunApart, RunList};
 use super::names::natural_order;
-use super::paths::{below_given_folder, find_strays, source_path};
+use super::paths::{below_given_folder, find_strays, source_path, start_day};
 use super::pattern::{PathMatch, PathPattern};
 use super::regularity::{
     candidate_patterns, have_different_loads, is_regular, runs_at_usual_depth, runs_in_filled_lines,
@@ -42,10 +43,10 @@ impl Grouping {
 impl GivenRuns<'_> {
     /// The user may compare the two formats of one run, or all runs one by one.
     fn distinct(&self, candidates: &[usize], choice: &GroupingChoice) -> Vec<usize> {
-        match choice.by == BY_RUN || candidates.len() <= 2 {
-            true => candidates.to_vec(),
-            false => without_copies(candidates, self.runs, &self.paths),
+        if choice.by == BY_RUN || candidates.len() <= 2 {
+            return candidates.to_vec();
         }
+        without_copies(candidates, self.runs, &self.paths)
     }
 
     fn group(&self, selected: Vec<usize>, choice: &GroupingChoice) -> Grouping {
@@ -63,19 +64,16 @@ impl GivenRuns<'_> {
                 "The pattern matches fewer than two runs. It must match paths such as “{example}”."
             ));
         }
-        let selected = Some(self.distinct(&matched, choice))
-            .filter(|runs| runs.len() > 1)
-            .unwrap_or(matched.clone());
-        let values: Vec<PathMatch> =
-            selected.iter().filter_map(|run| matches[*run].clone()).collect();
+
+        let distinct = self.distinct(&matched, choice);
+        let selected = if distinct.len() > 1 { distinct } else { matched.clone() };
         let copies = matched.len() - selected.len();
-        let grouping = Grouping::of_selected(
-            self.runs,
-            &self.paths,
-            selected,
-            Some((&pattern.names, values)),
-            choice,
-        );
+        let of_runs: Vec<PathMatch> =
+            selected.iter().filter_map(|run| matches[*run].clone()).collect();
+        let values = PatternMatches { names: &pattern.names, of_runs: &of_runs };
+        let grouping =
+            Grouping::of_selected(self.runs, &self.paths, selected, Some(values), choice);
+
         let count = format_count_with_noun(unmatched.len() as u64, "run");
         let left_out =
             format!("Left out: {count} that the pattern does not match, such as “{example}”.");
@@ -92,12 +90,13 @@ impl GivenRuns<'_> {
         let has_flags = [&choice.by, &choice.across, &choice.baseline, &choice.repeats]
             .iter()
             .any(|flag| !flag.is_empty());
-        let grouping = match has_flags {
-            true if distinct.len() < 2 => {
-                return self.group((0..self.runs.len()).collect(), choice);
-            }
-            true => self.group_by_flags(&distinct, choice),
-            false => self.find_grid(&distinct).unwrap_or_else(|| self.list(&distinct)),
+        if has_flags && distinct.len() < 2 {
+            return self.group((0..self.runs.len()).collect(), choice);
+        }
+        let grouping = if has_flags {
+            self.group_by_flags(&distinct, choice)
+        } else {
+            self.find_grid(&distinct).unwrap_or_else(|| self.list(&distinct))
         };
         Grouping {
             copies: grouping.copies + self.runs.len() - distinct.len(),
@@ -124,12 +123,15 @@ impl GivenRuns<'_> {
             self.without_loose_files(distinct)
         };
         let grouping = self.group(selected, choice);
-        let usual =
-            runs_at_usual_depth(distinct, &self.paths).filter(|_| grouping.problem.is_some());
-        usual
-            .map(|usual| self.group(usual, choice))
-            .filter(|other| other.problem.is_none())
-            .unwrap_or(grouping)
+        if grouping.problem.is_some()
+            && let Some(usual) = runs_at_usual_depth(distinct, &self.paths)
+        {
+            let without_others = self.group(usual, choice);
+            if without_others.problem.is_none() {
+                return without_others;
+            }
+        }
+        grouping
     }
 
     fn find_grid(&self, distinct: &[usize]) -> Option<Grouping> {
@@ -159,7 +161,7 @@ impl GivenRuns<'_> {
         let [row] = &grouping.rows[..] else { return false };
         let runs = grouping.select(self.runs);
         let Some(order) = order_as_series(row.runs.concat(), &runs) else { return false };
-        let day_of = |run: usize| runs[run].file.started_at.get(..10);
+        let day_of = |run: usize| start_day(runs[run]);
         let plan_of = |run: usize| settings_hash(&runs[run].file.plan);
         row.runs.len() > 1
             && row.runs.iter().any(|group| group.len() > 1)

@@ -1,25 +1,20 @@
-//! Finds the dimensions of runs: the tags, folders, names and settings in which they differ.
+//! The dimensions of runs: the tags, folders, names and settings in which they differ.
+//!
+//! A run's *level* in a dimension is the number of its value, in the order of first appearance.
 
-use fwit_plan::plan::settings::short_name_of_path;
-use fwit_run_file::count_format::format_count_with_noun;
+mod find;
+mod named;
+mod stated;
+
 use serde::Serialize;
 
+pub(super) use self::find::{GroupedFiles, PatternMatches, find_dimensions};
+pub(super) use self::stated::describe_load;
 use super::MAX_NAME_CHARS;
-use super::labels::{chosen_file_name, own_name};
-use super::names::{
-    independent_parts, level_count, levels_of, remove_job_numbers, remove_repeat_numbers,
-    split_quantity, without_timestamps_and_seeds,
-};
-use super::paths::{RunPath, folder_columns};
-use super::pattern::{PathMatch, REPEAT_NAME};
-use super::settings::load_generator_name;
-use super::settings::{DifferingSetting, is_generated_field, tool_setting, tool_setting_names};
-use crate::run::compare::{PlanDifference, diff_run_plans};
-use crate::run::view::RunView;
+use super::names::{level_count, levels_of, split_quantity};
 
+/// The value of a run that has none.
 const MISSING: &str = "–";
-/// Bounds the work for a hostile name.
-const MAX_ANALYSED_CHARS: usize = 300;
 
 /// Settings that decide what a request does.
 const WORK_SETTINGS: [&str; 7] =
@@ -66,12 +61,6 @@ impl Dimension {
             values.into_iter().map(|value| if value.is_empty() { MISSING.into() } else { value }),
         );
         let levels = levels_of(&values);
-        let quantities =
-            values.iter().map(|value| split_quantity(value)).collect::<Option<Vec<_>>>();
-        let quantities = quantities.filter(|all| {
-            all.iter().all(|(unit, _)| *unit == all[0].0 && unit != "v")
-                && levels_of(all.iter().map(|(_, number)| number.to_bits())) == levels
-        });
         let phrase = |value: &String| match value.as_str() {
             MISSING => format!("no {name}"),
             _ if kind == DimensionKind::Tag => phrase_with_key(name, value),
@@ -80,7 +69,7 @@ impl Dimension {
         Dimension {
             name: name.into(),
             phrases: values.iter().map(phrase).collect(),
-            numbers: quantities.map(|all| all.into_iter().map(|(_, number)| number).collect()),
+            numbers: numbers_of(&values, &levels),
             coupled: Vec::new(),
             replaced_name: None,
             aliases: Vec::new(),
@@ -90,12 +79,12 @@ impl Dimension {
         }
     }
 
-    fn with_phrases(mut self, phrase: impl Fn(&str) -> String) -> Dimension {
-        self.phrases
-            .iter_mut()
-            .zip(&self.values)
-            .filter(|(_, value)| *value != MISSING)
-            .for_each(|(text, value)| *text = phrase(value));
+    fn with_phrases(mut self, phrase_of: impl Fn(&str) -> String) -> Dimension {
+        for (phrase, value) in self.phrases.iter_mut().zip(&self.values) {
+            if value != MISSING {
+                *phrase = phrase_of(value);
+            }
+        }
         self
     }
 
@@ -163,27 +152,96 @@ impl Dimension {
         self.kind <= DimensionKind::Name && self.values.iter().zip(&other.values).all(spells)
     }
 
+    /// `other` has the same levels. The member with the best names leads.
     fn couple_with(&mut self, mut other: Dimension) {
-        if self.members().any(|member| {
-            other.restates(member) || (&*member.name, &*other.name) == ("sticky", "send_to_leader")
-        }) {
-            self.aliases.extend(other.replaced_name.into_iter().chain([other.name]));
+        let is_alias_of = |member: &Dimension| {
+            other.restates(member) || member.name == "sticky" && other.name == "send_to_leader"
+        };
+        if self.members().any(is_alias_of) {
+            self.aliases.extend(other.replaced_name);
+            self.aliases.push(other.name);
             return;
         }
-        let rank = |dimension: &Dimension| {
-            (
-                dimension.phrases.iter().any(|phrase| phrase.chars().count() > MAX_NAME_CHARS),
-                dimension.kind > DimensionKind::Name,
-                dimension.kind != DimensionKind::Load,
-                dimension.kind,
-            )
-        };
-        if rank(&other) < rank(self) {
+        if other.naming_drawbacks() < self.naming_drawbacks() {
             std::mem::swap(self, &mut other);
             self.coupled = std::mem::take(&mut other.coupled);
         }
         self.coupled.push(other);
     }
+
+    fn naming_drawbacks(&self) -> NamingDrawbacks {
+        NamingDrawbacks {
+            has_long_phrase: self.phrases.iter().any(|text| text.chars().count() > MAX_NAME_CHARS),
+            is_no_label: self.kind > DimensionKind::Name,
+            is_no_load: self.kind != DimensionKind::Load,
+            kind: self.kind,
+        }
+    }
+
+    /// Whether its values are the names of folders, files or runs.
+    fn is_from_names(&self) -> bool {
+        matches!(self.kind, DimensionKind::Folder | DimensionKind::Name)
+    }
+
+    /// Gives it a name that no `known` dimension has. Names of files and folders may supply one:
+    /// the key of `engine=oak`, or the unit of `8users`.
+    fn choose_free_name(&mut self, known: &[Dimension]) {
+        let is_free = |name: &String| {
+            let mut members = known.iter().flat_map(Dimension::members);
+            !members.any(|other| other.name == *name || other.replaced_name.as_ref() == Some(name))
+        };
+        let given = self.name.clone();
+        let numbered = (2..).map(|number| format!("{given}{number}"));
+        let mut candidates =
+            self.unit_in_names().into_iter().chain([given.clone()]).chain(numbered);
+        self.name = candidates.find(is_free).unwrap_or_default();
+
+        if self.is_from_names()
+            && let Some(key) = common_key(&self.values).map(String::from).filter(is_free)
+        {
+            let phrase = |value: &String| phrase_with_key(&key, &value[key.len() + 1..]);
+            self.phrases = self.values.iter().map(phrase).collect();
+            self.replaced_name = Some(std::mem::replace(&mut self.name, key));
+        }
+    }
+
+    fn unit_in_names(&self) -> Option<String> {
+        if !self.is_from_names() || self.numbers.is_none() {
+            return None;
+        }
+        let (unit, _) = split_quantity(self.values.first()?)?;
+        (!unit.is_empty()).then_some(unit)
+    }
+
+    /// Whether its names only spell out a combination of `known` dimensions, and so add nothing.
+    fn spells_out(&self, known: &[Dimension]) -> bool {
+        let has_settings =
+            |value: &String| value.contains(|c: char| c.is_ascii_digit() || c == ',');
+        let coarser = known.iter().filter(|other| other.level_count() < self.level_count());
+        self.is_from_names()
+            && self.values.iter().any(has_settings)
+            && self.is_determined_by(&joint_levels(coarser, self.levels.len()))
+    }
+}
+
+/// What speaks against naming coupled dimensions after one. The least wins, and earlier fields
+/// count more.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NamingDrawbacks {
+    has_long_phrase: bool,
+    is_no_label: bool,
+    is_no_load: bool,
+    kind: DimensionKind,
+}
+
+/// `None` unless all values are numbers of one unit, and these tell the same runs apart as the
+/// `levels`. Versions such as `v2` are no numbers.
+fn numbers_of(values: &[String], levels: &[usize]) -> Option<Vec<f64>> {
+    let quantities = values.iter().map(|value| split_quantity(value));
+    let (units, numbers): (Vec<String>, Vec<f64>) = quantities.collect::<Option<_>>()?;
+    let has_one_unit = units.iter().all(|unit| *unit == units[0] && unit != "v");
+    let has_same_levels = levels_of(numbers.iter().map(|number| number.to_bits())) == levels;
+    (has_one_unit && has_same_levels).then_some(numbers)
 }
 
 /// The level of each run in all these dimensions together.
@@ -203,175 +261,6 @@ fn phrase_with_key(key: &str, value: &str) -> String {
     if needs_key { format!("{key} {value}") } else { value.into() }
 }
 
-/// The lists have one entry per run.
-pub(super) struct GroupedFiles<'a> {
-    pub runs: &'a [&'a RunView],
-    pub paths: &'a [String],
-    /// The names of the user's pattern, and what it has matched.
-    pub matched: Option<(&'a [String], Vec<PathMatch>)>,
-    /// Whether the user compares by or across the clients.
-    pub needs_clients: bool,
-}
-
-pub(super) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimension> {
-    if files.runs.iter().all(|run| run.file.source.is_some()) {
-        let others = find_dimensions_except(files, "clients");
-        if are_clients_measured(files.runs, &others)
-            || !files.needs_clients && are_clients_incomplete(files.runs, &others)
-        {
-            return others;
-        }
-    }
-    find_dimensions_except(files, "")
-}
-
-/// At a fixed arrival rate, a file has the peak number of users, which is a result and no setting.
-/// It is then no round number. It varies slightly between repeats, or follows no single dimension.
-fn are_clients_measured(runs: &[&RunView], others: &[Dimension]) -> bool {
-    const MAX_RATIO: f64 = 1.2;
-    let clients = Vec::from_iter(runs.iter().map(|run| run.file.concurrency.clients));
-    let levels = joint_levels(others, runs.len());
-    let mut counts = Vec::from_iter(levels.iter().zip(&clients));
-    counts.sort_unstable();
-    counts.dedup();
-    let varies_slightly = counts.array_windows().any(|[(a, fewer), (b, more)]| {
-        a == b
-            && f64::from(**more) < MAX_RATIO * f64::from(**fewer)
-            && (*fewer % 5, *more % 5) != (0, 0)
-    });
-    let follows = |levels: &[usize]| levels_of(levels.iter().zip(&clients)) == levels;
-    let is_irregular = clients.iter().any(|count| *count > 10 && count % 5 != 0 && count % 4 != 0);
-    varies_slightly
-        || is_irregular && follows(&levels) && !others.iter().any(|other| follows(&other.levels))
-}
-
-/// Whether only some files state their clients, and these tell no further runs apart.
-fn are_clients_incomplete(runs: &[&RunView], others: &[Dimension]) -> bool {
-    let levels = joint_levels(others, runs.len());
-    let clients =
-        levels.iter().zip(runs).map(|(level, run)| (*level, run.file.concurrency.clients));
-    let known = Vec::from_iter(clients.filter(|(_, count)| *count > 0));
-    !others.is_empty()
-        && known.len() < runs.len()
-        && levels_of(&known) == levels_of(known.iter().map(|(level, _)| level))
-}
-
-fn find_dimensions_except(files: &GroupedFiles, ignored_load: &str) -> Vec<Dimension> {
-    let runs = files.runs;
-    let mut found = Vec::new();
-    for dimension in [
-        tag_dimensions(runs),
-        load_dimensions(runs).into_iter().filter(|load| load.name != ignored_load).collect(),
-        plan_dimensions(runs),
-        import_dimensions(runs),
-    ]
-    .concat()
-    {
-        add_dimension(&mut found, dimension);
-    }
-    match &files.matched {
-        None => add_name_dimensions(&mut found, runs, files.paths, files.paths),
-        Some((names, matches)) => {
-            let mut repeats = vec![String::new(); runs.len()];
-            for (index, name) in names.iter().enumerate() {
-                let values =
-                    Vec::from_iter(matches.iter().map(|matched| matched.values[index].clone()));
-                match name.as_str() {
-                    REPEAT_NAME => repeats = values,
-                    _ => {
-                        add_dimension(&mut found, Dimension::new(DimensionKind::Tag, name, values));
-                    }
-                }
-            }
-            let above = matches.iter().map(|matched| matched.above.clone());
-            add_name_column(&mut found, DimensionKind::Folder, "folder", above.collect(), false);
-            // What the pattern does not name counts only if it is needed to tell runs apart.
-            if level_count(&levels_of(joint_levels(&found, runs.len()).iter().zip(repeats)))
-                < runs.len()
-            {
-                let unnamed = Vec::from_iter(matches.iter().map(|matched| matched.unnamed.clone()));
-                add_name_dimensions(&mut found, runs, files.paths, &unnamed);
-            }
-        }
-    }
-    found.sort_by_key(|dimension| dimension.kind);
-    found
-}
-
-/// `parts` has the part of each path that may name dimensions.
-fn add_name_dimensions(
-    found: &mut Vec<Dimension>,
-    runs: &[&RunView],
-    paths: &[String],
-    parts: &[String],
-) {
-    let parts = Vec::from_iter(parts.iter().map(|path| RunPath::new(path)));
-    let has_folder_per_run =
-        level_count(&levels_of(parts.iter().map(|path| &path.folders))) == runs.len();
-    let folders = folder_columns(&parts);
-    let depth = folders.len();
-    for (level, column) in (1..).zip(folders) {
-        add_name_column(
-            found,
-            DimensionKind::Folder,
-            "folder",
-            column,
-            has_folder_per_run && level == depth,
-        );
-    }
-    // Beside runs of fwit, an imported run keeps the name of its file.
-    let has_own_runs = runs.iter().any(|run| run.file.source.is_none());
-    let name_of = |(run, path): (&&RunView, &String)| match own_name(run, path) {
-        name if name.is_empty() && has_own_runs && run.file.source.is_some() => {
-            RunPath::new(path).file.into()
-        }
-        name => name,
-    };
-    let names = Vec::from_iter(runs.iter().zip(paths).map(name_of));
-    let files = parts.iter().zip(runs).map(|(path, run)| chosen_file_name(run, path));
-    // Imported runs are named after their files.
-    let file_label = if runs.iter().all(|run| run.file.source.is_some())
-        && level_count(&levels_of(&names)) == 1
-    {
-        "name"
-    } else {
-        "file"
-    };
-    let is_generated =
-        |name: &String| [" client", "/s", "://"].iter().any(|part| name.contains(part));
-    let prefers_files =
-        runs.iter().all(|run| run.file.source.is_none()) && names.iter().all(is_generated);
-    let mut columns = [("name", names), (file_label, files.collect())];
-    if prefers_files {
-        columns.reverse();
-    }
-    for (label, column) in columns {
-        add_name_column(found, DimensionKind::Name, label, column, true);
-    }
-}
-
-/// `names_run` is false for a folder with several runs, whose timestamp or number names them all.
-fn add_name_column(
-    found: &mut Vec<Dimension>,
-    kind: DimensionKind,
-    label: &str,
-    names: Vec<String>,
-    names_run: bool,
-) {
-    let mut column = Vec::from_iter(
-        names
-            .into_iter()
-            .map(|name| String::from_iter(name.chars().take(MAX_ANALYSED_CHARS)))
-            .map(|name| if names_run { without_timestamps_and_seeds(&name) } else { name }),
-    );
-    let context = joint_levels(found.iter(), column.len());
-    remove_job_numbers(&mut column, &context);
-    remove_repeat_numbers(&mut column, &context, !names_run);
-    for part in independent_parts(&column) {
-        add_dimension(found, Dimension::new(kind, label, part));
-    }
-}
-
 /// The key that all values have, as in `engine=oak`.
 fn common_key(values: &[String]) -> Option<&str> {
     let key = values.first()?.split_once('=')?.0;
@@ -381,211 +270,12 @@ fn common_key(values: &[String]) -> Option<&str> {
     (!key.is_empty() && values.iter().all(has_key)).then_some(key)
 }
 
+/// Couples `new` with a dimension of the same levels, or else adds it if it tells runs apart.
 fn add_dimension(found: &mut Vec<Dimension>, mut new: Dimension) {
-    let is_name = matches!(new.kind, DimensionKind::Folder | DimensionKind::Name);
-    let is_free = |name: &String| {
-        !found
-            .iter()
-            .flat_map(Dimension::members)
-            .any(|known| known.name == *name || known.replaced_name.as_ref() == Some(name))
-    };
-    let unit = new
-        .numbers
-        .as_ref()
-        .and_then(|_| split_quantity(new.values.first()?))
-        .map(|(unit, _)| unit);
-    let given_name = new.name.clone();
-    new.name = unit
-        .filter(|unit| is_name && !unit.is_empty())
-        .into_iter()
-        .chain([given_name.clone()])
-        .chain((2..).map(|number| format!("{given_name}{number}")))
-        .find(is_free)
-        .unwrap_or_default();
-    if let Some(key) =
-        common_key(&new.values).map(String::from).filter(|key| is_name && is_free(key))
-    {
-        new.phrases =
-            new.values.iter().map(|value| phrase_with_key(&key, &value[key.len() + 1..])).collect();
-        new.replaced_name = Some(std::mem::replace(&mut new.name, key));
+    new.choose_free_name(found);
+    if let Some(known) = found.iter_mut().find(|known| known.levels == new.levels) {
+        known.couple_with(new);
+    } else if new.level_count() > 1 && !new.spells_out(found) {
+        found.push(new);
     }
-    // A name that spells out a combination of other dimensions adds nothing.
-    let is_derived = is_name
-        && new.values.iter().any(|value| value.contains(|c: char| c.is_ascii_digit() || c == ','))
-        && new.is_determined_by(&joint_levels(
-            found.iter().filter(|known| known.level_count() < new.level_count()),
-            new.levels.len(),
-        ));
-    match found.iter_mut().find(|known| known.levels == new.levels) {
-        Some(known) => known.couple_with(new),
-        None if new.level_count() > 1 && !is_derived => found.push(new),
-        None => {}
-    }
-}
-
-fn tag_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
-    fn tags(run: &RunView) -> impl Iterator<Item = (&str, &str)> {
-        run.file
-            .labels
-            .tags
-            .iter()
-            .filter_map(|tag| tag.split_once('='))
-            .map(|(key, value)| (key.trim(), value.trim()))
-    }
-    let mut keys = vec!["", "seed", "date", "time", "run", "repeat", "rep", "round"];
-    let mut dimensions = Vec::new();
-    for (key, _) in runs.iter().flat_map(|run| tags(run)) {
-        if !keys.contains(&key) {
-            keys.push(key);
-            dimensions.push(Dimension::new(
-                DimensionKind::Tag,
-                key,
-                runs.iter()
-                    .map(|run| {
-                        Vec::from_iter(tags(run).filter(|tag| tag.0 == key).map(|tag| tag.1))
-                            .join("+")
-                    })
-                    .collect(),
-            ));
-        }
-    }
-    dimensions
-}
-
-fn stated_by(
-    runs: &[&RunView],
-    kind: DimensionKind,
-    name: &str,
-    value: &dyn Fn(&RunView) -> Option<String>,
-) -> Dimension {
-    Dimension::new(kind, name, runs.iter().map(|run| value(run).unwrap_or_default()).collect())
-}
-
-fn clients(RunView { file, .. }: &RunView) -> Option<String> {
-    let count =
-        if file.source.is_some() { file.concurrency.clients } else { file.plan.load.clients };
-    (count > 0).then(|| count.to_string())
-}
-
-fn rate(RunView { file, .. }: &RunView) -> Option<String> {
-    let rate = if file.source.is_some() {
-        file.concurrency.offered_per_s
-    } else {
-        file.plan.load.rate_per_s
-    };
-    rate.filter(|_| file.capacity.is_none()).map(|rate| rate.to_string())
-}
-
-/// `500/s` for a fixed rate, or else `8 clients`. Empty if the run states neither.
-pub(super) fn describe_load(run: &RunView) -> String {
-    let clients = clients(run)
-        .map(|count| format_count_with_noun(count.parse().unwrap_or_default(), "client"));
-    rate(run).map(|rate| format!("{rate}/s")).or(clients).unwrap_or_default()
-}
-
-fn load_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
-    vec![
-        stated_by(runs, DimensionKind::Load, "clients", &clients).with_phrases(|count| {
-            format_count_with_noun(count.parse().unwrap_or_default(), "client")
-        }),
-        stated_by(runs, DimensionKind::Load, "rate", &rate)
-            .with_phrases(|rate| format!("{rate}/s")),
-        stated_by(runs, DimensionKind::Setting, "tool", &|run| Some(load_generator_name(run))),
-        stated_by(runs, DimensionKind::Setting, "limit", &|run| {
-            Some(run.file.capacity.as_ref()?.limit.clone())
-        }),
-    ]
-}
-
-fn plan_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
-    let own = Vec::from_iter(runs.iter().copied().filter(|run| run.file.source.is_none()));
-    let mut differences = diff_run_plans(&own);
-    differences.retain(|difference| {
-        !["seed", "version", "load.entities", "load.rate_per_s"]
-            .contains(&difference.field.as_str())
-            && !is_generated_field(&difference.field)
-    });
-    differences.sort_by_key(|difference| difference.field.starts_with("cluster."));
-    let convert = |PlanDifference { field, values }| {
-        let mut values = values.iter().map(|value| {
-            value.strip_suffix(".0").filter(|whole| whole.parse::<u64>().is_ok()).unwrap_or(value)
-        });
-        let values = runs
-            .iter()
-            .map(|run| {
-                run.file.source.is_none().then(|| values.next()).flatten().unwrap_or(MISSING).into()
-            })
-            .collect();
-        let difference = PlanDifference { field, values };
-        let setting = DifferingSetting::from_plans(&difference);
-        let mut dimension = Dimension::new(
-            DimensionKind::Setting,
-            short_name_of_path(&difference.field),
-            setting.values,
-        );
-        for ((phrase, value), known) in
-            dimension.phrases.iter_mut().zip(&dimension.values).zip(setting.phrases)
-        {
-            if value != MISSING && !known.is_empty() && known.chars().count() <= MAX_NAME_CHARS {
-                *phrase = known;
-            }
-        }
-        dimension
-    };
-    differences.into_iter().map(convert).collect()
-}
-
-/// A server that is started for each run often gets a new port from the system.
-fn without_ephemeral_port(url: &str) -> String {
-    const FIRST_EPHEMERAL_PORT: u16 = 10_000;
-    url.split_inclusive([':', '/', ' '])
-        .scan(false, |is_port, part| {
-            let number = part.trim_end_matches(['/', ' ']);
-            let is_ephemeral = std::mem::replace(is_port, part.ends_with(':'))
-                && number.parse().is_ok_and(|port: u16| port >= FIRST_EPHEMERAL_PORT);
-            Some(if is_ephemeral { part.replacen(number, "*", 1) } else { part.into() })
-        })
-        .collect()
-}
-
-fn import_dimensions(runs: &[&RunView]) -> Vec<Dimension> {
-    let url = |run: &RunView| {
-        let mut urls = Vec::from_iter(
-            run.file.plan.cluster.nodes.iter().map(|node| node.url.trim_start_matches("http://")),
-        );
-        urls.sort_unstable();
-        run.file.source.as_ref().map(|_| urls.join(" "))
-    };
-    let mut urls = stated_by(runs, DimensionKind::Setting, "url", &url);
-    if urls.level_count() == runs.len() && runs.len() > 3 {
-        urls = Dimension::new(
-            urls.kind,
-            "url",
-            urls.values.iter().map(|url| without_ephemeral_port(url)).collect(),
-        );
-    }
-    // The operation of a tool that loads one URL is named after its path.
-    let path = |run: &RunView| match &run.ops[..] {
-        [(name, _)] if run.file.source.is_some() && name.starts_with('/') => Some(name.clone()),
-        _ => None,
-    };
-    let mut dimensions = vec![urls];
-    if runs.iter().all(|run| path(run).is_some()) {
-        dimensions.push(stated_by(runs, DimensionKind::Setting, "path", &path));
-    }
-    for name in tool_setting_names() {
-        dimensions.push(
-            stated_by(runs, DimensionKind::Setting, name, &|run| tool_setting(run, name))
-                .with_phrases(|value| {
-                    if name == "test" { value.into() } else { format!("{name} {value}") }
-                }),
-        );
-    }
-    dimensions
-}
-
-#[cfg(test)]
-#[test]
-fn only_ephemeral_ports_are_ignored() {
-    assert_eq!(without_ephemeral_port("a:41234/40000 b:8080"), "a:*/40000 b:8080");
 }

@@ -26,39 +26,47 @@ pub(super) fn chosen_file_name(run: &RunView, path: &RunPath) -> String {
 /// One label per run. Runs that nothing tells apart have the same one, which may be empty.
 pub(super) fn shortest_labels(runs: &[&RunView], paths: &[String]) -> Vec<String> {
     let parts = Vec::from_iter(paths.iter().map(|path| RunPath::new(path)));
-    let depth = common_depth(&parts);
+    let mut labels = vec![String::new(); runs.len()];
+
     let deepest = parts.iter().map(|path| path.folders.len()).max().unwrap_or_default();
-    let folders = (depth..deepest).map(|level| {
-        let names = parts
-            .iter()
-            .map(|path| path.folders.get(level).copied().unwrap_or_default().to_owned());
-        ("/", Vec::from_iter(names))
-    });
+    for depth in common_depth(&parts)..deepest {
+        let folder_of = |path: &RunPath| path.folders.get(depth).unwrap_or(&"").to_string();
+        append_if_distinguishing(&mut labels, "/", parts.iter().map(folder_of));
+    }
     let files =
         Vec::from_iter(runs.iter().zip(&parts).map(|(run, path)| chosen_file_name(run, path)));
+    append_if_distinguishing(&mut labels, "/", without_common_words(&files));
     let names = runs.iter().zip(paths).map(|(run, path)| own_name(run, path));
+    append_if_distinguishing(&mut labels, ": ", names);
     let tests = runs.iter().map(|run| tool_setting(run, "test").unwrap_or_default());
-    let others =
-        [("/", without_common_words(&files)), (": ", names.collect()), (", ", tests.collect())];
+    append_if_distinguishing(&mut labels, ", ", tests);
 
-    let mut labels = vec![String::new(); runs.len()];
-    for (separator, column) in folders.chain(others) {
-        let append = |(label, part): (&String, &String)| match label.is_empty() || part.is_empty() {
-            true => format!("{label}{part}"),
-            false => format!("{label}{separator}{part}"),
-        };
-        let longer = Vec::from_iter(labels.iter().zip(&column).map(append));
-        if distinct_count(&longer) > distinct_count(&labels) {
-            labels = longer;
-        }
+    without_needless_timestamps(labels)
+}
+
+/// Appends one of the `parts` to each label, if that tells more runs apart.
+fn append_if_distinguishing(
+    labels: &mut Vec<String>,
+    separator: &str,
+    parts: impl IntoIterator<Item = String>,
+) {
+    let mut longer = Vec::new();
+    for (label, part) in labels.iter().zip(parts) {
+        let separator = if label.is_empty() || part.is_empty() { "" } else { separator };
+        longer.push(format!("{label}{separator}{part}"));
     }
-    let undated = labels
-        .iter()
-        .map(|label| Vec::from_iter(label.split('/').map(without_timestamps_and_seeds)));
-    let undated = Vec::from_iter(undated.map(|parts| parts.join("/")));
-    let keeps_names = undated
-        .iter()
-        .all(|label| !label.is_empty() && label.split('/').all(|part| !part.is_empty()));
+    if distinct_count(&longer) > distinct_count(labels) {
+        *labels = longer;
+    }
+}
+
+/// Timestamps and seeds stay if they tell runs apart, or if a name consists of nothing else.
+fn without_needless_timestamps(labels: Vec<String>) -> Vec<String> {
+    let mut undated = Vec::new();
+    for label in &labels {
+        undated.push(Vec::from_iter(label.split('/').map(without_timestamps_and_seeds)).join("/"));
+    }
+    let keeps_names = undated.iter().all(|label| label.split('/').all(|part| !part.is_empty()));
     if keeps_names && distinct_count(&undated) == distinct_count(&labels) {
         undated
     } else {
@@ -81,25 +89,29 @@ pub(super) fn with_positions(labels: &[String]) -> Vec<String> {
 
 /// Whether the labels differ only in dates, commits and one number, as those of a history do.
 pub(super) fn are_counted(labels: &[String]) -> bool {
-    let is_commit =
-        |word: &&str| word.len() >= 7 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let split = |label: &String| {
-        let undated = without_timestamps_and_seeds(label);
-        let words = undated
-            .split(|c: char| !c.is_alphanumeric() && c != '.')
-            .filter(|word| !is_commit(word));
-        let words = Vec::from_iter(words).join(" ");
-        let is_in_number = |c: char| c.is_ascii_digit() || c == '.';
-        let numbers = words.split(|c| !is_in_number(c)).filter(|number| !number.is_empty());
-        (
-            words.replace(is_in_number, "").trim().to_owned(),
-            Vec::from_iter(numbers.map(String::from)),
-        )
-    };
-    let (words, numbers): (Vec<_>, Vec<_>) = labels.iter().map(split).unzip();
+    let (texts, numbers): (Vec<_>, Vec<_>) =
+        labels.iter().map(|label| split_text_and_numbers(label)).unzip();
     let count = numbers.iter().map(Vec::len).max().unwrap_or_default();
     let varies = |position: &usize| {
         numbers.iter().any(|own| own.get(*position) != numbers[0].get(*position))
     };
-    distinct_count(&words) == 1 && (0..count).filter(varies).count() <= 1
+    distinct_count(&texts) == 1 && (0..count).filter(varies).count() <= 1
+}
+
+/// Dates and commits are in neither.
+fn split_text_and_numbers(label: &str) -> (String, Vec<String>) {
+    let undated = without_timestamps_and_seeds(label);
+    let words = undated.split(|c: char| !c.is_alphanumeric() && c != '.');
+    let text = Vec::from_iter(words.filter(|word| !is_commit(word))).join(" ");
+
+    let is_in_number = |c: char| c.is_ascii_digit() || c == '.';
+    let numbers = text.split(|c| !is_in_number(c)).filter(|number| !number.is_empty());
+    let numbers = Vec::from_iter(numbers.map(String::from));
+    (text.replace(is_in_number, "").trim().to_owned(), numbers)
+}
+
+fn is_commit(word: &str) -> bool {
+    /// The length to which git abbreviates a hash by default.
+    const MIN_HASH_DIGITS: usize = 7;
+    word.len() >= MIN_HASH_DIGITS && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }

@@ -1,6 +1,8 @@
 //! Arranges compared runs. Runs with equal dimensions form a group. One dimension is compared, and
 //! the others make rows, each with its own baseline. Runs that form no grid are only listed.
 
+mod arrange;
+mod axes;
 mod choice;
 mod copies;
 mod dimensions;

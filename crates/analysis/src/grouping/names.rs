@@ -1,64 +1,20 @@
 //! Finds the meaningful parts of the names of runs, files and folders.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod repeats;
+mod timestamps;
+
+use std::collections::BTreeMap;
+
+pub(super) use self::repeats::{is_repeat_word, remove_job_numbers, remove_repeat_numbers};
+pub(super) use self::timestamps::{find_date, without_timestamps_and_seeds};
 
 const SEPARATORS: [char; 9] = ['-', '_', ' ', ',', '#', '(', ')', '.', '/'];
 /// A group with such a name is the baseline, wherever its files come in the alphabet.
 const BASELINE_NAMES: [&str; 9] =
     ["baseline", "base", "before", "old", "main", "master", "control", "stable", "sticky"];
-/// A number after such a word, or its plural, is no repeat.
-const COUNTED_WORDS: [&str; 20] = [
-    "http",
-    "tls",
-    "version",
-    "ver",
-    "gen",
-    "client",
-    "user",
-    "vu",
-    "conn",
-    "connection",
-    "thread",
-    "worker",
-    "process",
-    "node",
-    "replica",
-    "instance",
-    "pod",
-    "shard",
-    "core",
-    "cpu",
-];
-const REPEAT_WORDS: [&str; 12] = [
-    "r",
-    "run",
-    "rep",
-    "repeat",
-    "repetition",
-    "round",
-    "trial",
-    "try",
-    "iter",
-    "iteration",
-    "attempt",
-    "take",
-];
 /// They stay with the number before them.
 const UNITS: [&str; 14] =
     ["us", "ms", "s", "sec", "m", "min", "h", "k", "b", "kb", "mb", "gb", "kib", "mib"];
-/// In these patterns, `9` is any digit and `-` any punctuation or `T`.
-const DATE_PATTERNS: [&str; 4] = ["2099-99-99", "20999999", "1999999999999", "1999999999"];
-const TIME_PATTERNS: [&str; 9] = [
-    "-99-99-99.999999",
-    "-99-99-99.999",
-    "-99-99-99",
-    "-999999",
-    "999999999",
-    "999999",
-    "-99-99",
-    "-9999",
-    "",
-];
 
 /// Numbers the distinct values in the order in which they first appear.
 pub(super) fn levels_of<T: Ord>(values: impl IntoIterator<Item = T>) -> Vec<usize> {
@@ -74,57 +30,6 @@ pub(super) fn levels_of<T: Ord>(values: impl IntoIterator<Item = T>) -> Vec<usiz
 
 pub(super) fn level_count(levels: &[usize]) -> usize {
     levels.iter().max().map_or(0, |last| last + 1)
-}
-
-fn strip_pattern<'a>(text: &'a str, pattern: &str) -> Option<&'a str> {
-    let (head, rest) = text.split_at_checked(pattern.len())?;
-    head.bytes()
-        .zip(pattern.bytes())
-        .all(|(byte, expected)| match expected {
-            b'9' => byte.is_ascii_digit(),
-            b'-' => b"-_.: T".contains(&byte),
-            _ => byte == expected,
-        })
-        .then_some(rest)
-}
-
-/// The date of the timestamp at the start of a text, and the text after that timestamp.
-fn split_timestamp(text: &str) -> Option<(&str, &str)> {
-    // Round numbers are sizes or counts.
-    let dates = DATE_PATTERNS.iter().filter(|_| text.get(2..8) != Some("000000"));
-    dates.into_iter().find_map(|date| {
-        let after_date = strip_pattern(text, date)?;
-        let mut ends = TIME_PATTERNS.iter().filter_map(|time| strip_pattern(after_date, time));
-        let rest = ends.find(|rest| !rest.starts_with(|c: char| c.is_ascii_digit()))?;
-        let after_zone = ["Z", "+99-99", "+9999"].iter().find_map(|zone| strip_pattern(rest, zone));
-        Some((&text[..date.len()], after_zone.unwrap_or(rest)))
-    })
-}
-
-/// The last calendar date in a path, as it is written there.
-pub(super) fn find_date(path: &str) -> Option<&str> {
-    let starts = path.match_indices("20").map(|(at, _)| at);
-    let numbers = starts.filter(|at| !path[..*at].ends_with(|c: char| c.is_ascii_digit()));
-    numbers.filter_map(|at| Some(split_timestamp(&path[at..])?.0)).last()
-}
-
-fn strip_seed(text: &str) -> Option<&str> {
-    let number = text.strip_prefix("seed")?.trim_start_matches([' ', '-', '_', '=']);
-    Some(number.trim_start_matches(|c: char| c.is_ascii_digit()))
-        .filter(|rest| rest.len() < number.len())
-}
-
-pub(super) fn without_timestamps_and_seeds(mut name: &str) -> String {
-    let mut kept = String::new();
-    while let Some(next) = name.chars().next() {
-        let rest = split_timestamp(name)
-            .map(|(_, rest)| rest)
-            .or(strip_seed(name))
-            .filter(|_| !kept.ends_with(|c: char| c.is_ascii_digit()));
-        kept.extend(rest.is_none().then_some(next));
-        name = rest.map_or(&name[next.len_utf8()..], |rest| rest.trim_start_matches(SEPARATORS));
-    }
-    join(&[&kept])
 }
 
 /// Where a token ends.
@@ -160,109 +65,29 @@ fn begins_with_unit(text: &str) -> bool {
 
 /// Each token keeps the separator after it. With [`Boundary::Separator`], tokens are whole words.
 fn tokens(name: &str, finest: Boundary) -> Vec<&str> {
-    let is_end = |at: &usize| {
-        let found =
-            boundary_at(name, *at).filter(|found| [Boundary::Separator, finest].contains(found));
-        found.is_some_and(|found| found == Boundary::Separator || !begins_with_unit(&name[*at..]))
-    };
-    let ends = (1..name.len()).filter(is_end).chain([name.len()]);
-    ends.scan(0, |start, end| Some(&name[std::mem::replace(start, end)..end])).collect()
+    let mut tokens = Vec::new();
+    let mut start = 0;
+    for at in 1..name.len() {
+        let is_end = match boundary_at(name, at) {
+            Some(Boundary::Separator) => true,
+            Some(Boundary::Digits) => finest == Boundary::Digits && !begins_with_unit(&name[at..]),
+            None => false,
+        };
+        if is_end {
+            tokens.push(&name[start..at]);
+            start = at;
+        }
+    }
+    tokens.push(&name[start..]);
+    tokens
 }
 
+/// Without separators at its ends. Parentheses stay if they are paired.
 fn join(tokens: &[&str]) -> String {
     let text = tokens.concat();
     let text = text.trim_matches(|c| SEPARATORS.contains(&c) && !"()".contains(c));
-    if text.contains('(') == text.contains(')') { text } else { text.trim_matches(SEPARATORS) }
-        .into()
-}
-
-/// The word of a token in lower case. For `run=R`, it is the key.
-fn word_of(token: &str) -> String {
-    token.trim_end_matches(SEPARATORS).split('=').next().unwrap_or_default().to_lowercase()
-}
-
-pub(super) fn is_repeat_word(token: &str) -> bool {
-    REPEAT_WORDS.contains(&word_of(token).as_str())
-}
-
-fn parse_repeat_number(token: &str) -> Option<u32> {
-    token.trim_end_matches(SEPARATORS).parse().ok()
-}
-
-/// Removes `run-2`, `r2` or `run=R2` from anywhere in a name, together with any timestamp.
-fn split_labelled_repeat(name: &str) -> Option<(String, u32)> {
-    let name = without_timestamps_and_seeds(name);
-    let tokens = tokens(&name, Boundary::Digits);
-    (1..tokens.len()).rev().find_map(|index| {
-        let number =
-            parse_repeat_number(tokens[index]).filter(|_| is_repeat_word(tokens[index - 1]))?;
-        Some((join(&[&tokens[..index - 1], &tokens[index + 1..]].concat()), number))
-    })
-}
-
-/// Removes the number of `before-2`, `before.2` or `before2`, but not that of `v2`, `1.2`,
-/// `workers-2` or `size=2`.
-fn split_trailing_repeat(name: &str) -> Option<(String, u32)> {
-    let tokens = tokens(name, Boundary::Digits);
-    let (last, stem) = tokens.split_last()?;
-    let is_repeat = stem.last().is_none_or(|before| {
-        let word = word_of(before);
-        let is_counted = COUNTED_WORDS
-            .iter()
-            .any(|counted| matches!(word.strip_prefix(counted), Some("" | "s" | "es")));
-        !is_counted
-            && (before.ends_with(SEPARATORS)
-                || word.len() > 2 && before.chars().all(char::is_alphabetic))
-    });
-    Some((join(stem), parse_repeat_number(last).filter(|_| is_repeat)?))
-}
-
-/// Removes repeat numbers: those that run consecutively from 0 or 1 among runs that are otherwise
-/// alike. `context` has the level of each run's other dimensions.
-pub(super) fn remove_repeat_numbers(names: &mut [String], context: &[usize], needs_label: bool) {
-    let splits = Vec::from_iter(names.iter().map(|name| {
-        split_labelled_repeat(name).or_else(|| split_trailing_repeat(name).filter(|_| !needs_label))
-    }));
-    let mut numbers = BTreeMap::<(&str, _), BTreeSet<u32>>::new();
-    for (split, context) in splits.iter().zip(context) {
-        if let Some((stem, number)) = split {
-            numbers.entry((stem, context)).or_default().insert(*number);
-        }
-    }
-    // The first repeat may have no number.
-    for (_, context) in names.iter().zip(context).filter(|(name, _)| name.is_empty()) {
-        numbers.entry(("", context)).and_modify(|set| set.extend(set.contains(&2).then_some(1)));
-    }
-    let last_if_consecutive = |set: &BTreeSet<u32>| {
-        let first = *set.first()?;
-        let last = *set.last()?;
-        (first <= 1 && last > first && (last - first) as usize == set.len() - 1).then_some(last)
-    };
-    let Some(last) = numbers.values().filter_map(last_if_consecutive).max() else { return };
-    for ((name, split), context) in names.iter_mut().zip(&splits).zip(context) {
-        // Other groups may lack some of these repeats.
-        if let Some((stem, _)) = split
-            && numbers[&(stem.as_str(), context)].last() <= Some(&last)
-        {
-            name.clone_from(stem);
-        }
-    }
-}
-
-/// Removes the numbers of CI jobs, as in `main/88123`: long and not round, one for each run, and
-/// inside of other groups.
-pub(super) fn remove_job_numbers(names: &mut [String], context: &[usize]) {
-    let is_job =
-        |number: u64| number >= 1000 && !number.is_multiple_of(100) && !number.is_power_of_two();
-    let numbers = Vec::from_iter(names.iter().filter_map(|name| {
-        name.trim_start_matches("job").trim_start_matches(SEPARATORS).parse::<u64>().ok()
-    }));
-    if level_count(context) > 1
-        && level_count(&levels_of(&numbers)) == names.len()
-        && 2 * numbers.iter().filter(|number| is_job(**number)).count() > names.len()
-    {
-        names.fill(String::new());
-    }
+    let are_paired = text.contains('(') == text.contains(')');
+    if are_paired { text.into() } else { text.trim_matches(SEPARATORS).into() }
 }
 
 /// A sort key by which numbers compare by their values.

@@ -18,20 +18,17 @@ pub fn source_path<'a>(file: &'a RunFile, opened: &'a str) -> &'a str {
 
 /// The path of an item that was imported from the file `opened`. An archive counts as a folder.
 pub fn entry_path(opened: &str, entry: &str) -> String {
-    match [".zip", ".tar", ".tgz", ".tar.gz", ".tar.zst"]
-        .iter()
-        .find_map(|extension| opened.strip_suffix(extension))
-    {
-        Some(archive) => format!("{archive}/{entry}"),
-        // The files of one run may be in different folders.
-        None if let (Some(run), Some(of_entry)) = (path_of_run(opened), path_of_run(entry)) => {
-            run.to_owned() + &entry[of_entry.len()..]
-        }
-        None => {
-            opened.trim_end_matches(|c| c != '/' && c != '\\').to_string()
-                + entry.rsplit(['/', '\\']).next().unwrap_or(entry)
-        }
+    const ARCHIVE_EXTENSIONS: [&str; 5] = [".zip", ".tar", ".tgz", ".tar.gz", ".tar.zst"];
+    if let Some(archive) = ARCHIVE_EXTENSIONS.iter().find_map(|end| opened.strip_suffix(end)) {
+        return format!("{archive}/{entry}");
     }
+    // The files of one run may be in different folders.
+    if let (Some(run), Some(run_of_entry)) = (path_of_run(opened), path_of_run(entry)) {
+        return run.to_owned() + &entry[run_of_entry.len()..];
+    }
+    let folder = opened.trim_end_matches(|c| c != '/' && c != '\\');
+    let file = entry.rsplit(['/', '\\']).next().unwrap_or(entry);
+    format!("{folder}{file}")
 }
 
 /// A run's folders, and its file's name without extensions. A report folder counts as one file.
@@ -109,6 +106,11 @@ pub(super) fn start_time_us(run: &RunView) -> Option<i64> {
     /// Files without a start time begin in 1970.
     const EARLIEST_START_US: i64 = 1_000_000_000 * 1_000_000;
     parse_rfc3339_to_epoch_us(&run.file.started_at).filter(|us| *us > EARLIEST_START_US)
+}
+
+/// The date of a run's start, such as `2026-11-21`.
+pub(super) fn start_day(run: &RunView) -> Option<&str> {
+    run.file.started_at.get(.."YYYY-MM-DD".len())
 }
 
 /// Whether repeats are more than half a day apart, or else have different dates in their paths.

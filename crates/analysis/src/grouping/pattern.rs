@@ -37,39 +37,16 @@ pub(super) struct PathMatch {
     pub unnamed: String,
 }
 
+fn is_valid_name(name: &str) -> bool {
+    !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || "_- ".contains(c))
+}
+
 impl PathPattern {
     pub fn parse(text: &str) -> Result<PathPattern, String> {
-        let advice = "Write names in braces, as in {stack}-{users}/run-{repeat}/*.";
         let mut pattern = PathPattern { pieces: Vec::new(), names: Vec::new() };
         let mut rest = text.trim().trim_start_matches("./").trim_matches('/');
         while !rest.is_empty() {
-            let (piece, after) = if let Some(after) = rest.strip_prefix('{') {
-                let is_name = |name: &str| {
-                    !name.is_empty()
-                        && name.chars().all(|c| c.is_alphanumeric() || "_- ".contains(c))
-                };
-                let (name, after) =
-                    after.split_once('}').filter(|(name, _)| is_name(name)).ok_or_else(|| {
-                        format!("The pattern has no valid name at “{rest}”. {advice}")
-                    })?;
-                if pattern.names.iter().any(|known| known == name) {
-                    return Err(format!(
-                        "The pattern has {{{name}}} twice. Write * for one of them."
-                    ));
-                }
-                pattern.names.push(name.into());
-                (Piece::Name, after)
-            } else if rest.starts_with('*') {
-                (
-                    Piece::Any { crosses_folders: rest.starts_with("**") },
-                    rest.trim_start_matches('*'),
-                )
-            } else {
-                let (text, after) = rest.split_at(rest.find(['{', '*']).unwrap_or(rest.len()));
-                (Piece::Text(text.into()), after)
-            };
-            pattern.pieces.push(piece);
-            rest = after;
+            rest = pattern.parse_piece(rest)?;
         }
         if pattern.pieces.len() > MAX_PIECES {
             return Err(format!("The pattern has more than {MAX_PIECES} parts. Write * for some."));
@@ -77,6 +54,32 @@ impl PathPattern {
         Ok(pattern)
     }
 
+    /// Adds the piece at the start of `text`, and returns what follows it.
+    fn parse_piece<'a>(&mut self, text: &'a str) -> Result<&'a str, String> {
+        const ADVICE: &str = "Write names in braces, as in {stack}-{users}/run-{repeat}/*.";
+        if text.starts_with('*') {
+            self.pieces.push(Piece::Any { crosses_folders: text.starts_with("**") });
+            return Ok(text.trim_start_matches('*'));
+        }
+        let Some(after_brace) = text.strip_prefix('{') else {
+            let (literal, rest) = text.split_at(text.find(['{', '*']).unwrap_or(text.len()));
+            self.pieces.push(Piece::Text(literal.into()));
+            return Ok(rest);
+        };
+        let Some((name, rest)) =
+            after_brace.split_once('}').filter(|(name, _)| is_valid_name(name))
+        else {
+            return Err(format!("The pattern has no valid name at “{text}”. {ADVICE}"));
+        };
+        if self.names.iter().any(|known| known == name) {
+            return Err(format!("The pattern has {{{name}}} twice. Write * for one of them."));
+        }
+        self.names.push(name.into());
+        self.pieces.push(Piece::Name);
+        Ok(rest)
+    }
+
+    /// Whether a `*` follows this piece within the same folder or file name.
     fn is_before_any(&self, index: usize) -> bool {
         let ends_folder = |piece: &&Piece| matches!(piece, Piece::Text(text) if text.contains('/'));
         let mut later = self.pieces[index + 1..].iter().take_while(|piece| !ends_folder(piece));
@@ -93,12 +96,24 @@ impl PathPattern {
         failed: &mut BTreeSet<(usize, usize)>,
     ) -> Option<Vec<usize>> {
         let rest = &path[start..];
-        let Some(piece) = self.pieces.get(index) else {
+        if index == self.pieces.len() {
             return (rest.is_empty() || rest.starts_with('/')).then(Vec::new);
-        };
+        }
         if !failed.insert((index, start)) {
             return None;
         }
+        let ends = self.candidate_ends(path, index, start);
+        ends.into_iter().filter(|end| path.is_char_boundary(*end)).find_map(|end| {
+            let mut ends = self.find_ends(path, index + 1, end, failed)?;
+            ends.push(end);
+            Some(ends)
+        })
+    }
+
+    /// Where the piece with this index may end if it begins at `start`, the preferred end first.
+    fn candidate_ends(&self, path: &str, index: usize, start: usize) -> Vec<usize> {
+        let piece = &self.pieces[index];
+        let rest = &path[start..];
         let folder_end = start + rest.find('/').unwrap_or(rest.len());
         let mut ends = match piece {
             Piece::Text(text) => Vec::from_iter(rest.starts_with(text).then(|| start + text.len())),
@@ -119,11 +134,7 @@ impl PathPattern {
                 *end == folder_end || boundary_at(path, *end) == Some(Boundary::Digits)
             });
         }
-        ends.into_iter().filter(|end| path.is_char_boundary(*end)).find_map(|end| {
-            let mut ends = self.find_ends(path, index + 1, end, failed)?;
-            ends.push(end);
-            Some(ends)
-        })
+        ends
     }
 
     /// A pattern may end at a folder, and may leave out the file's extensions.

@@ -36,27 +36,26 @@ pub(super) fn is_regular(grouping: &Grouping, all_runs: &[&RunView], all_paths: 
     {
         return runs.len() > 1 || all_runs.len() == 1;
     }
+
     let cells = Vec::from_iter(grouping.rows.iter().flat_map(|row| &row.runs));
-    let filled = cells.iter().filter(|runs| !runs.is_empty()).count();
-    match (grouping.rows.len(), grouping.names.len()) {
-        _ if runs.len() < 2
-            || cells.iter().any(|cell| are_unlikely_repeats(cell, &runs, &paths)) =>
-        {
-            false
-        }
-        (2.., _) => filled as f64 >= MIN_FILLED_SHARE * cells.len() as f64,
-        (_, ..=2) => true,
-        _ => {
-            let has_other_tools =
-                grouping.dimensions.iter().any(|dimension| dimension.is_called("tool"));
-            let is_unnamed = grouping.dimensions.is_empty() && runs.len() > MAX_COMPARED_RUNS;
-            let stating_clients =
-                runs.iter().filter(|run| run.file.concurrency.clients > 0).count();
-            let may_have_other_loads =
-                (1..runs.len()).contains(&stating_clients) || have_different_loads(grouping, &runs);
-            !(may_have_other_loads || has_other_tools || is_unnamed && !grouping.may_be_series)
-        }
+    if runs.len() < 2 || cells.iter().any(|cell| are_unlikely_repeats(cell, &runs, &paths)) {
+        return false;
     }
+    if grouping.rows.len() > 1 {
+        let filled = cells.iter().filter(|runs| !runs.is_empty()).count();
+        return filled as f64 >= MIN_FILLED_SHARE * cells.len() as f64;
+    }
+    grouping.names.len() <= 2 || can_be_ranked(grouping, &runs)
+}
+
+/// Whether the groups of a single row have one load and one tool, and have names or form a series.
+fn can_be_ranked(grouping: &Grouping, runs: &[&RunView]) -> bool {
+    let stating_clients = runs.iter().filter(|run| run.file.concurrency.clients > 0).count();
+    let may_have_other_loads =
+        (1..runs.len()).contains(&stating_clients) || have_different_loads(grouping, runs);
+    let has_other_tools = grouping.dimensions.iter().any(|dimension| dimension.is_called("tool"));
+    let is_unnamed = grouping.dimensions.is_empty() && runs.len() > MAX_COMPARED_RUNS;
+    !may_have_other_loads && !has_other_tools && (!is_unnamed || grouping.may_be_series)
 }
 
 /// Outputs in one file whose rates differ widely probably differ in a setting that they don't print,
@@ -121,11 +120,24 @@ pub(super) fn candidate_patterns(paths: &[String]) -> Vec<String> {
     let Some(((depth, separators), _)) = counts.into_iter().max_by_key(|(_, count)| *count) else {
         return Vec::new();
     };
-    let by_folders = NAMES.get(..depth).filter(|_| depth > 0).map(|names| names.join("/") + "/*");
-    let words = NAMES.get(..=separators.len()).filter(|_| depth == 0 && !separators.is_empty());
-    let by_words = words.map(|names| {
-        let ends = separators.chars().map(String::from).chain([String::new()]);
-        names.iter().zip(ends).map(|(name, end)| format!("{name}{end}")).collect()
-    });
-    by_folders.into_iter().chain(by_words).collect()
+
+    let pattern = if depth > 0 {
+        NAMES.get(..depth).map(|names| names.join("/") + "/*")
+    } else if separators.is_empty() {
+        None
+    } else {
+        NAMES.get(..=separators.len()).map(|names| interleave(names, &separators))
+    };
+    Vec::from_iter(pattern)
+}
+
+/// Puts one character of `separators` between each two names.
+fn interleave(names: &[&str], separators: &str) -> String {
+    let mut separators = separators.chars();
+    let mut text = String::new();
+    for name in names {
+        text.push_str(name);
+        text.extend(separators.next());
+    }
+    text
 }

@@ -9,6 +9,8 @@ use crate::run::view::{RunFile, RunView, TimelineEventKind};
 const WITH_FAULT: &str = "with fault";
 const NO_FAULT: &str = "no fault";
 const UNNAMED: &str = "run";
+/// Removing a shorter common beginning gains nothing, and may cut a number.
+const MIN_REMOVED_PREFIX_CHARS: usize = 4;
 
 /// One distinct name per run, such as `20 clients, sticky`. The distinct parts of the runs' own
 /// names come first, then settings and faults. Runs that differ in none of these are numbered.
@@ -20,34 +22,42 @@ pub fn distinguishing_names(runs: &[&RunView]) -> Vec<String> {
     };
     let own_names: Vec<String> = runs.iter().map(own_name).collect();
     let mut names = distinct_name_parts(&own_names.iter().map(String::as_str).collect::<Vec<_>>());
+
     let settings = differing_settings(runs).into_iter().filter(DifferingSetting::has_short_values);
-    let (load, others): (Vec<_>, Vec<_>) = settings.partition(|setting| setting.is_basic);
-    let faults: Vec<String> = runs
-        .iter()
-        .map(|run| if has_injected_fault(run) { WITH_FAULT } else { "" }.into())
-        .collect();
-    load.iter().for_each(|setting| extend_ambiguous_names(&mut names, &setting.phrases));
-    if faults.iter().any(String::is_empty) {
-        names.iter_mut().zip(&faults).for_each(|(name, phrase)| append_if_it_fits(name, phrase));
+    let (basic, others): (Vec<_>, Vec<_>) = settings.partition(|setting| setting.is_basic);
+    let has_fault = Vec::from_iter(runs.iter().map(|run| has_injected_fault(run)));
+    for setting in &basic {
+        extend_ambiguous_names(&mut names, &setting.phrases);
     }
-    others.iter().for_each(|setting| extend_ambiguous_names(&mut names, &setting.phrases));
+    if has_fault.contains(&false) {
+        for (name, _) in names.iter_mut().zip(&has_fault).filter(|(_, has_fault)| **has_fault) {
+            append_if_it_fits(name, WITH_FAULT);
+        }
+    }
+    for setting in &others {
+        extend_ambiguous_names(&mut names, &setting.phrases);
+    }
+
     // A run may be distinguished only by what the others have.
+    let first_setting = basic.first().or(others.first());
     for (index, name) in names.iter_mut().enumerate().filter(|(_, name)| name.is_empty()) {
-        let phrase =
-            load.iter().chain(&others).next().and_then(|setting| setting.phrases.get(index));
-        let lacks_fault = faults[index].is_empty() && faults.iter().any(|fault| !fault.is_empty());
-        append_if_it_fits(
-            name,
-            if lacks_fault { NO_FAULT } else { phrase.map_or("", String::as_str) },
-        );
+        if !has_fault[index] && has_fault.contains(&true) {
+            append_if_it_fits(name, NO_FAULT);
+        } else if let Some(phrase) = first_setting.and_then(|setting| setting.phrases.get(index)) {
+            append_if_it_fits(name, phrase);
+        }
     }
+    number_equal_names(&names)
+}
+
+fn number_equal_names(names: &[String]) -> Vec<String> {
     let number = |(index, name): (usize, &String)| {
-        let same = |names: &[String]| names.iter().filter(|other| *other == name).count();
-        match (name.as_str(), same(&names)) {
+        let count_in = |names: &[String]| names.iter().filter(|other| *other == name).count();
+        match (name.as_str(), count_in(names)) {
             ("", 1) if index == 0 => "baseline".into(),
             ("", _) => format!("{UNNAMED} {}", index + 1),
             (_, 1) => name.clone(),
-            _ => format!("{name} #{}", same(&names[..=index])),
+            _ => format!("{name} #{}", count_in(&names[..=index])),
         }
     };
     names.iter().enumerate().map(number).collect()
@@ -100,23 +110,26 @@ fn distinct_name_parts(names: &[&str]) -> Vec<String> {
     let parts: Vec<Vec<char>> = names.iter().map(|name| distinct(name).chars().collect()).collect();
     let shared = |a: &[char], b: &[char]| a.iter().zip(b).take_while(|(a, b)| a == b).count();
     let prefix = parts.iter().map(|part| shared(part, &parts[0])).min().unwrap_or_default();
-    // Removing a few characters gains nothing, and may cut a number.
-    let prefix = if prefix < 4 { 0 } else { prefix };
-    let shorten = |part: &Vec<char>| {
-        let skipped = part.len().saturating_sub(MAX_NAME_CHARS).min(prefix);
+    let prefix = if prefix < MIN_REMOVED_PREFIX_CHARS { 0 } else { prefix };
+    parts.iter().map(|part| shorten(part, prefix)).collect()
+}
+
+/// Fits a name into [`MAX_NAME_CHARS`]. Its first `prefix` characters are removed before its end is.
+fn shorten(name: &[char], prefix: usize) -> String {
+    let mut skipped = name.len().saturating_sub(MAX_NAME_CHARS).min(prefix);
+    if skipped > 0 {
         // The rest of a cut word would read as another word.
-        let word_end = (skipped..prefix).find(|at| skipped > 0 && part[*at] == ' ');
-        let skipped = word_end.unwrap_or(skipped);
-        let mut short: Vec<char> = part.iter().copied().skip(skipped).collect();
-        if let Some(first) = short.first_mut().filter(|_| skipped > 0 && skipped < prefix) {
-            *first = '…';
-        }
-        if short.len() > MAX_NAME_CHARS {
-            short.splice(MAX_NAME_CHARS - 1.., ['…']);
-        }
-        short.into_iter().collect()
-    };
-    parts.iter().map(shorten).collect()
+        skipped = (skipped..prefix).find(|at| name[*at] == ' ').unwrap_or(skipped);
+    }
+    let mut short = name[skipped..].to_vec();
+    if (1..prefix).contains(&skipped) {
+        short[0] = '…';
+    }
+    if short.len() > MAX_NAME_CHARS {
+        short.truncate(MAX_NAME_CHARS - 1);
+        short.push('…');
+    }
+    short.into_iter().collect()
 }
 
 #[cfg(test)]

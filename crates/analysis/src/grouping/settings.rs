@@ -16,6 +16,8 @@ const STICKINESS_PATH: &str = "disable_leader_stickiness";
 const CLIENTS_PATH: &str = "load.entities";
 /// Longer values are not shown outside the table of settings.
 const MAX_SHORT_VALUE_CHARS: usize = 20;
+/// Runs of one plan differ in their measured time by less than this factor.
+const MAX_SAME_DURATION_RATIO: f64 = 1.1;
 
 /// The entries of an imported run's environment that are settings of its tool.
 const IMPORTED_SETTINGS: [&str; 7] =
@@ -53,6 +55,13 @@ impl DifferingSetting {
         self.values.iter().all(|value| value.chars().count() <= MAX_SHORT_VALUE_CHARS)
     }
 
+    /// `entries` has the value and the phrase of each run. `None` if all values are equal.
+    fn if_different(label: &str, entries: Vec<(String, String)>) -> Option<DifferingSetting> {
+        let (values, phrases): (Vec<String>, Vec<String>) = entries.into_iter().unzip();
+        let differs = values.windows(2).any(|pair| pair[0] != pair[1]);
+        differs.then(|| DifferingSetting { label: label.into(), values, phrases, is_basic: false })
+    }
+
     pub(super) fn from_plans(difference: &PlanDifference) -> DifferingSetting {
         let PlanDifference { field, values } = difference;
         let label = field_label(field);
@@ -84,6 +93,14 @@ pub fn is_generated_field(field: &str) -> bool {
 /// The settings that differ, the load first. Faults are left out, because results report what was
 /// injected instead of what was planned.
 pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
+    let mut settings = Vec::from_iter(differing_clients(runs));
+    settings.extend(relevant_plan_differences(runs).iter().map(DifferingSetting::from_plans));
+    settings.extend(tool_setting_names().filter_map(|name| differing_tool_setting(runs, name)));
+    settings.extend(differing_duration(runs));
+    settings
+}
+
+fn relevant_plan_differences(runs: &[&RunView]) -> Vec<PlanDifference> {
     let mut plans = diff_run_plans(runs);
     let has_real_run = runs.iter().any(|run| !run.is_simulated());
     plans.retain(|PlanDifference { field, .. }| {
@@ -98,43 +115,53 @@ pub fn differing_settings(runs: &[&RunView]) -> Vec<DifferingSetting> {
     plans.sort_by_key(|d| {
         (d.field != STICKINESS_PATH, d.field == "seed", d.field.starts_with("cluster."))
     });
+    plans
+}
 
-    // These are measured, so that files of other tools have them too.
-    let clients = runs.iter().map(|run| match u64::from(run.file.concurrency.clients) {
+/// The clients are taken from the measurements, so that files of other tools have them too.
+fn differing_clients(runs: &[&RunView]) -> Option<DifferingSetting> {
+    let entries = runs.iter().map(|run| match u64::from(run.file.concurrency.clients) {
         0 => ("–".into(), String::new()),
         count => (count.to_string(), format_count_with_noun(count, "client")),
     });
-    let lengths = || runs.iter().map(|run| run.file.window.measured_s);
+    let setting = DifferingSetting::if_different("Clients", entries.collect())?;
+    Some(DifferingSetting { is_basic: true, ..setting })
+}
+
+/// `None` also if a run does not state it.
+fn differing_tool_setting(runs: &[&RunView], name: &str) -> Option<DifferingSetting> {
+    let mut entries = Vec::new();
+    for run in runs {
+        let value = tool_setting(run, name)?;
+        let phrase = if run.is_native() { format!("{name} {value}") } else { String::new() };
+        entries.push((value, phrase));
+    }
+    DifferingSetting::if_different(&capitalize(name), entries)
+}
+
+fn differing_duration(runs: &[&RunView]) -> Option<DifferingSetting> {
+    let lengths_s = || runs.iter().map(|run| run.file.window.measured_s);
     // The duration of a number of requests is a result.
-    let has_other_length = runs.iter().any(|run| run.file.plan.load.requests == 0)
-        && lengths().any(|long| lengths().any(|short| long > 1.1 * short));
+    let has_timed_run = runs.iter().any(|run| run.file.plan.load.requests == 0);
+    let differs =
+        lengths_s().any(|long| lengths_s().any(|short| long > MAX_SAME_DURATION_RATIO * short));
+    if !has_timed_run || !differs {
+        return None;
+    }
+
     let is_planned = runs.iter().all(|RunView { file, .. }| {
         file.source.is_none()
             && file.plan.load.requests == 0
             && file.ended == RunEndReason::Completed
             && file.capacity.is_none()
     });
-    let durations = lengths().filter(|_| has_other_length).map(|s| {
+    let entries = lengths_s().map(|s| {
         let text = format_planned_duration(Micros::from_secs(if s < 1.0 { s } else { s.round() }));
         // A measured value names no run.
-        (text.clone(), if is_planned { text } else { String::new() })
+        let phrase = if is_planned { text.clone() } else { String::new() };
+        (text, phrase)
     });
-    let measured = |label: &str, is_basic, (values, phrases): (Vec<String>, Vec<String>)| {
-        let differs = values.windows(2).any(|pair| pair[0] != pair[1]);
-        differs.then(|| DifferingSetting { label: label.into(), values, phrases, is_basic })
-    };
-    let mut settings = Vec::from_iter(measured("Clients", true, clients.unzip()));
-    settings.extend(plans.iter().map(DifferingSetting::from_plans));
-    settings.extend(tool_setting_names().filter_map(|name| {
-        let stated = runs.iter().map(|run| {
-            let value = tool_setting(run, name)?;
-            let phrase = if run.is_native() { format!("{name} {value}") } else { String::new() };
-            Some((value, phrase))
-        });
-        measured(&capitalize(name), false, stated.collect::<Option<_>>()?)
-    }));
-    settings.extend(measured("Duration", false, durations.unzip()));
-    settings
+    DifferingSetting::if_different("Duration", entries.collect())
 }
 
 pub fn load_generator_name(run: &RunView) -> String {

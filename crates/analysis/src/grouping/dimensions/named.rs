@@ -1,0 +1,103 @@
+//! The dimensions in the names of runs, of their files and of their folders.
+
+use super::{Dimension, DimensionKind, add_dimension, joint_levels};
+use crate::grouping::labels::{chosen_file_name, own_name};
+use crate::grouping::names::{
+    distinct_count, independent_parts, level_count, levels_of, remove_job_numbers,
+    remove_repeat_numbers, without_timestamps_and_seeds,
+};
+use crate::grouping::paths::{RunPath, folder_columns};
+use crate::run::view::RunView;
+
+/// Bounds the work for a hostile name.
+const MAX_ANALYSED_CHARS: usize = 300;
+
+/// What a list with one name per run consists of.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum NameColumn {
+    /// Folders with several runs, whose timestamp or number names them all.
+    SharedFolders,
+    /// Folders with one run each.
+    RunFolders,
+    RunNames,
+    FileNames,
+}
+
+/// `parts` has the part of each path that may name dimensions.
+pub(super) fn add_name_dimensions(
+    found: &mut Vec<Dimension>,
+    runs: &[&RunView],
+    paths: &[String],
+    parts: &[String],
+) {
+    let parts = Vec::from_iter(parts.iter().map(|path| RunPath::new(path)));
+    add_folder_dimensions(found, &parts);
+
+    let names = names_of_runs(runs, paths);
+    let files =
+        Vec::from_iter(parts.iter().zip(runs).map(|(path, run)| chosen_file_name(run, path)));
+    // Imported runs are named after their files.
+    let are_files_the_names =
+        runs.iter().all(|run| run.file.source.is_some()) && distinct_count(&names) == 1;
+    let file_column =
+        if are_files_the_names { NameColumn::RunNames } else { NameColumn::FileNames };
+    let prefers_files = runs.iter().all(|run| run.file.source.is_none())
+        && names.iter().all(|name| is_generated_name(name));
+
+    let mut columns = [(NameColumn::RunNames, names), (file_column, files)];
+    if prefers_files {
+        columns.reverse();
+    }
+    for (column, values) in columns {
+        add_name_column(found, column, &values);
+    }
+}
+
+fn add_folder_dimensions(found: &mut Vec<Dimension>, paths: &[RunPath]) {
+    let has_folder_per_run =
+        level_count(&levels_of(paths.iter().map(|path| &path.folders))) == paths.len();
+    let columns = folder_columns(paths);
+    for (depth, names) in columns.iter().enumerate() {
+        let is_of_one_run = has_folder_per_run && depth + 1 == columns.len();
+        let column = if is_of_one_run { NameColumn::RunFolders } else { NameColumn::SharedFolders };
+        add_name_column(found, column, names);
+    }
+}
+
+/// Beside runs of fwit, an imported run keeps the name of its file.
+fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
+    let has_own_runs = runs.iter().any(|run| run.file.source.is_none());
+    let mut names = Vec::new();
+    for (run, path) in runs.iter().zip(paths) {
+        let name = own_name(run, path);
+        let needs_file_name = name.is_empty() && has_own_runs && run.file.source.is_some();
+        names.push(if needs_file_name { RunPath::new(path).file.to_owned() } else { name });
+    }
+    names
+}
+
+/// The names that fwit gives state the clients, a rate or a URL.
+fn is_generated_name(name: &str) -> bool {
+    [" client", "/s", "://"].iter().any(|part| name.contains(part))
+}
+
+/// Adds a dimension for each independent part of the names, after removing what numbers repeats.
+pub(super) fn add_name_column(found: &mut Vec<Dimension>, column: NameColumn, names: &[String]) {
+    let (kind, label) = match column {
+        NameColumn::SharedFolders | NameColumn::RunFolders => (DimensionKind::Folder, "folder"),
+        NameColumn::RunNames => (DimensionKind::Name, "name"),
+        NameColumn::FileNames => (DimensionKind::Name, "file"),
+    };
+    let is_shared = column == NameColumn::SharedFolders;
+    let mut values = Vec::new();
+    for name in names {
+        let name = String::from_iter(name.chars().take(MAX_ANALYSED_CHARS));
+        values.push(if is_shared { name } else { without_timestamps_and_seeds(&name) });
+    }
+    let context = joint_levels(found.iter(), values.len());
+    remove_job_numbers(&mut values, &context);
+    remove_repeat_numbers(&mut values, &context, is_shared);
+    for part in independent_parts(&values) {
+        add_dimension(found, Dimension::new(kind, label, part));
+    }
+}
