@@ -4,14 +4,13 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::units::Micros;
 use fwit_run_file::count_format::{format_count_with_noun, format_integer};
 use fwit_run_file::format::RunFile;
-use fwit_run_file::verification::ReplicaComparison;
 use fwit_run_file::verification::{
-    ReadVerification, UncheckedCount, VerificationResult, ViolationKind,
+    ReadVerification, ReplicaComparison, UncheckedCount, VerificationResult, ViolationKind,
 };
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::requests::counts_for_operation_kind;
-use super::{CheckKind, StatusAndDetail};
+use super::{CheckKind, CheckStatus, StatusAndDetail};
 
 /// The checks that fail on a single violation.
 const CORRECTNESS_CHECK_KINDS: [CheckKind; 7] = [
@@ -27,9 +26,9 @@ const CORRECTNESS_CHECK_KINDS: [CheckKind; 7] = [
 /// The kinds of checks for which the run recorded violations.
 pub(super) fn violated_check_kinds(file: &RunFile) -> impl Iterator<Item = CheckKind> {
     let found = file.verification.as_ref();
-    CORRECTNESS_CHECK_KINDS
-        .into_iter()
-        .filter(move |kind| found.is_some_and(|v| describe_violations(*kind, v).is_some()))
+    CORRECTNESS_CHECK_KINDS.into_iter().filter(move |kind| {
+        found.is_some_and(|verified| describe_violations(*kind, verified).is_some())
+    })
 }
 
 /// Returns `None` if the run has no verification results.
@@ -37,119 +36,130 @@ pub(super) fn evaluate_correctness_check(
     kind: CheckKind,
     file: &RunFile,
 ) -> Option<StatusAndDetail> {
-    let v = file.verification.as_ref()?;
-    if let Some(found) = describe_violations(kind, v) {
-        return Some((Failed, found + &describe_first_violation(kind, v).unwrap_or_default()));
+    let verified = file.verification.as_ref()?;
+    if let Some(found) = describe_violations(kind, verified) {
+        return Some((
+            Failed,
+            found + &describe_first_violation(kind, verified).unwrap_or_default(),
+        ));
     }
     // Without a successful read, there was nothing to compare.
-    let without_comparison = match counts_for_operation_kind(file, OperationKind::Read) {
-        reads if reads.ok == 0 && reads.issued > 0 => NotChecked,
-        _ => Inconclusive,
-    };
+    let reads = counts_for_operation_kind(file, OperationKind::Read);
+    let without_comparison =
+        if reads.ok == 0 && reads.issued > 0 { NotChecked } else { Inconclusive };
     Some(match kind {
-        CheckKind::WritesKept => evaluate_write_durability(
-            v,
-            counts_for_operation_kind(file, OperationKind::Write)
-                .issued
-                .max(file.plan.keys.preload.into()),
-        ),
-        CheckKind::NodesAgree if v.replicas.is_some() => evaluate_replicas(v.replicas.as_ref()?),
-        CheckKind::NodesAgree => match v.compared_across_nodes {
-            0 => (Inconclusive, "no key was read at more than one node".into()),
-            keys => (Passed, format!("{} compared", format_count_with_noun(keys, "key"))),
+        CheckKind::WritesKept => evaluate_write_durability(file, verified),
+        CheckKind::NodesAgree => match &verified.replicas {
+            Some(replicas) => evaluate_replicas(replicas),
+            None => evaluate_compared_keys(verified.compared_across_nodes),
         },
-        CheckKind::ValuesMatch => evaluate_values_match(v),
-        CheckKind::ReadsAreFresh => {
-            match (sum_read_counts(v, |reads| reads.checked), v.stale_read_count()) {
-                (0, _) => (without_comparison, "no read could be compared with a write".into()),
-                (checked, 0) => (Passed, format!("{} checked", format_integer(checked))),
-                (checked, stale) => {
-                    let checked = format_integer(checked);
-                    let stale = format_integer(stale);
-                    (Passed, format!("{checked} checked; {stale} were stale where that is allowed"))
-                }
-            }
-        }
+        CheckKind::ValuesMatch => evaluate_values_match(verified),
+        CheckKind::ReadsAreFresh => evaluate_freshness(verified, without_comparison),
         CheckKind::Counters => {
-            evaluate_read_back_coverage(v.counters.right, "counter", &v.counters.unchecked)
+            let counters = &verified.counters;
+            evaluate_read_back_coverage(counters.right, "counter", &counters.unchecked)
         }
-        CheckKind::Linearizable => match &v.linearizable {
-            None => (without_comparison, "no write was acknowledged".into()),
-            Some(order) => match &order.not_checked {
-                Some(reason) => (without_comparison, reason.clone()),
-                None => (Passed, format!("{} checked", format_count_with_noun(order.keys, "key"))),
-            },
-        },
+        CheckKind::Linearizable => evaluate_linearizability(verified, without_comparison),
         _ => return None,
     })
 }
 
-fn evaluate_replicas(
-    ReplicaComparison { equal, unconfirmed, unreachable, .. }: &ReplicaComparison,
-) -> StatusAndDetail {
-    let (status, detail) = match (*equal, *unconfirmed) {
-        (0, 0) => (Inconclusive, "no key was read at more than one node".into()),
-        (keys, 0) => (Passed, format!("{} compared", format_count_with_noun(keys, "key"))),
-        (_, keys) => (
-            NotChecked,
-            format!(
-                "{} differed, and could not be read again",
-                format_count_with_noun(keys, "key")
-            ),
-        ),
-    };
-    (
-        status,
-        if unreachable.is_empty() {
-            detail
-        } else {
-            format!(
-                "{detail}; unreachable: {}",
-                Vec::from_iter(unreachable.iter().cloned()).join(", ")
-            )
-        },
-    )
+/// `keys` had the same value at several nodes.
+fn evaluate_compared_keys(keys: u64) -> StatusAndDetail {
+    if keys == 0 {
+        return (Inconclusive, "no key was read at more than one node".into());
+    }
+    (Passed, format!("{} compared", format_count_with_noun(keys, "key")))
 }
 
-fn sum_read_counts(v: &VerificationResult, count: fn(&ReadVerification) -> u64) -> u64 {
-    v.reads.iter().map(count).fold(0, u64::saturating_add)
+fn evaluate_replicas(replicas: &ReplicaComparison) -> StatusAndDetail {
+    let (status, mut detail) = if replicas.unconfirmed == 0 {
+        evaluate_compared_keys(replicas.equal)
+    } else {
+        let keys = format_count_with_noun(replicas.unconfirmed, "key");
+        (NotChecked, format!("{keys} differed, and could not be read again"))
+    };
+    if !replicas.unreachable.is_empty() {
+        let nodes = Vec::from_iter(replicas.unreachable.iter().cloned()).join(", ");
+        detail += &format!("; unreachable: {nodes}");
+    }
+    (status, detail)
+}
+
+fn evaluate_freshness(
+    verified: &VerificationResult,
+    without_comparison: CheckStatus,
+) -> StatusAndDetail {
+    let checked = sum_read_counts(verified, |reads| reads.checked);
+    if checked == 0 {
+        return (without_comparison, "no read could be compared with a write".into());
+    }
+    let mut detail = format!("{} checked", format_integer(checked));
+    let stale = verified.stale_read_count();
+    if stale > 0 {
+        detail += &format!("; {} were stale where that is allowed", format_integer(stale));
+    }
+    (Passed, detail)
+}
+
+fn evaluate_linearizability(
+    verified: &VerificationResult,
+    without_comparison: CheckStatus,
+) -> StatusAndDetail {
+    let Some(order) = &verified.linearizable else {
+        return (without_comparison, "no write was acknowledged".into());
+    };
+    match &order.not_checked {
+        Some(reason) => (without_comparison, reason.clone()),
+        None => (Passed, format!("{} checked", format_count_with_noun(order.keys, "key"))),
+    }
+}
+
+fn sum_read_counts(verified: &VerificationResult, count: fn(&ReadVerification) -> u64) -> u64 {
+    verified.reads.iter().map(count).fold(0, u64::saturating_add)
 }
 
 /// The violations of a check, as text; `None` if there are none.
-fn describe_violations(kind: CheckKind, v: &VerificationResult) -> Option<String> {
-    let broken_keys = v.linearizable.as_ref().map_or(0, |order| order.broken);
+fn describe_violations(kind: CheckKind, verified: &VerificationResult) -> Option<String> {
+    let broken_keys = verified.linearizable.as_ref().map_or(0, |order| order.broken);
     let counts: &[(u64, &str, &str)] = match kind {
         CheckKind::WritesKept => &[
-            (v.missing, "key is absent", "keys are absent"),
-            (v.outdated, "key has an older value", "keys have an older value"),
+            (verified.missing, "key is absent", "keys are absent"),
+            (verified.outdated, "key has an older value", "keys have an older value"),
         ],
         CheckKind::NodesAgree => &[(
-            v.differs.max(v.replicas.as_ref().map_or(0, |replicas| replicas.different)),
+            verified
+                .differs
+                .max(verified.replicas.as_ref().map_or(0, |replicas| replicas.different)),
             "key still differed 30 s after the load",
             "keys still differed 30 s after the load",
         )],
         CheckKind::RefusedWrites => &[
-            (v.refused, "key has a refused value", "keys have refused values"),
+            (verified.refused, "key has a refused value", "keys have refused values"),
             (
-                sum_read_counts(v, |r| r.refused),
+                sum_read_counts(verified, |r| r.refused),
                 "read found a refused value",
                 "reads found refused values",
             ),
         ],
         CheckKind::ValuesMatch => &[
-            (v.foreign, "key has an unknown value", "keys have unknown values"),
+            (verified.foreign, "key has an unknown value", "keys have unknown values"),
             (
-                sum_read_counts(v, |r| r.foreign),
+                sum_read_counts(verified, |r| r.foreign),
                 "read found an unknown value",
                 "reads found unknown values",
             ),
         ],
         CheckKind::ReadsAreFresh => {
-            &[(v.forbidden_stale_read_count(), "read was stale", "reads were stale")]
+            &[(verified.forbidden_stale_read_count(), "read was stale", "reads were stale")]
         }
         CheckKind::Counters => &[
-            (v.counters.lost, "increment is missing", "increments are missing"),
-            (v.counters.extra, "extra increment was applied", "extra increments were applied"),
+            (verified.counters.lost, "increment is missing", "increments are missing"),
+            (
+                verified.counters.extra,
+                "extra increment was applied",
+                "extra increments were applied",
+            ),
         ],
         CheckKind::Linearizable => {
             &[(broken_keys, "key is not linearizable", "keys are not linearizable")]
@@ -163,7 +173,7 @@ fn describe_violations(kind: CheckKind, v: &VerificationResult) -> Option<String
 }
 
 /// The first finding of a check, to append to its counts.
-fn describe_first_violation(kind: CheckKind, v: &VerificationResult) -> Option<String> {
+fn describe_first_violation(kind: CheckKind, verified: &VerificationResult) -> Option<String> {
     let kind_of = |violation| match violation {
         ViolationKind::Missing | ViolationKind::Outdated => CheckKind::WritesKept,
         ViolationKind::Differs => CheckKind::NodesAgree,
@@ -172,35 +182,36 @@ fn describe_first_violation(kind: CheckKind, v: &VerificationResult) -> Option<S
         ViolationKind::StaleRead => CheckKind::ReadsAreFresh,
         ViolationKind::CounterLow | ViolationKind::CounterHigh => CheckKind::Counters,
     };
-    let finding = v.findings.iter().find(|f| kind_of(f.kind) == kind && !f.is_allowed)?;
+    let finding = verified.findings.iter().find(|f| kind_of(f.kind) == kind && !f.is_allowed)?;
     let key = &finding.key;
     let node = &finding.node;
     let at = Micros(finding.at_us);
     Some(format!(". For example {key}, read from {node} at {at}: {}", finding.description()))
 }
 
-fn evaluate_write_durability(v: &VerificationResult, writes: u64) -> StatusAndDetail {
-    if writes == 0 {
+fn evaluate_write_durability(file: &RunFile, verified: &VerificationResult) -> StatusAndDetail {
+    let writes = counts_for_operation_kind(file, OperationKind::Write).issued;
+    if writes == 0 && !file.plan.keys.preload {
         return (Inconclusive, "the load had no writes".into());
     }
-    match evaluate_read_back_coverage(v.read_back_key_count(), "key", &v.reasons) {
-        (Passed, detail) if v.not_compared > 0 => {
-            (Passed, format!("{detail}; {}", v.existence_only_check_message()))
+    match evaluate_read_back_coverage(verified.read_back_key_count(), "key", &verified.reasons) {
+        (Passed, detail) if verified.not_compared > 0 => {
+            (Passed, format!("{detail}; {}", verified.existence_only_check_message()))
         }
         evaluation => evaluation,
     }
 }
 
-fn evaluate_values_match(v: &VerificationResult) -> StatusAndDetail {
-    let foreign = sum_read_counts(v, |reads| reads.stale_foreign);
-    match v.values_compared.unwrap_or_default() {
+fn evaluate_values_match(verified: &VerificationResult) -> StatusAndDetail {
+    let foreign = sum_read_counts(verified, |reads| reads.stale_foreign);
+    match verified.values_compared.unwrap_or_default() {
         _ if foreign > 0 => {
             let reads = format_count_with_noun(foreign, "read");
             let advice = "It may be from before the run. Use new keys, or `linearizable` reads";
             (Inconclusive, format!("{reads} found a value that this run did not write. {advice}"))
         }
-        0 if v.not_compared > 0 && !v.has_value_location => {
-            (Inconclusive, v.existence_only_check_message())
+        0 if verified.not_compared > 0 && !verified.has_value_location => {
+            (Inconclusive, verified.existence_only_check_message())
         }
         0 => (NotChecked, "no response had a value to compare".into()),
         values => (Passed, format!("{} checked", format_integer(values))),

@@ -1,7 +1,7 @@
 //! The check that subscribers received the published events.
 
 use fwit_run_file::count_format::{format_count_with_noun, format_integer};
-use fwit_run_file::subscribers::SubscriberResults;
+use fwit_run_file::subscribers::{SubscriberResults, SubscriberStats};
 
 use super::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
 use super::StatusAndDetail;
@@ -11,8 +11,7 @@ pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDe
     let lost = events.total_lost();
     let counts = format!("{} delivered, {} lost", format_integer(delivered), format_integer(lost));
     let unconnected: Vec<_> = events.list.iter().filter(|s| !s.has_connected()).collect();
-    let error = unconnected.iter().find_map(|subscriber| subscriber.last_error.as_ref());
-    let error = error.map(|error| format!(" ({error})")).unwrap_or_default();
+    let error = describe_first_error(&unconnected);
     if unconnected.len() == events.list.len() {
         return (NotChecked, format!("no subscriber connected{error}"));
     }
@@ -25,27 +24,32 @@ pub(super) fn evaluate_event_delivery(events: &SubscriberResults) -> StatusAndDe
         let node = &worst.node;
         return (Failed, format!("{counts}; a connected subscriber at {node} never got {overdue}"));
     }
-    let excused = match lost {
-        0 => "",
-        _ => " while a subscriber was not listening, or its node was down",
-    };
+
+    // From here on, every lost event is excused.
+    let excuse =
+        if lost > 0 { " while a subscriber was not listening, or its node was down" } else { "" };
+    let detail = format!("{counts}{excuse}");
     if delivered == 0 {
-        (NotChecked, format!("{counts}{excused}"))
-    } else if !unconnected.is_empty() {
-        let some = unconnected.len();
-        let all = events.list.len();
-        (Inconclusive, format!("{counts}{excused}; {some} of {all} never connected{error}"))
-    } else if let Some(worst) = events.list.iter().find(|s| s.lost > s.received) {
-        let error =
-            worst.last_error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
-        (
-            Inconclusive,
-            format!(
-                "{counts}{excused}; the subscriber at {} missed most events{error}",
-                worst.node
-            ),
-        )
-    } else {
-        (Passed, format!("{counts}{excused}"))
+        return (NotChecked, detail);
     }
+    if !unconnected.is_empty() {
+        let share = format!("{} of {}", unconnected.len(), events.list.len());
+        return (Inconclusive, format!("{detail}; {share} never connected{error}"));
+    }
+    if let Some(worst) = events.list.iter().find(|subscriber| subscriber.lost > subscriber.received)
+    {
+        let node = &worst.node;
+        let error = describe_first_error(&[worst]);
+        return (
+            Inconclusive,
+            format!("{detail}; the subscriber at {node} missed most events{error}"),
+        );
+    }
+    (Passed, detail)
+}
+
+/// In parentheses, after a space. Empty if none of the subscribers had an error.
+fn describe_first_error(subscribers: &[&SubscriberStats]) -> String {
+    let error = subscribers.iter().find_map(|subscriber| subscriber.last_error.as_ref());
+    error.map(|error| format!(" ({error})")).unwrap_or_default()
 }

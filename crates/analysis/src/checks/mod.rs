@@ -38,21 +38,8 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
     } else {
         file.checks.clone()
     };
-    // The user may inject faults that are not in the plan, and a violation counts even if the plan
-    // has no check for it.
-    let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
-    let with_results = [
-        (CheckKind::Login, file.login.is_some()),
-        (CheckKind::Revocation, revocation::evaluate_revocations(file).is_some()),
-        (CheckKind::Cleanup, file.cleanup.is_some()),
-        (CheckKind::Redirects, redirects::evaluate_redirects(file).is_some()),
-    ];
-    let with_results =
-        with_results.into_iter().filter_map(|(kind, has_result)| has_result.then_some(kind));
-    for check in faults.chain(
-        correctness::violated_check_kinds(file).chain(with_results).map(check_with_default_name),
-    ) {
-        if !checks.iter().any(|known| (known.kind, &known.name) == (check.kind, &check.name)) {
+    for check in checks_with_results(file) {
+        if !checks.iter().any(|known| known.kind == check.kind && known.name == check.name) {
             checks.push(check);
         }
     }
@@ -60,6 +47,26 @@ pub fn evaluate_checks(file: &RunFile) -> Vec<Check> {
         checks.into_iter().map(|check| evaluate_check(check, file)).collect();
     checks.sort_by_key(|check| !check.is_failed_fault_injection());
     checks
+}
+
+/// The checks that count even if the plan has none for them: the user may inject further faults,
+/// and a violation is never ignored.
+fn checks_with_results(file: &RunFile) -> Vec<Check> {
+    let mut kinds = Vec::from_iter(correctness::violated_check_kinds(file));
+    if file.login.is_some() {
+        kinds.push(CheckKind::Login);
+    }
+    if revocation::evaluate_revocations(file).is_some() {
+        kinds.push(CheckKind::Revocation);
+    }
+    if file.cleanup.is_some() {
+        kinds.push(CheckKind::Cleanup);
+    }
+    if redirects::evaluate_redirects(file).is_some() {
+        kinds.push(CheckKind::Redirects);
+    }
+    let faults = file.faults.iter().map(|fault| Check::new(CheckKind::Fault, &fault.text));
+    faults.chain(kinds.into_iter().map(check_with_default_name)).collect()
 }
 
 fn evaluate_check(check: Check, file: &RunFile) -> Check {

@@ -1,7 +1,7 @@
 //! The checks that a plan's mix and protocol can exercise.
 
 use fwit_plan::plan::{MIN_UNIQUE_VALUE_BYTES, Plan};
-use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationKind};
+use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
 use fwit_run_file::format::RunFile;
 
 use super::{Check, CheckKind};
@@ -17,7 +17,7 @@ pub fn planned_checks(plan: &Plan) -> Vec<Check> {
     }
     checks.extend(plan.flows_in_mix().map(|(_, flow)| super::flows::flow_check(&flow.name)));
     if plan.verify {
-        checks.extend(applicable_correctness_kinds(plan).map(check_with_default_name));
+        checks.extend(applicable_correctness_kinds(plan).into_iter().map(check_with_default_name));
     }
     checks.extend(plan.thresholds.iter().map(|t| Check::new(CheckKind::Threshold, &t.text)));
     checks
@@ -60,63 +60,70 @@ pub fn check_with_default_name(kind: CheckKind) -> Check {
     Check::new(kind, name)
 }
 
-fn applicable_correctness_kinds(plan: &Plan) -> impl Iterator<Item = CheckKind> {
+fn applicable_correctness_kinds(plan: &Plan) -> Vec<CheckKind> {
     let protocol = &plan.cluster.protocol;
-    let mix: Vec<&Operation> = plan.operations_in_mix().collect();
-    let stores = |pool| plan.stores_in_pool(pool);
-    let reads = |pool| mix.iter().any(|op| op.read_key_pool() == Some(pool));
-    let pools: Vec<KeyPool> = protocol.key_pools().collect();
-    let has_read = |pool| {
-        protocol
-            .read_back_operation_index(pool)
-            .or_else(|| protocol.any_key_reads(pool).next())
-            .is_some()
-    };
-    let is_read_back = pools.iter().any(|pool| stores(*pool) && has_read(*pool));
-    let increments =
-        mix.iter().any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter);
-    let has_fresh_reads =
-        protocol.supports_leader_discovery() || mix.iter().any(|op| op.linearizable);
-    let has_unique_values = plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES;
-    let publishes = mix.iter().any(|op| op.kind == OperationKind::Publish);
-    let exercised = [
-        (CheckKind::ReadsReturnValues, mix.iter().any(|op| op.kind == OperationKind::Read)),
+    let sends = |kind: OperationKind| plan.operations_in_mix().any(|op| op.kind == kind);
+    let can_read_counters = protocol.read_back_operation_index(KeyPool::Values).is_some();
+    let candidates = [
+        (CheckKind::ReadsReturnValues, sends(OperationKind::Read)),
         // Without a read, the result must say that lost writes would not be noticed.
-        (CheckKind::WritesKept, pools.iter().any(|pool| stores(*pool))),
-        (
-            CheckKind::NodesAgree,
-            plan.cluster.nodes.len() > 1
-                && if protocol.supports_leader_discovery() {
-                    pools.iter().any(|pool| {
-                        (stores(*pool) || increments && *pool == KeyPool::Values)
-                            && protocol.local_read_index(*pool).is_some()
-                    })
-                } else {
-                    is_read_back
-                },
-        ),
-        (CheckKind::ValuesMatch, is_read_back),
-        (CheckKind::ReadsAreFresh, pools.iter().any(|pool| stores(*pool) && reads(*pool))),
-        (
-            CheckKind::Counters,
-            increments && protocol.read_back_operation_index(KeyPool::Values).is_some(),
-        ),
-        (
-            CheckKind::Linearizable,
-            stores(KeyPool::Values)
-                && reads(KeyPool::Values)
-                && has_fresh_reads
-                && has_unique_values,
-        ),
-        (CheckKind::EventsDelivered, publishes && plan.subscribers > 0),
+        (CheckKind::WritesKept, protocol.key_pools().any(|pool| plan.stores_in_pool(pool))),
+        (CheckKind::NodesAgree, can_compare_nodes(plan)),
+        (CheckKind::ValuesMatch, can_read_back(plan)),
+        (CheckKind::ReadsAreFresh, protocol.key_pools().any(|pool| stores_and_reads(plan, pool))),
+        (CheckKind::Counters, increments_counters(plan) && can_read_counters),
+        (CheckKind::Linearizable, can_check_linearizability(plan)),
+        (CheckKind::EventsDelivered, sends(OperationKind::Publish) && plan.subscribers > 0),
     ];
     let mut kinds: Vec<CheckKind> =
-        exercised.into_iter().filter(|(_, is_on)| *is_on).map(|(kind, _)| kind).collect();
+        candidates.into_iter().filter(|(_, applies)| *applies).map(|(kind, _)| kind).collect();
     // If `verify` can compare nothing with what was written, the result must say so.
     if kinds.iter().all(|kind| *kind == CheckKind::ReadsReturnValues) {
         kinds.push(CheckKind::WritesKept);
     }
-    kinds.into_iter()
+    kinds
+}
+
+fn stores_and_reads(plan: &Plan, pool: KeyPool) -> bool {
+    plan.stores_in_pool(pool) && plan.operations_in_mix().any(|op| op.read_key_pool() == Some(pool))
+}
+
+fn increments_counters(plan: &Plan) -> bool {
+    plan.operations_in_mix()
+        .any(|op| op.kind == OperationKind::Write && op.key == KeySelection::Counter)
+}
+
+/// Whether the protocol has a read for some of the stored keys, even one outside the mix.
+fn can_read_back(plan: &Plan) -> bool {
+    let protocol = &plan.cluster.protocol;
+    let has_read = |pool: KeyPool| {
+        protocol.read_back_operation_index(pool).is_some()
+            || protocol.any_key_reads(pool).next().is_some()
+    };
+    protocol.key_pools().any(|pool| plan.stores_in_pool(pool) && has_read(pool))
+}
+
+/// With a leader, only a local read shows a node's own value.
+fn can_compare_nodes(plan: &Plan) -> bool {
+    let protocol = &plan.cluster.protocol;
+    if plan.cluster.nodes.len() < 2 {
+        return false;
+    }
+    if !protocol.supports_leader_discovery() {
+        return can_read_back(plan);
+    }
+    protocol.key_pools().any(|pool| {
+        let is_written =
+            plan.stores_in_pool(pool) || pool == KeyPool::Values && increments_counters(plan);
+        is_written && protocol.local_read_index(pool).is_some()
+    })
+}
+
+fn can_check_linearizability(plan: &Plan) -> bool {
+    let has_fresh_reads = plan.cluster.protocol.supports_leader_discovery()
+        || plan.operations_in_mix().any(|op| op.linearizable);
+    let has_unique_values = plan.keys.value_bytes >= MIN_UNIQUE_VALUE_BYTES;
+    stores_and_reads(plan, KeyPool::Values) && has_fresh_reads && has_unique_values
 }
 
 /// Infers the checks of a file that lists none, because it comes from an earlier release or another

@@ -121,50 +121,39 @@ pub(super) fn evaluate_failing_operations(file: &RunFile) -> StatusAndDetail {
     });
     let (certain, rare): (Vec<_>, Vec<_>) =
         failing.partition(|(_, counts)| counts.errors() >= MIN_REQUESTS_TO_FAIL);
-    let describe = |list: &[(&String, &OutcomeCounts)]| {
-        let each = list.iter().take(MAX_LISTED_OPERATIONS).map(|(op, counts)| {
-            let error = describe_most_frequent_error(file, |name| name == *op);
-            format!(
-                "“{op}” failed in all of its {}{error}",
-                format_count_with_noun(counts.errors(), "request")
-            )
-        });
-        let more = list.len().checked_sub(MAX_LISTED_OPERATIONS).filter(|more| *more > 0);
-        each.chain(more.map(|more| format!("and {more} more"))).collect::<Vec<_>>().join("; ")
-    };
-    let has_only_conflicts = |(_, counts): &(&String, &OutcomeCounts)| {
-        counts.conflict >= MIN_REQUESTS_TO_FAIL && counts.conflict == counts.successes()
-    };
     if !certain.is_empty() {
-        (Failed, describe(&certain))
-    } else if let Some(problem) = describe_useless_operation(file) {
-        (Inconclusive, problem)
-    } else if !rare.is_empty() {
-        (
-            Inconclusive,
-            format!(
-                "{}. This check fails only after {MIN_REQUESTS_TO_FAIL} such requests",
-                describe(&rare)
-            ),
-        )
-    } else if let Some((op, counts)) = file.totals.iter().find(has_only_conflicts) {
-        (
-            Inconclusive,
-            format!(
-                "“{op}” never succeeded: {}",
-                format_count_with_noun(counts.conflict, "conflict")
-            ),
-        )
-    } else {
-        let succeeded = file.totals.values().filter(|counts| counts.successes() > 0).count();
-        (
-            Passed,
-            format!(
-                "{} had successful requests",
-                format_count_with_noun(succeeded as u64, "operation")
-            ),
-        )
+        return (Failed, describe_failing_operations(file, &certain));
     }
+    if let Some(problem) = describe_useless_operation(file) {
+        return (Inconclusive, problem);
+    }
+    if !rare.is_empty() {
+        let failures = describe_failing_operations(file, &rare);
+        let limit = format!("This check fails only after {MIN_REQUESTS_TO_FAIL} such requests");
+        return (Inconclusive, format!("{failures}. {limit}"));
+    }
+    for (op, counts) in &file.totals {
+        if counts.conflict >= MIN_REQUESTS_TO_FAIL && counts.conflict == counts.successes() {
+            let conflicts = format_count_with_noun(counts.conflict, "conflict");
+            return (Inconclusive, format!("“{op}” never succeeded: {conflicts}"));
+        }
+    }
+    let succeeded = file.totals.values().filter(|counts| counts.successes() > 0).count();
+    let operations = format_count_with_noun(succeeded as u64, "operation");
+    (Passed, format!("{operations} had successful requests"))
+}
+
+fn describe_failing_operations(file: &RunFile, failing: &[(&String, &OutcomeCounts)]) -> String {
+    let mut parts = Vec::new();
+    for (op, counts) in failing.iter().take(MAX_LISTED_OPERATIONS) {
+        let requests = format_count_with_noun(counts.errors(), "request");
+        let error = describe_most_frequent_error(file, |name| name == op.as_str());
+        parts.push(format!("“{op}” failed in all of its {requests}{error}"));
+    }
+    if failing.len() > MAX_LISTED_OPERATIONS {
+        parts.push(format!("and {} more", failing.len() - MAX_LISTED_OPERATIONS));
+    }
+    parts.join("; ")
 }
 
 /// The counts of all operations of a kind. Includes the warm-up, because `verify` covers it too.

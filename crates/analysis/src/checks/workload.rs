@@ -6,7 +6,7 @@ use fwit_run_file::workload::{
     CleanupResult, CleanupSkipReason, LoginResult, RemainingData, RemainingReason,
 };
 
-use super::StatusAndDetail;
+use super::{CheckStatus, StatusAndDetail};
 
 /// Maximum number of errors, and of kinds of remaining data, in a check's detail.
 const MAX_LISTED: usize = 5;
@@ -27,6 +27,10 @@ pub(super) fn evaluate_login(login: &LoginResult) -> StatusAndDetail {
 
 /// Data that is left behind says nothing about the cluster, so this check never fails.
 pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
+    (cleanup_status(cleanup), describe_cleanup(cleanup))
+}
+
+fn cleanup_status(cleanup: &CleanupResult) -> CheckStatus {
     let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
     let is_uncertain = has(RemainingReason::NoResponse)
         || has(RemainingReason::KeyLimit)
@@ -35,37 +39,43 @@ pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
         || has(RemainingReason::NotFound)
         || has(RemainingReason::DeleteUnconfirmed)
         || cleanup.deleted == 0 && cleanup.not_found > 0;
-    let mut parts = Vec::new();
-    let status = match cleanup.skipped {
-        Some(CleanupSkipReason::VerificationFailed) => {
-            parts.push("skipped to keep the evidence of the failed verification".into());
-            Inconclusive
-        }
-        Some(CleanupSkipReason::Interrupted) => {
-            parts.push("the run was interrupted, so the data that it created remains".into());
-            NotChecked
-        }
+    match cleanup.skipped {
+        Some(CleanupSkipReason::VerificationFailed) => Inconclusive,
+        Some(CleanupSkipReason::Interrupted) => NotChecked,
         None if has(RemainingReason::NotDeleted) || !cleanup.errors.is_empty() => NotChecked,
         None if is_uncertain => Inconclusive,
         None => Passed,
-    };
-    parts.extend(
-        (cleanup.deleted > 0)
-            .then(|| format!("{} deleted", format_count_with_noun(cleanup.deleted, "key"))),
-    );
-    parts.extend(
-        (cleanup.not_found > 0).then(|| format!("{} not found", format_integer(cleanup.not_found))),
-    );
-    let teardown = format_count_with_noun(cleanup.teardown_requests.into(), "teardown request");
-    parts.extend((cleanup.teardown_requests > 0).then(|| format!("{teardown} succeeded")));
-    parts.extend(cleanup.remaining.iter().take(MAX_LISTED).map(describe_remaining));
-    let more = cleanup.remaining.len().saturating_sub(MAX_LISTED);
-    parts.extend((more > 0).then(|| format!("data of {more} more operations remains")));
-    parts.extend(cleanup.errors.iter().take(MAX_LISTED).cloned());
-    if parts.is_empty() {
-        parts.push("there was nothing to delete".into());
     }
-    (status, parts.join("; "))
+}
+
+fn describe_cleanup(cleanup: &CleanupResult) -> String {
+    let mut parts: Vec<String> = Vec::new();
+    match cleanup.skipped {
+        Some(CleanupSkipReason::VerificationFailed) => {
+            parts.push("skipped to keep the evidence of the failed verification".into());
+        }
+        Some(CleanupSkipReason::Interrupted) => {
+            parts.push("the run was interrupted, so the data that it created remains".into());
+        }
+        None => {}
+    }
+    if cleanup.deleted > 0 {
+        parts.push(format!("{} deleted", format_count_with_noun(cleanup.deleted, "key")));
+    }
+    if cleanup.not_found > 0 {
+        parts.push(format!("{} not found", format_integer(cleanup.not_found)));
+    }
+    if cleanup.teardown_requests > 0 {
+        let requests = format_count_with_noun(cleanup.teardown_requests.into(), "teardown request");
+        parts.push(format!("{requests} succeeded"));
+    }
+    parts.extend(cleanup.remaining.iter().take(MAX_LISTED).map(describe_remaining));
+    if cleanup.remaining.len() > MAX_LISTED {
+        let more = cleanup.remaining.len() - MAX_LISTED;
+        parts.push(format!("data of {more} more operations remains"));
+    }
+    parts.extend(cleanup.errors.iter().take(MAX_LISTED).cloned());
+    if parts.is_empty() { "there was nothing to delete".into() } else { parts.join("; ") }
 }
 
 fn describe_remaining(remaining: &RemainingData) -> String {

@@ -1,7 +1,5 @@
 //! Computes the view of an experiment from its file.
 
-use std::collections::BTreeMap;
-
 use fwit_run_file::RunFileError;
 use fwit_stats::drift::mann_kendall_test;
 use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
@@ -11,7 +9,7 @@ use super::caveats::exclusion_reason;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
 use super::merge::merge_periods;
-use super::metrics::{LatencyDistribution, OperationGroup, primary_metrics};
+use super::metrics::{LatencyDistribution, OperationGroup, PeriodMetricSelector, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
 use crate::judgement::Conclusion;
@@ -41,41 +39,14 @@ pub(super) fn analyze_among_others(
     let mut caveats = super::caveats::list_caveats(file, &compared);
     let notes = caveats.lines();
     caveats.extend(compared.caveats.clone());
-    let mut variants = Vec::with_capacity(file.variants.len());
+    let mut variants = Vec::new();
     let mut curves = Vec::new();
-    for (i, variant) in file.variants.iter().enumerate() {
-        let periods: Vec<&PeriodRecord> =
-            compared.pairs.iter().filter_map(|p| file.periods.get(*p.get(i)?)).collect();
-        let run = merge_periods(&periods, &variant.name);
-        curves.extend(variant_percentile_curves(i, &compared));
-        variants.push(VariantView {
-            name: variant.name.clone(),
-            changes: variant
-                .changes
-                .iter()
-                .map(|(path, value)| {
-                    let json = fwit_plan::json::to_compact_string(value);
-                    (path.clone(), fwit_plan::secret::redact_setting(path, &json))
-                })
-                .collect(),
-            run: run.as_ref().map(summary::build_run_view),
-        });
+    for index in 0..file.variants.len() {
+        variants.push(build_variant_view(file, &compared, index));
+        curves.extend(variant_percentile_curves(index, &compared));
     }
-    let metrics = primary_metrics();
-    let text =
-        |map: &BTreeMap<String, String>| map.iter().map(|(k, v)| (k.clone(), v.clone())).collect();
-    let periods =
-        file.periods.iter().zip(&compared.period_metrics).map(|(p, measured)| PeriodView {
-            pair: p.pair,
-            attempt: p.attempt,
-            variant: p.variant,
-            started_s: p.started_s,
-            values: metrics.iter().map(|w| w.value_in_period(measured)).collect(),
-            excluded: exclusion_reason(file, &compared, p),
-            leader: p.leader[1].clone(),
-            error_share: measured.error_share,
-            run_id: p.run.id.clone(),
-        });
+    let describe_metric =
+        |metric: &PeriodMetricSelector| (metric.to_metric(&file.margins).name, metric.unit());
     let mut view = ExperimentView {
         checks: Vec::new(),
         is_benchmark: file.benchmark.is_some(),
@@ -92,14 +63,14 @@ pub(super) fn analyze_among_others(
         extendable: file.design.extendable,
         period_s: file.design.period_s,
         settle_s: file.design.settle_s,
-        metrics: metrics.iter().map(|w| (w.to_metric(&file.margins).name, w.unit())).collect(),
-        periods: periods.collect(),
+        metrics: primary_metrics().iter().map(describe_metric).collect(),
+        periods: build_period_views(file, &compared),
         drift: detect_drift_in_first_variant(file, &compared),
         headline: describe_experiment(file, &compared),
         caveats,
         notes,
-        environment: text(&file.environment),
-        calibration: text(&file.calibration),
+        environment: Vec::from_iter(file.environment.clone()),
+        calibration: Vec::from_iter(file.calibration.clone()),
         plan: file.base.clone(),
         comparisons: compared.comparisons,
         variants,
@@ -111,6 +82,46 @@ pub(super) fn analyze_among_others(
     };
     view.checks = super::checks::evaluate_experiment_checks(file, &view, checks);
     Ok(view)
+}
+
+fn build_variant_view(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+    index: usize,
+) -> VariantView {
+    let variant = &file.variants[index];
+    let periods: Vec<&PeriodRecord> =
+        compared.pairs.iter().filter_map(|pair| file.periods.get(*pair.get(index)?)).collect();
+    let mut changes = Vec::new();
+    for (path, value) in &variant.changes {
+        let json = fwit_plan::json::to_compact_string(value);
+        changes.push((path.clone(), fwit_plan::secret::redact_setting(path, &json)));
+    }
+    VariantView {
+        name: variant.name.clone(),
+        changes,
+        run: merge_periods(&periods, &variant.name).as_ref().map(summary::build_run_view),
+    }
+}
+
+fn build_period_views(file: &ExperimentFile, compared: &VariantComparisons) -> Vec<PeriodView> {
+    let metrics = primary_metrics();
+    let mut views = Vec::new();
+    for (period, measured) in file.periods.iter().zip(&compared.period_metrics) {
+        let [_, leader_at_end] = &period.leader;
+        views.push(PeriodView {
+            pair: period.pair,
+            attempt: period.attempt,
+            variant: period.variant,
+            started_s: period.started_s,
+            values: metrics.iter().map(|metric| metric.value_in_period(measured)).collect(),
+            excluded: exclusion_reason(file, compared, period),
+            leader: leader_at_end.clone(),
+            error_share: measured.error_share,
+            run_id: period.run.id.clone(),
+        });
+    }
+    views
 }
 
 fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> Headline {
@@ -142,7 +153,7 @@ fn detect_drift_in_first_variant(
     let span = start_times_s.last().copied().unwrap_or_default()
         - start_times_s.first().copied().unwrap_or_default();
     let minutes = span / start_times_s.len().saturating_sub(1).max(1) as f64 / 60.0;
-    let drift_view = |metric: super::metrics::PeriodMetricSelector| {
+    let drift_view = |metric: PeriodMetricSelector| {
         let values: Option<Vec<f64>> = period_indexes
             .iter()
             .map(|i| metric.value_in_period(compared.period_metrics.get(*i)?))

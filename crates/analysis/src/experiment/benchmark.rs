@@ -12,7 +12,7 @@ use super::evidence::{build_evidence, choose_all};
 use super::format::{BenchmarkMetric, BenchmarkMetricKind, BenchmarkPeriod, BenchmarkResults};
 use super::format::{ExperimentFile, PeriodCounts};
 use super::metric_text::VariantNames;
-use super::outlier_detection::median_and_outliers;
+use super::outlier_detection::OutlierLimit;
 use super::paired::{PairTests, PairedValues};
 use super::view::{ExperimentView, MetricUnit, PeriodView, VariantComparison};
 use crate::checks::CheckStatus::{Failed, NotChecked, Passed};
@@ -26,6 +26,8 @@ use crate::run::view::Measure;
 
 /// Maximum number of metrics per period. Each additional one makes a difference harder to prove.
 pub const MAX_BENCHMARK_METRICS: usize = 256;
+/// Sums and squares of smaller values stay finite.
+const MAX_VALUE: f64 = 1e100;
 
 /// Fills in the view of an experiment that has no runs. Returns the checks of its periods and
 /// metrics.
@@ -35,23 +37,9 @@ pub(super) fn fill_benchmark_view(
     p_among_experiments: f64,
     view: &mut ExperimentView,
 ) -> Result<Vec<Check>, RunFileError> {
-    let invalid = |message: &str| RunFileError::Corrupt {
-        location: "benchmark".into(),
-        message: message.into(),
-    };
-    let [a, b] = file.variants.as_slice() else { return Err(invalid("it needs two variants")) };
-    if benchmark.metrics.len() > MAX_BENCHMARK_METRICS
-        || benchmark.periods.len() > 2 * file.design.pairs as usize
-    {
-        return Err(invalid("it has too many numbers or periods"));
-    }
-    if benchmark.periods.iter().any(|p| p.pair >= file.design.pairs || p.variant > 1) {
-        return Err(invalid("a period is of an unknown pair or variant"));
-    }
-    let mut values = benchmark.periods.iter().flat_map(|p| p.values.iter().flatten());
-    if values.any(|value| !(0.0..1e100).contains(value)) {
-        return Err(invalid("a value is negative or too large"));
-    }
+    let variants = validate_benchmark(file, benchmark).map_err(|message| {
+        RunFileError::Corrupt { location: "benchmark".into(), message: message.into() }
+    })?;
     let pairs = benchmark.complete_pairs(file.design.pairs);
     let order = |pair: &Sides<&BenchmarkPeriod>| {
         if pair.baseline.started_s < pair.candidate.started_s {
@@ -63,30 +51,55 @@ pub(super) fn fill_benchmark_view(
     let tests = PairTests {
         permutations: RandomizationTest::new(&Vec::from_iter(pairs.iter().map(order)), file.seed),
         design: inference_design_for(file),
-        variants: VariantNames { a: &a.name, b: &b.name },
+        variants,
         p_among_experiments,
     };
     let checks = compare_benchmark_variants(file, benchmark, &tests, view)
         .map_err(|error| stats_error_to_file_error(&error))?;
     view.pairs_used = pairs.len() as u32;
     view.metrics = benchmark.metrics.iter().map(|n| (n.name.clone(), n.unit)).collect();
-    let period = |p: &BenchmarkPeriod| {
-        let is_alone = pairs.iter().all(|periods| periods.baseline.pair != p.pair);
-        PeriodView {
-            pair: p.pair,
-            attempt: 1,
-            variant: p.variant,
-            started_s: p.started_s,
-            values: p.values.clone(),
-            excluded: p
-                .failure
-                .clone()
-                .or_else(|| is_alone.then(|| "its pair is incomplete".into())),
-            ..PeriodView::default()
-        }
-    };
-    view.periods = benchmark.periods.iter().map(period).collect();
+    view.periods =
+        benchmark.periods.iter().map(|period| build_period_view(period, &pairs)).collect();
     Ok(checks)
+}
+
+/// Returns the names of the two variants, or what is wrong with the file.
+fn validate_benchmark<'a>(
+    file: &'a ExperimentFile,
+    benchmark: &BenchmarkResults,
+) -> Result<VariantNames<'a>, &'static str> {
+    let [a, b] = file.variants.as_slice() else { return Err("it needs two variants") };
+    if benchmark.metrics.len() > MAX_BENCHMARK_METRICS
+        || benchmark.periods.len() > 2 * file.design.pairs as usize
+    {
+        return Err("it has too many numbers or periods");
+    }
+    if benchmark.periods.iter().any(|p| p.pair >= file.design.pairs || p.variant > 1) {
+        return Err("a period is of an unknown pair or variant");
+    }
+    let mut values = benchmark.periods.iter().flat_map(|p| p.values.iter().flatten());
+    if values.any(|value| !(0.0..MAX_VALUE).contains(value)) {
+        return Err("a value is negative or too large");
+    }
+    Ok(VariantNames { a: &a.name, b: &b.name })
+}
+
+fn build_period_view(period: &BenchmarkPeriod, pairs: &[Sides<&BenchmarkPeriod>]) -> PeriodView {
+    let is_paired = pairs.iter().any(|pair| pair.baseline.pair == period.pair);
+    let excluded = match &period.failure {
+        Some(failure) => Some(failure.clone()),
+        None if is_paired => None,
+        None => Some("its pair is incomplete".into()),
+    };
+    PeriodView {
+        pair: period.pair,
+        attempt: 1,
+        variant: period.variant,
+        started_s: period.started_s,
+        values: period.values.clone(),
+        excluded,
+        ..PeriodView::default()
+    }
 }
 
 impl BenchmarkMetric {
@@ -111,19 +124,24 @@ impl BenchmarkMetric {
 
 /// A line for the first variant that has periods much worse than its others.
 fn describe_outliers(paired: &PairedValues, names: Sides<&str>) -> Option<String> {
+    // A value of zero has no logarithm.
+    if paired.scale().is_some() {
+        return None;
+    }
     let sign = if paired.metric.is_higher_better() { -1.0 } else { 1.0 };
-    let mut variants = paired.values.iter().zip(names).filter(|_| paired.scale().is_none());
-    variants.find_map(|(values, name)| {
-        let badness: Vec<_> = values.iter().map(|v| sign * libm::log(*v)).enumerate().collect();
-        let count = median_and_outliers(&badness).1.len();
-        let all = values.len();
-        let number = &paired.metric.name;
-        (count > 0).then(|| {
-            format!(
+    for (values, name) in paired.values.iter().zip(names) {
+        let badness = Vec::from_iter(values.iter().map(|value| sign * libm::log(*value)));
+        let limit = OutlierLimit::of(&badness);
+        let count = badness.iter().filter(|value| limit.is_exceeded_by(**value)).count();
+        if count > 0 {
+            let all = values.len();
+            let number = &paired.metric.name;
+            return Some(format!(
                 "In {count} of {all} periods of {name}, {number} was much worse than in its others."
-            )
-        })
-    })
+            ));
+        }
+    }
+    None
 }
 
 /// Each side has one entry for each pair.
@@ -187,14 +205,79 @@ fn metrics_vary_check(family: &[PairedValues]) -> Check {
 fn describe_assumed_directions(metrics: &[BenchmarkMetric]) -> Option<String> {
     const MAX_NAMED: usize = 3;
     let assumed = Vec::from_iter(metrics.iter().filter(|metric| metric.direction_assumed));
-    let mut names = Vec::from_iter(assumed.iter().take(MAX_NAMED).map(|metric| {
-        format!("a {} “{}”", if metric.higher_is_better { "higher" } else { "lower" }, metric.name)
-    }));
-    names
-        .extend((assumed.len() > MAX_NAMED).then(|| format!("{} more", assumed.len() - MAX_NAMED)));
-    (!names.is_empty()).then(|| {
-        format!("Assumed to be better: {}. --better sets the direction.", names.join(", "))
-    })
+    if assumed.is_empty() {
+        return None;
+    }
+    let mut names = Vec::new();
+    for metric in assumed.iter().take(MAX_NAMED) {
+        let direction = if metric.higher_is_better { "higher" } else { "lower" };
+        names.push(format!("a {direction} “{}”", metric.name));
+    }
+    if assumed.len() > MAX_NAMED {
+        names.push(format!("{} more", assumed.len() - MAX_NAMED));
+    }
+    Some(format!("Assumed to be better: {}. --better sets the direction.", names.join(", ")))
+}
+
+/// A benchmark's metrics, by whether they can be compared.
+#[derive(Default)]
+struct CollectedMetrics {
+    /// Those that all included periods have.
+    family: Vec<PairedValues>,
+    /// The quoted names of those that some periods lack.
+    incomplete: Vec<String>,
+    /// For those outside the family that most of A's periods have.
+    checks: Vec<Check>,
+}
+
+fn collect_metrics(
+    metrics: &[BenchmarkMetric],
+    pairs: &[Sides<&BenchmarkPeriod>],
+    tests: &PairTests,
+) -> CollectedMetrics {
+    let mut collected = CollectedMetrics::default();
+    if pairs.is_empty() {
+        return collected;
+    }
+    for (index, metric) in metrics.iter().enumerate() {
+        let name = &metric.name;
+        let values = values_of_metric(pairs, index, metric);
+        let check = tests.new_check(name);
+        if is_missing_only_in_b(metric, &values) {
+            let detail =
+                format!("“{name}” is absent or zero in every period of {}", tests.variants.b);
+            collected.checks.push(check.with_result(Failed, detail));
+            continue;
+        }
+        let is_usual = 2 * values.baseline.iter().flatten().count() > pairs.len();
+        let complete = values.map(|values| values.into_iter().collect::<Option<Vec<f64>>>());
+        if let Some(values) = complete.transpose() {
+            collected.family.push(metric.to_paired_values(values));
+            continue;
+        }
+        collected.incomplete.push(format!("“{name}”"));
+        if is_usual {
+            collected.checks.push(check.with_result(NotChecked, "some periods lack it"));
+        }
+    }
+    collected
+}
+
+fn list_metric_caveats(
+    metrics: &[BenchmarkMetric],
+    collected: &CollectedMetrics,
+    names: Sides<&str>,
+) -> Caveats {
+    let mut caveats = Caveats::default();
+    caveats.add(Cause::AssumedDirection, describe_assumed_directions(metrics));
+    let outliers = collected.family.iter().find_map(|paired| describe_outliers(paired, names));
+    caveats.add(Cause::Outliers, outliers);
+    if !collected.incomplete.is_empty() {
+        let incomplete = collected.incomplete.join(", ");
+        let line = format!("Not compared, because some periods lack it: {incomplete}.");
+        caveats.add(Cause::MissingValues, line);
+    }
+    caveats
 }
 
 /// Sets the view's comparison, headline and caveats, and returns the checks.
@@ -207,49 +290,25 @@ fn compare_benchmark_variants(
     let pairs = benchmark.complete_pairs(file.design.pairs);
     let names = Sides::new(tests.variants.a, tests.variants.b);
     let excluded = Sides::new(0, 1).map(|variant| benchmark.count_periods(variant));
-    let mut checks = vec![only_b_fails_check(tests, excluded)];
-    let mut caveats = Caveats::default();
-    caveats.add(Cause::AssumedDirection, describe_assumed_directions(&benchmark.metrics));
+    let failed_periods = only_b_fails_check(tests, excluded);
+    let collected = collect_metrics(&benchmark.metrics, &pairs, tests);
+    let mut caveats = list_metric_caveats(&benchmark.metrics, &collected, names);
     if excluded.iter().any(|periods| periods.excluded > 0) {
-        caveats.add(
-            Cause::ExcludedPeriods,
-            format!("{}. Their pairs are excluded.", checks[0].detail),
-        );
+        let line = format!("{}. Their pairs are excluded.", failed_periods.detail);
+        caveats.add(Cause::ExcludedPeriods, line);
     }
-    let mut family = Vec::new();
-    let mut incomplete = Vec::new();
-    for (i, number) in benchmark.metrics.iter().enumerate().filter(|_| !pairs.is_empty()) {
-        let values = values_of_metric(&pairs, i, number);
-        let check = tests.new_check(&number.name);
-        if is_missing_only_in_b(number, &values) {
-            let detail = format!(
-                "“{}” is absent or zero in every period of {}",
-                number.name, names.candidate
-            );
-            checks.push(check.with_result(Failed, detail));
-            continue;
-        }
-        let is_usual = 2 * values.baseline.iter().flatten().count() > pairs.len();
-        let Some(values) = values.map(|values| values.into_iter().collect()).transpose() else {
-            incomplete.push(format!("“{}”", number.name));
-            checks.extend(is_usual.then(|| check.with_result(NotChecked, "some periods lack it")));
-            continue;
-        };
-        let paired = number.to_paired_values(values);
-        caveats.add(Cause::Outliers, describe_outliers(&paired, names));
-        family.push(paired);
-    }
-    if !incomplete.is_empty() {
-        let line =
-            format!("Not compared, because some periods lack it: {}.", incomplete.join(", "));
-        caveats.add(Cause::MissingValues, line);
-    }
-    let failure = checks.iter().find(|check| check.status == Failed).map(|c| c.detail.clone());
-    let numbers = (!pairs.is_empty() && failure.is_none()).then(|| metrics_vary_check(&family));
-    let is_useless = numbers.as_ref().is_some_and(Check::is_failed_or_unchecked);
-    checks.extend(numbers);
 
-    let mut tested = tests.test_family(family)?;
+    let mut checks = vec![failed_periods];
+    checks.extend(collected.checks);
+    let failure = checks.iter().find(|check| check.status == Failed).map(|c| c.detail.clone());
+    let mut is_useless = false;
+    if !pairs.is_empty() && failure.is_none() {
+        let variation = metrics_vary_check(&collected.family);
+        is_useless = variation.is_failed_or_unchecked();
+        checks.push(variation);
+    }
+
+    let mut tested = tests.test_family(collected.family)?;
     let builder = EvidenceBuilder::new([], [], Measure::Cluster);
     let judgement =
         judge(build_evidence(&builder, &choose_all(&tested), &mut tested), Policy::Gate);
@@ -257,9 +316,10 @@ fn compare_benchmark_variants(
     for (metric, judged) in tested.iter().zip(&judgement.metrics) {
         let reported = tests.report(metric, judged.verdict);
         let check = tests.check(&reported, judged.verdict, view.min_pairs);
-        checks.push(match is_useless {
-            true => check.with_result(NotChecked, "the numbers can't show a difference"),
-            false => check,
+        checks.push(if is_useless {
+            check.with_result(NotChecked, "the numbers can't show a difference")
+        } else {
+            check
         });
         primaries.push(reported);
     }

@@ -4,10 +4,8 @@ use fwit_run_file::count_format::{format_count_with_noun, format_integer, format
 use fwit_stats::randomization::MIN_PAIRS_PER_ORDER;
 
 use super::compare::VariantComparisons;
-use super::format::VariantSpec;
 use super::format::{ExperimentFile, PeriodRecord};
-use super::metrics::primary_metrics;
-use super::metrics::{PeriodMetricSelector, count_successes_and_errors};
+use super::metrics::{EndedRequests, OperationGroup, PeriodMetricSelector, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::outlier_detection::{carryover_effect_note, outlier_period_note};
 use crate::judgement::caveat::{Cause, Caveats};
@@ -119,17 +117,20 @@ fn periods_of(file: &ExperimentFile, variant: usize) -> impl Iterator<Item = &Pe
 }
 
 fn describe_errors(file: &ExperimentFile) -> Option<String> {
-    let shares = file.variants.iter().enumerate().filter_map(|(index, variant)| {
-        let (mut failed, mut all) = (0.0, 0.0);
-        for [successes, errors] in
-            periods_of(file, index).map(|p| count_successes_and_errors(&p.run))
-        {
-            failed += errors as f64;
-            all += successes as f64 + errors as f64;
+    let mut shares = Vec::new();
+    for (index, variant) in file.variants.iter().enumerate() {
+        let mut failed = 0.0;
+        let mut all = 0.0;
+        for period in periods_of(file, index) {
+            let ended = EndedRequests::count(&period.run, OperationGroup::All);
+            failed += ended.errors as f64;
+            all += ended.successes as f64 + ended.errors as f64;
         }
-        (failed > 0.0).then(|| format!("{} with {}", format_percent(failed / all), variant.name))
-    });
-    Some(format!("Requests failed: {}.", join_if_any(shares, ", ")?))
+        if failed > 0.0 {
+            shares.push(format!("{} with {}", format_percent(failed / all), variant.name));
+        }
+    }
+    (!shares.is_empty()).then(|| format!("Requests failed: {}.", shares.join(", ")))
 }
 
 fn describe_leader_changes(file: &ExperimentFile) -> Option<String> {
@@ -148,17 +149,24 @@ fn describe_leader_changes(file: &ExperimentFile) -> Option<String> {
 
 /// A note on the delivered and lost events of each variant, if any was lost.
 fn event_delivery_note(file: &ExperimentFile) -> Option<String> {
-    let of_variant = |(index, variant): (usize, &VariantSpec)| {
-        let events = periods_of(file, index).map(|p| &p.run.subscribers);
-        let counts = events.filter(|e| e.published > 0 && !e.list.is_empty());
-        let (delivered, lost) = counts
-            .map(|events| (events.total_delivered(), events.total_lost()))
-            .reduce(|a, b| (a.0.saturating_add(b.0), a.1.saturating_add(b.1)))?;
-        let delivered = format_integer(delivered);
-        let lost = format_integer(lost);
-        Some(format!("{delivered} delivered and {lost} lost with {}", variant.name))
-    };
-    let parts: Vec<String> = file.variants.iter().enumerate().filter_map(of_variant).collect();
+    let mut parts = Vec::new();
+    for (index, variant) in file.variants.iter().enumerate() {
+        let all = periods_of(file, index).map(|period| &period.run.subscribers);
+        let active =
+            Vec::from_iter(all.filter(|events| events.published > 0 && !events.list.is_empty()));
+        if active.is_empty() {
+            continue;
+        }
+        let delivered =
+            active.iter().map(|events| events.total_delivered()).fold(0, u64::saturating_add);
+        let lost = active.iter().map(|events| events.total_lost()).fold(0, u64::saturating_add);
+        parts.push(format!(
+            "{} delivered and {} lost with {}",
+            format_integer(delivered),
+            format_integer(lost),
+            variant.name
+        ));
+    }
     let is_lost = file.periods.iter().any(|period| period.run.subscribers.total_lost() > 0);
     (is_lost && !parts.is_empty()).then(|| format!("Events: {}.", parts.join("; ")))
 }

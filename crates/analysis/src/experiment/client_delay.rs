@@ -3,10 +3,13 @@
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
 
-use super::metrics::{PeriodMetrics, median};
+use super::metrics::{ClientDelay, PeriodMetrics, median};
 
-/// Delays below these (mean, p99) are not reported, µs.
-const MIN_REPORTED_DELAY_US: [f64; 2] = [5_000.0, 10_000.0];
+/// A delay is reported if its mean or its p99 exceeds this, µs.
+const MIN_REPORTED_MEAN_US: f64 = 5_000.0;
+const MIN_REPORTED_P99_US: f64 = 10_000.0;
+/// The delays of two variants are reported separately if they differ by more than this factor.
+const MAX_SIMILAR_RATIO: f64 = 1.5;
 
 /// A warning that the load generator was overloaded, if the delay is large enough to report.
 /// `periods` contains the periods of each variant.
@@ -14,28 +17,29 @@ pub(super) fn generator_overload_warning(
     names: Sides<&str>,
     periods: Sides<&[&PeriodMetrics]>,
 ) -> Option<String> {
-    let delay_of = |periods: &[&PeriodMetrics], index: usize| {
-        median(periods.iter().map(|period| period.client_delay_us[index]).collect())
+    let delays = periods.map(median_delay);
+    let is_large = |delay: &ClientDelay| {
+        delay.mean_us > MIN_REPORTED_MEAN_US || delay.p99_us > MIN_REPORTED_P99_US
     };
-    let Sides { baseline: a, candidate: b } =
-        periods.map(|periods| [0, 1].map(|index| delay_of(periods, index)));
-    let reported =
-        |delay: &[f64; 2]| delay.iter().zip(MIN_REPORTED_DELAY_US).any(|(us, from)| *us > from);
-    if !reported(&a) && !reported(&b) {
+    if !delays.iter().any(is_large) {
         return None;
     }
-    let p99 = |delay: [f64; 2]| Micros(delay[1] as u64);
-    let differ = a[1].max(b[1]) > 1.5 * a[1].min(b[1]);
-    let times = if differ {
-        format!(
-            "{} too long with “{}” and {} with “{}”",
-            p99(a),
-            names.baseline,
-            p99(b),
-            names.candidate
-        )
+
+    let p99 = delays.map(|delay| delay.p99_us);
+    let longer_us = p99.baseline.max(p99.candidate);
+    let shorter_us = p99.baseline.min(p99.candidate);
+    let times = if longer_us > MAX_SIMILAR_RATIO * shorter_us {
+        let Sides { baseline: a, candidate: b } = p99.map(|us| Micros(us as u64));
+        format!("{a} too long with “{}” and {b} with “{}”", names.baseline, names.candidate)
     } else {
-        format!("{} too long in both", p99([a[0].max(b[0]), a[1].max(b[1])]))
+        format!("{} too long in both", Micros(longer_us as u64))
     };
     Some(format!("The load generator was busy: times are up to {times}."))
+}
+
+fn median_delay(periods: &[&PeriodMetrics]) -> ClientDelay {
+    ClientDelay {
+        mean_us: median(periods.iter().map(|period| period.client_delay.mean_us).collect()),
+        p99_us: median(periods.iter().map(|period| period.client_delay.p99_us).collect()),
+    }
 }

@@ -1,34 +1,33 @@
 //! Compares the variants pair by pair: estimates, intervals, tests, verdicts, the A-A control and
 //! the shift function.
 
+mod control;
+mod shift;
+
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_quantities::sides::Sides;
 use fwit_run_file::RunFileError;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::traffic_notes::describe_redirects;
-use fwit_stats::design::{PairOrder, aa_control_pairs};
+use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::InferenceDesign;
-use fwit_stats::paired::LogRatioInterval;
 use fwit_stats::randomization::RandomizationTest;
-use fwit_stats::shift::log_ratios_by_percentile;
 
-use super::evidence::{PairEstimator, TestedEvidence, paired_values, report_without_gate};
-use super::format::{ExperimentFile, PeriodCounts};
+use super::evidence::{PairEstimator, TestedEvidence};
+use super::format::{ExperimentFile, PeriodCounts, PeriodRecord};
 use super::metric_text::VariantNames;
-use super::metrics::{
-    OperationGroup, PeriodMetrics, exploratory_metrics, extract_period_metrics, primary_metrics,
-};
+use super::metrics::{PeriodMetrics, exploratory_metrics, extract_period_metrics};
 use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
-use super::paired::PairTests;
+use super::paired::{PairTests, TestedMetric};
 use super::pooled_tails::VariantPeriods;
-use super::view::{MetricComparison, VariantComparison, VariantPercentileRatio};
+use super::view::{MetricComparison, VariantComparison};
 use super::{client_delay, responses};
 use crate::checks::Check;
 use crate::judgement::caveat::{Cause, Caveats};
 use crate::judgement::sentence::describe_conclusion;
 use crate::judgement::{
-    Basis, Conclusion, EvidenceBuilder, JudgedMetric, Judgement, Outcome, Policy, Role, judge,
+    Basis, Conclusion, JudgedMetric, Judgement, Outcome, Policy, Role, Verdict, judge,
 };
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
@@ -116,33 +115,20 @@ impl VariantComparisons {
         variant: usize,
         analysis: Analysis,
     ) -> Result<(), StatsError> {
-        let names = Sides::new(0, variant).map(|variant| file.variants[variant].name.as_str());
-        let design = inference_design_for(file);
-        let tests = PairTests {
-            permutations: RandomizationTest::new(&self.pair_orders(file, variant), file.seed),
-            design: InferenceDesign {
-                is_sequential: design.is_sequential || analysis == Analysis::Interim,
-                ..design
-            },
-            variants: VariantNames { a: names.baseline, b: names.candidate },
-            p_among_experiments: match analysis {
-                Analysis::Interim => 0.0,
-                Analysis::Final { p_among_experiments } => p_among_experiments,
-            },
-        };
-        let records = Sides::new(0, variant).map(|variant| {
-            Vec::from_iter(self.pairs.iter().map(|pair| &file.periods[pair[variant]]))
-        });
-        let runs = records
-            .as_ref()
-            .map(|records| Vec::from_iter(records.iter().map(|record| &record.run)));
+        let indexes = Sides::new(0, variant);
+        let names = indexes.map(|index| file.variants[index].name.as_str());
+        let records = indexes.map(|index| self.included_periods(file, index));
+        let runs =
+            records.as_ref().map(|side| Vec::from_iter(side.iter().map(|record| &record.run)));
         let runs = runs.as_ref().map(Vec::as_slice);
-        let measured = Sides::new(0, variant).map(|variant| self.included_period_metrics(variant));
+        let measured = indexes.map(|index| self.included_period_metrics(index));
         let periods = measured.as_ref().map(Vec::as_slice);
         let variants = records
             .as_ref()
             .zip(periods)
             .map(|(records, metrics)| VariantPeriods { records, metrics });
+
+        let tests = self.pair_tests(file, variant, analysis);
         let estimator =
             PairEstimator::new(file, variants, compared_measure(self.has_different_clocks));
         let TestedEvidence { evidence, tested } = match analysis {
@@ -150,22 +136,14 @@ impl VariantComparisons {
             Analysis::Final { .. } => estimator.complete_evidence(&tests)?,
         };
         let judgement = judge(evidence, Policy::Gate);
-        let conclusion = Conclusion::new(&[&judgement]);
-        let mut reported = Vec::new();
-        let mut unlisted_tails = Vec::new();
-        for (tested, judged) in tested.iter().zip(&judgement.metrics) {
-            if is_listed(judged, conclusion) {
-                reported.push((tests.report(tested, judged.verdict), judged.verdict));
-            } else if matches!(judged.estimate.basis, Basis::PooledPairs { .. }) {
-                unlisted_tails.push(tests.report(tested, judged.verdict));
-            }
-        }
-        reported.extend(responses::report_main_shift(&tests, &judgement, runs)?);
+
+        let MetricReports { mut listed, mut unlisted_tails } =
+            report_metrics(&tests, &tested, &judgement);
+        listed.extend(responses::report_main_shift(&tests, &judgement, runs)?);
         let min_pairs = min_pairs_for_significance(file.variants.len());
         let checks = Vec::from_iter(
-            reported.iter().map(|(metric, verdict)| tests.check(metric, *verdict, min_pairs)),
+            listed.iter().map(|(metric, verdict)| tests.check(metric, *verdict, min_pairs)),
         );
-
         let warnings = list_warnings(names, runs, periods);
         let mut comparison = VariantComparison {
             a: names.baseline.into(),
@@ -174,8 +152,8 @@ impl VariantComparisons {
             headline: describe_comparison(file, self.pairs.len(), &judgement, names),
             warnings: warnings.lines(),
             orders: tests.permutations.order_counts(),
-            excluded: Sides::new(0, variant).map(|variant| count_periods(file, variant)),
-            primaries: reported.into_iter().map(|(metric, _)| metric).collect(),
+            excluded: indexes.map(|index| count_periods(file, index)),
+            primaries: listed.into_iter().map(|(metric, _)| metric).collect(),
             exploratory: Vec::new(),
             control: Vec::new(),
             shift: Vec::new(),
@@ -187,8 +165,8 @@ impl VariantComparisons {
             unlisted_tails
                 .retain(|tail| comparison.exploratory.iter().all(|known| known.id != tail.id));
             comparison.exploratory.extend(unlisted_tails);
-            comparison.control = self.aa_control_metrics(file, variant)?;
-            comparison.shift = self.percentile_ratios_by_group(file, variant)?;
+            comparison.control = control::compare_with_itself(self, file, variant)?;
+            comparison.shift = shift::ratios_by_group(periods, file.seed)?;
         }
         self.checks.extend(checks);
         self.caveats.extend(warnings);
@@ -196,6 +174,79 @@ impl VariantComparisons {
         self.judgements.push(judgement);
         Ok(())
     }
+
+    fn pair_tests<'a>(
+        &self,
+        file: &'a ExperimentFile,
+        variant: usize,
+        analysis: Analysis,
+    ) -> PairTests<'a> {
+        let design = inference_design_for(file);
+        PairTests {
+            permutations: RandomizationTest::new(&self.pair_orders(file, variant), file.seed),
+            design: InferenceDesign {
+                is_sequential: design.is_sequential || analysis == Analysis::Interim,
+                ..design
+            },
+            variants: VariantNames { a: &file.variants[0].name, b: &file.variants[variant].name },
+            p_among_experiments: match analysis {
+                Analysis::Interim => 0.0,
+                Analysis::Final { p_among_experiments } => p_among_experiments,
+            },
+        }
+    }
+
+    fn included_periods<'a>(
+        &self,
+        file: &'a ExperimentFile,
+        variant: usize,
+    ) -> Vec<&'a PeriodRecord> {
+        self.pairs.iter().map(|pair| &file.periods[pair[variant]]).collect()
+    }
+
+    /// Which variant ran first in each included pair.
+    fn pair_orders(&self, file: &ExperimentFile, variant: usize) -> Vec<PairOrder> {
+        let start_time =
+            |pair: &[usize], variant: usize| Some(file.periods.get(*pair.get(variant)?)?.started_s);
+        let order = |pair: &Vec<usize>| {
+            if start_time(pair, 0) < start_time(pair, variant) {
+                PairOrder::Ab
+            } else {
+                PairOrder::Ba
+            }
+        };
+        self.pairs.iter().map(order).collect()
+    }
+
+    /// The metrics of a variant's included periods.
+    fn included_period_metrics(&self, variant: usize) -> Vec<&PeriodMetrics> {
+        self.pairs.iter().filter_map(|pair| self.period_metrics.get(*pair.get(variant)?)).collect()
+    }
+}
+
+#[derive(Default)]
+struct MetricReports {
+    /// See [`is_listed`].
+    listed: Vec<(MetricComparison, Verdict)>,
+    /// The other tails of all periods together. They are shown among the exploratory metrics.
+    unlisted_tails: Vec<MetricComparison>,
+}
+
+fn report_metrics(
+    tests: &PairTests,
+    tested: &[TestedMetric],
+    judgement: &Judgement,
+) -> MetricReports {
+    let conclusion = Conclusion::new(&[judgement]);
+    let mut reports = MetricReports::default();
+    for (tested, judged) in tested.iter().zip(&judgement.metrics) {
+        if is_listed(judged, conclusion) {
+            reports.listed.push((tests.report(tested, judged.verdict), judged.verdict));
+        } else if matches!(judged.estimate.basis, Basis::PooledPairs { .. }) {
+            reports.unlisted_tails.push(tests.report(tested, judged.verdict));
+        }
+    }
+    reports
 }
 
 /// Whether a metric is among the primary ones, and so has a check. A supplementary one is not,
@@ -286,109 +337,6 @@ fn period_indexes_of_included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
             (0..file.variants.len()).map(|variant| period_index(attempt, variant)).collect()
         })
         .collect()
-}
-
-/// Converts an interval of log ratios to ratios.
-fn log_interval_to_ratios(i: LogRatioInterval) -> [f64; 2] {
-    [libm::exp(i.low), libm::exp(i.high)]
-}
-
-impl VariantComparisons {
-    /// Which variant ran first in each included pair.
-    fn pair_orders(&self, file: &ExperimentFile, variant: usize) -> Vec<PairOrder> {
-        let start_time =
-            |pair: &[usize], variant: usize| Some(file.periods.get(*pair.get(variant)?)?.started_s);
-        let order = |pair: &Vec<usize>| {
-            if start_time(pair, 0) < start_time(pair, variant) {
-                PairOrder::Ab
-            } else {
-                PairOrder::Ba
-            }
-        };
-        self.pairs.iter().map(order).collect()
-    }
-
-    /// The metrics of a variant's included periods.
-    fn included_period_metrics(&self, variant: usize) -> Vec<&PeriodMetrics> {
-        self.pairs.iter().filter_map(|pair| self.period_metrics.get(*pair.get(variant)?)).collect()
-    }
-
-    /// The A-A control: compares neighbouring periods of the same variant, for both variants. There
-    /// is no true difference to find.
-    fn aa_control_metrics(
-        &self,
-        file: &ExperimentFile,
-        variant: usize,
-    ) -> Result<Vec<MetricComparison>, StatsError> {
-        let mut index_pairs: Vec<(usize, usize)> = Vec::new();
-        for variant in [0, variant] {
-            let periods: Vec<usize> =
-                self.pairs.iter().filter_map(|p| p.get(variant).copied()).collect();
-            let pairs = aa_control_pairs(periods.len()).into_iter();
-            index_pairs
-                .extend(pairs.filter_map(|(i, j)| Some((*periods.get(i)?, *periods.get(j)?))));
-        }
-        let order = |(i, j): &(usize, usize)| if i < j { PairOrder::Ab } else { PairOrder::Ba };
-        let tests = PairTests {
-            permutations: RandomizationTest::new(
-                &Vec::from_iter(index_pairs.iter().map(order)),
-                file.seed,
-            ),
-            design: InferenceDesign::FIXED_SAMPLE,
-            variants: VariantNames { a: "one half", b: "the other half" },
-            p_among_experiments: 0.0,
-        };
-        let (a, b): (Vec<_>, Vec<_>) = index_pairs
-            .iter()
-            .map(|(i, j)| (&self.period_metrics[*i], &self.period_metrics[*j]))
-            .unzip();
-        let selectors = primary_metrics();
-        let family = selectors
-            .iter()
-            .filter_map(|selector| paired_values(file, selector, Sides::new(&a, &b)));
-        let builder = EvidenceBuilder::new([], [], compared_measure(self.has_different_clocks));
-        Ok(report_without_gate(&tests, &builder, tests.test_family(family.collect())?))
-    }
-
-    fn percentile_ratios_by_group(
-        &self,
-        file: &ExperimentFile,
-        variant: usize,
-    ) -> Result<Vec<(String, Vec<VariantPercentileRatio>)>, StatsError> {
-        let mut out = Vec::new();
-        for group in OperationGroup::IN_ORDER {
-            let latencies_of = |period_index: Option<&usize>| {
-                Some(
-                    self.period_metrics
-                        .get(*period_index?)?
-                        .group_latencies(group)
-                        .successes
-                        .clone(),
-                )
-            };
-            let pairs: Vec<_> = self
-                .pairs
-                .iter()
-                .filter_map(|p| Some((latencies_of(p.first())?, latencies_of(p.get(variant))?)))
-                .collect();
-            let points = log_ratios_by_percentile(&pairs, file.seed)?;
-            let views: Vec<VariantPercentileRatio> = points
-                .into_iter()
-                .map(|p| VariantPercentileRatio {
-                    p: p.p,
-                    pairs: p.pairs as u32,
-                    ratio: p.estimate.map(libm::exp),
-                    ci95: p.ci95.map(log_interval_to_ratios),
-                    band: p.simultaneous.map(log_interval_to_ratios),
-                    p_corrected: Some(p.p_adjusted).filter(|p| p.is_finite()),
-                })
-                .collect();
-            if views.iter().any(|v| v.ratio.is_some()) {
-                out.push((group.label().to_string(), views));
-            }
-        }
-        Ok(out)
-    }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use fwit_quantities::sides::Sides;
 use fwit_stats::error::StatsError;
 
 use super::format::{ExperimentFile, MetricComparison};
-use super::metrics::{PeriodMetricSelector, PeriodMetrics, primary_metrics};
+use super::metrics::{OperationGroup, PeriodMetricSelector, PeriodMetrics, primary_metrics};
 use super::model::min_pairs_for_significance;
 use super::paired::{PairTests, PairedValues, TestedMetric};
 use super::pooled_tails::{VariantPeriods, test_pooled_tails};
@@ -118,44 +118,45 @@ impl<'a> PairEstimator<'a> {
         let (of_operations, operation_selectors) = self.choose_operations();
         let mut operations = self.test_family(tests, &operation_selectors)?;
         for choice in of_operations {
-            let is_redundant = |tested: &mut TestedMetric| {
-                choice.role == Role::Supplementary
-                    && tested.estimate.metric == choice.metric
-                    && primaries
-                        .iter()
-                        .any(|primary| shows_the_same(&primary.estimate, &tested.estimate))
-            };
-            if operations.extract_if(.., is_redundant).count() == 0 {
+            let count_before = operations.len();
+            operations.retain(|tested| !is_redundant(&choice, &tested.estimate, &primaries));
+            if operations.len() == count_before {
                 chosen.push(choice);
             }
         }
 
-        let has_enough_pairs = self.variants.baseline.records.len()
-            >= min_pairs_for_significance(self.file.variants.len()) as usize;
-        let is_tested = |selector: &PeriodMetricSelector| {
-            primaries.iter().any(|tested| tested.paired.id == selector.id())
-        };
-        let thin = selectors.iter().filter_map(|selector| match selector {
-            PeriodMetricSelector::Group(group, p)
-                if *p > 0.5 && has_enough_pairs && !is_tested(selector) =>
-            {
-                Some(*group)
-            }
-            _ => None,
-        });
-        let tails = test_pooled_tails(
-            tests,
-            &Vec::from_iter(thin),
-            self.variants,
-            self.measure,
-            &self.file.margins,
-        )?;
+        let groups = self.groups_with_untested_tail(&selectors, &primaries);
+        let tails =
+            test_pooled_tails(tests, &groups, self.variants, self.measure, &self.file.margins)?;
         for tail in &tails {
             let metric = tail.paired.metric.clone();
             chosen.retain(|choice| choice.metric != metric);
             chosen.push(ChosenMetric { metric, role: Role::Supplementary });
         }
         Ok(self.build(&chosen, primaries.into_iter().chain(operations).chain(tails).collect()))
+    }
+
+    /// The groups of which some period has too few samples for a primary tail. Empty if there are
+    /// too few pairs for any verdict.
+    fn groups_with_untested_tail(
+        &self,
+        selectors: &[PeriodMetricSelector],
+        tested: &[TestedMetric],
+    ) -> Vec<OperationGroup> {
+        let min_pairs = min_pairs_for_significance(self.file.variants.len()) as usize;
+        if self.variants.baseline.records.len() < min_pairs {
+            return Vec::new();
+        }
+        let mut groups = Vec::new();
+        for selector in selectors {
+            if let PeriodMetricSelector::Group(group, quantile) = selector
+                && *quantile > 0.5
+                && !tested.iter().any(|metric| metric.paired.id == selector.id())
+            {
+                groups.push(*group);
+            }
+        }
+        groups
     }
 
     /// With the experiment's names and margins.
@@ -224,6 +225,13 @@ pub(super) fn report_without_gate(
         .zip(judgement.metrics)
         .map(|(tested, judged)| tests.report(tested, judged.verdict))
         .collect()
+}
+
+/// Whether `estimate` is that of a supplementary `choice`, and adds nothing to the primary metrics.
+fn is_redundant(choice: &ChosenMetric, estimate: &Estimate, primaries: &[TestedMetric]) -> bool {
+    choice.role == Role::Supplementary
+        && estimate.metric == choice.metric
+        && primaries.iter().any(|primary| shows_the_same(&primary.estimate, estimate))
 }
 
 /// Whether the change of reads or writes already shows that of an operation.

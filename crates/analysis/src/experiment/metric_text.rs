@@ -76,8 +76,8 @@ pub fn more_pairs_label(pairs: u64) -> String {
 
 fn format_percent(share: f64) -> String {
     let percent = share * 100.0;
-    let decimals = usize::from((percent - percent.round()).abs() >= 1e-9);
-    format!("{percent:.decimals$} %")
+    let is_whole = (percent - percent.round()).abs() < 1e-9;
+    if is_whole { format!("{percent:.0} %") } else { format!("{percent:.1} %") }
 }
 
 #[cfg(test)]

@@ -28,8 +28,14 @@ pub(super) struct PeriodMetrics {
     pub by_op: BTreeMap<String, LatencyDistribution>,
     /// Fraction of requests that failed.
     pub error_share: f64,
-    /// Client-side delay: mean and p99, µs.
-    pub client_delay_us: [f64; 2],
+    pub client_delay: ClientDelay,
+}
+
+/// How late the load generator's timers were.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct ClientDelay {
+    pub mean_us: f64,
+    pub p99_us: f64,
 }
 
 /// Latencies of some operations, µs.
@@ -131,6 +137,15 @@ impl OperationGroup {
             Self::Reads => "reads",
             Self::Writes => "writes",
             Self::All => "all operations",
+        }
+    }
+
+    /// `kind` is `None` for an operation that the run does not list.
+    fn includes(self, kind: Option<OperationKind>) -> bool {
+        match self {
+            Self::Reads => kind == Some(OperationKind::Read),
+            Self::Writes => kind == Some(OperationKind::Write),
+            Self::All => true,
         }
     }
 
@@ -278,84 +293,115 @@ impl PeriodMetricSelector {
     }
 }
 
-/// The numbers of successful and of failed requests in a run.
-pub(super) fn count_successes_and_errors(run: &RunFile) -> [u64; 2] {
-    count_successes_and_errors_where(run, |_| true)
+/// The requests that were not aborted.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct EndedRequests {
+    pub successes: u64,
+    pub errors: u64,
 }
 
-/// The numbers of successful and of failed requests of the selected operations.
-fn count_successes_and_errors_where(run: &RunFile, is_included: impl Fn(&str) -> bool) -> [u64; 2] {
-    let (mut successes, mut errors) = (0_u64, 0_u64);
-    for (_, counts) in run.totals.iter().filter(|(op, _)| is_included(op)) {
-        for (outcome, count) in RequestOutcome::ALL.into_iter().zip(counts.counts_by_outcome()) {
-            successes = successes.saturating_add(if outcome.is_success() { count } else { 0 });
-            errors = errors.saturating_add(if outcome.is_error() { count } else { 0 });
+impl EndedRequests {
+    pub(super) fn count(run: &RunFile, group: OperationGroup) -> EndedRequests {
+        let mut ended = EndedRequests::default();
+        for (_, counts) in run.totals.iter().filter(|(op, _)| group.includes(kind_of(run, op))) {
+            for (outcome, count) in RequestOutcome::ALL.into_iter().zip(counts.counts_by_outcome())
+            {
+                if outcome.is_success() {
+                    ended.successes = ended.successes.saturating_add(count);
+                }
+                if outcome.is_error() {
+                    ended.errors = ended.errors.saturating_add(count);
+                }
+            }
         }
+        ended
     }
-    [successes, errors]
+
+    fn error_share(self) -> f64 {
+        self.errors as f64 / self.successes.saturating_add(self.errors).max(1) as f64
+    }
+}
+
+fn kind_of(run: &RunFile, op: &str) -> Option<OperationKind> {
+    run.operations.iter().find(|known| known.name == op).map(|known| known.kind)
 }
 
 /// Extracts the metrics of a period, using the given latency measure.
 pub(super) fn extract_period_metrics(run: &RunFile, measure: Measure) -> PeriodMetrics {
-    // One histogram for exact latencies, one for lower bounds.
-    let empty = || [new_latency_histogram(), new_latency_histogram()];
-    let mut groups: [[Histogram<u64>; 2]; 3] = std::array::from_fn(|_| empty());
-    let mut by_op: BTreeMap<String, [Histogram<u64>; 2]> = BTreeMap::new();
-    let successful = run.latency.iter().map(|e| (0, &e.op, e.measure, &e.hist));
-    let censored = run.censored.iter().map(|e| (1, &e.op, e.measure, &e.hist));
-    for (side, op, entry_measure, latencies) in successful.chain(censored) {
-        if entry_measure != measure {
-            continue;
-        }
-        let kind = run.operations.iter().find(|o| o.name == *op).map(|o| o.kind);
-        let group = match kind {
-            Some(OperationKind::Read) => groups.first_mut(),
-            Some(OperationKind::Write) => groups.get_mut(1),
-            _ => None,
-        };
-        if let Some(group) = group {
-            latencies.add_to(&mut group[side]);
-        }
-        latencies.add_to(&mut groups[2][side]);
-        latencies.add_to(&mut by_op.entry(op.clone()).or_insert_with(empty)[side]);
+    let [mean_us, p99_us] = run.health.own_delay_us.unwrap_or_default().map(|us| us as f64);
+    PeriodMetrics {
+        throughput: throughput_of(run),
+        groups: OperationGroup::IN_ORDER.map(|group| latencies_of_group(run, measure, group)),
+        by_op: latencies_by_operation(run, measure),
+        error_share: EndedRequests::count(run, OperationGroup::All).error_share(),
+        client_delay: ClientDelay { mean_us, p99_us },
+    }
+}
+
+fn throughput_of(run: &RunFile) -> f64 {
+    /// Stands for no successful request, because a rate of 0 has no ratio.
+    const HALF_A_REQUEST: f64 = 0.5;
+    let completed =
+        run.counts.iter().map(|counts| counts.successes_for_rate()).fold(0, u64::saturating_add);
+    let seconds = run.window.measured_s;
+    if seconds > 0.0 { (completed as f64).max(HALF_A_REQUEST) / seconds } else { 0.0 }
+}
+
+fn latencies_of_group(
+    run: &RunFile,
+    measure: Measure,
+    group: OperationGroup,
+) -> LatencyDistribution {
+    let mut latencies = sum_latencies(run, measure, |op| group.includes(kind_of(run, op)));
+    let ended = EndedRequests::count(run, group);
+    if ended.errors > ended.successes {
+        latencies.timeout_if_mostly_failed = Some(run.plan.load.timeout_ms * 1e3);
+    }
+    latencies
+}
+
+/// The durations of flows are among them.
+fn latencies_by_operation(
+    run: &RunFile,
+    measure: Measure,
+) -> BTreeMap<String, LatencyDistribution> {
+    let exact = run.latency.iter().filter(|entry| entry.measure == measure).map(|entry| &entry.op);
+    let censored =
+        run.censored.iter().filter(|entry| entry.measure == measure).map(|entry| &entry.op);
+    let mut by_op = BTreeMap::new();
+    for op in exact.chain(censored) {
+        by_op
+            .entry(op.clone())
+            .or_insert_with(|| sum_latencies(run, measure, |name| name == op.as_str()));
     }
     for flow in &run.flows {
-        by_op.insert(
-            flow.name.clone(),
-            [flow.durations.to_histogram(), flow.timed_out.to_histogram()],
+        let durations = LatencyDistribution::from_histograms(
+            &flow.durations.to_histogram(),
+            &flow.timed_out.to_histogram(),
         );
+        by_op.insert(flow.name.clone(), durations);
     }
-    let [successes, errors] = count_successes_and_errors(run);
-    let completed =
-        run.counts.iter().fold(0_u64, |sum, c| sum.saturating_add(c.successes_for_rate()));
-    let seconds = run.window.measured_s;
-    let ended = successes.saturating_add(errors);
-    let failed = |kind: Option<OperationKind>| {
-        let has_kind = |op: &str| {
-            let op_kind = run.operations.iter().find(|o| o.name == *op).map(|o| o.kind);
-            kind.is_none() || op_kind == kind
-        };
-        let [successes, errors] = count_successes_and_errors_where(run, has_kind);
-        (errors > successes).then_some(run.plan.load.timeout_ms * 1e3)
-    };
-    let kinds = [Some(OperationKind::Read), Some(OperationKind::Write), None];
-    let mut latencies = groups
-        .each_ref()
-        .map(|[successes, bounds]| LatencyDistribution::from_histograms(successes, bounds));
-    latencies
-        .iter_mut()
-        .zip(kinds)
-        .for_each(|(group, kind)| group.timeout_if_mostly_failed = failed(kind));
-    PeriodMetrics {
-        client_delay_us: run.health.own_delay_us.unwrap_or_default().map(|us| us as f64),
-        // If no request succeeded, count half a request, because a rate of 0 has no ratio.
-        throughput: if seconds > 0.0 { (completed as f64).max(0.5) / seconds } else { 0.0 },
-        groups: latencies,
-        by_op: BTreeMap::from_iter(by_op.iter().map(|(op, [successes, bounds])| {
-            (op.clone(), LatencyDistribution::from_histograms(successes, bounds))
-        })),
-        error_share: if ended == 0 { 0.0 } else { errors as f64 / ended as f64 },
+    by_op
+}
+
+fn sum_latencies(
+    run: &RunFile,
+    measure: Measure,
+    includes_op: impl Fn(&str) -> bool,
+) -> LatencyDistribution {
+    let mut successes = new_latency_histogram();
+    for entry in
+        run.latency.iter().filter(|entry| entry.measure == measure && includes_op(&entry.op))
+    {
+        entry.hist.add_to(&mut successes);
     }
+    let mut lower_bounds = new_latency_histogram();
+    for entry in
+        run.censored.iter().filter(|entry| entry.measure == measure && includes_op(&entry.op))
+    {
+        entry.hist.add_to(&mut lower_bounds);
+    }
+    LatencyDistribution::from_histograms(&successes, &lower_bounds)
 }
 
 /// The median (the upper middle value for an even count), or 0 if there are no values.

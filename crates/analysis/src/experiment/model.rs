@@ -24,6 +24,8 @@ pub const MAX_PAIRS: u32 = 200;
 pub const PERIOD_RANGE_S: std::ops::RangeInclusive<f64> = 2.0..=3_600.0;
 pub const MAX_VARIANTS: usize = 8;
 pub const PRIMARY_METRIC_COUNT: usize = 5;
+/// The time that a period takes beyond its length, for connections and last events, µs.
+const PERIOD_OVERHEAD_US: u64 = 1_000_000;
 
 /// An experiment that can be run. It is always valid.
 #[derive(Clone, Debug, PartialEq)]
@@ -77,8 +79,11 @@ impl Experiment {
     /// Estimated duration: the periods, plus a second each for connections and last
     /// events.
     pub fn estimated_duration(&self) -> Micros {
-        let periods = (self.pair_count() * self.variants.len()) as u64;
-        Micros((self.period_duration().0 + 1_000_000).saturating_mul(periods))
+        self.estimated_duration_of(self.pair_count() * self.variants.len())
+    }
+
+    pub(super) fn estimated_duration_of(&self, periods: usize) -> Micros {
+        Micros((self.period_duration().0 + PERIOD_OVERHEAD_US).saturating_mul(periods as u64))
     }
 
     /// The order of a pair's periods in this attempt. With random order, it is drawn again for a
@@ -123,11 +128,13 @@ impl MetricMargins {
 /// The smallest number of pairs that can show a significant difference with this number of
 /// variants: the smallest possible p-value, times the number of comparisons, must be at most 0.05.
 pub fn min_pairs_for_significance(variant_count: usize) -> u32 {
+    /// More than any number of variants needs.
+    const SEARCH_LIMIT: u32 = 30;
     let comparisons = variant_count.saturating_sub(1).max(1) as f64;
     let fails = |n: &u32| {
         comparisons * smallest_attainable_p(*n as usize, *n as usize / 2) > SIGNIFICANCE_LEVEL
     };
-    (MIN_PAIRS..30).rev().find(fails).map_or(MIN_PAIRS, |n| n + 1)
+    (MIN_PAIRS..SEARCH_LIMIT).rev().find(fails).map_or(MIN_PAIRS, |n| n + 1)
 }
 
 /// The number of pairs that is enough to show a difference. With balanced order, it is
@@ -136,24 +143,30 @@ pub fn min_pairs_for_significance(variant_count: usize) -> u32 {
 pub fn min_pairs_for_period_order(variants: usize, random_order: bool) -> u32 {
     /// Required share of random orders that can show a difference.
     const MIN_USABLE_ORDER_SHARE: f64 = 0.95;
+    /// More than any number of variants needs.
+    const SEARCH_LIMIT: u32 = 60;
     let fewest = min_pairs_for_significance(variants);
     if !random_order {
         return fewest;
     }
     let comparisons = variants.saturating_sub(1).max(1) as f64;
-    let allowed = |n: u32| -> f64 {
-        let n = n as usize;
-        let mut combinations = 1.0;
-        let mut share = 0.0;
-        for ab in 0..=n {
-            if comparisons * smallest_attainable_p(n, ab) <= SIGNIFICANCE_LEVEL {
-                share += combinations / libm::exp2(n as f64);
-            }
-            combinations *= (n - ab) as f64 / (ab + 1) as f64;
+    (fewest..SEARCH_LIMIT)
+        .find(|pairs| usable_order_share(*pairs as usize, comparisons) >= MIN_USABLE_ORDER_SHARE)
+        .unwrap_or(SEARCH_LIMIT)
+}
+
+/// The probability that a random order of this many pairs can show a significant difference. The
+/// number of pairs in which A runs first is binomial.
+fn usable_order_share(pairs: usize, comparisons: f64) -> f64 {
+    let mut combinations = 1.0;
+    let mut share = 0.0;
+    for a_first in 0..=pairs {
+        if comparisons * smallest_attainable_p(pairs, a_first) <= SIGNIFICANCE_LEVEL {
+            share += combinations / libm::exp2(pairs as f64);
         }
-        share
-    };
-    (fewest..60).find(|n| allowed(*n) >= MIN_USABLE_ORDER_SHARE).unwrap_or(60)
+        combinations *= (pairs - a_first) as f64 / (a_first + 1) as f64;
+    }
+    share
 }
 
 /// An experiment with the default design and this base plan.
@@ -196,14 +209,16 @@ pub const STICKINESS_PATHS: [&str; 2] = ["disable_leader_stickiness", "send_to_l
 /// and with clients that stay on their chosen node. Many systems never redirect, so sticky clients
 /// use the leader that the nodes report.
 pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
-    let variant = |name: &str, off: bool| {
-        let values = [off, !off && plan.cluster.protocol.supports_leader_discovery()];
-        let changes = STICKINESS_PATHS.iter().zip(values);
-        let changes = changes.filter(|(path, value)| *value || **path == STICKINESS_PATHS[0]);
-        let changes = changes.map(|(path, value)| (path.to_string(), Value::Bool(value)));
-        VariantSpec { name: name.into(), changes: changes.collect() }
-    };
-    let variants = vec![variant("not sticky", true), variant("sticky", false)];
+    let [disable_stickiness, send_to_leader] = STICKINESS_PATHS;
+    let not_sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(true))]);
+    let mut sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(false))]);
+    if plan.cluster.protocol.supports_leader_discovery() {
+        sticky.insert(send_to_leader.to_owned(), Value::Bool(true));
+    }
+    let variants = vec![
+        VariantSpec { name: "not sticky".into(), changes: not_sticky },
+        VariantSpec { name: "sticky".into(), changes: sticky },
+    ];
     let mut file = default_experiment_file(plan, "Sticky or not?", variants);
     file.design = template_design();
     file

@@ -2,13 +2,15 @@
 //! estimates are robust, so a variant that stalls in two of ten periods would otherwise go
 //! unnoticed.
 
-use fwit_quantities::units::Micros;
+use std::collections::BTreeMap;
+
+use fwit_quantities::sides::Sides;
+use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_stats::error::mean_and_variance;
 
 use super::compare::VariantComparisons;
-use super::format::ExperimentFile;
-use super::metrics::median;
-use super::metrics::{PeriodMetricSelector, primary_metrics};
+use super::format::{ExperimentFile, MetricMargins};
+use super::metrics::{PeriodMetricSelector, median, primary_metrics};
 
 /// A period is an outlier if its value is worse than the variant's median by more than this many
 /// standard deviations (estimated from the median absolute deviation) …
@@ -20,32 +22,96 @@ const MIN_PERIODS_PER_PREDECESSOR: usize = 4;
 /// A carryover effect is reported if the t statistic exceeds this. With ten periods, that happens
 /// by chance in about one of 500 comparisons.
 const MIN_CARRYOVER_T_STATISTIC: f64 = 4.0;
+/// Converts the median absolute deviation of a normal distribution to its standard deviation.
+const MAD_TO_STANDARD_DEVIATION: f64 = 1.4826;
 
-/// The logarithms of a metric in a variant's included periods, each with its index in the file. The
-/// sign is chosen so that higher is worse.
-fn log_values_higher_is_worse(
+/// The logarithm of a metric in one period, with its sign chosen so that higher is worse.
+struct PeriodBadness {
+    /// The period's index in the file.
+    period: usize,
+    badness: f64,
+}
+
+/// For each included period of a variant that has the metric.
+fn list_badness(
     compared: &VariantComparisons,
     selector: &PeriodMetricSelector,
     variant: usize,
-) -> Vec<(usize, f64)> {
-    let indexes = compared.pairs.iter().filter_map(|pair| pair.get(variant).copied());
+) -> Vec<PeriodBadness> {
     let sign = if *selector == PeriodMetricSelector::Throughput { -1.0 } else { 1.0 };
-    let value = |index: usize| {
-        Some((
-            index,
-            sign * libm::log(selector.value_in_period(compared.period_metrics.get(index)?)?),
-        ))
+    let of_pair = |pair: &Vec<usize>| {
+        let period = *pair.get(variant)?;
+        let value = selector.value_in_period(compared.period_metrics.get(period)?)?;
+        Some(PeriodBadness { period, badness: sign * libm::log(value) })
     };
-    indexes.filter_map(value).collect()
+    compared.pairs.iter().filter_map(of_pair).collect()
 }
 
-/// Returns the median of values from [`log_values_higher_is_worse`], and the values that are much
-/// worse.
-pub(super) fn median_and_outliers(values: &[(usize, f64)]) -> (f64, Vec<(usize, f64)>) {
-    let center = median(values.iter().map(|(_, v)| *v).collect());
-    let spread = 1.4826 * median(values.iter().map(|(_, v)| (v - center).abs()).collect());
-    let limit = center + (MIN_OUTLIER_DEVIATIONS * spread).max(libm::log(MIN_OUTLIER_FACTOR));
-    (center, values.iter().copied().filter(|(_, value)| *value > limit).collect())
+/// Separates the outliers among logarithms of which higher is worse.
+pub(super) struct OutlierLimit {
+    median: f64,
+    limit: f64,
+}
+
+impl OutlierLimit {
+    pub fn of(values: &[f64]) -> OutlierLimit {
+        let center = median(values.to_vec());
+        let deviations = values.iter().map(|value| (value - center).abs());
+        let spread = MAD_TO_STANDARD_DEVIATION * median(deviations.collect());
+        let distance = (MIN_OUTLIER_DEVIATIONS * spread).max(libm::log(MIN_OUTLIER_FACTOR));
+        OutlierLimit { median: center, limit: center + distance }
+    }
+
+    pub fn is_exceeded_by(&self, value: f64) -> bool {
+        value > self.limit
+    }
+}
+
+/// The first metric in which a period is much worse than the others of its variant.
+struct Outlier {
+    metric: PeriodMetricSelector,
+    badness: f64,
+    usual_badness: f64,
+}
+
+impl Outlier {
+    /// `read p50 300 ms instead of 41.0 ms`.
+    fn describe(&self) -> String {
+        let format_badness = |badness: f64| match self.metric {
+            PeriodMetricSelector::Throughput => {
+                format!("{}/s", format_three_significant_digits(libm::exp(-badness)))
+            }
+            _ => Micros(libm::exp(badness) as u64).to_string(),
+        };
+        let name = self.metric.to_metric(&MetricMargins::default()).name;
+        let value = format_badness(self.badness);
+        let usual = format_badness(self.usual_badness);
+        format!("{name} {value} instead of {usual}")
+    }
+}
+
+#[derive(Default)]
+struct VariantOutliers {
+    /// By the period's index in the file.
+    by_period: BTreeMap<usize, Outlier>,
+    period_count: usize,
+}
+
+fn find_outliers(compared: &VariantComparisons, variant: usize) -> VariantOutliers {
+    let mut found = VariantOutliers::default();
+    for metric in primary_metrics() {
+        let periods = list_badness(compared, &metric, variant);
+        found.period_count = found.period_count.max(periods.len());
+        let limit = OutlierLimit::of(&Vec::from_iter(periods.iter().map(|period| period.badness)));
+        for PeriodBadness { period, badness } in periods {
+            if limit.is_exceeded_by(badness) {
+                let outlier =
+                    Outlier { metric: metric.clone(), badness, usual_badness: limit.median };
+                found.by_period.entry(period).or_insert(outlier);
+            }
+        }
+    }
+    found
 }
 
 /// Names the outlier periods of each variant.
@@ -53,51 +119,22 @@ pub(super) fn outlier_period_note(
     file: &ExperimentFile,
     compared: &VariantComparisons,
 ) -> Option<String> {
-    let variant_note = |variant: usize| {
-        let mut found: Vec<(usize, String)> = Vec::new();
-        let mut all = 0;
-        for selector in primary_metrics() {
-            let values = log_values_higher_is_worse(compared, &selector, variant);
-            all = all.max(values.len());
-            let (center, worse) = median_and_outliers(&values);
-            for (index, value) in worse {
-                if found.iter().all(|(known, _)| *known != index) {
-                    found.push((index, describe_outlier(&selector, value, center)));
-                }
-            }
-        }
-        found.sort_by_key(|(index, _)| *index);
-        let pairs: Vec<String> = found
-            .iter()
-            .filter_map(|(index, description)| {
-                Some(format!("pair {} ({description})", file.periods.get(*index)?.pair + 1))
-            })
-            .collect();
-        let name = &file.variants.get(variant)?.name;
-        (!pairs.is_empty()).then(|| {
-            format!(
-                "{} of {all} periods of “{name}” were much worse than its others: {}.",
+    let mut notes = Vec::new();
+    for (index, variant) in file.variants.iter().enumerate() {
+        let VariantOutliers { by_period, period_count } = find_outliers(compared, index);
+        let pairs = Vec::from_iter(by_period.iter().map(|(period, outlier)| {
+            format!("pair {} ({})", file.periods[*period].pair + 1, outlier.describe())
+        }));
+        if !pairs.is_empty() {
+            notes.push(format!(
+                "{} of {period_count} periods of “{}” were much worse than its others: {}.",
                 pairs.len(),
+                variant.name,
                 pairs.join(", ")
-            )
-        })
-    };
-    (0..file.variants.len()).filter_map(variant_note).reduce(|notes, note| notes + " " + &note)
-}
-
-/// "read p50 300 ms instead of 41.0 ms".
-fn describe_outlier(selector: &PeriodMetricSelector, value: f64, center: f64) -> String {
-    let name = selector.to_metric(&super::format::MetricMargins::default()).name;
-    let [value, center] = [value, center].map(|log| match selector {
-        PeriodMetricSelector::Throughput => {
-            format!(
-                "{}/s",
-                fwit_quantities::units::format_three_significant_digits(libm::exp(-log))
-            )
+            ));
         }
-        _ => Micros(libm::exp(log) as u64).to_string(),
-    });
-    format!("{name} {value} instead of {center}")
+    }
+    (!notes.is_empty()).then(|| notes.join(" "))
 }
 
 /// A note if periods after one variant are slower than periods after another, whatever they run.
@@ -105,42 +142,62 @@ pub(super) fn carryover_effect_note(
     file: &ExperimentFile,
     compared: &VariantComparisons,
 ) -> Option<String> {
-    // The variant of the period before the one at this index.
-    let before = |index: usize| Some(file.periods.get(index.checked_sub(1)?)?.variant as usize);
     for selector in primary_metrics() {
+        let metric = selector.to_metric(&file.margins);
         for variant in 1..file.variants.len() {
-            let mut after: [Vec<f64>; 2] = Default::default();
-            for follower in [0, variant] {
-                let values = log_values_higher_is_worse(compared, &selector, follower);
-                let groups = [0, variant].map(|first| -> Vec<f64> {
-                    let follows = values.iter().filter(|(index, _)| before(*index) == Some(first));
-                    follows.map(|(_, value)| *value).collect()
-                });
-                let center = median(values.iter().map(|(_, v)| *v).collect());
-                for (all, group) in after.iter_mut().zip(groups) {
-                    all.extend(group.into_iter().map(|value| value - center));
-                }
-            }
-            let [(a, var_a), (b, var_b)] = after.each_ref().map(|v| mean_and_variance(v));
-            let error = (var_a / after[0].len() as f64 + var_b / after[1].len() as f64).sqrt();
-            let margin = selector.to_metric(&file.margins).log_margin();
-            let enough = after.iter().all(|group| group.len() >= MIN_PERIODS_PER_PREDECESSOR);
-            if enough
-                && error > 0.0
-                && (b - a).abs() > MIN_CARRYOVER_T_STATISTIC * error
-                && (b - a).abs() > margin
-            {
-                let name =
-                    |variant: usize| file.variants.get(variant).map_or("", |variant| &variant.name);
-                let (slow, fast) =
-                    if b > a { (name(variant), name(0)) } else { (name(0), name(variant)) };
-                return Some(format!(
-                    "Periods after “{slow}” are worse than periods after “{fast}” ({}). Use a longer settle time, or for \
-                     `fwit ab`, --one-at-a-time.",
-                    selector.to_metric(&file.margins).name
-                ));
-            }
+            let residuals = residuals_by_predecessor(file, compared, &selector, variant);
+            let Some(effect) = significant_carryover(&residuals, metric.log_margin()) else {
+                continue;
+            };
+            let first = &file.variants[0].name;
+            let other = &file.variants[variant].name;
+            let (slow, fast) = if effect > 0.0 { (other, first) } else { (first, other) };
+            return Some(format!(
+                "Periods after “{slow}” are worse than periods after “{fast}” ({}). Use a longer \
+                 settle time, or for `fwit ab`, --one-at-a-time.",
+                metric.name
+            ));
         }
     }
     None
+}
+
+/// How much worse each period is than the median of its own variant: for the periods after the
+/// first variant, and for those after `variant`.
+fn residuals_by_predecessor(
+    file: &ExperimentFile,
+    compared: &VariantComparisons,
+    selector: &PeriodMetricSelector,
+    variant: usize,
+) -> Sides<Vec<f64>> {
+    let variant_before =
+        |index: usize| Some(file.periods.get(index.checked_sub(1)?)?.variant as usize);
+    let mut residuals = Sides::<Vec<f64>>::default();
+    for follower in [0, variant] {
+        let periods = list_badness(compared, selector, follower);
+        let center = median(periods.iter().map(|period| period.badness).collect());
+        for PeriodBadness { period, badness } in periods {
+            match variant_before(period) {
+                Some(0) => residuals.baseline.push(badness - center),
+                Some(before) if before == variant => residuals.candidate.push(badness - center),
+                _ => {}
+            }
+        }
+    }
+    residuals
+}
+
+/// The candidate's mean residual minus the baseline's, if that exceeds the noise and the margin.
+fn significant_carryover(residuals: &Sides<Vec<f64>>, log_margin: f64) -> Option<f64> {
+    if residuals.iter().any(|side| side.len() < MIN_PERIODS_PER_PREDECESSOR) {
+        return None;
+    }
+    let Sides { baseline: a, candidate: b } = residuals;
+    let (mean_a, variance_a) = mean_and_variance(a);
+    let (mean_b, variance_b) = mean_and_variance(b);
+    let standard_error = (variance_a / a.len() as f64 + variance_b / b.len() as f64).sqrt();
+    let effect = mean_b - mean_a;
+    let is_beyond_noise =
+        standard_error > 0.0 && effect.abs() > MIN_CARRYOVER_T_STATISTIC * standard_error;
+    (is_beyond_noise && effect.abs() > log_margin).then_some(effect)
 }

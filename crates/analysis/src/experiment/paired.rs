@@ -44,7 +44,7 @@ fn mean(values: &[f64]) -> f64 {
     values.iter().sum::<f64>() / values.len().max(1) as f64
 }
 
-fn to_ratios(interval: LogRatioInterval) -> [f64; 2] {
+pub(super) fn to_ratios(interval: LogRatioInterval) -> [f64; 2] {
     [libm::exp(interval.low), libm::exp(interval.high)]
 }
 
@@ -63,6 +63,29 @@ impl PairedValues {
         match self.scale() {
             Some(scale) => Ok(a.iter().zip(b).map(|(a, b)| (b - a) / scale).collect()),
             None => paired_log_ratios(a, b),
+        }
+    }
+}
+
+impl TestedMetric {
+    /// The verdict in the terms of the file format.
+    fn reported_verdict(&self, verdict: Verdict) -> ReportedVerdict {
+        if verdict.certainty() != Certainty::BeyondNoise {
+            return match verdict.outcome() {
+                Outcome::Equivalent => ReportedVerdict::NoRelevantDifference,
+                _ => ReportedVerdict::Inconclusive,
+            };
+        }
+        let is_pooled = matches!(self.estimate.basis, Basis::PooledPairs { .. });
+        let is_margin_open =
+            !is_pooled && self.result.is_different && !self.result.is_beyond_margin;
+        match verdict.outcome() {
+            Outcome::Better | Outcome::Worse if is_margin_open => {
+                ReportedVerdict::DifferentMarginOpen
+            }
+            Outcome::Better | Outcome::Worse => ReportedVerdict::Different,
+            Outcome::Equivalent => ReportedVerdict::SmallerThanMargin,
+            Outcome::Undecided | Outcome::NotComparable(_) => ReportedVerdict::Inconclusive,
         }
     }
 }
@@ -121,18 +144,7 @@ impl PairTests<'_> {
             mean: b - a,
             ci95: result.interval.map(|ends| [ends.low * scale, ends.high * scale]),
         });
-        let is_proven = verdict.certainty() == Certainty::BeyondNoise;
-        let reported = match verdict.outcome() {
-            Outcome::Better | Outcome::Worse
-                if is_proven && !is_pooled && result.is_different && !result.is_beyond_margin =>
-            {
-                ReportedVerdict::DifferentMarginOpen
-            }
-            Outcome::Better | Outcome::Worse if is_proven => ReportedVerdict::Different,
-            Outcome::Equivalent if is_proven => ReportedVerdict::SmallerThanMargin,
-            Outcome::Equivalent => ReportedVerdict::NoRelevantDifference,
-            _ => ReportedVerdict::Inconclusive,
-        };
+        let reported = tested.reported_verdict(verdict);
         let advice = result.sample_size_advice.filter(|_| {
             verdict.is_comparable() && !is_pooled && !estimate.metric.counts_failures()
         });

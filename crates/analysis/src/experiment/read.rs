@@ -16,6 +16,8 @@ use super::view::ExperimentView;
 
 /// Earlier versions repeated up to this many pairs with an excluded period.
 const MAX_REPEATED_PAIRS: u32 = MAX_PAIRS / 2;
+/// Bounds the text from a file that an error message repeats.
+const MAX_QUOTED_CHARS: usize = 200;
 
 /// Why a file can't be opened as an experiment.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -121,10 +123,22 @@ fn parse_and_validate(
     fwit_run_file::timestamp::convert_to_utc(&mut file.finished_at);
     let experiment = build_experiment(&file)
         .map_err(|problems| ExperimentReadError::Invalid(written.locate(problems)))?;
-    let broken = |location: String, reason: &str| ExperimentReadError::Broken {
-        location,
-        reason: reason.into(),
-    };
+    validate_results(&file)?;
+    for (i, period) in file.periods.iter_mut().enumerate() {
+        upgrade_run(&mut period.run);
+        validation::validate_run(&period.run).map_err(|error| {
+            broken(format!("periods[{i}].run.{}", error.location), &error.message)
+        })?;
+    }
+    Ok((file, experiment))
+}
+
+fn broken(location: String, reason: &str) -> ExperimentReadError {
+    ExperimentReadError::Broken { location, reason: reason.into() }
+}
+
+/// Checks the labels and the list of periods, but not the periods' measurements.
+fn validate_results(file: &ExperimentFile) -> Result<(), ExperimentReadError> {
     if file.periods.len() > (MAX_PAIRS + MAX_REPEATED_PAIRS) as usize * MAX_VARIANTS {
         return Err(broken("periods".into(), "there are more than any experiment has"));
     }
@@ -147,20 +161,14 @@ fn parse_and_validate(
             return Err(broken(location(), "its run has a version that this fwit does not know"));
         }
     }
-    for (i, period) in file.periods.iter_mut().enumerate() {
-        upgrade_run(&mut period.run);
-        validation::validate_run(&period.run).map_err(|error| {
-            broken(format!("periods[{i}].run.{}", error.location), &error.message)
-        })?;
-    }
-    Ok((file, experiment))
+    Ok(())
 }
 
 fn parse_experiment_json(
     bytes: &[u8],
     written: &mut WrittenFile,
 ) -> Result<ExperimentFile, ExperimentReadError> {
-    let clip = |text: String| text.chars().take(200).collect::<String>();
+    let clip = |text: String| text.chars().take(MAX_QUOTED_CHARS).collect::<String>();
     let head: FileHeader = fwit_plan::json::parse_object(bytes)
         .map_err(|e| ExperimentReadError::NotAnExperiment(format!("it is not valid JSON: {e}")))?;
     match head.format.as_ref().map(|f| f.as_str().unwrap_or("?")) {
@@ -179,12 +187,7 @@ fn parse_experiment_json(
             return Err(ExperimentReadError::TooNew { found: v, known: EXPERIMENT_FORMAT_VERSION });
         }
         None | Some(Some(1..)) => {}
-        _ => {
-            return Err(ExperimentReadError::Broken {
-                location: "version".into(),
-                reason: "it is not a version".into(),
-            });
-        }
+        _ => return Err(broken("version".into(), "it is not a version")),
     }
     // Only fwit writes results, and they may be large.
     if head.periods.is_none_or(|periods| periods.is_empty()) {

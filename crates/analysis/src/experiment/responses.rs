@@ -26,8 +26,10 @@ pub(super) fn report_main_shift(
     };
     let mut tested = tests.test_family(percentages(shift, periods))?;
     // The headline has the shares of all periods together.
-    tested[0].estimate.values = shift.shares.map(|share| 100.0 * share);
-    tested[0].estimate.ratio = judged.estimate.ratio;
+    if let Some(of_shift) = tested.first_mut() {
+        of_shift.estimate.values = shift.shares.map(|share| 100.0 * share);
+        of_shift.estimate.ratio = judged.estimate.ratio;
+    }
     let text = format!("with {}, {}", tests.variants.b, judged.describe(""));
     let report =
         |metric| MetricComparison { text: text.clone(), ..tests.report(metric, judged.verdict) };

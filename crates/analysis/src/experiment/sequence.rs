@@ -6,8 +6,7 @@ use std::fmt::Display;
 use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
 
-use super::assemble::ExperimentOutcome;
-use super::assemble::PeriodId;
+use super::assemble::{ExperimentOutcome, PeriodId};
 use super::compare;
 use super::format::{ExperimentFile, PeriodRecord};
 use super::model::Experiment;
@@ -61,23 +60,7 @@ pub async fn run_periods_in_order<E: Display>(
         if fresh { since_call } else { Micros(since_call.0.saturating_add(offset.0)) }
     };
     let mut file = experiment.file.clone();
-    // Older files may have excluded periods, and pairs of which only a part was run.
-    let last_attempt = |pair: usize| {
-        let periods = start.finished_periods.iter().filter(|p| p.pair as usize == pair);
-        periods.map(|p| p.attempt).max().unwrap_or(0)
-    };
-    let is_complete = |pair: usize, attempt: u32| {
-        let periods = start
-            .finished_periods
-            .iter()
-            .filter(|p| (p.pair as usize, p.attempt) == (pair, attempt));
-        periods.filter(|p| p.invalid.is_none()).count() == experiment.variants.len()
-    };
-    let queue: Vec<(usize, u32)> = (0..experiment.pair_count())
-        .map(|pair| (pair, last_attempt(pair)))
-        .filter(|(pair, tried)| !(1..=*tried).any(|attempt| is_complete(*pair, attempt)))
-        .map(|(pair, tried)| (pair, tried + 1))
-        .collect();
+    let queue = list_pending_pairs(experiment, &start.finished_periods);
     let mut outcome = ExperimentOutcome {
         cleanup: None,
         periods: start.finished_periods.clone(),
@@ -86,9 +69,11 @@ pub async fn run_periods_in_order<E: Display>(
     };
     let mut verdicts = Vec::new();
     let done_before = outcome.periods.len();
-    for (next, &(pair, attempt)) in queue.iter().enumerate() {
+    for (next, &PendingPair { pair, attempt }) in queue.iter().enumerate() {
         let order = experiment.variant_order(pair, attempt);
         for (position, variant) in order.iter().copied().enumerate() {
+            let later_pairs = queue.len() - next - 1;
+            let periods_left = later_pairs * experiment.variants.len() + order.len() - position;
             on_event(ExperimentEvent::PeriodStarted(ExperimentProgress {
                 pair: pair as u32,
                 pairs: experiment.pair_count() as u32,
@@ -98,12 +83,7 @@ pub async fn run_periods_in_order<E: Display>(
                 finished_pairs: (experiment.pair_count() - queue.len() + next) as u32,
                 claims: verdicts.clone(),
                 elapsed_us: elapsed().0,
-                left_us: estimate_remaining_time(
-                    experiment,
-                    queue.len() - next - 1,
-                    order.len() - position,
-                )
-                .0,
+                left_us: experiment.estimated_duration_of(periods_left).0,
             }));
             match run_period(PeriodId { pair, attempt, variant }, elapsed()).await {
                 Ok(Some(done)) => outcome.periods.push(done),
@@ -137,6 +117,32 @@ pub async fn run_periods_in_order<E: Display>(
     Ok(outcome)
 }
 
+#[derive(Clone, Copy)]
+struct PendingPair {
+    pair: usize,
+    /// From 1.
+    attempt: u32,
+}
+
+/// The pairs without a complete attempt. Older files may have excluded periods, and pairs of which
+/// only a part was run.
+fn list_pending_pairs(experiment: &Experiment, finished: &[PeriodRecord]) -> Vec<PendingPair> {
+    let mut pending = Vec::new();
+    for pair in 0..experiment.pair_count() {
+        let periods = || finished.iter().filter(|period| period.pair as usize == pair);
+        let is_complete = |attempt: u32| {
+            let valid =
+                periods().filter(|period| period.attempt == attempt && period.invalid.is_none());
+            valid.count() == experiment.variants.len()
+        };
+        let last_attempt = periods().map(|period| period.attempt).max().unwrap_or(0);
+        if !(1..=last_attempt).any(is_complete) {
+            pending.push(PendingPair { pair, attempt: last_attempt + 1 });
+        }
+    }
+    pending
+}
+
 /// Verdicts on the pairs so far. They are based only on e-values, so they are valid at any time.
 fn interim_verdicts(file: &ExperimentFile) -> Vec<InterimVerdict> {
     let Ok(compared) = compare::interim_primary_comparisons(file) else { return Vec::new() };
@@ -159,10 +165,4 @@ fn is_stop_metric_decided(experiment: &Experiment, verdicts: &[InterimVerdict]) 
     let Some(metric) = &experiment.file.design.stop_when_decided else { return false };
     let mut matching = verdicts.iter().filter(|c| c.metric == *metric).peekable();
     matching.peek().is_some() && matching.all(|c| c.verdict != ReportedVerdict::Inconclusive)
-}
-
-/// Estimated remaining time for the remaining pairs, and the remaining periods of the current pair.
-fn estimate_remaining_time(experiment: &Experiment, pairs: usize, periods: usize) -> Micros {
-    let periods = (pairs * experiment.variants.len() + periods) as u64;
-    Micros((experiment.period_duration().0 + 1_000_000).saturating_mul(periods))
 }

@@ -8,9 +8,10 @@ use fwit_quantities::units::Micros;
 use fwit_stats::design::{
     PairOrder, balanced_block_orders, balanced_pair_orders, draw_variant_order_for_pair,
 };
+use serde_json::Value;
 
 use super::apply_changes::apply_changes_and_list_problems;
-use super::format::ExperimentFile;
+use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
 use super::metrics::PRIMARY_METRIC_NAMES;
 use super::model::{
     Experiment, ExperimentVariant, MAX_PAIRS, MAX_VARIANTS, PERIOD_RANGE_S, PILOT_PAIRS,
@@ -46,154 +47,176 @@ impl Experiment {
     }
 }
 
-fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
-    let mut errors = Vec::new();
-    let mut add =
-        |field: &str, message: String| errors.push(ValidationProblem::new(field, message));
-    if file.name.chars().count() > MAX_NAME_CHARS {
-        add("name", format!("is longer than {MAX_NAME_CHARS} characters"));
+#[derive(Default)]
+struct Problems {
+    list: Vec<ValidationProblem>,
+}
+
+impl Problems {
+    fn add(&mut self, field: &str, message: String) {
+        self.list.push(ValidationProblem::new(field, message));
     }
-    let design = &file.design;
-    if !(PILOT_PAIRS..=MAX_PAIRS).contains(&design.pairs) {
-        let message = format!(
-            "{} is out of range: from {PILOT_PAIRS} (a pilot) to {MAX_PAIRS}",
-            design.pairs
-        );
-        add("design.pairs", message);
+
+    /// Adds problems whose fields are relative to `parent`.
+    fn add_below(&mut self, parent: &str, problems: Vec<ValidationProblem>) {
+        for problem in problems {
+            self.add(&format!("{parent}.{}", problem.field), problem.message);
+        }
+    }
+}
+
+fn validate_experiment(file: &ExperimentFile) -> Result<Experiment, Vec<ValidationProblem>> {
+    let mut problems = Problems::default();
+    if file.name.chars().count() > MAX_NAME_CHARS {
+        problems.add("name", format!("is longer than {MAX_NAME_CHARS} characters"));
+    }
+    validate_design(&file.design, &mut problems);
+    validate_margins(&file.margins, &mut problems);
+    validate_variant_names(&file.variants, &mut problems);
+    if let Err(of_base) = validate_plan(&file.base) {
+        problems.add_below("base", of_base);
+    }
+    // Otherwise each variant would repeat the problems of the base plan.
+    let is_base_valid = !problems.list.iter().any(|problem| problem.field.starts_with("base."));
+    let variants = if is_base_valid { build_variants(file, &mut problems) } else { None };
+    let order = resolve_period_order(file, &mut problems);
+    match variants {
+        Some(variants) if problems.list.is_empty() => {
+            Ok(Experiment { file: setup_with_order(file, &order), variants, order })
+        }
+        _ => Err(problems.list),
+    }
+}
+
+/// The file without its results, and with this order of its periods.
+fn setup_with_order(file: &ExperimentFile, order: &[Vec<usize>]) -> ExperimentFile {
+    let mut setup = file.clone();
+    setup.periods = Vec::new();
+    setup.comparisons = Vec::new();
+    setup.problem = None;
+    setup.ended = None;
+    setup.set_required_version();
+    setup.name = setup.name.trim().to_string();
+    setup.design.order =
+        order.iter().map(|pair| pair.iter().map(|variant| *variant as u32).collect()).collect();
+    setup
+}
+
+fn validate_design(design: &ExperimentDesign, problems: &mut Problems) {
+    let ExperimentDesign { pairs, period_s, settle_s, .. } = *design;
+    if !(PILOT_PAIRS..=MAX_PAIRS).contains(&pairs) {
+        let message =
+            format!("{pairs} is out of range: from {PILOT_PAIRS} (a pilot) to {MAX_PAIRS}");
+        problems.add("design.pairs", message);
     }
     if let Some(metric) = &design.stop_when_decided {
         if !PRIMARY_METRIC_NAMES.contains(&metric.as_str()) {
             let message =
                 format!("“{metric}” is not a primary metric: {}", PRIMARY_METRIC_NAMES.join(", "));
-            add("design.stop_when_decided", message);
+            problems.add("design.stop_when_decided", message);
         } else if !design.extendable {
             let message = "needs a random order: set “extendable”";
-            add("design.stop_when_decided", message.into());
+            problems.add("design.stop_when_decided", message.into());
         }
     }
-    if !PERIOD_RANGE_S.contains(&design.period_s) {
-        add("design.period_s", format!("{} is out of range: from 2 to 3600", design.period_s));
+    if !PERIOD_RANGE_S.contains(&period_s) {
+        problems.add("design.period_s", format!("{period_s} is out of range: from 2 to 3600"));
     }
-    if !(0.0..=design.period_s - 1.0).contains(&design.settle_s) {
+    if !(0.0..=period_s - 1.0).contains(&settle_s) {
         let message =
-            format!("{} is out of range: from 0 to a second less than the period", design.settle_s);
-        add("design.settle_s", message);
-    }
-    let m = &file.margins;
-    for (name, value) in
-        [("throughput", m.throughput), ("p50", m.p50), ("p90", m.p90), ("p99", m.p99)]
-    {
-        if !(0.001..=1.0).contains(&value) {
-            add(
-                &format!("margins.{name}"),
-                format!("{value} is out of range: from 0.001 (0.1 %) to 1 (100 %)"),
-            );
-        }
-    }
-    let mut names = BTreeSet::new();
-    if !(2..=MAX_VARIANTS).contains(&file.variants.len()) {
-        add("arms", format!("there are {}: from 2 to {MAX_VARIANTS}", file.variants.len()));
-    }
-    for (i, variant) in file.variants.iter().enumerate() {
-        let name = variant.name.trim();
-        if name.is_empty() || name.chars().count() > MAX_NAME_CHARS {
-            add(
-                &format!("arms.{i}.name"),
-                format!("give it a name of up to {MAX_NAME_CHARS} characters"),
-            );
-        } else if !names.insert(name) {
-            add(&format!("arms.{i}.name"), format!("“{name}” is the name of another variant too"));
-        }
-    }
-    if let Err(problems) = validate_plan(&file.base) {
-        errors.extend(
-            problems
-                .into_iter()
-                .map(|p| ValidationProblem::new(format!("base.{}", p.field), p.message)),
-        );
-    }
-    // Otherwise each variant would repeat the problems of the base plan.
-    let variants = if errors.iter().any(|p| p.field.starts_with("base.")) {
-        None
-    } else {
-        build_variants(file, &mut errors)
-    };
-    let order = resolve_period_order(file, &mut errors);
-    match variants {
-        Some(variants) if errors.is_empty() => {
-            let mut setup = file.clone();
-            setup.periods = Vec::new();
-            setup.comparisons = Vec::new();
-            setup.problem = None;
-            setup.ended = None;
-            setup.set_required_version();
-            setup.name = setup.name.trim().to_string();
-            setup.design.order =
-                order.iter().map(|row| row.iter().map(|a| *a as u32).collect()).collect();
-            Ok(Experiment { file: setup, variants, order })
-        }
-        _ => Err(errors),
+            format!("{settle_s} is out of range: from 0 to a second less than the period");
+        problems.add("design.settle_s", message);
     }
 }
 
-fn build_variants(
-    file: &ExperimentFile,
-    errors: &mut Vec<ValidationProblem>,
-) -> Option<Vec<ExperimentVariant>> {
-    let mut list = Vec::with_capacity(file.variants.len());
-    for (i, variant) in file.variants.iter().enumerate().take(MAX_VARIANTS) {
-        let mut value =
-            fwit_plan::json::parse_json(fwit_plan::json::to_compact_string(&file.base).as_bytes())
-                .ok()?;
-        let invalid_paths = apply_changes_and_list_problems(&mut value, &variant.changes);
-        let clean = invalid_paths.is_empty();
-        let variant_path = |field: &str| format!("arms.{i}.{field}");
-        errors.extend(
-            invalid_paths
-                .into_iter()
-                .map(|(path, message)| ValidationProblem::new(variant_path(&path), message)),
-        );
-        let plan = match fwit_plan::json::from_value::<PlanFile>(&value) {
-            Ok(plan) => validate_plan(&plan),
-            Err(e) if clean => Err(vec![ValidationProblem::new(
-                "changes",
-                format!("The changed plan is not valid: {e}."),
-            )]),
-            Err(_) => Err(Vec::new()),
-        };
-        match plan {
-            Ok(plan) if !plan.load.stages.is_empty() => {
-                let message =
-                    "the load must be constant within a period: remove the stages from the plan";
-                errors.push(ValidationProblem::new(variant_path("load.stages"), message));
-            }
-            Ok(plan) if plan.load.requests.is_some() => {
-                let message = "a period lasts for a fixed time: remove the number of requests";
-                errors.push(ValidationProblem::new(variant_path("load.requests"), message));
-            }
-            Ok(plan) => {
-                list.push(ExperimentVariant {
-                    name: variant.name.trim().to_string(),
-                    plan: with_period_timing(plan, file),
-                });
-            }
-            Err(problems) => {
-                errors.extend(
-                    problems
-                        .into_iter()
-                        .map(|p| ValidationProblem::new(variant_path(&p.field), p.message)),
-                );
-            }
+fn validate_margins(margins: &MetricMargins, problems: &mut Problems) {
+    let MetricMargins { throughput, p50, p90, p99 } = *margins;
+    for (name, value) in [("throughput", throughput), ("p50", p50), ("p90", p90), ("p99", p99)] {
+        if !(0.001..=1.0).contains(&value) {
+            let message = format!("{value} is out of range: from 0.001 (0.1 %) to 1 (100 %)");
+            problems.add(&format!("margins.{name}"), message);
         }
     }
-    let simulated = |variant: &ExperimentVariant| variant.plan.cluster.sim.is_some();
-    if let Some(i) =
-        list.iter().position(|variant| Some(simulated(variant)) != list.first().map(simulated))
+}
+
+fn validate_variant_names(variants: &[VariantSpec], problems: &mut Problems) {
+    if !(2..=MAX_VARIANTS).contains(&variants.len()) {
+        problems.add("arms", format!("there are {}: from 2 to {MAX_VARIANTS}", variants.len()));
+    }
+    let mut names = BTreeSet::new();
+    for (index, variant) in variants.iter().enumerate() {
+        let field = format!("arms.{index}.name");
+        let name = variant.name.trim();
+        if name.is_empty() || name.chars().count() > MAX_NAME_CHARS {
+            problems.add(&field, format!("give it a name of up to {MAX_NAME_CHARS} characters"));
+        } else if !names.insert(name) {
+            problems.add(&field, format!("“{name}” is the name of another variant too"));
+        }
+    }
+}
+
+/// `None` unless each variant has a plan.
+fn build_variants(
+    file: &ExperimentFile,
+    problems: &mut Problems,
+) -> Option<Vec<ExperimentVariant>> {
+    let base_json = fwit_plan::json::to_compact_string(&file.base);
+    let base: Value = fwit_plan::json::parse_json(base_json.as_bytes()).ok()?;
+    let mut variants = Vec::new();
+    for (index, variant) in file.variants.iter().enumerate().take(MAX_VARIANTS) {
+        let mut own_problems = Problems::default();
+        if let Some(plan) = build_variant_plan(base.clone(), variant, &mut own_problems) {
+            let name = variant.name.trim().to_string();
+            variants.push(ExperimentVariant { name, plan: with_period_timing(plan, file) });
+        }
+        problems.add_below(&format!("arms.{index}"), own_problems.list);
+    }
+
+    let is_simulated = |variant: &ExperimentVariant| variant.plan.cluster.sim.is_some();
+    let is_first_simulated = variants.first().is_some_and(is_simulated);
+    if let Some(index) = variants.iter().position(|other| is_simulated(other) != is_first_simulated)
     {
         let message = "variants on a simulated and on a real cluster can't be compared";
-        errors.push(ValidationProblem::new(format!("arms.{i}.cluster"), message));
+        problems.add(&format!("arms.{index}.cluster"), message.into());
     }
-    (list.len() == file.variants.len()).then_some(list)
+    (variants.len() == file.variants.len()).then_some(variants)
+}
+
+/// Applies a variant's changes to the JSON of the base plan. The fields of the problems are
+/// relative to the variant.
+fn build_variant_plan(
+    mut json: Value,
+    variant: &VariantSpec,
+    problems: &mut Problems,
+) -> Option<Plan> {
+    let invalid_changes = apply_changes_and_list_problems(&mut json, &variant.changes);
+    let are_changes_valid = invalid_changes.is_empty();
+    for (path, message) in invalid_changes {
+        problems.add(&path, message);
+    }
+    let plan_file = match fwit_plan::json::from_value::<PlanFile>(&json) {
+        Ok(plan_file) => plan_file,
+        Err(error) => {
+            if are_changes_valid {
+                problems.add("changes", format!("The changed plan is not valid: {error}."));
+            }
+            return None;
+        }
+    };
+    match validate_plan(&plan_file) {
+        Ok(plan) if !plan.load.stages.is_empty() => {
+            let message =
+                "the load must be constant within a period: remove the stages from the plan";
+            problems.add("load.stages", message.into());
+        }
+        Ok(plan) if plan.load.requests.is_some() => {
+            let message = "a period lasts for a fixed time: remove the number of requests";
+            problems.add("load.requests", message.into());
+        }
+        Ok(plan) => return Some(plan),
+        Err(of_plan) => problems.list.extend(of_plan),
+    }
+    None
 }
 
 fn with_period_timing(mut plan: Plan, file: &ExperimentFile) -> Plan {
@@ -204,10 +227,7 @@ fn with_period_timing(mut plan: Plan, file: &ExperimentFile) -> Plan {
     plan
 }
 
-fn resolve_period_order(
-    file: &ExperimentFile,
-    errors: &mut Vec<ValidationProblem>,
-) -> Vec<Vec<usize>> {
+fn resolve_period_order(file: &ExperimentFile, problems: &mut Problems) -> Vec<Vec<usize>> {
     let variants = file.variants.len().min(MAX_VARIANTS);
     let pairs = file.design.pairs.min(MAX_PAIRS) as usize;
     if file.design.order.is_empty() {
@@ -232,7 +252,7 @@ fn resolve_period_order(
         let message = format!(
             "must be {pairs} lists that contain every variant's number (from 0) once, or empty"
         );
-        errors.push(ValidationProblem::new("design.order", message));
+        problems.add("design.order", message);
     }
     file.design.order.iter().map(|row| row.iter().map(|a| *a as usize).collect()).collect()
 }
@@ -242,7 +262,6 @@ mod tests {
     use fwit_plan::plan::preset_plan;
     use serde_json::json;
 
-    use super::super::format::VariantSpec;
     use super::super::model::{
         min_pairs_for_period_order, min_pairs_for_significance, stickiness_experiment,
     };
