@@ -9,8 +9,7 @@ use super::generator_error::{GeneratorError, GeneratorProfile};
 use super::metric::Metric;
 use super::metric_choice::ChosenMetric;
 use super::profile::RunProfile;
-use super::statistic::Statistic;
-use super::statistic::ValueLimit;
+use super::statistic::{Statistic, ValueLimit};
 use super::work::WorkDifference;
 use crate::run::view::{Measure, Percentile};
 
@@ -61,29 +60,24 @@ impl<'a> EvidenceBuilder<'a> {
     }
 
     fn with_objections(&self, mut estimate: Estimate) -> Estimate {
-        let Sides { baseline: before, candidate: after } = estimate.limits;
-        let (smaller, larger) =
-            if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
-        estimate.is_lower_bound = smaller != ValueLimit::Exact || larger != ValueLimit::Exact;
-        let may_be_no_change = smaller == ValueLimit::AtLeast || larger == ValueLimit::AtMost;
-        estimate.flaw = match () {
-            () if !estimate.is_lower_bound || !may_be_no_change && estimate.is_large() => {
-                self.find_flaw(&estimate)
-            }
-            () if estimate.limits.contains(&ValueLimit::AtLeast) => Some(Reason::LowerBound),
-            () => Some(Reason::Rounding),
-        };
-        // A flow's duration is a sum of response times, each with the load generator's error.
-        let flow = estimate.metric.operation().filter(|_| estimate.metric.is_latency());
-        let steps = flow.and_then(|name| self.candidate.first()?.steps_by_flow.get(name));
-        estimate.error = GeneratorError::between(
-            &generators(&self.baseline),
-            &generators(&self.candidate),
-            &estimate.metric,
-            steps.map_or(self.measure, |_| Measure::Response),
-            estimate.values.map(|value| value / steps.map_or(1.0, |steps| (*steps).max(1) as f64)),
-        );
+        estimate.is_lower_bound = estimate.limits.iter().any(|limit| *limit != ValueLimit::Exact);
+        estimate.flaw = flaw_of_limits(&estimate).or_else(|| self.find_flaw(&estimate));
+        estimate.error = self.generator_error(&estimate);
         estimate
+    }
+
+    fn generator_error(&self, estimate: &Estimate) -> GeneratorError {
+        let metric = &estimate.metric;
+        let operation = metric.operation().filter(|_| metric.is_latency());
+        let flow_steps = operation.and_then(|name| self.candidate.first()?.steps_by_flow.get(name));
+        let (measure, values) = match flow_steps {
+            // A flow's duration is a sum of response times, each with the load generator's error.
+            Some(&steps) => (Measure::Response, estimate.values.map(|us| us / steps.max(1) as f64)),
+            None => (self.measure, estimate.values),
+        };
+        let baseline = generators(&self.baseline);
+        let candidate = generators(&self.candidate);
+        GeneratorError::between(&baseline, &candidate, metric, measure, values)
     }
 
     fn find_flaw(&self, estimate: &Estimate) -> Option<Reason> {
@@ -114,6 +108,7 @@ impl<'a> EvidenceBuilder<'a> {
     /// any operation comes near. A slight change of the mix does that, if it moves a percentile
     /// across the gap between a fast and a slow operation.
     fn is_beyond_each_operation(&self, estimate: &Estimate) -> bool {
+        /// Ratios within this factor of each other count as near.
         const TOLERANCE: f64 = 1.25;
         /// An operation with fewer requests than this share of those above a percentile can't move it.
         const NEGLIGIBLE_SHARE: f64 = 0.1;
@@ -145,6 +140,21 @@ impl<'a> EvidenceBuilder<'a> {
         operations > 1
             && (ratios.iter().all(|ratio| estimate.ratio > ratio * TOLERANCE)
                 || ratios.iter().all(|ratio| estimate.ratio < ratio / TOLERANCE))
+    }
+}
+
+/// A value that is only a limit proves a change if that is large, and the true value can only make
+/// it larger.
+fn flaw_of_limits(estimate: &Estimate) -> Option<Reason> {
+    let Sides { baseline: before, candidate: after } = estimate.limits;
+    let (smaller, larger) = if estimate.ratio > 1.0 { (before, after) } else { (after, before) };
+    let may_be_no_change = smaller == ValueLimit::AtLeast || larger == ValueLimit::AtMost;
+    if !estimate.is_lower_bound || !may_be_no_change && estimate.is_large() {
+        None
+    } else if estimate.limits.contains(&ValueLimit::AtLeast) {
+        Some(Reason::LowerBound)
+    } else {
+        Some(Reason::Rounding)
     }
 }
 

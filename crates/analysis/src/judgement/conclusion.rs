@@ -14,6 +14,8 @@ const FEWER_FAILURES_WEIGHT: f64 = 100.0;
 const MORE_FAILURES_WEIGHT: f64 = 1_000.0;
 /// Of many operations, some are slower by chance. An unproven one is named from this factor on.
 const MIN_UNPROVEN_OPERATION_FACTOR: f64 = 2.0;
+/// Keeps the weight of an infinite ratio below [`FEWER_FAILURES_WEIGHT`].
+const MAX_RATIO_WEIGHT: f64 = 10.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Conclusion<'a> {
@@ -46,10 +48,14 @@ impl JudgedMetric {
             let base = if after > before { MORE_FAILURES_WEIGHT } else { FEWER_FAILURES_WEIGHT };
             return base + f64::from(is_broad) + (after - before).abs().min(1.0);
         }
-        let narrowings = [!is_broad, metric.is_tail(), !metric.is_latency()];
-        let factor = |is_narrow| if is_narrow { SECONDARY_WEIGHT } else { 1.0 };
+        let mut share = 1.0;
+        for is_secondary in [!is_broad, metric.is_tail(), !metric.is_latency()] {
+            if is_secondary {
+                share *= SECONDARY_WEIGHT;
+            }
+        }
         let size = self.verdict.bound().map_or(estimate.size(), |ratio| libm::log(ratio).abs());
-        size.min(10.0) * narrowings.map(factor).iter().product::<f64>()
+        size.min(MAX_RATIO_WEIGHT) * share
     }
 
     /// Whether naming both would say much the same twice.
@@ -92,20 +98,24 @@ impl JudgedMetric {
 impl Judgement {
     /// Those that are equivalent for all operations, or for reads and for writes.
     pub fn equivalent_statistics(&self) -> Vec<Statistic> {
-        let broad = || self.metrics.iter().filter(|judged| judged.is_broad());
         let mut statistics = Vec::new();
-        for statistic in broad().map(|judged| judged.estimate.metric.statistic) {
-            let is_open = broad().any(|judged| {
-                judged.estimate.metric.statistic == statistic && !judged.is_equivalent()
-            }) || self
-                .unmeasured
-                .iter()
-                .any(|metric| metric.statistic == statistic && metric.operation().is_none());
-            if !is_open && !statistics.contains(&statistic) {
+        for judged in self.metrics.iter().filter(|judged| judged.is_broad()) {
+            let statistic = judged.estimate.metric.statistic;
+            if !statistics.contains(&statistic) && self.is_broadly_equivalent_in(statistic) {
                 statistics.push(statistic);
             }
         }
         statistics
+    }
+
+    fn is_broadly_equivalent_in(&self, statistic: Statistic) -> bool {
+        let mut broad = self
+            .metrics
+            .iter()
+            .filter(|judged| judged.is_broad() && judged.estimate.metric.statistic == statistic);
+        let mut unmeasured = self.unmeasured.iter().filter(|metric| metric.operation().is_none());
+        broad.all(JudgedMetric::is_equivalent)
+            && unmeasured.all(|metric| metric.statistic != statistic)
     }
 
     /// Whether a figure of all operations, reads or writes has no verdict of equivalence. Latencies
@@ -311,7 +321,9 @@ fn is_rival(lead: &JudgedMetric, other: &JudgedMetric) -> bool {
     if a.metric != b.metric || !other.verdict.is_comparable() || !b.looks_better() {
         return false;
     }
-    let intervals_overlap =
-        a.interval.zip(b.interval).is_some_and(|(a, b)| a[0] <= b[1] && b[0] <= a[1]);
+    let intervals_overlap = match (a.interval, b.interval) {
+        (Some([a_low, a_high]), Some([b_low, b_high])) => a_low <= b_high && b_low <= a_high,
+        _ => false,
+    };
     intervals_overlap || a.size() <= b.size() + a.metric.log_margin()
 }

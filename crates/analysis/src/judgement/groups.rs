@@ -1,185 +1,27 @@
 //! The typical values of each group of runs, and their judgement against the baseline of its row.
 
-use std::collections::BTreeMap;
+mod cell;
+mod estimator;
 
 use fwit_quantities::sides::Sides;
 use fwit_stats::multiplicity::hochberg_adjust;
-use fwit_stats::repeats::{PooledVariance, RatioTest, find_disturbed_groups, geometric_mean};
+use fwit_stats::repeats::{PooledVariance, find_disturbed_groups};
 use serde::Serialize;
 
+pub use self::cell::{GroupCell, GroupChange, GroupValue};
+use self::estimator::Estimator;
 use super::builder::EvidenceBuilder;
 use super::conclusion::Conclusion;
-use super::evidence::{Basis, Estimate, Evidence, Role};
-use super::failures::has_mostly_failed;
-use super::judge::{Certainty, JudgedMetric, Judgement, Policy, judge};
+use super::evidence::{Basis, Evidence, Role};
+use super::judge::{JudgedMetric, Judgement, Policy, judge};
 use super::metric::Metric;
 use super::metric_choice::{self, ChosenMetric};
 use super::profile::RunProfile;
 use super::statistic::Statistic;
-use super::statistic::ValueLimit;
 use crate::grouping::Grouping;
 use crate::grouping::run_names::has_injected_fault;
 use crate::run::compare::RunComparison;
 use crate::run::view::{Measure, Percentile, RunView};
-
-/// A verdict in the released fields.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct GroupChange {
-    pub ratio: f64,
-    /// The 95 % confidence interval of this ratio alone, from the noise between repeats.
-    pub interval: Option<[f64; 2]>,
-    /// Corrected for all changes of the table.
-    pub p: Option<f64>,
-    pub significant: bool,
-    pub comparable: bool,
-}
-
-impl GroupChange {
-    fn new(JudgedMetric { estimate, verdict }: &JudgedMetric) -> GroupChange {
-        let p = if let Basis::Repeats { p } = estimate.basis { Some(p) } else { None };
-        GroupChange {
-            ratio: estimate.ratio,
-            interval: p.and(estimate.interval),
-            p,
-            significant: p.is_some()
-                && verdict.is_comparable()
-                && verdict.certainty() == Certainty::BeyondNoise,
-            comparable: verdict.is_comparable(),
-        }
-    }
-}
-
-/// One metric of a group.
-#[derive(Clone, Debug, Default, PartialEq, Serialize)]
-pub struct GroupValue {
-    /// The geometric mean.
-    pub typical: Option<f64>,
-    /// Of the repeats that have the metric, ascending.
-    pub values: Vec<f64>,
-    pub is_lower_bound: bool,
-    #[serde(skip)]
-    pub is_approximate: bool,
-    #[serde(skip)]
-    pub has_enough_samples: bool,
-    /// Whether there is no typical value because all repeats have 0.
-    #[serde(skip)]
-    pub is_rounded_to_zero: bool,
-    /// Like `values`, with the tool's resolution in place of 0.
-    #[serde(skip)]
-    pub positive_values: Vec<f64>,
-    pub change: Option<GroupChange>,
-    /// Without a typical value: that of the runs in which most requests failed. It is shown, but
-    /// not judged.
-    #[serde(skip)]
-    pub of_failed_runs: Option<f64>,
-}
-
-impl GroupValue {
-    fn new(metric: &Metric, runs: &[&RunView], measure: Measure) -> GroupValue {
-        let found = Vec::from_iter(runs.iter().filter_map(|run| metric.value_in(run, measure)));
-        let mut positive_values = Vec::from_iter(found.iter().map(|found| found.value));
-        positive_values.sort_by(f64::total_cmp);
-        let reported = found
-            .iter()
-            .map(|found| if found.limit == ValueLimit::AtMost { 0.0 } else { found.value });
-        let mut values = Vec::from_iter(reported);
-        values.sort_by(f64::total_cmp);
-        let is_rounded_to_zero = values.last() == Some(&0.0);
-        let reliable = found.iter().filter(|found| found.has_enough_samples).count();
-        let failed = runs.iter().filter(|run| found.is_empty() && has_mostly_failed(run));
-        let unjudged = failed.filter_map(|run| metric.reported_value_in(run, measure));
-        let unjudged = Vec::from_iter(unjudged.map(|found| found.value));
-        let is_all_zero = !unjudged.is_empty() && unjudged.iter().all(|value| *value == 0.0);
-        GroupValue {
-            of_failed_runs: if is_all_zero {
-                Some(0.0).filter(|_| !metric.is_latency())
-            } else {
-                geometric_mean(&unjudged)
-            },
-            typical: geometric_mean(&positive_values).filter(|_| !is_rounded_to_zero),
-            values,
-            positive_values,
-            is_lower_bound: found.iter().any(|found| found.limit == ValueLimit::AtLeast),
-            is_approximate: found.iter().any(|found| found.is_approximate),
-            has_enough_samples: 2 * reliable > found.len(),
-            is_rounded_to_zero,
-            change: None,
-        }
-    }
-
-    fn limit(&self) -> ValueLimit {
-        match self.values.first() {
-            _ if self.is_lower_bound => ValueLimit::AtLeast,
-            Some(0.0) => ValueLimit::AtMost,
-            _ => ValueLimit::Exact,
-        }
-    }
-
-    pub fn range(&self) -> Option<[f64; 2]> {
-        Some([*self.values.first()?, *self.values.last()?])
-    }
-
-    fn exact_values(&self) -> &[f64] {
-        if self.limit() == ValueLimit::Exact { &self.values } else { &[] }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct GroupCell {
-    pub metrics: Vec<GroupValue>,
-    /// Of the requests of all repeats. `None` without requests.
-    pub error_share: Option<f64>,
-    /// For each flow, the share of its ended passes that failed.
-    #[serde(skip)]
-    pub failed_pass_shares: BTreeMap<String, f64>,
-    /// The runs in which most requests failed. They count only in `error_share`.
-    pub failed_runs: usize,
-    /// Whether the repeats differ far more in the first metric than those of other cells.
-    #[serde(skip)]
-    pub is_disturbed: bool,
-    /// Empty for a baseline.
-    #[serde(rename = "work_difference", serialize_with = "serialize_work")]
-    pub judgement: Judgement,
-}
-
-fn serialize_work<S: serde::Serializer>(judgement: &Judgement, to: S) -> Result<S::Ok, S::Error> {
-    judgement.work.serialize(to)
-}
-
-/// A capacity search overloads the cluster on purpose.
-fn has_load(runs: &[&RunView]) -> bool {
-    runs.iter().any(|run| run.total.issued > 0 && run.file.capacity.is_none())
-}
-
-fn failed_pass_shares(runs: &[&RunView]) -> BTreeMap<String, f64> {
-    let mut counts = BTreeMap::<&String, (f64, f64)>::new();
-    for flow in runs.iter().flat_map(|run| &run.file.flows) {
-        let (failed, completed) = counts.entry(&flow.name).or_default();
-        *failed += flow.failed() as f64;
-        *completed += flow.completed as f64;
-    }
-    let ended = counts.into_iter().filter(|(_, (failed, completed))| failed + completed > 0.0);
-    ended.map(|(name, (failed, completed))| (name.clone(), failed / (failed + completed))).collect()
-}
-
-impl GroupCell {
-    fn new(runs: &[&RunView], metrics: &[Metric], measure: Measure) -> GroupCell {
-        let errors: f64 = runs.iter().map(|run| run.total.errors() as f64).sum();
-        let successes: f64 = runs.iter().map(|run| run.total.successes() as f64).sum();
-        GroupCell {
-            metrics: metrics.iter().map(|metric| GroupValue::new(metric, runs, measure)).collect(),
-            error_share: has_load(runs).then(|| errors / f64::max(errors + successes, 1.0)),
-            failed_pass_shares: failed_pass_shares(runs),
-            failed_runs: runs.iter().filter(|run| has_mostly_failed(run)).count(),
-            is_disturbed: false,
-            judgement: Judgement::default(),
-        }
-    }
-
-    pub fn judged(&self, metric: &Metric) -> Option<&JudgedMetric> {
-        self.judgement.all().find(|judged| judged.estimate.metric == *metric)
-    }
-}
 
 /// docs/reference/automation.md describes its JSON.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -193,15 +35,6 @@ pub struct GroupTable<'a> {
     /// median.
     #[serde(skip)]
     pub displayed: Statistic,
-}
-
-/// Supplies the intervals of a table's cells.
-struct Estimator<'a> {
-    runs: &'a [&'a RunView],
-    metrics: &'a [Metric],
-    /// One for each metric.
-    variances: Vec<PooledVariance>,
-    single_runs: Option<&'a RunComparison>,
 }
 
 impl<'a> GroupTable<'a> {
@@ -255,9 +88,13 @@ impl<'a> GroupTable<'a> {
         single_runs: Option<&RunComparison>,
     ) -> GroupTable<'a> {
         let metrics = Vec::from_iter(chosen.iter().map(|chosen| chosen.metric.clone()));
-        let cell = |group: &Vec<usize>| GroupCell::new(&members(runs, group), &metrics, measure);
+        let cell = |group: &Vec<usize>| {
+            let members = Vec::from_iter(group.iter().map(|run| runs[*run]));
+            GroupCell::new(&members, &metrics, measure)
+        };
         let mut cells: Vec<Vec<GroupCell>> =
             grouping.rows.iter().map(|row| row.runs.iter().map(cell).collect()).collect();
+
         let values_of = |metric: usize| {
             Vec::from_iter(cells.iter().flatten().map(|cell| cell.metrics[metric].exact_values()))
         };
@@ -270,6 +107,8 @@ impl<'a> GroupTable<'a> {
             variances: variances.collect(),
             single_runs: single_runs.filter(|_| grouping.is_by_single_run),
         };
+
+        // One for each cell. That of a baseline is empty.
         let mut evidence = Vec::new();
         for (row, cells) in grouping.rows.iter().zip(&cells) {
             evidence.push(Evidence::default());
@@ -286,16 +125,12 @@ impl<'a> GroupTable<'a> {
         for role in [Role::Main, Role::Selected, Role::Supplementary] {
             correct_p_values(&mut evidence, role);
         }
+
         for ((cell, evidence), is_disturbed) in
             cells.iter_mut().flatten().zip(evidence).zip(disturbed)
         {
             cell.is_disturbed = is_disturbed;
-            cell.judgement = judge(evidence, Policy::Report);
-            for (index, metric) in metrics.iter().enumerate() {
-                let has_ratio = |judged: &&JudgedMetric| !judged.estimate.is_lower_bound;
-                cell.metrics[index].change =
-                    cell.judged(metric).filter(has_ratio).map(GroupChange::new);
-            }
+            cell.set_judgement(judge(evidence, Policy::Report), &metrics);
         }
         GroupTable { grouping, displayed: metrics[0].statistic, metrics, cells }
     }
@@ -360,60 +195,6 @@ fn list_profiles(runs: &[&RunView], measure: Measure) -> Vec<RunProfile> {
     runs.iter().map(|run| RunProfile::from_run(run, measure)).collect()
 }
 
-fn members<'a>(runs: &[&'a RunView], group: &[usize]) -> Vec<&'a RunView> {
-    group.iter().map(|run| runs[*run]).collect()
-}
-
-impl Estimator<'_> {
-    /// `groups` has the indexes of each side's runs.
-    fn estimate(
-        &self,
-        metric: &Metric,
-        groups: Sides<&[usize]>,
-        cells: Sides<&GroupCell>,
-    ) -> Option<Estimate> {
-        let index = self.metrics.iter().position(|known| known == metric)?;
-        let Sides { baseline: before, candidate: after } = cells.map(|cell| &cell.metrics[index]);
-        if before.is_rounded_to_zero && after.is_rounded_to_zero {
-            return None;
-        }
-        let values = Sides::new(
-            geometric_mean(&before.positive_values)?,
-            geometric_mean(&after.positive_values)?,
-        );
-        let mut estimate = Estimate {
-            limits: Sides::new(before.limit(), after.limit()),
-            is_approximate: before.is_approximate || after.is_approximate,
-            ..Estimate::new(metric.clone(), values)
-        };
-        let test = self.variances[index]
-            .test_ratio(before.exact_values(), after.exact_values())
-            .or_else(|| {
-                let Sides { baseline: a, candidate: b } =
-                    groups.map(|group| members(self.runs, group));
-                test_capacities(Sides::new(&a, &b))
-                    .filter(|_| metric.statistic == Statistic::Capacity)
-            });
-        let needs_samples = metric.is_tail() || test.is_none();
-        match test {
-            _ if needs_samples && !(before.has_enough_samples && after.has_enough_samples) => {
-                estimate.basis = Basis::TooFewSamples;
-            }
-            Some(test) => {
-                estimate.basis = Basis::Repeats { p: test.p };
-                estimate.interval = Some(test.interval);
-            }
-            None if estimate.limits.contains(&ValueLimit::AtMost) => {}
-            None => {
-                estimate.interval = self
-                    .single_runs
-                    .and_then(|runs| runs.interval_of(&estimate, groups.candidate[0]));
-            }
-        }
-        Some(estimate)
-    }
-}
-
 /// By Hochberg's method, for all tests of a table with this role together.
 fn correct_p_values(evidence: &mut [Evidence], role: Role) {
     let estimates = evidence.iter_mut().flat_map(|evidence| &mut evidence.estimates);
@@ -424,23 +205,4 @@ fn correct_p_values(evidence: &mut [Evidence], role: Role) {
     let corrected =
         hochberg_adjust(&Vec::from_iter(tested.iter().map(|p| **p))).unwrap_or_default();
     tested.into_iter().zip(corrected).for_each(|(p, corrected)| *p = corrected);
-}
-
-/// Without enough repeats, capacities differ if the confidence intervals of their searches are
-/// disjoint.
-fn test_capacities(groups: Sides<&[&RunView]>) -> Option<RatioTest> {
-    /// The most that two equally wide 95 % intervals are disjoint by chance.
-    const P_IF_DISJOINT: f64 = 0.006;
-    let hull = |runs: &[&RunView]| {
-        runs.iter().try_fold([f64::MAX, 0.0_f64], |[low, high], run| {
-            run.file.capacity.as_ref()?.interval_per_s.map(|[a, b]| [low.min(a), high.max(b)])
-        })
-    };
-    let a = hull(groups.baseline)?;
-    let b = hull(groups.candidate)?;
-    let interval = [b[0] / a[1], b[1] / a[0]];
-    Some(RatioTest {
-        interval,
-        p: if interval[0] > 1.0 || interval[1] < 1.0 { P_IF_DISJOINT } else { 1.0 },
-    })
 }

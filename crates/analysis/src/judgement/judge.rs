@@ -1,29 +1,24 @@
 //! The policy that turns evidence into verdicts. docs/reference/statistics.md describes it for users.
 
+mod noise;
+mod objections;
+mod rule;
+mod worst_case;
+
 use fwit_quantities::sides::Sides;
 use fwit_run_file::checks::CheckStatus;
-use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 use serde::Serialize;
 
+use self::objections::{what_could_explain, what_could_hide_a_regression, what_prevents_better};
+pub use self::rule::{RuleEvidence, judge_rule};
 use super::evidence::{Basis, Estimate, Evidence, Reason, Role};
-use super::generator_error::LoadGenerator;
 use super::metric::Metric;
-use super::statistic::ResponseClass;
-use super::statistic::{Scope, Statistic};
+use super::statistic::{ResponseClass, Scope, Statistic};
 use super::work::{MIN_ERROR_RISE, OutcomeShift, ShiftKind, WorkDifference};
 use crate::run::columns::BetterDirection;
 
-/// Without an interval, a value must change by this share, and a tail by this factor.
-const MIN_UNCONFIRMED_CHANGE: f64 = 0.2;
-const MIN_UNCONFIRMED_TAIL_FACTOR: f64 = 2.0;
-/// A smaller change is within the precision of the histograms.
-const MIN_CHANGE: f64 = 0.01;
 /// In JSON's `tendency`, values that differ by less are the same.
 const MIN_TENDENCY: f64 = 0.005;
-/// The load generator's error is ignored if it moves a ratio by less than this share of the margin,
-/// or of the change.
-const NEGLIGIBLE_SHARE_OF_MARGIN: f64 = 0.5;
-const NEGLIGIBLE_SHARE_OF_CHANGE: f64 = 0.1;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Policy {
@@ -239,221 +234,6 @@ pub fn judge_metric(estimate: &Estimate, work: &WorkDifference, policy: Policy) 
     }
 }
 
-/// The effect of the load generator's own error.
-impl Estimate {
-    /// The ratio of the costs, of which less is better.
-    fn cost(&self) -> f64 {
-        self.orient(self.ratio)
-    }
-
-    fn is_error_negligible_at(&self, cost: f64) -> bool {
-        let change = 1.0 - cost.min(1.0 / cost);
-        let tolerance = f64::max(
-            NEGLIGIBLE_SHARE_OF_MARGIN * self.metric.margin,
-            NEGLIGIBLE_SHARE_OF_CHANGE * change,
-        );
-        self.error
-            .cost_range(cost)
-            .iter()
-            .all(|end| *end == cost || (end / cost - 1.0).abs() <= tolerance)
-    }
-
-    /// The range of the true costs. A negligible error is left out.
-    fn true_costs(&self, cost: f64) -> [f64; 2] {
-        if self.is_error_negligible_at(cost) { [cost; 2] } else { self.error.cost_range(cost) }
-    }
-
-    /// The estimate if the error explains as much of the change as it can.
-    fn worst_case(&self) -> Estimate {
-        let end = usize::from(self.looks_better());
-        let moved = |ratio: f64| self.orient(self.error.cost_range(self.orient(ratio))[end]);
-        Estimate {
-            ratio: moved(self.ratio),
-            interval: self.interval.map(|ends| ends.map(moved)),
-            ..self.clone()
-        }
-    }
-
-    /// The costs at the ends of the interval that a test of equivalence rests on.
-    fn tested_costs(&self) -> [f64; 2] {
-        let ci90 = if let Basis::Pairs { ci90, .. } = self.basis { ci90 } else { None };
-        self.orient_interval(ci90.or(self.interval).unwrap_or([self.ratio; 2]))
-    }
-
-    fn could_error_hide_regression(&self) -> bool {
-        let [_, highest] = self.tested_costs();
-        let [_, worst] = self.true_costs(highest);
-        worst > highest.max(1.0 + self.metric.margin)
-    }
-
-    /// `Some` if the `measured` outcome does not survive the worst case.
-    fn masked_by(&self, measured: Outcome) -> Option<Reason> {
-        let cost = self.cost();
-        let is_masked = match measured {
-            Outcome::Equivalent => {
-                let [lowest, _] = self.tested_costs();
-                let [best, _] = self.true_costs(lowest);
-                best < lowest.min(1.0 / (1.0 + self.metric.margin))
-                    || self.could_error_hide_regression()
-            }
-            _ if self.basis == Basis::TooFewSamples || self.is_error_negligible_at(cost) => false,
-            Outcome::Better | Outcome::Worse => {
-                let worst_case = self.worst_case();
-                let excludes_one = |estimate: &Estimate| {
-                    estimate.interval.map(|[low, high]| low > 1.0 || high < 1.0)
-                };
-                worst_case.outcome_at_face_value() != measured
-                    || excludes_one(&worst_case) < excludes_one(self)
-            }
-            _ => {
-                let [low, high] = self.error.cost_range(cost);
-                (low..=high).contains(&1.0)
-            }
-        };
-        is_masked.then(|| self.generator_reason(measured))
-    }
-
-    fn generator_reason(&self, measured: Outcome) -> Reason {
-        let is_due_to_wait = match measured {
-            Outcome::Equivalent => self.error.has_wait(),
-            _ => self.error.is_explained_by_wait(self.cost()),
-        };
-        match self.error.browser {
-            _ if is_due_to_wait => Reason::ConnectionWait,
-            Some(_) => Reason::GeneratorDelay(LoadGenerator::Browser),
-            None => Reason::GeneratorDelay(LoadGenerator::Native),
-        }
-    }
-}
-
-impl Estimate {
-    pub fn certainty(&self) -> Certainty {
-        let is_beyond_noise = match (self.basis, self.interval) {
-            (Basis::Step, _) => true,
-            (Basis::PooledPairs { is_different }, _) => is_different,
-            (Basis::Pairs { .. }, _) if self.is_surely_large() => true,
-            (Basis::Pairs { is_different: true, p_among_experiments, .. }, _) => {
-                p_among_experiments <= SIGNIFICANCE_LEVEL
-            }
-            (Basis::TooFewSamples, _) | (_, None) => return Certainty::Unconfirmed,
-            (Basis::Pairs { .. }, _) => false,
-            (Basis::Repeats { p }, _) => p < SIGNIFICANCE_LEVEL && self.size() >= MIN_CHANGE,
-            (Basis::SingleRuns, Some([low, high])) => low > 1.0 || high < 1.0,
-        };
-        let is_provable = self.role != Role::Supplementary || self.is_large();
-        if is_beyond_noise && is_provable { Certainty::BeyondNoise } else { Certainty::WithinNoise }
-    }
-
-    /// Whether the change is worth stating even without an interval.
-    pub fn is_large(&self) -> bool {
-        self.basis != Basis::TooFewSamples && self.is_large_ratio(self.ratio)
-    }
-
-    /// Few pairs can't give the small p-value that many tests together need. That must not let
-    /// such a change pass.
-    fn is_surely_large(&self) -> bool {
-        self.interval.is_some_and(|[low, high]| {
-            (low > 1.0) == (high > 1.0) && self.is_large_ratio(low) && self.is_large_ratio(high)
-        })
-    }
-
-    pub(super) fn is_large_ratio(&self, ratio: f64) -> bool {
-        if self.metric.is_tail() {
-            return ratio.max(1.0 / ratio) >= MIN_UNCONFIRMED_TAIL_FACTOR;
-        }
-        (ratio - 1.0).abs() >= MIN_UNCONFIRMED_CHANGE - f64::EPSILON
-    }
-
-    /// The outcome if both sides have done the same work.
-    fn outcome_at_face_value(&self) -> Outcome {
-        let limit = 1.0 + self.metric.margin;
-        let is_equivalent = match self.basis {
-            Basis::Pairs { is_equivalent, .. } => is_equivalent,
-            Basis::TooFewSamples => false,
-            _ => self.interval.is_some_and(|[low, high]| low >= 1.0 / limit && high <= limit),
-        };
-        let has_changed = match (self.certainty(), self.basis) {
-            // The noise within runs does not cover drift between them, and a series is searched
-            // for steps in many metrics.
-            (Certainty::BeyondNoise, Basis::SingleRuns | Basis::Step) => {
-                self.size() >= libm::log(limit)
-            }
-            (Certainty::BeyondNoise, _) => true,
-            (Certainty::WithinNoise, _) => false,
-            (Certainty::Unconfirmed, _) => self.is_large(),
-        };
-        match has_changed {
-            _ if is_equivalent => Outcome::Equivalent,
-            true if self.looks_better() => Outcome::Better,
-            true => Outcome::Worse,
-            false => Outcome::Undecided,
-        }
-    }
-
-    /// Whether a one-sided test shows that B is not worse by more than the margin.
-    fn has_bounded_regression(&self) -> bool {
-        let Basis::Pairs { ci90: Some([low, high]), .. } = self.basis else { return false };
-        let limit = 1.0 + self.metric.margin;
-        if self.metric.is_higher_better() { low >= 1.0 / limit } else { high <= limit }
-    }
-}
-
-/// In a closed load, the rate of one operation depends on all others.
-fn judged_operation(metric: &Metric) -> Option<&str> {
-    metric.operation().filter(|_| metric.is_latency())
-}
-
-/// What distorts a metric in both directions.
-fn what_distorts(metric: &Metric, work: &WorkDifference) -> Option<Reason> {
-    if work.mix_differs && judged_operation(metric).is_none() {
-        return Some(Reason::Mix);
-    }
-    if work.rate_differs && metric.statistic == Statistic::Throughput {
-        return Some(Reason::OtherRate);
-    }
-    (work.latencies_include_failures && metric.is_latency()).then_some(Reason::FailuresInLatency)
-}
-
-fn what_could_explain(estimate: &Estimate, work: &WorkDifference) -> Option<Reason> {
-    let Estimate { metric, flaw, .. } = estimate;
-    let looks_better = estimate.looks_better();
-    // Failed requests are in neither latency nor throughput, so fewer of them excuse nothing.
-    let shift = work.shifts_of(judged_operation(metric)).find(|shift| {
-        (shift.rise() > 0.0) == looks_better
-            && (looks_better || shift.class != ResponseClass::Errors)
-    });
-    let unsent = work.has_unsent_load;
-    let better_side_sent_less = if looks_better { unsent.candidate } else { unsent.baseline };
-    let has_less_load = metric.is_latency() && better_side_sent_less;
-    (shift.map(|shift| Reason::Responses(shift.class)))
-        .or(what_distorts(metric, work))
-        .or(has_less_load.then_some(Reason::UnsentLoad))
-        .or(*flaw)
-}
-
-fn what_prevents_better(
-    metric: &Metric,
-    certainty: Certainty,
-    work: &WorkDifference,
-) -> Option<Reason> {
-    // Few requests prove neither the gain nor the errors.
-    let is_doubtful =
-        certainty == Certainty::Unconfirmed && work.error_rise(metric) > MIN_ERROR_RISE;
-    let class = work.lesser_rise(judged_operation(metric)).map(|rise| rise.class);
-    class.or(is_doubtful.then_some(ResponseClass::Errors)).map(Reason::Responses)
-}
-
-fn what_could_hide_a_regression(metric: &Metric, work: &WorkDifference) -> Option<Reason> {
-    // Errors lower the throughput, and so hide nothing there.
-    let rise = work.shifts_of(judged_operation(metric)).find(|shift| {
-        shift.rise() > 0.0
-            && (metric.is_latency() || shift.class != ResponseClass::Errors || shift.has_lost_most)
-    });
-    (rise.map(|shift| Reason::Responses(shift.class)))
-        .or(what_distorts(metric, work))
-        .or((metric.is_latency() && work.has_unsent_load.candidate).then_some(Reason::UnsentLoad))
-}
-
 fn judge_share(class: ResponseClass, op: Option<&str>, work: &WorkDifference) -> Verdict {
     let mut proven = work.all_shifts().filter(|shift| shift.kind != ShiftKind::Unproven);
     let shift = proven.find(|shift| shift.class == class && shift.op.as_deref() == op);
@@ -488,47 +268,6 @@ fn judge_shift(shift: &OutcomeShift) -> JudgedMetric {
     JudgedMetric {
         estimate: Estimate::new(Metric::new(Statistic::Share(shift.class), scope), shift.shares),
         verdict: Verdict { outcome, certainty, excludes_regression, bound: None },
-    }
-}
-
-/// What a rule against a baseline has measured besides its estimate.
-#[derive(Clone, Copy, Debug)]
-pub struct RuleEvidence {
-    /// The largest allowed ratio, or the smallest if higher is better.
-    pub limit: f64,
-    /// The smallest and the largest ratio of a section of the run to one of the baseline.
-    pub section_ratios: [f64; 2],
-}
-
-/// A rule has its own limit in place of a margin: “equivalent” is not worse than that.
-///
-/// A regression is proven by the interval, or if each section of the run is worse than each of the
-/// baseline by more than the limit. In equal runs of a minute whose seconds have a correlation of
-/// 0.95, that happens in 0.5 % of pairs with a limit of 10 %, and in 1.7 % with 5 %.
-pub fn judge_rule(estimate: &Estimate, work: &WorkDifference, rule: RuleEvidence) -> Verdict {
-    // From here on, a higher ratio is worse.
-    let limit = estimate.orient(rule.limit);
-    let interval = estimate.interval.map(|ends| estimate.orient_interval(ends));
-    let mut bounds = interval.into_iter().chain([estimate.orient_interval(rule.section_ratios)]);
-    let proven = bounds.find(|[low, _]| *low > limit);
-    let has_more_errors = estimate.metric.is_latency() && work.has_more_errors(&estimate.metric);
-    let hidden_by = (has_more_errors.then_some(Reason::Responses(ResponseClass::Errors)))
-        .or(what_could_hide_a_regression(&estimate.metric, work))
-        .or(estimate.flaw.filter(|flaw| *flaw == Reason::Mix && estimate.looks_better()));
-    let masked = |measured| Outcome::NotComparable(estimate.generator_reason(measured));
-    let outcome = match (proven, hidden_by, interval) {
-        (Some([low, _]), ..) if estimate.true_costs(low)[0] > limit => Outcome::Worse,
-        (Some(_), ..) => masked(Outcome::Worse),
-        (None, Some(reason), _) => Outcome::NotComparable(reason),
-        (_, _, Some([_, high])) if estimate.true_costs(high)[1] <= limit => Outcome::Equivalent,
-        (_, _, Some([_, high])) if high <= limit => masked(Outcome::Equivalent),
-        _ => Outcome::Undecided,
-    };
-    Verdict {
-        outcome,
-        certainty: proven.map_or(estimate.certainty(), |_| Certainty::BeyondNoise),
-        excludes_regression: outcome == Outcome::Equivalent,
-        bound: None,
     }
 }
 

@@ -40,10 +40,12 @@ struct RedirectCounts<'a> {
 
 impl RunProfile {
     pub fn from_run(run: &RunView, measure: Measure) -> RunProfile {
-        let kind = match () {
-            () if run.file.source.is_some() => LoadGenerator::OtherTool,
-            () if run.is_browser_run() => LoadGenerator::Browser,
-            () => LoadGenerator::Native,
+        let kind = if run.file.source.is_some() {
+            LoadGenerator::OtherTool
+        } else if run.is_browser_run() {
+            LoadGenerator::Browser
+        } else {
+            LoadGenerator::Native
         };
         let rows = || run.by_op.iter().filter_map(|row| Some((row.op.as_deref()?, row)));
         let counts = rows().map(|(op, row)| RedirectCounts {

@@ -3,8 +3,7 @@
 use fwit_quantities::ratio::{describe_ratio, describe_ratio_rounded_down};
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::format_three_significant_digits;
-use fwit_run_file::count_format::format_percent;
-use fwit_run_file::count_format::join_with_and;
+use fwit_run_file::count_format::{format_percent, join_with_and};
 use serde::{Deserialize, Serialize};
 
 use super::conclusion::{Conclusion, Ranking};
@@ -12,8 +11,7 @@ use super::evidence::{Basis, Estimate, Reason};
 use super::generator_error::LoadGenerator;
 use super::judge::{Certainty, JudgedMetric, Judgement, Outcome};
 use super::metric::Metric;
-use super::statistic::ResponseClass;
-use super::statistic::{Scope, Statistic};
+use super::statistic::{ResponseClass, Scope, Statistic};
 use crate::grouping::run_names::capitalize_generated;
 use crate::run::columns::ValueUnit;
 use crate::run::view::OperationKind;
@@ -218,10 +216,9 @@ fn describe_masked(judgement: &Judgement, place: &str) -> Option<String> {
     masked.sort_by_key(|judged| !judged.estimate.metric.is_latency());
     let mut reasons = masked.iter().filter_map(|judged| judged.verdict.masked_by());
     let first = reasons.next()?;
-    let reason = match reasons.all(|other| other == first) {
-        true => first.describe(),
-        false => "the load generator was the limit".into(),
-    };
+    let has_one_reason = reasons.all(|other| other == first);
+    let reason =
+        if has_one_reason { first.describe() } else { "the load generator was the limit".into() };
     let subjects = Vec::from_iter(masked.iter().map(|judged| judged.estimate.metric.subject()));
     Some(format!("Can't tell for {}{place}: {reason}.", join_with_and(&subjects)))
 }
@@ -267,55 +264,76 @@ fn describe_second(first: &JudgedMetric, second: &JudgedMetric) -> String {
 
 /// The headline of one or more variants against a baseline.
 pub fn describe_variants(baseline: &str, variants: &[(&str, &Judgement)]) -> Headline {
-    let conclusion_of = |variant: usize| Conclusion::new(&[variants[variant].1]);
-    let describe = |variant: usize| {
-        describe_conclusion(conclusion_of(variant), Sides::new(baseline, variants[variant].0), "")
-    };
-    match variants {
-        [] => return Headline::new("There are no values to compare."),
-        [_] => return Headline::new(describe(0)),
-        _ => {}
+    let (names, judgements) = variants.iter().copied().unzip();
+    let variants = Variants { baseline, names, judgements };
+    match variants.names.len() {
+        0 => Headline::new("There are no values to compare."),
+        1 => Headline::new(variants.describe(0)),
+        _ => variants.describe_ranking(),
     }
-    let ranking = Ranking::new(&Vec::from_iter(variants.iter().map(|(_, row)| vec![*row])));
-    let other = conclusion_of(ranking.most_important);
-    let lead = ranking.best.and_then(|best| Some((best, conclusion_of(best).findings().next()?)));
-    let Some((best, gain)) = lead else {
-        let count = variants.len() + 1;
-        let worse =
-            (0..variants.len()).filter(|variant| conclusion_of(*variant).has_cost()).count();
-        return match other {
+}
+
+/// The lists have one entry for each variant besides the baseline.
+struct Variants<'a> {
+    baseline: &'a str,
+    names: Vec<&'a str>,
+    judgements: Vec<&'a Judgement>,
+}
+
+impl<'a> Variants<'a> {
+    fn conclusion_of(&self, variant: usize) -> Conclusion<'a> {
+        Conclusion::new(&[self.judgements[variant]])
+    }
+
+    fn describe(&self, variant: usize) -> String {
+        let names = Sides::new(self.baseline, self.names[variant]);
+        describe_conclusion(self.conclusion_of(variant), names, "")
+    }
+
+    fn describe_ranking(&self) -> Headline {
+        let ranking = Ranking::new(&Vec::from_iter(self.judgements.iter().map(|row| vec![*row])));
+        let other = ranking.most_important;
+        let lead =
+            ranking.best.and_then(|best| Some((best, self.conclusion_of(best).findings().next()?)));
+        let Some((best, gain)) = lead else { return self.describe_without_best(other) };
+
+        let name = capitalize_generated(self.names[best]);
+        let place = if ranking.is_clear { "best" } else { "among the best" };
+        let mut headline = Headline::new(format!("{name} is {place}: {}", gain.describe("")));
+        if self.conclusion_of(other).has_cost() {
+            headline.text += &format!("; {} is worse", self.names[other]);
+            headline.reason = self.describe(other);
+        }
+        headline.text += sentence_end([gain].into_iter());
+        headline
+    }
+
+    fn describe_without_best(&self, most_important: usize) -> Headline {
+        let compared = self.names.len();
+        let all = compared + 1;
+        let undecided = format!("No clear difference among all {all}.");
+        match self.conclusion_of(most_important) {
             Conclusion::Equivalent => {
-                Headline::new(format!("No relevant difference among all {count}."))
+                Headline::new(format!("No relevant difference among all {all}."))
             }
-            Conclusion::PartlyEquivalent(_) => {
-                match Conclusion::new(&Vec::from_iter(variants.iter().map(|(_, row)| *row))) {
-                    Conclusion::PartlyEquivalent(judgement) => Headline::new(format!(
-                        "No relevant difference among all {count} {}.",
-                        describe_scope(judgement)
-                    )),
-                    _ => Headline::new(format!("No clear difference among all {count}.")),
+            Conclusion::PartlyEquivalent(_) => match Conclusion::new(&self.judgements) {
+                Conclusion::PartlyEquivalent(judgement) => {
+                    let scope = describe_scope(judgement);
+                    Headline::new(format!("No relevant difference among all {all} {scope}."))
                 }
-            }
-            Conclusion::Undecided => {
-                Headline::new(format!("No clear difference among all {count}."))
-            }
-            _ if worse > 1 => Headline {
-                text: describe(ranking.most_important),
-                reason: format!("{worse} of {} are worse than {baseline}.", variants.len()),
+                _ => Headline::new(undecided),
             },
-            _ => Headline::new(describe(ranking.most_important)),
-        };
-    };
-    let place = if ranking.is_clear { "best" } else { "among the best" };
-    let mut headline = Headline::new(format!(
-        "{} is {place}: {}",
-        capitalize_generated(variants[best].0),
-        gain.describe("")
-    ));
-    if other.has_cost() {
-        headline.text += &format!("; {} is worse", variants[ranking.most_important].0);
-        headline.reason = describe(ranking.most_important);
+            Conclusion::Undecided => Headline::new(undecided),
+            _ => {
+                let mut headline = Headline::new(self.describe(most_important));
+                let worse =
+                    (0..compared).filter(|variant| self.conclusion_of(*variant).has_cost()).count();
+                if worse > 1 {
+                    headline.reason =
+                        format!("{worse} of {compared} are worse than {}.", self.baseline);
+                }
+                headline
+            }
+        }
     }
-    headline.text += sentence_end([gain].into_iter());
-    headline
 }

@@ -1,8 +1,8 @@
 //! Finds and judges the steps in a series of runs.
 
-use fwit_quantities::sides::Sides;
 use std::collections::BTreeMap;
 
+use fwit_quantities::sides::Sides;
 pub use fwit_stats::steps::MIN_SERIES_LENGTH;
 use fwit_stats::steps::find_steps;
 use serde::{Deserialize, Serialize};
@@ -163,16 +163,20 @@ fn find_level_changes(
         runs.iter().enumerate().filter_map(|(run, figures)| Some((run, value_of(figures)?)));
     let (indexes, values): (Vec<usize>, Vec<f64>) = known.unzip();
     let steps = find_steps(&values);
-    let inner_edges = steps.iter().map(|step| step.index);
-    let edges = Vec::from_iter([0].into_iter().chain(inner_edges).chain([values.len()]));
-    let changes = steps.iter().zip(edges.windows(3)).map(|(step, edges)| LevelChange {
-        levels: Sides::new(
-            indexes[edges[0]..edges[1]].to_vec(),
-            indexes[edges[1]..edges[2]].to_vec(),
-        ),
-        values: Sides::new(step.before, step.after),
-    });
-    changes.collect()
+    let mut changes = Vec::new();
+    let mut level_start = 0;
+    for (position, step) in steps.iter().enumerate() {
+        let next_step = steps.get(position + 1).map_or(values.len(), |next| next.index);
+        changes.push(LevelChange {
+            levels: Sides::new(
+                indexes[level_start..step.index].to_vec(),
+                indexes[step.index..next_step].to_vec(),
+            ),
+            values: Sides::new(step.before, step.after),
+        });
+        level_start = step.index;
+    }
+    changes
 }
 
 /// The values that step at one run.
@@ -194,47 +198,56 @@ fn step_of(steps: &mut BTreeMap<usize, Step>, levels: Sides<Vec<usize>>) -> &mut
 
 /// The steps with a finding, in the order of the runs.
 pub fn judge_steps(runs: &[&RunFigures], measure: Measure) -> Vec<JudgedStep> {
-    let mut steps = BTreeMap::new();
     let ops = runs.last().into_iter().flat_map(|run| run.latency_us_by_op.keys());
     let ops = Vec::from_iter(ops.map(String::as_str));
-    for chosen in metric_choice::for_series(&ops) {
-        for LevelChange { levels, values } in
-            find_level_changes(runs, |run| run.value_of(&chosen.metric))
-        {
-            let step = step_of(&mut steps, levels);
-            step.estimates.push(Estimate {
-                basis: Basis::Step,
-                ..Estimate::new(chosen.metric.clone(), values)
-            });
+    let mut steps = BTreeMap::new();
+    add_metric_steps(&mut steps, runs, &ops);
+    add_response_steps(&mut steps, runs, None);
+    for op in ops {
+        add_response_steps(&mut steps, runs, Some(op));
+    }
+    let judged = steps.values().map(|step| judge_step(step, runs, measure));
+    judged.filter(|step| step.conclusion().importance() >= 0.0).collect()
+}
+
+fn add_metric_steps(steps: &mut BTreeMap<usize, Step>, runs: &[&RunFigures], ops: &[&str]) {
+    for chosen in metric_choice::for_series(ops) {
+        for change in find_level_changes(runs, |run| run.value_of(&chosen.metric)) {
+            let estimate = Estimate::new(chosen.metric.clone(), change.values);
+            let step = step_of(steps, change.levels);
+            step.estimates.push(Estimate { basis: Basis::Step, ..estimate });
             step.metrics.push(chosen.clone());
         }
     }
+}
+
+/// The steps in the shares of failed and of useless responses. They need no estimates, because the
+/// judge always compares the responses of both levels.
+fn add_response_steps(steps: &mut BTreeMap<usize, Step>, runs: &[&RunFigures], op: Option<&str>) {
     let failed: fn(&ResponseCounts) -> u64 = |counts| counts.errors;
     let useless: fn(&ResponseCounts) -> u64 = |counts| counts.ended() - counts.ok;
-    for op in [None].into_iter().chain(ops.iter().copied().map(Some)) {
-        for count in [failed, useless] {
-            let share = |run: &RunFigures| {
-                let counts = run.profile.responses.of(op).filter(|counts| counts.ended() > 0)?;
-                Some(SHARE_OFFSET + count(counts) as f64 / counts.ended() as f64)
-            };
-            for change in find_level_changes(runs, share) {
-                step_of(&mut steps, change.levels);
-            }
+    for count in [failed, useless] {
+        let share = |run: &RunFigures| {
+            let counts = run.profile.responses.of(op).filter(|counts| counts.ended() > 0)?;
+            Some(SHARE_OFFSET + count(counts) as f64 / counts.ended() as f64)
+        };
+        for change in find_level_changes(runs, share) {
+            step_of(steps, change.levels);
         }
     }
-    let judge_step = |(run_after, Step { levels, metrics, estimates })| {
-        let Sides { baseline: old, candidate: new } =
-            levels.as_ref().map(|level| level.iter().map(|run| &runs[*run].profile));
-        let estimate =
-            |metric: &Metric| estimates.iter().find(|estimate| estimate.metric == *metric).cloned();
-        let evidence = EvidenceBuilder::new(old, new, measure).build(&metrics, estimate);
-        JudgedStep {
-            run_before: levels.baseline[levels.baseline.len() - 1],
-            run_after,
-            judgement: judge(evidence, Policy::Report),
-        }
-    };
-    steps.into_iter().map(judge_step).filter(|step| step.conclusion().importance() >= 0.0).collect()
+}
+
+fn judge_step(step: &Step, runs: &[&RunFigures], measure: Measure) -> JudgedStep {
+    let Sides { baseline: old, candidate: new } = &step.levels;
+    let profile = |run: &usize| &runs[*run].profile;
+    let estimate =
+        |metric: &Metric| step.estimates.iter().find(|known| known.metric == *metric).cloned();
+    let builder = EvidenceBuilder::new(old.iter().map(profile), new.iter().map(profile), measure);
+    JudgedStep {
+        run_before: old[old.len() - 1],
+        run_after: new[0],
+        judgement: judge(builder.build(&step.metrics, estimate), Policy::Report),
+    }
 }
 
 /// The most important step. A regression comes before a gain of about its size, such as its fix.

@@ -27,11 +27,14 @@ pub enum LatencyCause {
 pub fn find_latency_cause(parts: &LatencyBreakdown) -> Option<LatencyCause> {
     let explains = |us: f64| us > MIN_CAUSE_SHARE * parts.response_us();
     let server_us = parts.server_us.map_or(0.0, |us| us.min(parts.service_us));
-    match () {
-        () if explains(parts.wait_us) => Some(LatencyCause::Wait(parts.wait_us)),
-        () if explains(parts.redirect_us) => Some(LatencyCause::Redirects(parts.redirect_us)),
-        () if explains(server_us) => Some(LatencyCause::Nodes(server_us)),
-        () => None,
+    if explains(parts.wait_us) {
+        Some(LatencyCause::Wait(parts.wait_us))
+    } else if explains(parts.redirect_us) {
+        Some(LatencyCause::Redirects(parts.redirect_us))
+    } else if explains(server_us) {
+        Some(LatencyCause::Nodes(server_us))
+    } else {
+        None
     }
 }
 

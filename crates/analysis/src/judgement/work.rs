@@ -10,8 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::generator_error::BrowserLimit;
 use super::metric::Metric;
-use super::statistic::ResponseClass;
-use super::statistic::Scope;
+use super::statistic::{ResponseClass, Scope};
 use crate::run::view::{RunFile, RunView};
 
 /// Two shares of counted requests differ from this many standard errors on. A comparison tests
@@ -28,6 +27,12 @@ pub(super) const MIN_ERROR_RISE: f64 = 0.01;
 const MIN_MISS_RISE: f64 = 0.2;
 /// Mixes differ if at least this share of the requests has moved to other operations.
 const MIN_MIX_DIFFERENCE: f64 = 0.05;
+/// Stricter than [`MIN_STANDARD_ERRORS`], because equal plans must practically never count as
+/// different.
+const MIN_MIX_STANDARD_ERRORS: f64 = 4.0;
+/// An operation that only one side has changes the mix above this share. Even a rare one can make
+/// up the slowest percent.
+const MIN_NEW_OPERATION_SHARE: f64 = 0.005;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ResponseCounts {
@@ -167,39 +172,74 @@ impl OutcomeShift {
         let (shares, standard_errors) =
             compare_shares(counts.map(|side| side.count(class)), counts.map(ResponseCounts::ended));
         let rise = shares.candidate - shares.baseline;
-        let is_errors = class == ResponseClass::Errors;
-        let margin = if is_errors { MIN_ERROR_RISE } else { MIN_MISS_RISE };
-        let is_large = rise.abs() > margin;
-        let Sides { baseline: a, candidate: b } = sides.map(|runs| {
+        let is_counted = standard_errors > MIN_STANDARD_ERRORS;
+        let useful = counts.map(|side| side.ok as f64 / side.issued.max(1) as f64);
+        let has_lost_most =
+            is_counted && rise > margin_of(class) && 2.0 * useful.candidate < useful.baseline;
+        let shares_by_run = sides.map(|runs| {
             Vec::from_iter(runs.iter().filter_map(|run| Some(run.of(op)?.share(class))))
         });
-        let is_each_beyond =
-            |margin: f64| a.iter().all(|a| b.iter().all(|b| (b - a) * rise.signum() > margin));
-        let is_counted = standard_errors > MIN_STANDARD_ERRORS;
-        let Sides { baseline: useful_before, candidate: useful_after } =
-            counts.map(|side| side.ok as f64 / side.issued.max(1) as f64);
-        let has_lost_most =
-            is_counted && is_large && rise > 0.0 && 2.0 * useful_after < useful_before;
-        let is_repeated = match test_difference(&a, &b) {
+        let kind =
+            ShiftEvidence { class, rise, is_counted, has_lost_most, shares_by_run }.classify()?;
+        Some(OutcomeShift { op: op.map(String::from), class, shares, kind, has_lost_most })
+    }
+}
+
+/// The smallest change of a share that matters.
+fn margin_of(class: ResponseClass) -> f64 {
+    if class == ResponseClass::Errors { MIN_ERROR_RISE } else { MIN_MISS_RISE }
+}
+
+/// What decides the kind of a shift.
+struct ShiftEvidence {
+    class: ResponseClass,
+    /// Of the share in all runs together. Negative for a fall.
+    rise: f64,
+    /// Whether that exceeds the sampling noise of the counted requests.
+    is_counted: bool,
+    has_lost_most: bool,
+    shares_by_run: Sides<Vec<f64>>,
+}
+
+impl ShiftEvidence {
+    /// `None` if the change is not worth reporting.
+    fn classify(&self) -> Option<ShiftKind> {
+        let is_errors = self.class == ResponseClass::Errors;
+        let margin = margin_of(self.class);
+        let is_large = self.rise.abs() > margin;
+        let has_many_runs = self.shares_by_run.iter().all(|runs| runs.len() >= MIN_SEPARATED_RUNS);
+        if is_large && has_many_runs && self.is_each_run_beyond(0.0) {
+            return Some(ShiftKind::Repeated);
+        }
+        if !self.is_counted {
+            return (is_errors && self.rise > margin).then_some(ShiftKind::Unproven);
+        }
+        let is_obvious = self.has_lost_most || self.rise > 0.0 && self.is_each_run_beyond(margin);
+        match self.is_repeated() {
+            Some(true) if is_large => Some(ShiftKind::Repeated),
+            None if is_large => Some(ShiftKind::Counted),
+            _ if is_obvious => Some(ShiftKind::Counted),
+            _ if self.rise < 0.0 => None,
+            Some(false) if is_large => Some(ShiftKind::Uneven),
+            Some(true) | None if is_errors => Some(ShiftKind::Slight),
+            _ => None,
+        }
+    }
+
+    /// Whether the shift exceeds the noise between runs. `None` if there are too few to tell.
+    fn is_repeated(&self) -> Option<bool> {
+        match test_difference(&self.shares_by_run.baseline, &self.shares_by_run.candidate) {
             Some(p) => Some(p <= MAX_P_BETWEEN_RUNS),
             // Two repeats prove nothing, but each must show the shift.
-            None => (!is_each_beyond(0.0)).then_some(false),
-        };
-        let kind = match is_repeated {
-            _ if is_large && a.len().min(b.len()) >= MIN_SEPARATED_RUNS && is_each_beyond(0.0) => {
-                ShiftKind::Repeated
-            }
-            _ if !is_counted && is_errors && rise > margin => ShiftKind::Unproven,
-            _ if !is_counted => return None,
-            Some(true) if is_large => ShiftKind::Repeated,
-            None if is_large => ShiftKind::Counted,
-            _ if has_lost_most || rise > 0.0 && is_each_beyond(margin) => ShiftKind::Counted,
-            _ if rise < 0.0 => return None,
-            Some(false) if is_large => ShiftKind::Uneven,
-            Some(true) | None if is_errors => ShiftKind::Slight,
-            _ => return None,
-        };
-        Some(OutcomeShift { op: op.map(String::from), class, shares, kind, has_lost_most })
+            None if self.is_each_run_beyond(0.0) => None,
+            None => Some(false),
+        }
+    }
+
+    /// Whether each run of B differs from each of A by more than `margin`, in the shift's direction.
+    fn is_each_run_beyond(&self, margin: f64) -> bool {
+        let Sides { baseline, candidate } = &self.shares_by_run;
+        baseline.iter().all(|a| candidate.iter().all(|b| (b - a) * self.rise.signum() > margin))
     }
 }
 
@@ -240,11 +280,16 @@ impl WorkDifference {
         // A tool's summary has one operation, under any name, for all requests.
         let is_summary = shared.is_empty() && a.len().min(b.len()) <= 1;
         let mix_differs = !is_summary && (shared.is_empty() || mixes_differ(Sides::new(a, b)));
+
         let mut all = Vec::new();
         for class in [ResponseClass::Errors, ResponseClass::NotFound, ResponseClass::Conflicts] {
-            let total = (class == ResponseClass::Errors || !mix_differs).then_some(None);
-            let scopes = total.into_iter().chain(shared.iter().map(|op| Some(op.as_str())));
-            all.extend(scopes.filter_map(|op| OutcomeShift::find(class, op, sides, &sums)));
+            // Another mix has other shares of “not found” and conflicts anyway.
+            if class == ResponseClass::Errors || !mix_differs {
+                all.extend(OutcomeShift::find(class, None, sides, &sums));
+            }
+            for op in &shared {
+                all.extend(OutcomeShift::find(class, Some(op.as_str()), sides, &sums));
+            }
         }
         let rank = |shift: &OutcomeShift| (shift.rise() < 0.0, shift.op.is_some());
         all.sort_by(|a, b| rank(a).cmp(&rank(b)).then(b.rise().abs().total_cmp(&a.rise().abs())));
@@ -253,6 +298,7 @@ impl WorkDifference {
         let (shifts, lesser_rises) = all
             .into_iter()
             .partition(|shift| matches!(shift.kind, ShiftKind::Repeated | ShiftKind::Counted));
+
         let error_rise = |op: Option<String>| {
             let Sides { baseline: a, candidate: b } =
                 sums.as_ref().map(|sum| sum.of(op.as_deref()).copied().unwrap_or_default());
@@ -327,10 +373,8 @@ fn mixes_differ(sides: Sides<&BTreeMap<String, ResponseCounts>>) -> bool {
         let counts = sides.map(|ops| ops.get(op).map_or(0, |op| op.issued));
         let (Sides { baseline: before, candidate: after }, standard_errors) =
             compare_shares(counts, totals);
-        // Equal plans must practically never count as different.
-        if standard_errors > MIN_STANDARD_ERRORS + 1.0 {
-            // Even a rare operation can make up the slowest percent.
-            let is_new_or_gone = counts.contains(&0) && before.max(after) > 0.005;
+        if standard_errors > MIN_MIX_STANDARD_ERRORS {
+            let is_new_or_gone = counts.contains(&0) && before.max(after) > MIN_NEW_OPERATION_SHARE;
             moved += if is_new_or_gone { 1.0 } else { (after - before).abs() / 2.0 };
         }
     }
