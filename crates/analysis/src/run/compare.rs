@@ -2,26 +2,24 @@
 //!
 //! Every run is compared with the first. Confidence intervals come from `run::intervals`.
 
+mod metrics;
+pub(in crate::run) mod plans;
+
 use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
 use fwit_quantities::sides::Sides;
 use serde::Serialize;
 
+use self::metrics::MetricBuilder;
+pub use self::plans::{PlanDifference, diff_plan_json, diff_run_plans};
 use super::columns::{BetterDirection, StatColumn, ValueUnit};
 use super::intervals::{OperationIntervals, have_same_settings, interval_quantile_index};
-use super::view::{
-    LatencyGroupsView, Measure, Percentile, RunView, StatsRow, SubscriberResults, TimeSourceCounts,
-};
+use super::view::{LatencyGroupsView, Measure, RunView, TimeSourceCounts};
 pub use crate::judgement::ChangeAssessment;
-use crate::judgement::ResponseClass;
 use crate::judgement::work::WorkDifference;
 use crate::judgement::{
-    Basis, ChosenMetric, Estimate, Evidence, EvidenceBuilder, JudgedMetric, Metric, Outcome,
-    Policy, RunProfile, Scope, Statistic, judge, judge_metric,
+    Estimate, Evidence, EvidenceBuilder, JudgedMetric, Outcome, Policy, RunProfile, Scope,
+    Statistic, judge, judge_metric,
 };
-
-pub(in crate::run) mod plans;
-
-pub use plans::{PlanDifference, diff_plan_json, diff_run_plans};
 
 /// Identifies and describes a run in a comparison.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -42,6 +40,26 @@ pub struct ComparedRunHeader {
     pub foreign: bool,
     /// Whether the load was sent without a browser.
     pub native: bool,
+}
+
+impl ComparedRunHeader {
+    fn new(run: &RunView, label: String) -> ComparedRunHeader {
+        ComparedRunHeader {
+            label,
+            id: run.file.id.clone(),
+            name: run.file.name.clone(),
+            started_at: run.file.started_at.clone(),
+            measured_s: run.file.window.measured_s,
+            time_source: match &run.file.source {
+                Some(source) => source.tool.clone(),
+                None if run.is_simulated() => "simulated".into(),
+                None => run.file.time_sources.label(),
+            },
+            simulated: run.is_simulated(),
+            foreign: run.file.source.is_some(),
+            native: run.is_native(),
+        }
+    }
 }
 
 /// Whether the runs were timed by different clocks.
@@ -210,20 +228,6 @@ pub fn run_letter(run_index: usize) -> String {
     if run_index < 26 { letter.to_string() } else { format!("{letter}{}", run_index / 26 + 1) }
 }
 
-/// The compared columns. Means are included only if a run comes from another tool,
-/// whose file may have nothing else.
-const RUN_COLUMNS: [StatColumn; 9] = [
-    StatColumn::Rate,
-    StatColumn::Mean,
-    StatColumn::Percentile(Percentile::P50),
-    StatColumn::Percentile(Percentile::P90),
-    StatColumn::Percentile(Percentile::P95),
-    StatColumn::Percentile(Percentile::P99),
-    StatColumn::Percentile(Percentile::P999),
-    StatColumn::Errors,
-    StatColumn::Redirected,
-];
-
 /// Compares runs with the first of them. `labels` are their names; missing ones default to
 /// [`run_letter`].
 pub fn build_run_comparison(
@@ -231,56 +235,22 @@ pub fn build_run_comparison(
     labels: &[String],
     measure: Measure,
 ) -> RunComparison {
-    let headers: Vec<ComparedRunHeader> = runs
-        .iter()
-        .enumerate()
-        .map(|(i, run)| ComparedRunHeader {
-            label: labels
-                .get(i)
-                .filter(|l| !l.trim().is_empty())
-                .cloned()
-                .unwrap_or_else(|| run_letter(i)),
-            id: run.file.id.clone(),
-            name: run.file.name.clone(),
-            started_at: run.file.started_at.clone(),
-            measured_s: run.file.window.measured_s,
-            time_source: match &run.file.source {
-                Some(source) => source.tool.clone(),
-                None if run.is_simulated() => "simulated".into(),
-                None => run.file.time_sources.label(),
-            },
-            simulated: run.is_simulated(),
-            foreign: run.file.source.is_some(),
-            native: run.is_native(),
-        })
-        .collect();
+    let header = |(index, run): (usize, &&RunView)| {
+        let label = labels.get(index).filter(|label| !label.trim().is_empty());
+        ComparedRunHeader::new(run, label.cloned().unwrap_or_else(|| run_letter(index)))
+    };
     let measure = if have_different_clocks(runs) { Measure::Response } else { measure };
-    let has_imported = runs.iter().any(|run| run.file.source.is_some());
     let profiles = Vec::from_iter(runs.iter().map(|run| RunProfile::from_run(run, measure)));
     let evidence = Vec::from_iter(
         profiles.iter().map(|run| EvidenceBuilder::new(profiles.first(), [run], measure)),
     );
-    let builder = MetricBuilder { runs, measure, evidence: &evidence };
-    let is_wanted = |column: &StatColumn| *column != StatColumn::Mean || has_imported;
-    let mut metrics = Vec::from_iter(
-        RUN_COLUMNS.into_iter().filter(is_wanted).map(|column| builder.column(None, column)),
-    );
-    metrics.extend(builder.concurrency_metrics());
-    metrics.extend(builder.event_metrics());
-    for op in all_operation_names(runs) {
-        let columns = RUN_COLUMNS.into_iter().filter(|column| *column != StatColumn::Redirected);
-        metrics.extend(columns.filter(is_wanted).map(|column| builder.column(Some(&op), column)));
-    }
-    if has_imported {
-        // Removes metrics that no file has.
-        metrics.retain(|metric| metric.values.iter().any(Option::is_some));
-    }
+    let metrics = MetricBuilder { runs, measure, evidence: &evidence }.build_all();
     RunComparison {
         work_differences: (0..runs.len())
             .map(|run| judged_work(&evidence[run], &metrics, run))
             .collect(),
         measure,
-        runs: headers,
+        runs: runs.iter().enumerate().map(header).collect(),
         plan_differences: diff_run_plans(runs),
         metrics,
         intervals_by_kind: Vec::new(),
@@ -317,141 +287,6 @@ fn find_control_run(runs: &[&RunView]) -> Option<ControlRun> {
         id: run.file.id.clone(),
         name: run.file.name.clone(),
     })
-}
-
-struct MetricBuilder<'a> {
-    runs: &'a [&'a RunView],
-    measure: Measure,
-    /// One for each run.
-    evidence: &'a [EvidenceBuilder<'a>],
-}
-
-impl MetricBuilder<'_> {
-    fn concurrency_metrics(&self) -> Vec<MetricAcrossRuns> {
-        let effective = |run: &RunView| Some(run.file.concurrency.effective);
-        let waiting =
-            |run: &RunView| run.file.source.is_none().then_some(run.file.concurrency.waiting);
-        let in_browsers =
-            self.runs.iter().any(|run| run.file.source.is_none() && run.is_browser_run());
-        let waiting_name =
-            if in_browsers { "waiting in the browser" } else { "waiting for a slot" };
-        let metrics = [
-            self.count("concurrency", "effective concurrency", BetterDirection::Neither, effective),
-            self.count("waiting", waiting_name, BetterDirection::Lower, waiting),
-        ];
-        metrics.into_iter().flatten().collect()
-    }
-
-    fn event_metrics(&self) -> impl Iterator<Item = MetricAcrossRuns> {
-        fn events(run: &RunView) -> Option<&SubscriberResults> {
-            let events = &run.file.subscribers;
-            (run.file.source.is_none() && events.published > 0 && !events.list.is_empty())
-                .then_some(events)
-        }
-        let delivered = |run: &RunView| Some(events(run)?.total_delivered() as f64);
-        let lost = |run: &RunView| Some(events(run)?.total_lost() as f64);
-        let metrics = [
-            self.count("events_delivered", "events delivered", BetterDirection::Neither, delivered),
-            self.count("events_lost", "events lost", BetterDirection::Lower, lost),
-        ];
-        metrics.into_iter().flatten()
-    }
-
-    /// `None` if no run has it.
-    fn count(
-        &self,
-        id: &str,
-        name: &str,
-        better: BetterDirection,
-        value_in: fn(&RunView) -> Option<f64>,
-    ) -> Option<MetricAcrossRuns> {
-        let values = Vec::from_iter(self.runs.iter().map(|run| value_in(run)));
-        let metric = Metric::new(Statistic::Other(better), Scope::All);
-        // These counts are what they are, whatever work the runs have done.
-        let change = |run: usize| {
-            let estimate = Estimate::new(metric.clone(), Sides::new(values[0]?, values[run]?));
-            (run > 0).then(|| MetricChange::new(estimate, &WorkDifference::default()))
-        };
-        values.iter().any(Option::is_some).then(|| MetricAcrossRuns {
-            op: None,
-            id: id.into(),
-            name: name.into(),
-            unit: ValueUnit::Count,
-            better,
-            reliable: vec![true; values.len()],
-            is_lower_bound: vec![false; values.len()],
-            is_approximate: false,
-            changes: (0..values.len()).map(change).collect(),
-            values: values.clone(),
-        })
-    }
-
-    /// Compares one column across all runs.
-    fn column(&self, op: Option<&str>, column: StatColumn) -> MetricAcrossRuns {
-        let MetricBuilder { runs, measure, evidence } = *self;
-        let rows = Vec::from_iter(runs.iter().map(|run| run.row(op)));
-        let flags = |predicate: fn(StatColumn, &StatsRow, Measure) -> bool| {
-            Vec::from_iter(
-                rows.iter().map(|row| row.is_some_and(|row| predicate(column, row, measure))),
-            )
-        };
-        let values =
-            Vec::from_iter(rows.iter().map(|row| column.comparison_value((*row)?, measure)));
-        let reliable = flags(StatColumn::is_reliable);
-        let is_lower_bound = flags(StatColumn::is_lower_bound);
-        let statistic = match column {
-            StatColumn::Rate => Statistic::Throughput,
-            StatColumn::Mean => Statistic::Mean,
-            StatColumn::Percentile(percentile) => Statistic::Percentile(percentile.quantile()),
-            StatColumn::Errors => Statistic::Share(ResponseClass::Errors),
-            _ => Statistic::Other(column.better_direction()),
-        };
-        let metric =
-            Metric { unit: column.unit(), ..Metric::new(statistic, Scope::of_operation(op)) };
-        let is_approximate = rows.iter().flatten().any(|row| row.latency(measure).is_approximate);
-        let change = |run: usize| {
-            // A lower bound has no meaningful ratio.
-            if run == 0 || is_lower_bound[0] || is_lower_bound[run] {
-                return None;
-            }
-            let basis =
-                if reliable[0] && reliable[run] { Basis::SingleRuns } else { Basis::TooFewSamples };
-            let estimate = Estimate {
-                basis,
-                is_approximate,
-                ..Estimate::new(metric.clone(), Sides::new(values[0]?, values[run]?))
-            };
-            if column == StatColumn::Redirected {
-                return Some(MetricChange::new(estimate, &WorkDifference::default()));
-            }
-            let chosen = [ChosenMetric::from(metric.clone())];
-            let mut built = evidence[run].build(&chosen, |_| Some(estimate.clone()));
-            Some(MetricChange::new(built.estimates.pop()?, &built.work))
-        };
-        MetricAcrossRuns {
-            op: op.map(String::from),
-            id: column.id(),
-            name: column.comparison_name(),
-            unit: column.unit(),
-            better: column.better_direction(),
-            changes: (0..runs.len()).map(change).collect(),
-            values,
-            reliable,
-            is_lower_bound,
-            is_approximate,
-        }
-    }
-}
-
-/// All operations and then all flows of all runs, in the order of the first run that has them.
-fn all_operation_names(runs: &[&RunView]) -> Vec<String> {
-    let mut ops: Vec<String> = Vec::new();
-    for row in runs.iter().flat_map(|r| &r.by_op).chain(runs.iter().flat_map(|r| &r.flows)) {
-        if let Some(op) = row.op.as_ref().filter(|op| !ops.contains(op)) {
-            ops.push(op.clone());
-        }
-    }
-    ops
 }
 
 #[cfg(test)]

@@ -69,20 +69,25 @@ pub(super) fn visit_latencies(
 }
 
 pub(super) fn apply_exact_figures(file: &RunFile, view: &mut RunView) {
-    for row in
-        view.by_op_node.iter_mut().filter(|_| !file.left_out.is_empty() && file.nodes.len() > 1)
-    {
-        Measure::ALL.into_iter().for_each(|measure| row.latency_mut(measure).is_approximate = true);
+    // A link has exact percentiles for each operation and each node, but not for their combinations.
+    if !file.left_out.is_empty() && file.nodes.len() > 1 {
+        for row in &mut view.by_op_node {
+            for measure in Measure::ALL {
+                row.latency_mut(measure).is_approximate = true;
+            }
+        }
     }
     if !file.left_out.iter().any(|label| label == OMITTED_EXACT_FIGURES) {
         return;
     }
-    let exact = applicable_shared_view(file).map_or(&[][..], |shared| &shared.latencies);
-    visit_latencies(file, view, &mut |scope, measure, summary| match exact
-        .iter()
-        .find(|known| (known.0, known.1) == (scope, measure))
-    {
-        Some((.., exact)) => *summary = *exact,
-        None => summary.is_approximate = summary.reported.is_none(),
+    let of_sender = applicable_shared_view(file).map_or(&[][..], |shared| &shared.latencies);
+    visit_latencies(file, view, &mut |scope, measure, summary| {
+        let exact = of_sender
+            .iter()
+            .find(|(own_scope, own_measure, _)| *own_scope == scope && *own_measure == measure);
+        match exact {
+            Some((.., exact)) => *summary = *exact,
+            None => summary.is_approximate = summary.reported.is_none(),
+        }
     });
 }

@@ -22,6 +22,8 @@ const MAX_FAULTS: usize = 100;
 const SECTIONS: u32 = 4;
 /// A smaller change is never called clear, because the sections of one phase are not independent.
 const MIN_CLEAR_CHANGE: f64 = 0.1;
+/// Timers fire a little late, which must not add a second to a fault.
+const TIMER_TOLERANCE_S: f64 = 0.05;
 
 /// A fault, or several that overlap. Its phases are whole seconds, and end at the next fault.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -185,9 +187,8 @@ fn list_fault_spans(file: &RunFile) -> Vec<FaultSpan> {
         let own = Vec::from_iter(outages.iter().filter(is_caused).cloned());
         let from_s = own.iter().map(|outage| outage.from_s).fold(fault.at_s, f64::min);
         let until_s = own.iter().map(|outage| outage.until_s).fold(fault.until_s, f64::max);
-        // Timers fire a little late, which must not add a second to the fault.
-        let from_s = (from_s + 0.05) as u32;
-        let to_s = ((until_s - 0.05).ceil() as u32).max(from_s.saturating_add(1));
+        let from_s = (from_s + TIMER_TOLERANCE_S) as u32;
+        let to_s = ((until_s - TIMER_TOLERANCE_S).ceil() as u32).max(from_s.saturating_add(1));
         match spans.last_mut().filter(|last| from_s < last.to_s) {
             Some(last) => {
                 last.description += &format!(" and {}", fault.description);

@@ -7,6 +7,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::count_format::format_integer;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
+use fwit_run_file::leadership::WriteGap;
 use fwit_run_file::timeline::TimelineEventKind;
 
 use super::outages::{Outage, was_frozen_in_second, write_gaps_of_cluster};
@@ -24,6 +25,8 @@ const MIN_EXPECTED_IN_GAP: f64 = 10.0;
 
 /// Longest run, in seconds: a day.
 const MAX_RUN_S: usize = 86_400;
+/// A window of whole seconds may be shorter by a rounding error, s.
+const ROUNDING_TOLERANCE_S: f64 = 1e-6;
 
 /// A second of the measured window.
 #[derive(Clone, Copy, Debug)]
@@ -36,55 +39,31 @@ pub struct SecondActivity {
     pub pending_requests: f32,
 }
 
+impl SecondActivity {
+    /// Whether no request succeeded, although some were pending.
+    fn is_silent(&self) -> bool {
+        self.successes == 0 && self.pending_requests > 0.0
+    }
+
+    fn begins_between(&self, from_s: f64, until_s: f64) -> bool {
+        (from_s..until_s).contains(&f64::from(self.t_s))
+    }
+}
+
 /// The warnings for a run's file.
 pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<String> {
     // Another tool's file may have no counts or no seconds.
     if file.source.is_some() && (total.issued == 0 || file.series.seconds.is_empty()) {
         return Vec::new();
     }
-    let from = file.window.warmup_s;
-    let to = file.window.warmup_s + file.window.measured_s;
-    let mut seconds: Vec<_> = file
-        .series
-        .seconds
-        .iter()
-        .filter(|s| f64::from(s.t_s) >= from.floor() && f64::from(s.t_s) + 1.0 <= to + 1e-6)
-        .map(|s| SecondActivity {
-            t_s: s.t_s,
-            successes: s.ops.values().fold(0, |sum, op| sum.saturating_add(op.successes)),
-            pending_requests: s.in_flight + s.waiting,
-        })
-        .collect();
-    if has_continuous_demand(file) {
-        // The file has no seconds after the last request.
-        let next = seconds.last().map_or(from.floor() as u32, |last| last.t_s + 1);
-        let more = (next..).take_while(|t_s| f64::from(*t_s) + 1.0 <= to + 1e-6).take(MAX_RUN_S);
-        seconds.extend(more.map(|t_s| SecondActivity { t_s, successes: 0, pending_requests: 1.0 }));
-        seconds
-            .iter_mut()
-            .for_each(|second| second.pending_requests = second.pending_requests.max(1.0));
-    }
-    seconds
-        .iter_mut()
-        .filter(|second| second.successes == 0 && was_frozen_in_second(file, second.t_s))
-        .for_each(|second| second.pending_requests = 0.0);
+    let mut seconds = list_second_activity(file);
     // A gap between acknowledged writes is timed exactly, unlike the seconds without a success.
-    let longest_gap = write_gaps_of_cluster(file).into_iter().filter(|gap| {
-        let is_silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
-        let inside =
-            seconds.iter().filter(|s| (gap.from_s..gap.until_s).contains(&f64::from(s.t_s)));
-        gap.until_s + 1.0 < to && inside.filter(|s| is_silent(s)).count() >= MIN_GAP_S
-    });
-    let longest_gap =
-        longest_gap.max_by(|a, b| (a.until_s - a.from_s).total_cmp(&(b.until_s - b.from_s)));
-    if let Some(gap) = longest_gap {
-        seconds.retain(|s| !(gap.from_s..gap.until_s).contains(&f64::from(s.t_s)));
+    let outage = longest_exact_outage(file, &seconds);
+    if let Some(outage) = outage {
+        seconds.retain(|second| !second.begins_between(outage.from_s, outage.until_s));
     }
     let mut headlines = build_headline_warnings(total, &file.errors, &seconds);
-    headlines.extend(longest_gap.map(|gap| {
-        Outage { from_s: gap.from_s, until_s: gap.until_s, is_writes_only: false, is_exact: true }
-            .to_warning()
-    }));
+    headlines.extend(outage.as_ref().map(Outage::to_warning));
     if mostly_not_found_warning(total).is_none() {
         headlines.extend(
             all_reads_not_found_warning(file).or_else(|| operation_not_found_warning(&file.totals)),
@@ -102,6 +81,54 @@ pub(super) fn run_headline_warnings(file: &RunFile, total: &StatsRow) -> Vec<Str
         headlines.extend(warmup_failures_warning(file));
     }
     headlines
+}
+
+/// The complete seconds of the measured window.
+fn list_second_activity(file: &RunFile) -> Vec<SecondActivity> {
+    let first_s = file.window.warmup_s.floor();
+    let end_s = file.window.warmup_s + file.window.measured_s;
+    let is_complete = |t_s: u32| f64::from(t_s) + 1.0 <= end_s + ROUNDING_TOLERANCE_S;
+    let mut seconds = Vec::new();
+    for second in &file.series.seconds {
+        if f64::from(second.t_s) >= first_s && is_complete(second.t_s) {
+            seconds.push(SecondActivity {
+                t_s: second.t_s,
+                successes: second.ops.values().map(|op| op.successes).fold(0, u32::saturating_add),
+                pending_requests: second.in_flight + second.waiting,
+            });
+        }
+    }
+    if has_continuous_demand(file) {
+        // The file has no seconds after the last request.
+        let next = seconds.last().map_or(first_s as u32, |last| last.t_s + 1);
+        let more = (next..).take_while(|t_s| is_complete(*t_s)).take(MAX_RUN_S);
+        seconds.extend(more.map(|t_s| SecondActivity { t_s, successes: 0, pending_requests: 1.0 }));
+        for second in &mut seconds {
+            second.pending_requests = second.pending_requests.max(1.0);
+        }
+    }
+    // While fwit itself does not run, nobody waits for the cluster.
+    for second in &mut seconds {
+        if second.successes == 0 && was_frozen_in_second(file, second.t_s) {
+            second.pending_requests = 0.0;
+        }
+    }
+    seconds
+}
+
+/// The longest gap between acknowledged writes that has several silent seconds, and that ended
+/// before the run did.
+fn longest_exact_outage(file: &RunFile, seconds: &[SecondActivity]) -> Option<Outage> {
+    let end_s = file.window.warmup_s + file.window.measured_s;
+    let is_outage = |gap: &WriteGap| {
+        let inside = seconds.iter().filter(|second| second.begins_between(gap.from_s, gap.until_s));
+        gap.until_s + 1.0 < end_s && inside.filter(|second| second.is_silent()).count() >= MIN_GAP_S
+    };
+    let length_s = |gap: &WriteGap| gap.until_s - gap.from_s;
+    let gaps = write_gaps_of_cluster(file).into_iter().filter(is_outage);
+    let WriteGap { from_s, until_s, .. } =
+        gaps.max_by(|a, b| length_s(a).total_cmp(&length_s(b)))?;
+    Some(Outage { from_s, until_s, is_writes_only: false, is_exact: true })
 }
 
 /// After a fault or an election, a node's last report may be outdated instead.
@@ -225,11 +252,10 @@ fn mostly_failed_warning(total: &StatsRow, errors: &[ErrorGroup]) -> Option<Stri
 
 /// A warning about the longest gap without a successful request, if some were expected in it.
 fn no_success_gap_warning(total: &StatsRow, seconds: &[SecondActivity]) -> Option<String> {
-    let silent = |s: &SecondActivity| s.successes == 0 && s.pending_requests > 0.0;
     let mut longest = 0..0;
     let mut from = 0;
     for (i, second) in seconds.iter().enumerate() {
-        if !silent(second) {
+        if !second.is_silent() {
             from = i + 1;
         } else if i + 1 - from > longest.len() {
             longest = from..i + 1;

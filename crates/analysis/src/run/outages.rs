@@ -2,8 +2,7 @@
 
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::PerSecondRecord;
-use fwit_run_file::format::RunFile;
+use fwit_run_file::format::{PerSecondRecord, RunFile};
 use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
 use fwit_run_file::leadership::WriteGap;
 use serde::{Deserialize, Serialize};
@@ -152,55 +151,53 @@ pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
 
 /// Periods without a successful request, although requests were waiting or failing.
 fn idle_periods(file: &RunFile) -> Vec<Outage> {
-    let first = first_measured_second(file);
-    let end = end_of_complete_seconds(file);
-    let seconds = file.series.seconds.iter().filter(|second| (first..end).contains(&second.t_s));
+    let measured = first_measured_second(file)..end_of_complete_seconds(file);
+    let seconds = file.series.seconds.iter().filter(|second| measured.contains(&second.t_s));
+    let (active, idle): (Vec<&PerSecondRecord>, Vec<_>) =
+        seconds.partition(|second| count_successes(second) > 0);
+
+    let max_scattered = max_scattered_timeouts(&active);
     let mut periods = Vec::<Outage>::new();
-    let mut successes = 0.0;
-    let mut active_s = 0.0;
-    // Scattered timeouts still expire after the load has paused.
-    let timeouts = |second: &PerSecondRecord| {
-        second
-            .ops
-            .values()
-            .filter_map(|op| op.kinds.get(&RequestOutcome::Timeout))
-            .map(|count| u64::from(*count))
-            .sum::<u64>()
-    };
-    let mut usual = Vec::from_iter(
-        seconds
-            .clone()
-            .filter(|second| second.ops.values().any(|op| op.successes > 0))
-            .map(timeouts),
-    );
-    usual.sort_unstable();
-    let max_scattered = usual.get(usual.len() * 3 / 4).map_or(0, |count| 3 * count);
-    for second in seconds {
-        let count: f64 = second.ops.values().map(|op| f64::from(op.successes)).sum();
-        let has_demand = second.in_flight + second.waiting > 0.0
-            && !was_frozen_in_second(file, second.t_s)
-            || second.ops.values().map(|op| u64::from(op.errors)).sum::<u64>()
-                > timeouts(second).min(max_scattered);
-        let at_s = f64::from(second.t_s);
-        if count > 0.0 {
-            successes = successes + count;
-            active_s = active_s + 1.0;
-        } else if let Some(last) =
-            periods.last_mut().filter(|last| has_demand && last.until_s >= at_s)
-        {
-            last.until_s = at_s + 1.0;
-        } else if has_demand {
-            periods.push(Outage {
-                from_s: at_s,
-                until_s: at_s + 1.0,
-                is_writes_only: false,
-                is_exact: false,
-            });
+    for second in idle.into_iter().filter(|second| has_demand(file, second, max_scattered)) {
+        let from_s = f64::from(second.t_s);
+        let until_s = from_s + 1.0;
+        match periods.last_mut() {
+            Some(last) if last.until_s >= from_s => last.until_s = until_s,
+            _ => periods.push(Outage { from_s, until_s, is_writes_only: false, is_exact: false }),
         }
     }
-    let usual_per_s = successes / f64::max(active_s, 1.0);
-    periods.retain(|p| usual_per_s * (p.until_s - p.from_s) >= MIN_MISSING_REQUESTS);
+
+    let successes: u64 = active.iter().map(|second| count_successes(second)).sum();
+    let usual_per_s = successes as f64 / active.len().max(1) as f64;
+    periods.retain(|period| usual_per_s * (period.until_s - period.from_s) >= MIN_MISSING_REQUESTS);
     periods
+}
+
+/// Whether requests were pending or failing in a second. Scattered timeouts don't count, because
+/// they still expire after the load has paused.
+fn has_demand(file: &RunFile, second: &PerSecondRecord, max_scattered_timeouts: u64) -> bool {
+    let has_pending = second.in_flight + second.waiting > 0.0;
+    let errors: u64 = second.ops.values().map(|op| u64::from(op.errors)).sum();
+    has_pending && !was_frozen_in_second(file, second.t_s)
+        || errors > count_timeouts(second).min(max_scattered_timeouts)
+}
+
+/// The most timeouts in a second that are normal for this run: a multiple of their upper quartile
+/// in the seconds with successful requests.
+fn max_scattered_timeouts(active: &[&PerSecondRecord]) -> u64 {
+    const QUARTILE_FACTOR: u64 = 3;
+    let mut counts = Vec::from_iter(active.iter().map(|second| count_timeouts(second)));
+    counts.sort_unstable();
+    counts.get(counts.len() * 3 / 4).map_or(0, |quartile| QUARTILE_FACTOR * quartile)
+}
+
+fn count_successes(second: &PerSecondRecord) -> u64 {
+    second.ops.values().map(|op| u64::from(op.successes)).sum()
+}
+
+fn count_timeouts(second: &PerSecondRecord) -> u64 {
+    let counts = second.ops.values().filter_map(|op| op.kinds.get(&RequestOutcome::Timeout));
+    counts.map(|count| u64::from(*count)).sum()
 }
 
 #[cfg(test)]

@@ -1,28 +1,22 @@
 //! Selects a part of a run: some seconds, operations or nodes. The result is a run too, so it can
 //! be used like any other.
 
-use std::borrow::Cow;
-use std::collections::BTreeMap;
+mod time_range;
 
-use hdrhistogram::Histogram;
+use std::borrow::Cow;
+
+use fwit_run_file::format::RunFile;
+use fwit_run_file::import_source::ReportedSummary;
 use serde::{Deserialize, Serialize};
 
+use self::time_range::{node_rows_for_time_range, restrict_to_time_range};
 use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
 pub use super::selection::RunSelection;
 use super::summary;
 use super::time_buckets::{
     CommonTimeAxis, bucket_width_s, build_time_buckets, first_measured_second,
 };
-use super::view::{LatencySummary, Measure, RunView, StatsRow};
-use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::format::{
-    LatencyBreakdownRecord, OperationSecondStats, OutcomeCounts, PerSecondRecord, RunFile,
-};
-use fwit_run_file::histogram_codec::round_to_three_decimals;
-use fwit_run_file::import_source::ReportedSummary;
-use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
-use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
-use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
+use super::view::RunView;
 
 /// A selection with its computed view.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -134,7 +128,9 @@ pub fn extract_selection(file: &RunFile, selection: &RunSelection) -> RunFile {
     for second in &mut part.series.seconds {
         second.ops.retain(|op, _| includes_op(op));
         // These sums are for all operations together.
-        second.parts = if ops.is_none() { second.parts } else { [0; 9] };
+        if ops.is_some() {
+            second.parts.fill(0);
+        }
     }
     match counted_seconds(file, selection) {
         Some((from, to)) => restrict_to_time_range(&mut part, from, to),
@@ -184,201 +180,4 @@ fn filter_by_op_and_node(
             part.reported.push(ReportedSummary { op: None, ..only.clone() });
         }
     }
-}
-
-/// Sums over an operation's seconds.
-#[derive(Default)]
-struct OperationSums {
-    errors: u64,
-    outcomes: [u64; RequestOutcome::COUNT],
-    cluster: SparseHistogram,
-    response: SparseHistogram,
-}
-
-/// Selects seconds, for the operations that are left.
-fn restrict_to_time_range(part: &mut RunFile, from: u32, to: u32) {
-    let mut seconds = std::mem::take(&mut part.series.seconds);
-    seconds.retain(|second| (from..to).contains(&second.t_s));
-    let mut ops = BTreeMap::<&String, OperationSums>::new();
-    let mut parts = LatencyBreakdownSums::default();
-    for second in &seconds {
-        parts.merge(&LatencyBreakdownSums::from_array(second.parts));
-        for (op, cell) in &second.ops {
-            let sum = ops.entry(op).or_default();
-            add_outcome_counts(&mut sum.outcomes, cell);
-            sum.errors += u64::from(cell.errors);
-            sum.cluster.merge(&cell.cluster);
-            sum.response.merge(&cell.response);
-        }
-    }
-    let mut measured = Measurements::default();
-    measured.time_sources = part.time_sources;
-    for (op, mut sum) in ops {
-        // Older files lack the kinds of failures, and links have them only for merged seconds.
-        let known = StatsRow { outcomes: sum.outcomes, ..StatsRow::default() }.errors();
-        sum.outcomes[RequestOutcome::Unavailable.index()] += sum.errors.saturating_sub(known);
-        split_successes(
-            &mut sum.outcomes,
-            part.totals.get(op).filter(|_| from >= first_measured_second(part)),
-        );
-        let op_sums = measured.stats_by_name_mut(op, ALL_NODES);
-        let counts = op_sums.counts_mut(RunPhase::Measured);
-        counts.outcomes = sum.outcomes;
-        counts.last_hop_outcomes = sum.outcomes;
-        (counts.issued, counts.completed) = (sum.outcomes.iter().sum(), counts.successes());
-        counts.lacks_bytes = true;
-        let timeouts = sum.outcomes[RequestOutcome::Timeout.index()];
-        for measure in [Measure::Cluster, Measure::Response].into_iter().filter(|_| timeouts > 0) {
-            if let Some(us) = timeout_us(part, op, measure) {
-                op_sums
-                    .latencies_mut(false)
-                    .censored_histogram_mut(measure)
-                    .record_n(us, timeouts)
-                    .ok();
-            }
-        }
-        add_sparse_to_histogram(
-            op_sums.latencies_mut(false).observed_histogram_mut(Measure::Cluster),
-            &sum.cluster,
-        );
-        add_sparse_to_histogram(
-            op_sums.latencies_mut(false).observed_histogram_mut(Measure::Response),
-            &sum.response,
-        );
-    }
-    measured.write_to_run(part);
-    let combined = LatencyBreakdownRecord { sums: parts, ..LatencyBreakdownRecord::default() };
-    part.parts = Vec::from_iter((parts.successes > 0).then_some(combined));
-    let count = if part.source.is_some() {
-        time_range_length_s(part, from, to).max(1.0)
-    } else {
-        seconds.len().max(1) as f64
-    };
-    let mean = |value_of: fn(&PerSecondRecord) -> f32| {
-        round_to_three_decimals(
-            seconds.iter().map(|second| f64::from(value_of(second))).sum::<f64>() / count,
-        )
-    };
-    part.concurrency.effective = mean(|second| second.in_flight);
-    part.concurrency.waiting = mean(|second| second.waiting);
-    part.concurrency.littles_law_ratio = None;
-    if part.source.is_some() {
-        // Other tools do not report the requests in flight by second, so they are computed by
-        // Little's law, as for the whole run.
-        let cluster = part.latency.iter().filter(|entry| entry.measure == Measure::Cluster);
-        let took_s = cluster.map(|entry| entry.mean_us * entry.count as f64 / 1e6).sum::<f64>();
-        part.concurrency.effective = round_to_three_decimals(took_s / count);
-    }
-    seconds.iter_mut().for_each(|second| second.t_s -= from);
-    part.series.seconds = seconds;
-    part.window.measured_s = time_range_length_s(part, from, to);
-    part.window.warmup_s = 0.0;
-    let length_us = 1_000_000 * u64::from(to.saturating_sub(from));
-    part.slowest.retain_mut(|slow| {
-        let offset_us = slow.at_us.checked_sub(1_000_000 * u64::from(from));
-        slow.at_us = offset_us.unwrap_or(u64::MAX);
-        slow.at_us < length_us
-    });
-    // These lists have data of the whole run.
-    part.subscribers = Default::default();
-    part.reported.clear();
-    part.timeline.clear();
-    part.errors.clear();
-    part.health.annotations.clear();
-    part.leadership = None;
-    part.vitals = None;
-    part.verification = None;
-}
-
-/// The length of these seconds, s. The last one of a run may be shorter.
-fn time_range_length_s(file: &RunFile, from: u32, to: u32) -> f64 {
-    let whole = to.saturating_sub(from);
-    let end = file.window.warmup_s + file.window.measured_s;
-    let inside = f64::from(to).min(end) - f64::from(from);
-    // The last responses still arrive after the end of the window.
-    if inside > 0.0 { inside } else { f64::from(whole) }
-}
-
-/// Adds the outcomes of an operation's requests in a second.
-fn add_outcome_counts(outcomes: &mut [u64; RequestOutcome::COUNT], second: &OperationSecondStats) {
-    let mut add = |outcome: RequestOutcome, n: u32| outcomes[outcome.index()] += u64::from(n);
-    add(RequestOutcome::Ok, second.successes);
-    add(RequestOutcome::NotFound, second.not_found);
-    add(RequestOutcome::Conflict, second.conflict);
-    add(RequestOutcome::Aborted, second.aborted);
-    second.kinds.iter().for_each(|(kind, n)| add(*kind, *n));
-}
-
-/// Subtracts “not found” and conflicts from the successes. Older files have them only in `totals`,
-/// which decide if all responses were alike.
-fn split_successes(outcomes: &mut [u64; RequestOutcome::COUNT], totals: Option<&OutcomeCounts>) {
-    let ok = RequestOutcome::Ok.index();
-    for class in [RequestOutcome::NotFound, RequestOutcome::Conflict].map(RequestOutcome::index) {
-        let is_only_class = totals
-            .is_some_and(|totals| totals.counts_by_outcome()[class] == totals.successes().max(1));
-        outcomes[class] = if is_only_class && outcomes[class] == 0 {
-            outcomes[ok]
-        } else {
-            outcomes[class].min(outcomes[ok])
-        };
-        outcomes[ok] -= outcomes[class];
-    }
-}
-
-/// After which time an operation's requests timed out. Seconds have only the number of timeouts.
-fn timeout_us(file: &RunFile, op: &str, measure: Measure) -> Option<u64> {
-    if file.source.is_none() {
-        return Some((file.plan.load.timeout_ms * 1e3) as u64);
-    }
-    let entries = file.censored.iter().filter(|entry| entry.op == op && entry.measure == measure);
-    entries.map(|entry| entry.hist.to_histogram().min()).min()
-}
-
-/// Adds the latencies of a sparse histogram, in the middle of their buckets.
-fn add_sparse_to_histogram(sum: &mut Histogram<u64>, latencies: &SparseHistogram) {
-    for &(bucket, count) in latencies.bucket_counts() {
-        let (low, width) = bucket_start_and_width(bucket);
-        // Recording can't fail, because the histogram may grow.
-        sum.record_n(low + (width - 1) / 2, u64::from(count)).ok();
-    }
-}
-
-/// Counts and means of each target node in these seconds. A file has them only for all operations
-/// together.
-fn node_rows_for_time_range(
-    file: &RunFile,
-    selection: &RunSelection,
-    from: u32,
-    to: u32,
-) -> Vec<StatsRow> {
-    let seconds = || file.series.seconds.iter().filter(|s| (from..to).contains(&s.t_s));
-    let length_s = time_range_length_s(file, from, to);
-    let row = |node: &String| {
-        let mut successes = 0;
-        let mut errors = 0;
-        let mut sum_us = 0.0;
-        for [ok, failed, mean_us] in seconds().filter_map(|second| second.nodes.get(node)) {
-            successes += u64::from(*ok);
-            errors += u64::from(*failed);
-            sum_us += f64::from(*ok) * f64::from(*mean_us);
-        }
-        let mut outcomes = [0; RequestOutcome::COUNT];
-        outcomes[RequestOutcome::Ok.index()] = successes;
-        outcomes[RequestOutcome::Unavailable.index()] = errors;
-        (successes + errors > 0).then(|| StatsRow {
-            node: Some(node.clone()),
-            issued: successes + errors,
-            outcomes,
-            completed: successes,
-            rate_per_s: summary::rate_per_second(successes, length_s),
-            cluster: LatencySummary {
-                mean_us: round_to_three_decimals(sum_us / successes.max(1) as f64),
-                ..LatencySummary::default()
-            },
-            ..StatsRow::default()
-        })
-    };
-    let nodes =
-        file.nodes.iter().map(|node| &node.name).filter(|name| selection.includes_node(name));
-    if selection.filters_operations() { Vec::new() } else { nodes.filter_map(row).collect() }
 }

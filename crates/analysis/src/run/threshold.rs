@@ -8,9 +8,9 @@ use fwit_run_file::count_format::format_integer;
 use fwit_run_file::health::{HealthVerdict, ThresholdResult};
 
 use super::view::{
-    Measure, PercentileVisibility, RunView, StatsRow, SubscriberResults, percentile_visibility,
+    Measure, Percentile, PercentileVisibility, RunView, StatsRow, SubscriberResults,
+    percentile_visibility,
 };
-use crate::run::view::Percentile;
 
 /// Minimum measured time to evaluate a rate, s.
 const MIN_S_FOR_RATE: f64 = 2.0;
@@ -54,100 +54,178 @@ impl<'a> From<&'a RunView> for ThresholdInput<'a> {
     }
 }
 
+/// Why a value may not be the whole truth.
+#[derive(Clone, Copy, Debug)]
+enum Reservation {
+    AmongTimeouts,
+    UnsentLoad,
+    /// The outage passes only without fwit's own pauses.
+    OwnPauses,
+    /// The service time passes, but this cluster latency would not. Earlier versions called that
+    /// latency “service”.
+    FailsWithRedirects {
+        cluster_us: f64,
+    },
+}
+
+impl Reservation {
+    /// Whether the true value may be higher than the measured one.
+    fn understates_value(self) -> bool {
+        !matches!(self, Reservation::FailsWithRedirects { .. })
+    }
+
+    /// It follows the value.
+    fn describe(self) -> String {
+        match self {
+            Reservation::AmongTimeouts => " or more, because these requests timed out".into(),
+            Reservation::UnsentLoad => ", but a part of the load was never sent".into(),
+            Reservation::OwnPauses => {
+                ", but only after subtracting the time in which fwit itself did not run".into()
+            }
+            Reservation::FailsWithRedirects { cluster_us } => format!(
+                " without redirects; “cluster” includes them: {}, which fails",
+                Micros(cluster_us.round() as u64)
+            ),
+        }
+    }
+}
+
+/// A metric's value, in the unit of [`Threshold::limit`].
+#[derive(Clone, Copy, Debug)]
+enum Reading {
+    Exact(f64),
+    AtLeast(f64),
+    AtMost(f64),
+}
+
+impl Reading {
+    fn value(self) -> f64 {
+        match self {
+            Reading::Exact(value) | Reading::AtLeast(value) | Reading::AtMost(value) => value,
+        }
+    }
+
+    fn describe(self, metric: ThresholdMetric, health: HealthVerdict) -> String {
+        let value = self.value();
+        let text = match metric {
+            ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
+                Micros(value.round() as u64).to_string()
+            }
+            ThresholdMetric::LostEvents => format_integer(value as u64),
+            ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
+                format!("{}%", format_three_significant_digits(100.0 * value))
+            }
+            ThresholdMetric::Rate => format!("{}/s", format_three_significant_digits(value)),
+            ThresholdMetric::Health => health.name().to_string(),
+        };
+        match self {
+            Reading::Exact(_) => text,
+            Reading::AtLeast(_) => format!("at least {text}"),
+            Reading::AtMost(_) => format!("at most {text}"),
+        }
+    }
+}
+
 pub fn evaluate_threshold(threshold: &Threshold, input: ThresholdInput<'_>) -> ThresholdResult {
-    let ThresholdInput {
-        total, by_op, events, health: verdict, measured_s, longest_outage, ..
-    } = input;
-    let lost = events.total_lost() as f64;
-    let expected_events = Some(events.total_delivered() as f64 + lost).filter(|count| *count > 0.0);
+    let metric = threshold.metric;
     let row = match &threshold.op {
-        None => Some(total),
-        Some(op) => by_op.iter().chain(input.flows).find(|row| row.op.as_ref() == Some(op)),
+        None => Some(input.total),
+        Some(op) => input.by_op.iter().chain(input.flows).find(|row| row.op.as_ref() == Some(op)),
     };
+    let reading = row.and_then(|row| read_metric(threshold, row, &input));
+    let (Some(row), Some(reading)) = (row, reading) else {
+        return ThresholdResult {
+            text: threshold.text.clone(),
+            value: None,
+            value_text: describe_missing_value(metric).into(),
+            pass: None,
+            stopped: false,
+        };
+    };
+
+    let value = reading.value();
+    let reservation = find_reservation(threshold, row, reading, &input);
+    let is_unknown = would_fail_if_higher(threshold, value)
+        && reservation.is_some_and(Reservation::understates_value);
+    let is_time = matches!(metric, ThresholdMetric::Latency(..) | ThresholdMetric::Outage);
+    ThresholdResult {
+        text: threshold.text.clone(),
+        // Files have times in milliseconds.
+        value: Some(if is_time { value / 1e3 } else { value }),
+        value_text: reading.describe(metric, input.health)
+            + &reservation.map(Reservation::describe).unwrap_or_default(),
+        pass: if is_unknown { None } else { Some(passes(threshold, value)) },
+        stopped: false,
+    }
+}
+
+fn passes(threshold: &Threshold, value: f64) -> bool {
+    threshold.operator.is_satisfied(value, threshold.limit)
+}
+
+fn would_fail_if_higher(threshold: &Threshold, value: f64) -> bool {
+    passes(threshold, value) && !passes(threshold, f64::MAX)
+}
+
+/// `None` if there is too little data.
+fn read_metric(threshold: &Threshold, row: &StatsRow, input: &ThresholdInput) -> Option<Reading> {
     let min_requests = if input.is_final { 1 } else { MIN_REQUESTS_FOR_ERROR_SHARE };
-    let value = row.and_then(|row| match threshold.metric {
+    let lost = input.events.total_lost() as f64;
+    let expected_events = input.events.total_delivered() as f64 + lost;
+    let value = match threshold.metric {
         ThresholdMetric::Latency(measure, stat) => latency_stat_us(row, measure, stat),
         ThresholdMetric::Errors => {
             (row.successes() + row.errors() >= min_requests).then(|| row.error_share())
         }
-        ThresholdMetric::Rate => (measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
+        ThresholdMetric::Rate => (input.measured_s >= MIN_S_FOR_RATE).then_some(row.rate_per_s),
         ThresholdMetric::Health => {
-            (verdict != HealthVerdict::NotJudged).then(|| f64::from(verdict as u8))
+            (input.health != HealthVerdict::NotJudged).then(|| f64::from(input.health as u8))
         }
-        ThresholdMetric::LostEvents => expected_events.map(|_| lost),
-        ThresholdMetric::Outage => longest_outage.map(|outage| outage.0 as f64),
-        ThresholdMetric::LostEventShare => expected_events.map(|expected| lost / expected),
-    });
-    let passes = |value: f64| threshold.operator.is_satisfied(value, threshold.limit);
-    let bound = row
-        .filter(|_| value.is_none() && input.is_final)
-        .and_then(|row| deciding_bound_us(row, threshold));
-    let (value, prefix) = bound.map_or((value, ""), |(us, prefix)| (Some(us), prefix));
-    let format_value = |value: f64| match threshold.metric {
-        ThresholdMetric::Latency(..) | ThresholdMetric::Outage => {
-            Micros(value.round() as u64).to_string()
-        }
-        ThresholdMetric::LostEvents => format_integer(value as u64),
-        ThresholdMetric::Errors | ThresholdMetric::LostEventShare => {
-            format!("{}%", format_three_significant_digits(100.0 * value))
-        }
-        ThresholdMetric::Rate => format!("{}/s", format_three_significant_digits(value)),
-        ThresholdMetric::Health => verdict.name().to_string(),
+        ThresholdMetric::LostEvents => (expected_events > 0.0).then_some(lost),
+        ThresholdMetric::LostEventShare => (expected_events > 0.0).then(|| lost / expected_events),
+        ThresholdMetric::Outage => input.longest_outage.map(|outage| outage.0 as f64),
     };
-    // Earlier versions called the latency at the cluster, with redirects, “service”.
-    let with_redirects = match threshold.metric {
-        ThresholdMetric::Latency(Measure::Service, stat) if value.is_some_and(passes) => {
-            row.and_then(|row| latency_stat_us(row, Measure::Cluster, stat))
-        }
-        _ => None,
-    };
-    let redirect_caveat = with_redirects
-        .filter(|value_with_redirects| !passes(*value_with_redirects))
-        .map_or_else(String::new, |value_with_redirects| {
-            format!(
-                " without redirects; “cluster” includes them: {}, which fails",
-                format_value(value_with_redirects)
-            )
-        });
-    // The missing requests could have been slower than the limit.
-    let could_fail = value.is_some_and(passes) && !passes(f64::MAX);
-    let has_own_value = value.is_some() && bound.is_none();
-    let missing = match threshold.metric {
-        metric if has_own_value && row.is_some_and(|row| is_among_timeouts(row, metric)) => {
-            Some(" or more, because these requests timed out")
-        }
+    match value {
+        Some(value) => Some(Reading::Exact(value)),
+        None if input.is_final => deciding_bound_us(row, threshold),
+        None => None,
+    }
+}
+
+fn find_reservation(
+    threshold: &Threshold,
+    row: &StatsRow,
+    reading: Reading,
+    input: &ThresholdInput,
+) -> Option<Reservation> {
+    if matches!(reading, Reading::Exact(_)) && is_among_timeouts(row, threshold.metric) {
+        return Some(Reservation::AmongTimeouts);
+    }
+    let could_fail = would_fail_if_higher(threshold, reading.value());
+    match threshold.metric {
         ThresholdMetric::Latency(..) if could_fail && input.has_unsent_load => {
-            Some(", but a part of the load was never sent")
+            Some(Reservation::UnsentLoad)
         }
-        ThresholdMetric::Outage
-            if could_fail
-                && input
-                    .longest_outage_with_pauses
-                    .is_some_and(|outage| !passes(outage.0 as f64)) =>
-        {
-            Some(", but only after subtracting the time in which fwit itself did not run")
+        ThresholdMetric::Latency(Measure::Service, stat) if passes(threshold, reading.value()) => {
+            let cluster_us = latency_stat_us(row, Measure::Cluster, stat)?;
+            (!passes(threshold, cluster_us))
+                .then_some(Reservation::FailsWithRedirects { cluster_us })
+        }
+        ThresholdMetric::Outage if could_fail => {
+            let with_pauses = input.longest_outage_with_pauses?;
+            (!passes(threshold, with_pauses.0 as f64)).then_some(Reservation::OwnPauses)
         }
         _ => None,
-    };
-    let is_unknown = could_fail && missing.is_some();
-    let caveat = missing.unwrap_or(&redirect_caveat);
-    let without_value = match threshold.metric.is_event_metric() {
-        true => "no result yet, or no event was published while a subscriber listened",
-        false if threshold.metric == ThresholdMetric::Outage => "no write was attempted",
-        false => "too few requests to say",
-    };
-    ThresholdResult {
-        text: threshold.text.clone(),
-        value: value.map(|v| match threshold.metric {
-            ThresholdMetric::Latency(..) | ThresholdMetric::Outage => v / 1e3,
-            _ => v,
-        }),
-        value_text: format!(
-            "{prefix}{}{caveat}",
-            value.map_or_else(|| without_value.into(), format_value)
-        ),
-        pass: value.filter(|_| !is_unknown).map(passes),
-        stopped: false,
+    }
+}
+
+fn describe_missing_value(metric: ThresholdMetric) -> &'static str {
+    if metric.is_event_metric() {
+        "no result yet, or no event was published while a subscriber listened"
+    } else if metric == ThresholdMetric::Outage {
+        "no write was attempted"
+    } else {
+        "too few requests to say"
     }
 }
 
@@ -176,8 +254,8 @@ fn latency_stat_us(row: &StatsRow, measure: Measure, stat: LatencyStatistic) -> 
 }
 
 /// A percentile with too few samples lies between a lower one and the maximum. If the limit does
-/// not, this is the bound nearer to it, with the words before its value.
-fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<(f64, &'static str)> {
+/// not, this is the bound nearer to it.
+fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<Reading> {
     let ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(_)) = threshold.metric
     else {
         return None;
@@ -189,10 +267,10 @@ fn deciding_bound_us(row: &StatsRow, threshold: &Threshold) -> Option<(f64, &'st
     let low = shown.max().unwrap_or(summary.at_us[Percentile::P50]) as f64;
     let high = summary.max_us as f64;
     if low > threshold.limit {
-        return Some((low, "at least "));
+        return Some(Reading::AtLeast(low));
     }
     let has_timeouts = row.outcome_count(RequestOutcome::Timeout) > 0;
-    (high < threshold.limit && !has_timeouts).then_some((high, "at most "))
+    (high < threshold.limit && !has_timeouts).then_some(Reading::AtMost(high))
 }
 
 fn is_among_timeouts(row: &StatsRow, metric: ThresholdMetric) -> bool {

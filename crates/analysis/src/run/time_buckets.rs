@@ -8,8 +8,7 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::Measure;
 use fwit_run_file::format::{NodeSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::percentiles::{PERCENTILES, Percentile};
-use fwit_stats::sparse::SparseHistogram;
-use fwit_stats::sparse::bucket_index;
+use fwit_stats::sparse::{SparseHistogram, bucket_index};
 use serde::{Deserialize, Serialize};
 
 use super::selection::RunSelection;
@@ -20,6 +19,8 @@ pub const MAX_TIME_BUCKETS: u32 = 200;
 const MAX_SERIES_S: u32 = 86_400;
 const SPLIT_KINDS: [OperationKind; 2] = [OperationKind::Read, OperationKind::Write];
 const BUCKET_WIDTHS_S: [u32; 10] = [1, 2, 5, 10, 20, 30, 60, 120, 300, 600];
+/// Clients are drawn as a fast and a slow group if their means have a gap of this factor.
+const MIN_CLIENT_GAP_RATIO: f64 = 1.5;
 
 /// The requests that ended in some consecutive seconds.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -170,7 +171,9 @@ impl CommonTimeAxis {
 
 /// The end of the last complete second. An incomplete one would look like a drop in throughput.
 pub fn end_of_complete_seconds(file: &RunFile) -> u32 {
-    (file.window.warmup_s + file.window.measured_s + 0.05) as u32
+    /// A second that lacks no more than this counts as complete.
+    const TOLERANCE_S: f64 = 0.05;
+    (file.window.warmup_s + file.window.measured_s + TOLERANCE_S) as u32
 }
 
 /// The narrowest round width at which these seconds, or the whole run, fit into
@@ -188,87 +191,136 @@ pub fn build_time_buckets(file: &RunFile, selection: &RunSelection, width_s: u32
     let seconds = &file.series.seconds;
     let width_s = width_s.max(1);
     let ops = selection.selected_operations(file);
-    let is_selected = |op: &String| ops.as_ref().is_none_or(|ops| ops.contains(op));
-    let has_selected_requests = file.totals.iter().any(|(op, n)| n.issued > 0 && is_selected(op));
-    let has_selected_seconds = seconds.iter().any(|second| second.ops.keys().any(is_selected));
-    let ignores_operations = ops.is_some() && has_selected_requests && !has_selected_seconds;
+    let ignores_operations = ops.as_deref().is_some_and(|ops| lacks_seconds_of(file, ops));
     let ops = ops.as_deref().filter(|_| !ignores_operations);
 
     let has_nodes = ops.is_none() && seconds.iter().any(|second| !second.nodes.is_empty());
-    let mut all_ops = seconds.iter().flat_map(|second| second.ops.values());
-    let has_histograms = all_ops.any(|op| !op.cluster.is_empty() || !op.response.is_empty());
     let latency = if has_nodes && !selection.nodes.is_empty() {
         BucketLatency::Mean
-    } else if has_histograms || ops.is_some() {
+    } else if ops.is_some() || has_histograms(seconds) {
         BucketLatency::Histograms
     } else {
         BucketLatency::HighestReported
     };
+    let client_gap = if latency == BucketLatency::Histograms && selection.ops.is_empty() {
+        SPLIT_KINDS.into_iter().find_map(|kind| Some((kind, widest_client_gap_us(file, kind)?)))
+    } else {
+        None
+    };
 
-    let end = if seconds.is_empty() { 0 } else { end_of_complete_seconds(file).min(MAX_SERIES_S) };
-    let (mut from, end) = selection.seconds.map_or((0, end), |(from, to)| (from, to.min(end)));
-    let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from) % width_s;
-    let client_gap = SPLIT_KINDS
-        .into_iter()
-        .find_map(|kind| Some((kind, widest_client_gap_us(file, kind)?)))
-        .filter(|_| latency == BucketLatency::Histograms && selection.ops.is_empty());
     let mut list = Vec::new();
-    while from < end {
-        let to = (from + width_s - (from + width_s - anchor) % width_s).min(end);
-        let index = |t_s: u32| seconds.partition_point(|second| second.t_s < t_s);
-        let has_tail =
-            file.source.is_some() && to == end && selection.seconds.is_none_or(|(_, to)| to > end);
-        let inside =
-            seconds.get(index(from)..index(to.saturating_add(has_tail.into()))).unwrap_or_default();
-        let end_s = if has_tail {
-            file.window.measured_s.clamp(f64::from(to), f64::from(to) + 1.0)
-        } else {
-            to.into()
-        };
-        let mut bucket =
-            sum_seconds(inside, end_s - f64::from(from), latency, ops, &selection.nodes);
+    for BucketSpan { from_s, length_s, duration_s, inside } in list_spans(file, selection, width_s)
+    {
+        let mut bucket = sum_seconds(inside, duration_s, latency, ops, &selection.nodes);
         if latency == BucketLatency::Histograms {
             bucket.set_histograms(LatencyHistograms::of_seconds(file, inside, ops));
         }
         if let Some((kind, cut_us)) = client_gap {
-            let mut sides = <[SparseHistogram; 2]>::default();
-            let names = file
-                .operations
-                .iter()
-                .filter(|op| op.kind == kind && selection.includes_operation(&op.name, kind));
-            for (index, count) in names
-                .flat_map(|op| inside.iter().filter_map(|second| second.ops.get(&op.name)))
-                .flat_map(|op| op.cluster.bucket_counts())
-            {
-                sides[usize::from(*index > bucket_index(cut_us))].add_to_bucket(*index, *count);
-            }
-            bucket.group_medians_us =
-                sides.map(|side| side.value_at_quantile(0.5).and_then(|us| us.try_into().ok()));
+            bucket.group_medians_us = medians_around_us(file, selection, inside, kind, cut_us);
         }
-        list.push(TimeBucket { from_s: from, length_s: to - from, ..bucket });
-        from = to;
+        list.push(TimeBucket { from_s, length_s, ..bucket });
     }
     let ignores_nodes = !selection.nodes.is_empty() && !has_nodes;
     TimeBuckets { width_s, list, latency, ignores_operations, ignores_nodes, client_gap }
 }
 
-/// The middle of the widest gap between the clients' means, if that spans a factor of 1.5.
-fn widest_client_gap_us(file: &RunFile, kind: OperationKind) -> Option<u64> {
-    let means = file.clients.iter().map(|client| {
-        let ops = file
-            .operations
-            .iter()
-            .filter(|op| op.kind == kind)
-            .filter_map(|op| client.ops.get(&op.name));
-        let (sum_us, count) = ops.fold((0.0, 0.0), |(sum_us, count), op| {
-            (sum_us + op.mean_us * op.count as f64, count + op.count as f64)
+/// Whether these operations have requests, but no second has them separately.
+fn lacks_seconds_of(file: &RunFile, ops: &[String]) -> bool {
+    let has_requests = file.totals.iter().any(|(op, counts)| counts.issued > 0 && ops.contains(op));
+    let mut ops_in_seconds = file.series.seconds.iter().flat_map(|second| second.ops.keys());
+    has_requests && !ops_in_seconds.any(|op| ops.contains(op))
+}
+
+fn has_histograms(seconds: &[PerSecondRecord]) -> bool {
+    let mut ops = seconds.iter().flat_map(|second| second.ops.values());
+    ops.any(|op| !op.cluster.is_empty() || !op.response.is_empty())
+}
+
+/// The time of a [`TimeBucket`], with the seconds that the file has of it.
+struct BucketSpan<'a> {
+    from_s: u32,
+    length_s: u32,
+    duration_s: f64,
+    inside: &'a [PerSecondRecord],
+}
+
+fn list_spans<'a>(
+    file: &'a RunFile,
+    selection: &RunSelection,
+    width_s: u32,
+) -> Vec<BucketSpan<'a>> {
+    let seconds = &file.series.seconds;
+    let run_end =
+        if seconds.is_empty() { 0 } else { end_of_complete_seconds(file).min(MAX_SERIES_S) };
+    let (mut from, end) =
+        selection.seconds.map_or((0, run_end), |(from, to)| (from, to.min(run_end)));
+    let anchor = selection.seconds.map_or(first_measured_second(file), |(from, _)| from) % width_s;
+    // The window of an import ends with its last response, within a second.
+    let includes_last_response =
+        file.source.is_some() && selection.seconds.is_none_or(|(_, to)| to > end);
+    let index_of = |t_s: u32| seconds.partition_point(|second| second.t_s < t_s);
+
+    let mut spans = Vec::new();
+    while from < end {
+        let to = (from + width_s - (from + width_s - anchor) % width_s).min(end);
+        let (first_after, end_s) = if includes_last_response && to == end {
+            (to + 1, file.window.measured_s.clamp(f64::from(to), f64::from(to) + 1.0))
+        } else {
+            (to, f64::from(to))
+        };
+        spans.push(BucketSpan {
+            from_s: from,
+            length_s: to - from,
+            duration_s: end_s - f64::from(from),
+            inside: seconds.get(index_of(from)..index_of(first_after)).unwrap_or_default(),
         });
-        sum_us / count
-    });
-    let mut means = Vec::from_iter(means.filter(|mean| *mean > 0.0));
+        from = to;
+    }
+    spans
+}
+
+/// The medians of the selected reads or writes that took up to `cut_us`, and of the slower ones.
+fn medians_around_us(
+    file: &RunFile,
+    selection: &RunSelection,
+    seconds: &[PerSecondRecord],
+    kind: OperationKind,
+    cut_us: u64,
+) -> [Option<u32>; 2] {
+    let last_fast_bucket = bucket_index(cut_us);
+    let mut fast = SparseHistogram::default();
+    let mut slow = SparseHistogram::default();
+    let of_kind = file.operations.iter().filter(|op| op.kind == kind);
+    for op in of_kind.filter(|op| selection.includes_operation(&op.name, kind)) {
+        let stats = seconds.iter().filter_map(|second| second.ops.get(&op.name));
+        for &(bucket, count) in stats.flat_map(|stats| stats.cluster.bucket_counts()) {
+            let side = if bucket > last_fast_bucket { &mut slow } else { &mut fast };
+            side.add_to_bucket(bucket, count);
+        }
+    }
+    [fast, slow].map(|side| side.value_at_quantile(0.5).and_then(|us| us.try_into().ok()))
+}
+
+/// The geometric middle of the widest gap between the clients' means, if that is wide enough.
+fn widest_client_gap_us(file: &RunFile, kind: OperationKind) -> Option<u64> {
+    let mut means = Vec::new();
+    for client in &file.clients {
+        let mut sum_us = 0.0;
+        let mut count = 0.0;
+        let of_kind = file.operations.iter().filter(|op| op.kind == kind);
+        for stats in of_kind.filter_map(|op| client.ops.get(&op.name)) {
+            sum_us += stats.mean_us * stats.count as f64;
+            count += stats.count as f64;
+        }
+        let mean_us: f64 = sum_us / count;
+        if mean_us > 0.0 {
+            means.push(mean_us);
+        }
+    }
     means.sort_unstable_by(f64::total_cmp);
-    let widest = means.windows(2).max_by(|a, b| (a[1] / a[0]).total_cmp(&(b[1] / b[0])))?;
-    (widest[1] >= 1.5 * widest[0]).then(|| (widest[0] * widest[1]).sqrt() as u64)
+    let ratio = |&[fast, slow]: &[f64; 2]| slow / fast;
+    let &[fast, slow] = means.array_windows::<2>().max_by(|a, b| ratio(a).total_cmp(&ratio(b)))?;
+    (slow >= MIN_CLIENT_GAP_RATIO * fast).then(|| (fast * slow).sqrt() as u64)
 }
 
 /// `duration_s` includes the idle seconds, which files may omit.

@@ -10,52 +10,91 @@ const MAX_HEAT_MAP_COLUMNS: usize = 300;
 const ROWS_PER_DECADE: [f64; 4] = [160.0, 80.0, 40.0, 20.0];
 /// Maximum number of rows for the measured time, so that a row has at least two pixels.
 const MAX_HEAT_MAP_ROWS: f64 = 100.0;
+/// With the warm-up, there may be this many times as many rows.
+const MAX_ROWS_FACTOR_WITH_WARMUP: f64 = 4.0;
+/// Bounds the memory for a damaged file. No run has more seconds.
+const MAX_SECONDS: usize = 90_000;
 
-/// A heat map of latencies over time. `times` are those of each second.
+/// The lowest and the highest bucket with requests.
+#[derive(Clone, Copy)]
+struct BucketRange {
+    lowest: u16,
+    highest: u16,
+}
+
+impl BucketRange {
+    /// Of the seconds from `from_s` on. `None` if they have no latencies.
+    fn find(
+        file: &RunFile,
+        latencies_per_second: &[SparseHistogram],
+        from_s: f64,
+    ) -> Option<BucketRange> {
+        let seconds = file.series.seconds.iter().zip(latencies_per_second);
+        let later = seconds.filter(|(second, _)| f64::from(second.t_s) >= from_s);
+        let ends = later.flat_map(|(_, latencies)| {
+            let mut buckets = sent_buckets(latencies);
+            [buckets.next(), buckets.next_back()]
+        });
+        let buckets = ends.flatten().map(|(bucket, _)| bucket);
+        Some(BucketRange { lowest: buckets.clone().min()?, highest: buckets.max()? })
+    }
+
+    fn decades(self) -> f64 {
+        log10_of_middle(self.highest) - log10_of_middle(self.lowest)
+    }
+}
+
+/// Each bucket with its count. Other tools give a latency of 0 to requests that were never sent.
+fn sent_buckets(latencies: &SparseHistogram) -> impl DoubleEndedIterator<Item = (u16, u32)> {
+    latencies
+        .bucket_counts()
+        .iter()
+        .copied()
+        .filter(|(bucket, _)| bucket_start_and_width(*bucket).0 > 1)
+}
+
+fn log10_of_middle(bucket: u16) -> f64 {
+    let (low, width) = bucket_start_and_width(bucket);
+    (low as f64 + width as f64 / 2.0).log10()
+}
+
+/// The chart shows the range of the measured time. The warm-up may add rows outside it.
+fn choose_rows_per_decade(measured: BucketRange, whole: BucketRange) -> f64 {
+    let decades = measured.decades().max(whole.decades() / MAX_ROWS_FACTOR_WITH_WARMUP);
+    let [.., coarsest] = ROWS_PER_DECADE;
+    ROWS_PER_DECADE.into_iter().find(|rows| rows * decades <= MAX_HEAT_MAP_ROWS).unwrap_or(coarsest)
+}
+
+/// A heat map of latencies over time.
 pub(super) fn build_heat_map(
     file: &RunFile,
     latencies_per_second: &[SparseHistogram],
 ) -> LatencyHeatMap {
-    let seconds = || file.series.seconds.iter().map(|second| second.t_s as usize);
-    let length = seconds().map(|t_s| t_s + 1).max().unwrap_or_default().min(90_000);
-    let column_s =
-        length.div_ceil(MAX_HEAT_MAP_COLUMNS).max(file.series.resolution().histogram_s as usize);
-    // Other tools give a latency of 0 to requests that were never sent.
-    let sent = |(bucket, _): &&(_, u32)| bucket_start_and_width(*bucket).0 > 1;
-    let range_from = |from_s: f64| {
-        let later = seconds().zip(latencies_per_second).filter(|(t_s, _)| *t_s as f64 >= from_s);
-        let ends = later.flat_map(|(_, t)| {
-            [t.bucket_counts().iter().find(sent), t.bucket_counts().last().filter(sent)]
-        });
-        let ends = ends.flatten().map(|(bucket, _)| *bucket);
-        ends.clone().min().zip(ends.max())
+    let Some(whole) = BucketRange::find(file, latencies_per_second, 0.0) else {
+        return LatencyHeatMap::default();
     };
-    let Some((lowest, highest)) = range_from(0.0) else { return LatencyHeatMap::default() };
-    let decades = |bucket| {
-        let (low, width) = bucket_start_and_width(bucket);
-        (low as f64 + width as f64 / 2.0).log10()
-    };
-    // The chart shows the range of the measured time. The warm-up may add rows outside it.
-    let (low, high) = range_from(file.window.warmup_s).unwrap_or((lowest, highest));
-    let span = (decades(high) - decades(low)).max((decades(highest) - decades(lowest)) / 4.0);
-    let [.., coarsest] = ROWS_PER_DECADE;
-    let per_decade = ROWS_PER_DECADE
-        .into_iter()
-        .find(|rows| rows * span <= MAX_HEAT_MAP_ROWS)
-        .unwrap_or(coarsest);
+    let measured = BucketRange::find(file, latencies_per_second, file.window.warmup_s);
+    let per_decade = choose_rows_per_decade(measured.unwrap_or(whole), whole);
+
     // Logarithms are slow, so they are computed once per bucket, not once per cell.
-    let bin = |bucket| (decades(bucket) * per_decade).floor() as i64;
+    let BucketRange { lowest, highest } = whole;
+    let bin = |bucket: u16| (log10_of_middle(bucket) * per_decade).floor() as i64;
     let first = bin(lowest);
     let last = bin(highest);
     let row_of: Vec<usize> =
         (lowest..=highest).map(|bucket| (bin(bucket) - first) as usize).collect();
     let rows = (last - first + 1) as usize;
+
+    let seconds = || file.series.seconds.iter().map(|second| second.t_s as usize);
+    let length = seconds().map(|t_s| t_s + 1).max().unwrap_or_default().min(MAX_SECONDS);
+    let column_s =
+        length.div_ceil(MAX_HEAT_MAP_COLUMNS).max(file.series.resolution().histogram_s as usize);
     let mut counts = vec![0_u32; rows * length.div_ceil(column_s)];
     for (t_s, latencies) in seconds().zip(latencies_per_second) {
-        for (bucket, count) in latencies.bucket_counts().iter().filter(sent) {
+        for (bucket, count) in sent_buckets(latencies) {
             let row = row_of.get(usize::from(bucket - lowest)).copied().unwrap_or_default();
             if let Some(cell) = counts.get_mut(t_s / column_s * rows + row) {
-                *cell = cell.saturating_add(*count);
+                *cell = cell.saturating_add(count);
             }
         }
     }

@@ -35,20 +35,20 @@ fn metric_ratio_interval(
 /// Adds the intervals to the changes of a comparison, and judges them again.
 /// `intervals` has the comparison's runs, followed by the control if that is another run.
 pub fn add_intervals_to_comparison(
-    c: &mut RunComparison,
+    comparison: &mut RunComparison,
     intervals: &ComparisonIntervals,
     control: Option<ControlRun>,
 ) {
-    let runs = c.runs.len();
-    let same = intervals.measure == c.measure;
+    let runs = comparison.runs.len();
+    let has_same_measure = intervals.measure == comparison.measure;
     let control_index = control.as_ref().map(|control| control.run.unwrap_or(runs));
-    for metric in &mut c.metrics {
+    for metric in &mut comparison.metrics {
         let Some(scope) = intervals.for_operation(metric.op.as_deref()) else { continue };
         let control_ratio =
-            control_index.and_then(|at| metric_ratio_interval(scope, metric, at, same));
+            control_index.and_then(|at| metric_ratio_interval(scope, metric, at, has_same_measure));
         let spreads: Vec<Option<IntervalEstimate>> =
-            (0..runs).map(|i| metric_ratio_interval(scope, metric, i, same)).collect();
-        let changes = metric.changes.iter_mut().zip(spreads).zip(&c.work_differences);
+            (0..runs).map(|i| metric_ratio_interval(scope, metric, i, has_same_measure)).collect();
+        let changes = metric.changes.iter_mut().zip(spreads).zip(&comparison.work_differences);
         for ((change, spread), work) in changes {
             let (Some(change), Some(spread)) = (change, spread) else { continue };
             let Some(ends) = spread.moved_to(change.judged.estimate.ratio) else { continue };
@@ -60,21 +60,24 @@ pub fn add_intervals_to_comparison(
             };
         }
     }
-    let is_of_kind =
-        |intervals: &&OperationIntervals| same && matches!(intervals.scope, Scope::Kind(_));
-    c.intervals_by_kind = intervals.scopes.iter().filter(is_of_kind).cloned().collect();
-    c.shift = (0..runs).map(|i| percentile_ratios(intervals, i)).collect();
+    let is_of_kind = |intervals: &&OperationIntervals| {
+        has_same_measure && matches!(intervals.scope, Scope::Kind(_))
+    };
+    comparison.intervals_by_kind = intervals.scopes.iter().filter(is_of_kind).cloned().collect();
+    comparison.shift = (0..runs).map(|i| percentile_ratios(intervals, i)).collect();
     // The worker refers to the runs by letters.
     let with_run_label = |problem: &String| {
-        let mut labels = c.runs.iter().enumerate().map(|(i, run)| (run_letter(i), &run.label));
+        let mut labels =
+            comparison.runs.iter().enumerate().map(|(i, run)| (run_letter(i), &run.label));
         let labelled = labels.find_map(|(letter, label)| {
             problem.strip_prefix(&format!("{letter} ")).map(|rest| format!("{label} {rest}"))
         });
         labelled.unwrap_or_else(|| problem.clone())
     };
-    c.interval_problems = intervals.problems.iter().map(with_run_label).collect();
-    c.control_findings = Vec::from_iter(control.as_ref().and_then(|run| describe_control(c, run)));
-    c.control = control;
+    comparison.interval_problems = intervals.problems.iter().map(with_run_label).collect();
+    comparison.control_findings =
+        Vec::from_iter(control.as_ref().and_then(|run| describe_control(comparison, run)));
+    comparison.control = control;
 }
 
 /// The ratio of the latencies at every percentile.
@@ -91,16 +94,17 @@ fn percentile_ratios(intervals: &ComparisonIntervals, run: usize) -> Vec<Percent
 }
 
 /// How much results vary without a change. `None` if the control has no intervals.
-fn describe_control(c: &RunComparison, control: &ControlRun) -> Option<String> {
+fn describe_control(comparison: &RunComparison, control: &ControlRun) -> Option<String> {
     let [p50, p99] = [Percentile::P50, Percentile::P99].map(StatColumn::Percentile);
     let change = |column: StatColumn| {
-        let ratio =
-            c.metric(None, column)?.changes.iter().flatten().find_map(|change| change.control)?;
+        let changes = &comparison.metric(None, column)?.changes;
+        let ratio = changes.iter().flatten().find_map(|change| change.control)?;
         Some(format!("{} {}", column.id(), format_ratio_short(ratio)))
     };
     let changes = Vec::from_iter([StatColumn::Rate, p50, p99].into_iter().filter_map(change));
-    let name = control.run.and_then(|run| c.runs.get(run)).map_or(&control.name, |run| &run.label);
-    let first = &c.runs.first()?.label;
+    let compared = control.run.and_then(|run| comparison.runs.get(run));
+    let name = compared.map_or(&control.name, |run| &run.label);
+    let first = &comparison.runs.first()?.label;
     (!changes.is_empty()).then(|| {
         format!("“{name}” has the settings of “{first}”, and differs by {}.", changes.join(", "))
     })

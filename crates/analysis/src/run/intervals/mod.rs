@@ -9,8 +9,15 @@ mod control;
 mod findings;
 pub mod regression;
 pub mod view;
+mod widening;
 
 use std::rc::Rc;
+
+use fwit_run_file::format::RunFile;
+use fwit_run_file::shared_view::{RequestScope, SharedView};
+pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
+use fwit_stats::sections::{RunEstimates, SECTION_COUNT};
+use fwit_stats::sparse::SparseHistogram;
 
 pub use self::control::{have_same_settings, settings_hash};
 pub use self::findings::add_intervals_to_comparison;
@@ -18,15 +25,11 @@ pub use self::view::{
     CONFIDENCE_LEVEL, ComparisonIntervals, INTERVAL_QUANTILES, IntervalEstimate,
     OperationIntervals, RatioIntervalEstimates, RunIntervalEstimates, interval_quantile_index,
 };
+use self::widening::build_operation_intervals;
 use super::exact_figures::applicable_shared_view;
 use super::time_buckets::{end_of_complete_seconds, first_measured_second};
 use super::view::{Measure, OperationKind};
 use crate::judgement::Scope;
-use fwit_run_file::format::RunFile;
-use fwit_run_file::shared_view::RequestScope;
-pub use fwit_stats::sections::MIN_SECONDS_FOR_INTERVAL;
-use fwit_stats::sections::{RunEstimates, SECTION_COUNT, SectionEstimate};
-use fwit_stats::sparse::{SparseHistogram, bucket_index, bucket_start_and_width};
 
 /// Bounds the memory for a damaged file. No run has more.
 const MAX_SECONDS: usize = 90_000;
@@ -50,67 +53,75 @@ pub struct PerSecondLatencies {
 impl PerSecondLatencies {
     /// The whole seconds of the measured window, with latencies at the cluster or response times.
     pub fn from_run(file: &RunFile, measure: Measure) -> PerSecondLatencies {
-        let shared = applicable_shared_view(file).filter(|shared| {
-            (shared.measure == Measure::Cluster) == (measure == Measure::Cluster)
-                && shared.seconds > 0
-        });
-        if let Some(shared) = shared {
-            let estimates = shared.estimates.iter().filter_map(|(scope, found)| {
-                let scope = match *scope {
-                    RequestScope::All => Scope::All,
-                    RequestScope::Kind(kind) => Scope::Kind(kind),
-                    RequestScope::Operation(op) => {
-                        Scope::Operation(file.operations.get(op)?.name.clone())
-                    }
-                };
-                (found.percentiles.len() == INTERVAL_QUANTILES.len())
-                    .then(|| (scope, found.clone()))
-            });
-            return PerSecondLatencies {
-                count: shared.seconds,
-                bucket_step: 1,
-                shared: estimates.collect(),
-                ..PerSecondLatencies::default()
-            };
+        if let Some(shared) = applicable_shared_view(file)
+            && (shared.measure == Measure::Cluster) == (measure == Measure::Cluster)
+            && shared.seconds > 0
+        {
+            return PerSecondLatencies::from_link(file, shared);
         }
-        let inside = |t: u32| is_usable_second(file, t);
+
+        let first_s = first_measured_second(file);
+        let usable =
+            || file.series.seconds.iter().filter(|second| is_usable_second(file, second.t_s));
         // Imports omit their idle seconds.
-        let first = first_measured_second(file);
-        let count = file
-            .series
-            .seconds
-            .iter()
-            .rfind(|s| inside(s.t_s))
-            .map_or(0, |last| (last.t_s - first) as usize + 1)
-            .min(MAX_SECONDS);
-        let mut out = PerSecondLatencies {
-            shared: Vec::new(),
-            kinds: file.operations.iter().map(|op| (op.name.clone(), op.kind)).collect(),
+        let count = usable().next_back().map_or(0, |last| (last.t_s - first_s) as usize + 1);
+        let mut latencies = PerSecondLatencies {
             ops: Vec::new(),
             flows: file.flows.iter().map(|flow| flow.name.clone()).collect(),
-            count,
+            count: count.min(MAX_SECONDS),
             bucket_step: file.series.resolution().bucket_step,
+            kinds: file.operations.iter().map(|op| (op.name.clone(), op.kind)).collect(),
+            shared: Vec::new(),
         };
-        for second in file.series.seconds.iter().filter(|s| inside(s.t_s)) {
-            let i = (second.t_s - first) as usize;
-            let of_operations = second.ops.iter().map(|(name, cell)| {
-                (name, if measure == Measure::Cluster { &cell.cluster } else { &cell.response })
-            });
-            let of_flows = second.flows.iter().map(|(name, cell)| (name, &cell.durations));
-            for (name, latencies) in of_operations.chain(of_flows) {
-                let op_index = match out.ops.iter().position(|o| o.0 == *name) {
-                    Some(op_index) => op_index,
-                    None => {
-                        out.ops.push((name.clone(), vec![SparseHistogram::default(); count]));
-                        out.ops.len() - 1
-                    }
-                };
-                if let Some(slot) = out.ops.get_mut(op_index).and_then(|o| o.1.get_mut(i)) {
-                    slot.clone_from(latencies);
-                }
+        for second in usable() {
+            let index = (second.t_s - first_s) as usize;
+            for (op, stats) in &second.ops {
+                let histogram =
+                    if measure == Measure::Cluster { &stats.cluster } else { &stats.response };
+                latencies.set_histogram(op, index, histogram);
+            }
+            for (flow, stats) in &second.flows {
+                latencies.set_histogram(flow, index, &stats.durations);
             }
         }
-        out
+        latencies
+    }
+
+    /// A link's seconds are too coarse for intervals, so it has the estimates of its sender.
+    fn from_link(file: &RunFile, shared: &SharedView) -> PerSecondLatencies {
+        let scope_of = |stored: RequestScope| match stored {
+            RequestScope::All => Some(Scope::All),
+            RequestScope::Kind(kind) => Some(Scope::Kind(kind)),
+            RequestScope::Operation(index) => {
+                file.operations.get(index).map(|op| Scope::Operation(op.name.clone()))
+            }
+        };
+        let mut estimates = Vec::new();
+        for (stored, found) in &shared.estimates {
+            if let Some(scope) = scope_of(*stored)
+                && found.percentiles.len() == INTERVAL_QUANTILES.len()
+            {
+                estimates.push((scope, found.clone()));
+            }
+        }
+        PerSecondLatencies {
+            count: shared.seconds,
+            bucket_step: 1,
+            shared: estimates,
+            ..PerSecondLatencies::default()
+        }
+    }
+
+    /// `second` counts from the first measured one.
+    fn set_histogram(&mut self, op: &str, second: usize, histogram: &SparseHistogram) {
+        let index = self.ops.iter().position(|(known, _)| known == op).unwrap_or(self.ops.len());
+        if index == self.ops.len() {
+            self.ops.push((op.to_owned(), vec![SparseHistogram::default(); self.count]));
+        }
+        let (_, seconds) = &mut self.ops[index];
+        if let Some(slot) = seconds.get_mut(second) {
+            slot.clone_from(histogram);
+        }
     }
 
     /// Number of seconds.
@@ -125,7 +136,8 @@ impl PerSecondLatencies {
 
     /// Number of histogram cells in memory, 8 bytes each.
     pub fn stored_cell_count(&self) -> usize {
-        self.ops.iter().flat_map(|o| &o.1).map(|s| s.bucket_counts().len()).sum()
+        let histograms = self.ops.iter().flat_map(|(_, seconds)| seconds);
+        histograms.map(|histogram| histogram.bucket_counts().len()).sum()
     }
 
     /// `None` if the run is too short.
@@ -322,73 +334,6 @@ fn missing_interval_message(
          than a section of {} s). {ADVICE}",
         seconds / SECTION_COUNT
     ))
-}
-
-fn build_operation_intervals(
-    scope: Scope,
-    done: &[Option<RunEstimates>],
-    bucket_step: u16,
-) -> OperationIntervals {
-    let relative_bucket_width = |us| relative_bucket_width(us) * f64::from(bucket_step.max(1));
-    let run = |run: &RunEstimates| RunIntervalEstimates {
-        count: run.count,
-        rate: run
-            .rate
-            .map(|e| widened_interval(e.value, e.confidence_interval(CONFIDENCE_LEVEL), 0.0)),
-        at: run
-            .percentiles
-            .iter()
-            .map(|e| {
-                e.map(|e| {
-                    widened_interval(
-                        e.value,
-                        e.confidence_interval(CONFIDENCE_LEVEL),
-                        relative_bucket_width(e.value),
-                    )
-                })
-            })
-            .collect(),
-    };
-    let ratio = |i: usize| -> Option<RatioIntervalEstimates> {
-        let a = done.first()?.as_ref()?;
-        let b = done.get(i)?.as_ref()?;
-        let ratio_interval =
-            |b: Option<SectionEstimate>, a: Option<SectionEstimate>, is_bucketed: bool| {
-                let a = a?;
-                let b = b?;
-                let (value, ends) = b.ratio_to(&a, CONFIDENCE_LEVEL);
-                Some(widened_interval(
-                    value,
-                    ends,
-                    if is_bucketed {
-                        relative_bucket_width(a.value).max(relative_bucket_width(b.value))
-                    } else {
-                        0.0
-                    },
-                ))
-            };
-        let at = b
-            .percentiles
-            .iter()
-            .zip(&a.percentiles)
-            .map(|(b, a)| ratio_interval(*b, *a, true))
-            .collect();
-        Some(RatioIntervalEstimates { rate: ratio_interval(b.rate, a.rate, false), at })
-    };
-    let ratios = (0..done.len()).map(|i| if i == 0 { None } else { ratio(i) }).collect();
-    OperationIntervals { scope, ratios, runs: done.iter().map(|d| d.as_ref().map(run)).collect() }
-}
-
-/// Relative resolution of the seconds' histograms at a latency: the width of its bucket divided by
-/// the latency.
-fn relative_bucket_width(us: f64) -> f64 {
-    let (_, width) = bucket_start_and_width(bucket_index(us as u64));
-    width as f64 / us.max(1.0)
-}
-
-/// An interval, widened by the resolution of the buckets.
-fn widened_interval(value: f64, [low, high]: [f64; 2], resolution: f64) -> IntervalEstimate {
-    IntervalEstimate { value, low: low / (1.0 + resolution), high: high * (1.0 + resolution) }
 }
 
 #[cfg(test)]

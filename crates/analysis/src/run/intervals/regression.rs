@@ -16,15 +16,19 @@ use fwit_stats::sections::{
     MIN_SECONDS_FOR_INTERVAL, RunEstimates, SectionEstimate, section_percentiles_or_rates,
 };
 
-use super::{PerSecondLatencies, missing_interval_message, relative_bucket_width};
+use super::widening::relative_bucket_width;
+use super::{PerSecondLatencies, missing_interval_message};
 use crate::checks::{Check, CheckKind, CheckStatus};
 use crate::judgement::{
     Estimate, EvidenceBuilder, Metric, Outcome, RuleEvidence, RunProfile, Scope, Statistic,
     judge_rule,
 };
 use crate::run::columns::StatColumn;
-use crate::run::view::Percentile;
-use crate::run::view::{RunView, StatsRow};
+use crate::run::view::{Percentile, RunView, StatsRow};
+
+const SIGNS: [char; 3] = ['+', '-', '−'];
+/// Of all rules together. Each gets an equal share of it.
+const FALSE_ALARM_RATE: f64 = 0.05;
 
 /// The metric that a rule applies to.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -47,6 +51,10 @@ pub struct BaselineRule {
 }
 
 impl BaselineRule {
+    fn operation_name(&self) -> &str {
+        self.op.as_deref().unwrap_or("all operations")
+    }
+
     fn is_exceeded_by(&self, ratio: f64) -> bool {
         if self.metric == RuleMetric::Rate { ratio < self.limit } else { ratio > self.limit }
     }
@@ -58,61 +66,58 @@ pub fn parse_baseline_rule(text: &str, ops: &[&str]) -> Result<BaselineRule, Str
     let error = |reason: &str| format!("“{text}”: {reason}");
     // An operation's name may have hyphens, but a metric has none.
     let metric_start = text.rfind(".p").or(text.rfind("rate")).unwrap_or_default();
-    let Some(sign_index) = text[metric_start..].find(['+', '-', '−']).map(|at| metric_start + at)
-    else {
+    let Some(sign_offset) = text[metric_start..].find(SIGNS) else {
         return Err(error("write how much worse it may be, such as “get.cluster.p95 +5 %”"));
     };
-    let (left, right) = text.split_at(sign_index);
+    let (subject, change) = text.split_at(metric_start + sign_offset);
+    let subject = subject.trim();
     let (op, metric) =
-        parse_operation_and_metric(left.trim(), ops).map_err(|(_, reason)| error(&reason))?;
-    let rule_metric = match metric {
-        ThresholdMetric::Rate => RuleMetric::Rate,
+        parse_operation_and_metric(subject, ops).map_err(|(_, reason)| error(&reason))?;
+    let metric = to_rule_metric(metric).map_err(error)?;
+    let limit = parse_limit(subject, metric, change).map_err(|reason| error(&reason))?;
+    Ok(BaselineRule { text: text.into(), op, metric, limit })
+}
+
+/// The error says why no rule can apply to the metric, and what to write instead.
+fn to_rule_metric(metric: ThresholdMetric) -> Result<RuleMetric, &'static str> {
+    match metric {
+        ThresholdMetric::Rate => Ok(RuleMetric::Rate),
         ThresholdMetric::Latency(Measure::Wait, _) => {
-            return Err(error(
-                "wait times are not recorded per second: choose cluster or response",
-            ));
+            Err("wait times are not recorded per second: choose cluster or response")
         }
         ThresholdMetric::Latency(measure, LatencyStatistic::Percentile(p)) => {
-            RuleMetric::Percentile(measure, p)
+            Ok(RuleMetric::Percentile(measure, p))
         }
         ThresholdMetric::Latency(..) => {
-            return Err(error(
-                "a mean and a maximum have no confidence interval: choose a percentile",
-            ));
+            Err("a mean and a maximum have no confidence interval: choose a percentile")
         }
         ThresholdMetric::Errors => {
-            return Err(error(
-                "errors need no baseline: write a threshold into the plan, such as “errors < 1%”",
-            ));
+            Err("errors need no baseline: write a threshold into the plan, such as “errors < 1%”")
         }
         ThresholdMetric::LostEvents | ThresholdMetric::LostEventShare => {
-            return Err(error("write a threshold into the plan, such as “events.lost = 0”"));
+            Err("write a threshold into the plan, such as “events.lost = 0”")
         }
-        ThresholdMetric::Outage => {
-            return Err(error("write a threshold into the plan, such as “outage < 2s”"));
-        }
-        ThresholdMetric::Health => {
-            return Err(error("health has no confidence interval: write a threshold"));
-        }
-    };
-    let falls = !right.starts_with('+');
-    let number = right.trim_start_matches(['+', '-', '−']).trim();
-    match (rule_metric, falls) {
-        (RuleMetric::Rate, false) => {
-            let better = format!("more is better: write “{} -{number}”", left.trim());
-            return Err(error(&better));
-        }
-        (RuleMetric::Percentile(..), true) => {
-            let better = format!("less is better: write “{} +{number}”", left.trim());
-            return Err(error(&better));
-        }
-        _ => {}
+        ThresholdMetric::Outage => Err("write a threshold into the plan, such as “outage < 2s”"),
+        ThresholdMetric::Health => Err("health has no confidence interval: write a threshold"),
     }
-    let share = number.strip_suffix('%').and_then(|n| parse_decimal(n.trim())).map(|n| n / 100.0);
-    let share = share.filter(|s| *s >= 0.0 && (!falls || *s < 1.0));
-    let share = share.ok_or_else(|| error("the change is not a number of %, such as +5 %"))?;
-    let limit = if falls { 1.0 - share } else { 1.0 + share };
-    Ok(BaselineRule { text: text.into(), op, metric: rule_metric, limit })
+}
+
+/// Converts a `change` such as `+5 %` to a ratio. `subject` is the text before it.
+fn parse_limit(subject: &str, metric: RuleMetric, change: &str) -> Result<f64, String> {
+    let falls = !change.starts_with('+');
+    let number = change.trim_start_matches(SIGNS).trim();
+    if metric == RuleMetric::Rate && !falls {
+        return Err(format!("more is better: write “{subject} -{number}”"));
+    }
+    if metric != RuleMetric::Rate && falls {
+        return Err(format!("less is better: write “{subject} +{number}”"));
+    }
+    let percent = number.strip_suffix('%').and_then(|digits| parse_decimal(digits.trim()));
+    match percent.map(|percent| percent / 100.0) {
+        Some(share) if falls && (0.0..1.0).contains(&share) => Ok(1.0 - share),
+        Some(share) if !falls && share >= 0.0 => Ok(1.0 + share),
+        _ => Err("the change is not a number of %, such as +5 %".into()),
+    }
 }
 
 /// A run's file and its view.
@@ -142,8 +147,7 @@ pub fn evaluate_baseline_rules(
     baseline: RunWithView<'_>,
     run: RunWithView<'_>,
 ) -> Vec<Check> {
-    // Each rule gets an equal share of the 5 %.
-    let level = 1.0 - 0.05 / rules.len().max(1) as f64;
+    let level = 1.0 - FALSE_ALARM_RATE / rules.len().max(1) as f64;
     let evaluate = |rule: &BaselineRule| {
         let (status, detail) = match change_from_baseline(rule, baseline, run, level) {
             Ok(change) => change.evaluate(rule, Sides::new(baseline.view, run.view)),
@@ -216,56 +220,10 @@ fn change_from_baseline(
     run: RunWithView<'_>,
     confidence_level: f64,
 ) -> Result<BaselineChange, String> {
-    let op = rule.op.as_deref();
-    let name = op.unwrap_or("all operations");
-    let measure = match rule.metric {
-        RuleMetric::Rate => Measure::Cluster,
-        RuleMetric::Percentile(Measure::Service, p) => {
-            // For all other requests, both measures are equal. So the percentile's rank moves at
-            // most by the number of redirected requests, which is a tenth of those above it.
-            let few = MAX_REDIRECTED_SHARE * (1.0 - p);
-            let many = |row: &StatsRow| row.redirected as f64 > few * row.issued as f64;
-            if [baseline, run].iter().any(|side| side.view.row(op).is_some_and(many)) {
-                return Err(format!(
-                    "Too many requests of {name} were redirected, and per-second latencies include \
-                     redirects, not only the last hop: write cluster instead of service."
-                ));
-            }
-            Measure::Cluster
-        }
-        RuleMetric::Percentile(measure, _) => measure,
-    };
-    let percentile = match rule.metric {
-        RuleMetric::Rate => None,
-        RuleMetric::Percentile(_, p) => Some(p),
-    };
-    let sections = |label: &str, side: RunWithView<'_>| -> Result<MetricPerSection, String> {
-        if side.view.row(op).is_none_or(|row| row.successes() == 0) {
-            return Err(format!("{label} has no successful requests for {name}."));
-        }
-        let seconds = PerSecondLatencies::from_run(side.file, measure);
-        let cells = seconds.histograms_per_second(&Scope::of_operation(op));
-        let found = RunEstimates::new(&cells, &percentile.map_or(Vec::new(), |p| vec![p]));
-        let problem = || missing_interval_message(label, seconds.len(), found.as_ref());
-        let values = section_percentiles_or_rates(&cells, percentile).ok_or_else(|| {
-            problem().unwrap_or_else(|| {
-                format!(
-                    "{label} has too few successful requests for {name} above this percentile in a \
-                     sixth of its time: choose a lower percentile, or measure longer."
-                )
-            })
-        })?;
-        let estimate = found.as_ref().and_then(|found| match percentile {
-            None => found.rate,
-            Some(_) => found.percentiles.first().copied().flatten(),
-        });
-        Ok(MetricPerSection {
-            values,
-            estimate: estimate.ok_or_else(|| problem().unwrap_or_default()),
-        })
-    };
-    let first = sections("The baseline", baseline)?;
-    let second = sections("The run", run)?;
+    let measure = per_second_measure(rule, Sides::new(baseline.view, run.view))?;
+    let first = MetricPerSection::new(rule, measure, baseline, "The baseline")?;
+    let second = MetricPerSection::new(rule, measure, run, "The run")?;
+
     let resolution = match rule.metric {
         RuleMetric::Rate => 0.0,
         RuleMetric::Percentile(..) => {
@@ -292,6 +250,26 @@ fn change_from_baseline(
     Ok(BaselineChange { value, ratio, interval, section_ratio_range: ratio_range_of_sections })
 }
 
+/// The latency whose values per second stand for that of the rule, or why there is none.
+fn per_second_measure(rule: &BaselineRule, runs: Sides<&RunView>) -> Result<Measure, String> {
+    let RuleMetric::Percentile(measure, p) = rule.metric else { return Ok(Measure::Cluster) };
+    if measure != Measure::Service {
+        return Ok(measure);
+    }
+    // For requests without a redirect, both measures are equal. So the percentile's rank moves at
+    // most by the number of redirected requests.
+    let max_share = MAX_REDIRECTED_SHARE * (1.0 - p);
+    let has_too_many = |row: &StatsRow| row.redirected as f64 > max_share * row.issued as f64;
+    if runs.iter().any(|run| run.row(rule.op.as_deref()).is_some_and(has_too_many)) {
+        return Err(format!(
+            "Too many requests of {} were redirected, and per-second latencies include \
+             redirects, not only the last hop: write cluster instead of service.",
+            rule.operation_name()
+        ));
+    }
+    Ok(Measure::Cluster)
+}
+
 /// A metric in the sections of a run.
 struct MetricPerSection {
     values: Vec<f64>,
@@ -300,6 +278,42 @@ struct MetricPerSection {
 }
 
 impl MetricPerSection {
+    /// The error is a sentence that begins with `label`.
+    fn new(
+        rule: &BaselineRule,
+        measure: Measure,
+        run: RunWithView<'_>,
+        label: &str,
+    ) -> Result<MetricPerSection, String> {
+        let op = rule.op.as_deref();
+        let name = rule.operation_name();
+        if run.view.row(op).is_none_or(|row| row.successes() == 0) {
+            return Err(format!("{label} has no successful requests for {name}."));
+        }
+        let percentile = match rule.metric {
+            RuleMetric::Rate => None,
+            RuleMetric::Percentile(_, p) => Some(p),
+        };
+        let seconds = PerSecondLatencies::from_run(run.file, measure);
+        let histograms = seconds.histograms_per_second(&Scope::of_operation(op));
+        let found = RunEstimates::new(&histograms, percentile.as_slice());
+        let problem = missing_interval_message(label, seconds.len(), found.as_ref());
+
+        let Some(values) = section_percentiles_or_rates(&histograms, percentile) else {
+            return Err(problem.unwrap_or_else(|| {
+                format!(
+                    "{label} has too few successful requests for {name} above this percentile in a \
+                     sixth of its time: choose a lower percentile, or measure longer."
+                )
+            }));
+        };
+        let estimate = found.and_then(|found| match percentile {
+            None => found.rate,
+            Some(_) => found.percentiles.first().copied().flatten(),
+        });
+        Ok(MetricPerSection { values, estimate: estimate.ok_or(problem.unwrap_or_default()) })
+    }
+
     fn min(&self) -> f64 {
         self.values.iter().copied().fold(f64::MAX, f64::min)
     }

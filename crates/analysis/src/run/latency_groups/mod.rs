@@ -6,30 +6,28 @@
 
 mod by_node;
 mod descriptions;
+mod input;
 pub mod view;
 
 use std::collections::BTreeMap;
 
-use hdrhistogram::Histogram;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::histogram_codec::round_to_three_decimals;
+use fwit_stats::buckets::BucketedSample;
+use fwit_stats::latency_groups::clients::{
+    ClientMeanLatencies, DataAccessKind, PooledMeanLatency, cluster_clients,
+};
+use fwit_stats::latency_groups::labels::{LabelEffect, LatenciesByLabel, label_effect};
+use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_bimodal_split};
+use fwit_stats::latency_groups::profile::{
+    GroupProfile, LatencyGroupProfiles, profile_latency_groups,
+};
 
+pub use self::input::grouping_input_from_run;
 pub use self::view::{
     BimodalSplit, GroupMeanLatency, GroupingEvidence, LabelValueLatency, LatencyByRequestLabel,
     LatencyGroup, LatencyGroupsView, OperationGrouping,
 };
-use super::view::Measure;
-use fwit_plan::protocol::OperationKind;
-use fwit_quantities::units::parse_decimal;
-use fwit_run_file::format::RunFile;
-use fwit_run_file::histogram_codec::round_to_three_decimals;
-use fwit_stats::buckets::BucketedSample;
-use fwit_stats::histogram::new_latency_histogram;
-use fwit_stats::latency_groups::clients::{
-    ClientMeanLatencies, DataAccessKind, OperationMeanLatency, PooledMeanLatency, cluster_clients,
-};
-use fwit_stats::latency_groups::labels::{LatenciesByLabel, label_effect};
-use fwit_stats::latency_groups::pipeline::{MIN_REQUESTS_FOR_MODES, find_bimodal_split};
-use fwit_stats::latency_groups::profile::profile_latency_groups;
-use fwit_stats::latency_groups::profile::{GroupProfile, LatencyGroupProfiles};
 
 /// A client's mean is used only if it has at least this many successful requests. With five, skewed
 /// latencies would make equal clients differ by Cochran's Q in every second run (see the test in
@@ -37,6 +35,8 @@ use fwit_stats::latency_groups::profile::{GroupProfile, LatencyGroupProfiles};
 const MIN_SAMPLES_PER_CLIENT: u64 = 30;
 /// The smallest number of clients that can form two groups of 3.
 pub(crate) const MIN_CLIENTS_FOR_GROUPS: usize = 6;
+/// A label with fewer groups is preferred if it explains at most this much less of the variation.
+const SIMPLER_LABEL_TOLERANCE: f64 = 0.03;
 
 /// The input of the search for latency groups. Runs of fwit provide all of it; for other sources,
 /// some lists are empty.
@@ -61,110 +61,6 @@ pub struct OperationLatencies {
     pub labels: Vec<LatenciesByLabel>,
 }
 
-type HistogramsByOpAndNode = BTreeMap<(String, String, bool), Histogram<u64>>;
-
-pub fn grouping_input_from_run(file: &RunFile) -> LatencyGroupInput {
-    let mut histograms = HistogramsByOpAndNode::new();
-    for entry in file.latency.iter().filter(|l| l.measure == Measure::Cluster) {
-        let key = (entry.op.clone(), entry.node.clone(), entry.redirected);
-        entry.hist.add_to(histograms.entry(key).or_insert_with(new_latency_histogram));
-    }
-    let roles: Vec<(String, bool)> =
-        file.nodes.iter().filter_map(|n| n.leads.map(|leads| (n.name.clone(), leads))).collect();
-    let kind = |op: &str| {
-        file.operations.iter().find(|o| o.name == op).map_or(DataAccessKind::Other, |o| {
-            match o.kind {
-                OperationKind::Read => DataAccessKind::Read,
-                OperationKind::Write => DataAccessKind::Write,
-                OperationKind::Publish => DataAccessKind::Other,
-            }
-        })
-    };
-    let client = |e: &fwit_run_file::format::ClientRecord| ClientMeanLatencies {
-        name: e.name.clone(),
-        node: Some(e.sticky_node.as_ref().unwrap_or(&e.home).clone()).filter(|n| !n.is_empty()),
-        ops: file
-            .operations
-            .iter()
-            .filter_map(|o| e.ops.get(&o.name).map(|m| (o, m)))
-            .map(|(o, m)| OperationMeanLatency {
-                op: o.name.clone(),
-                kind: kind(&o.name),
-                count: m.count,
-                mean_us: m.mean_us,
-                sd_us: Some(m.sd_us),
-            })
-            .collect(),
-    };
-    let requests: Vec<OperationLatencies> = file
-        .operations
-        .iter()
-        .filter_map(|o| labelled_operation_latencies(&histograms, &o.name, &roles))
-        .collect();
-    LatencyGroupInput {
-        clients: file.clients.iter().map(client).collect(),
-        roles,
-        clock_resolution_us: parse_clock_resolution_us(
-            file.environment.get("clock step").map_or("", String::as_str),
-        ),
-        requests,
-    }
-}
-
-/// The latencies of an operation with their labels: target node, its role, redirected or not.
-fn labelled_operation_latencies(
-    histograms: &HistogramsByOpAndNode,
-    op: &str,
-    roles: &[(String, bool)],
-) -> Option<OperationLatencies> {
-    let latencies_of = |requested: &dyn Fn(&str, bool) -> bool| {
-        let mut sum = new_latency_histogram();
-        for ((o, node, redirected), h) in histograms {
-            if o == op && requested(node, *redirected) {
-                fwit_stats::histogram::add_histogram(&mut sum, h);
-            }
-        }
-        BucketedSample::from_histogram(&sum)
-    };
-    let sample = latencies_of(&|_, _| true);
-    if sample.sample_count() == 0 {
-        return None;
-    }
-    let mut nodes: Vec<&String> = Vec::new();
-    for (o, node, _) in histograms.keys() {
-        if o == op && !nodes.contains(&node) {
-            nodes.push(node);
-        }
-    }
-    let leads = |node: &str| roles.iter().find(|r| r.0 == node).map(|r| r.1);
-    let role = |requested: bool| latencies_of(&|node, _| leads(node) == Some(requested));
-    let label = |label: &str, groups| LatenciesByLabel { label: label.into(), groups };
-    // If several labels explain the same amount, the first is used.
-    let labels = vec![
-        label(
-            "redirect",
-            vec![
-                ("direct".into(), latencies_of(&|_, r| !r)),
-                ("redirected".into(), latencies_of(&|_, r| r)),
-            ],
-        ),
-        label("role", vec![("leader".into(), role(true)), ("followers".into(), role(false))]),
-        label(
-            "node",
-            nodes.into_iter().map(|node| (node.clone(), latencies_of(&|n, _| n == node))).collect(),
-        ),
-    ];
-    Some(OperationLatencies { op: op.into(), sample, labels })
-}
-
-/// Parses the clock's resolution from the run's environment: `100 µs`, `1.00 ms`; 0 if it is
-/// missing.
-fn parse_clock_resolution_us(text: &str) -> f64 {
-    let (number, unit) = text.split_once(' ').unwrap_or((text, ""));
-    let number = parse_decimal(number).unwrap_or(0.0);
-    number * if unit == "ms" { 1_000.0 } else { 1.0 }
-}
-
 /// Finds the latency groups of a run file.
 pub fn latency_groups_of_run(file: &RunFile) -> LatencyGroupsView {
     find_latency_groups(&grouping_input_from_run(file))
@@ -172,58 +68,68 @@ pub fn latency_groups_of_run(file: &RunFile) -> LatencyGroupsView {
 
 /// Finds the latency groups in any data.
 pub fn find_latency_groups(input: &LatencyGroupInput) -> LatencyGroupsView {
+    let (split, evidence) = split_clients(&input.clients);
+    let all_clients = 0..input.clients.len();
+    let members = match &split {
+        Some(split) => split.groups.clone(),
+        None if all_clients.is_empty() => Vec::new(),
+        None => vec![all_clients.clone().collect()],
+    };
+    let group_of = |client: usize| members.iter().position(|group| group.contains(&client));
+    let of_operation = |requests| find_groups_within_operation(requests, input.clock_resolution_us);
+    let mut view = LatencyGroupsView {
+        by: split.as_ref().map(|split| split.operations.into()),
+        of_client: all_clients.map(|client| group_of(client).map(|group| group as u32)).collect(),
+        evidence,
+        requests: input.requests.iter().map(of_operation).collect(),
+        ..LatencyGroupsView::default()
+    };
+    if let Ok(profiles) = profile_latency_groups(&input.clients, &members) {
+        view.correlation = profiles.pearson;
+        view.rank_correlation = profiles.spearman;
+        view.ops = profiles.ops.iter().map(|op| op.0.clone()).collect();
+        view.groups = groups_from_profile(&profiles, &input.roles);
+    }
+    descriptions::assign_group_names(&mut view.groups);
+    descriptions::fill_headline_and_details(&mut view, input, split.map(|split| split.kind));
+    view
+}
+
+/// Several groups of clients, and the operations whose means separate them.
+struct ClientSplit {
+    /// The name of `kind` in a sentence.
+    operations: &'static str,
+    kind: DataAccessKind,
+    /// The indexes of each group's clients.
+    groups: Vec<Vec<usize>>,
+}
+
+/// The split by the first kind of operations that has one, and the results of the tests.
+fn split_clients(clients: &[ClientMeanLatencies]) -> (Option<ClientSplit>, Vec<GroupingEvidence>) {
+    let mut split = None;
     let mut evidence = Vec::new();
-    let mut split: Option<(&'static str, DataAccessKind, Vec<Vec<usize>>)> = None;
     for (operations, kind) in [
         ("reads", DataAccessKind::Read),
         ("writes", DataAccessKind::Write),
         ("other operations", DataAccessKind::Other),
     ] {
-        let means = client_means(&input.clients, kind);
-        let found = cluster_clients(&means).ok();
+        let found = cluster_clients(&client_means(clients, kind)).ok();
+        let has_groups = found.as_ref().is_some_and(|found| found.latency_groups.len() > 1);
         if split.is_none()
-            && found.as_ref().is_none_or(|found| found.latency_groups.len() < 2)
-            && let Some(groups) = by_node::split_by_node(&input.clients, kind)
+            && !has_groups
+            && let Some(groups) = by_node::split_by_node(clients, kind)
         {
-            split = Some((operations, kind, groups));
+            split = Some(ClientSplit { operations, kind, groups });
             continue;
         }
         let Some(found) = found else { continue };
-        let clients = found.latency_groups.iter().map(Vec::len).sum::<usize>();
-        let latency_groups = found.latency_groups.len();
-        evidence.push(descriptions::build_grouping_evidence(operations, clients, &found));
-        if latency_groups > 1 && split.is_none() {
-            split = Some((operations, kind, found.latency_groups));
+        let tested = found.latency_groups.iter().map(Vec::len).sum::<usize>();
+        evidence.push(descriptions::build_grouping_evidence(operations, tested, &found));
+        if split.is_none() && has_groups {
+            split = Some(ClientSplit { operations, kind, groups: found.latency_groups });
         }
     }
-    let all: Vec<usize> = (0..input.clients.len()).collect();
-    let members = match &split {
-        Some((_, _, latency_groups)) => latency_groups.clone(),
-        None if all.is_empty() => Vec::new(),
-        None => vec![all],
-    };
-    let mut out = LatencyGroupsView {
-        by: split.as_ref().map(|p| p.0.into()),
-        of_client: (0..input.clients.len())
-            .map(|i| members.iter().position(|c| c.contains(&i)).map(|c| c as u32))
-            .collect(),
-        evidence,
-        requests: input
-            .requests
-            .iter()
-            .map(|r| find_groups_within_operation(r, input.clock_resolution_us))
-            .collect(),
-        ..LatencyGroupsView::default()
-    };
-    if let Ok(p) = profile_latency_groups(&input.clients, &members) {
-        out.correlation = p.pearson;
-        out.rank_correlation = p.spearman;
-        out.ops = p.ops.iter().map(|o| o.0.clone()).collect();
-        out.groups = groups_from_profile(&p, &input.roles);
-    }
-    descriptions::assign_group_names(&mut out.groups);
-    descriptions::fill_headline_and_details(&mut out, input, split.map(|p| p.1));
-    out
+    (split, evidence)
 }
 
 /// Slow clients complete the fewest requests, and must not drop out for that. Those with too few
@@ -319,57 +225,54 @@ fn mean_with_common_mix_us(
 }
 
 fn find_groups_within_operation(
-    r: &OperationLatencies,
+    requests: &OperationLatencies,
     clock_resolution_us: f64,
 ) -> OperationGrouping {
     let bimodal_split =
-        find_bimodal_split(&r.sample, clock_resolution_us).map(|found| BimodalSplit {
+        find_bimodal_split(&requests.sample, clock_resolution_us).map(|found| BimodalSplit {
             cut_us: found.valley.boundary,
             below: found.valley.fraction_below,
             medians_us: [found.medians.0, found.medians.1],
-            dip_p: found.dip.map(|d| d.p),
+            dip_p: found.dip.map(|dip| dip.p),
         });
-    let mut labels: Vec<LatencyByRequestLabel> = r
-        .labels
-        .iter()
-        .filter_map(label_effect)
-        .map(|e| LatencyByRequestLabel {
-            name: e.label,
-            eta_squared: e.eta_squared,
-            groups: e
-                .groups
-                .into_iter()
-                .map(|g| LabelValueLatency {
-                    name: g.name,
-                    count: g.count,
-                    p50_us: g.p50,
-                    p99_us: g.p99,
-                })
-                .collect(),
-        })
-        .collect();
-    labels.sort_by(|a, b| b.eta_squared.total_cmp(&a.eta_squared));
-    // If a label with fewer groups, such as the role, explains nearly as much as the nodes do, it
-    // is preferred.
-    let enough = labels.first().map_or(0.0, |l| l.eta_squared - 0.03);
-    let simplest = labels
-        .iter()
-        .enumerate()
-        .filter(|(_, l)| l.eta_squared >= enough)
-        .min_by_key(|(_, l)| l.groups.len())
-        .map(|(i, _)| i);
-    if let Some(i) = simplest {
-        labels[..=i].rotate_right(1);
-    }
-    let mut out = OperationGrouping {
-        op: r.op.clone(),
-        count: r.sample.sample_count(),
+    let mut labels =
+        Vec::from_iter(requests.labels.iter().filter_map(label_effect).map(to_label_view));
+    sort_best_label_first(&mut labels);
+    let mut grouping = OperationGrouping {
+        op: requests.op.clone(),
+        count: requests.sample.sample_count(),
         bimodal_split,
         labels,
         description: String::new(),
     };
-    out.description = descriptions::describe_operation_grouping(&out, MIN_REQUESTS_FOR_MODES);
-    out
+    grouping.description =
+        descriptions::describe_operation_grouping(&grouping, MIN_REQUESTS_FOR_MODES);
+    grouping
+}
+
+fn to_label_view(effect: LabelEffect) -> LatencyByRequestLabel {
+    let groups = effect.groups.into_iter().map(|group| LabelValueLatency {
+        name: group.name,
+        count: group.count,
+        p50_us: group.p50,
+        p99_us: group.p99,
+    });
+    LatencyByRequestLabel {
+        name: effect.label,
+        eta_squared: effect.eta_squared,
+        groups: groups.collect(),
+    }
+}
+
+/// By how much they explain. If a label with fewer groups, such as the role, explains nearly as
+/// much as the nodes do, it comes first.
+fn sort_best_label_first(labels: &mut [LatencyByRequestLabel]) {
+    labels.sort_by(|a, b| b.eta_squared.total_cmp(&a.eta_squared));
+    let enough = labels.first().map_or(0.0, |best| best.eta_squared - SIMPLER_LABEL_TOLERANCE);
+    let candidates = (0..labels.len()).filter(|index| labels[*index].eta_squared >= enough);
+    if let Some(simplest) = candidates.min_by_key(|index| labels[*index].groups.len()) {
+        labels[..=simplest].rotate_right(1);
+    }
 }
 
 #[cfg(test)]

@@ -1,7 +1,9 @@
 //! Tests of latency groups from data and from a run file, and of the sentences about them.
 
+use fwit_stats::latency_groups::clients::OperationMeanLatency;
 use fwit_stats::random::RandomStream;
 
+use super::input::parse_clock_resolution_us;
 use super::*;
 
 fn operation_mean(name: &str, kind: DataAccessKind, mean_us: f64) -> OperationMeanLatency {

@@ -9,6 +9,9 @@ use fwit_stats::sparse::SparseHistogram;
 use super::super::select::RunSelection;
 use super::super::time_buckets::first_measured_second;
 
+/// Lower buckets are 1 µs wide, so merging them would change a latency by much more.
+const FIRST_MERGED_BUCKET: u16 = 128;
+
 /// Reduces the seconds to a [`SeriesResolution`], and returns whether they had a finer one. Merged
 /// seconds never span the end of the warm-up or an end of the selection, so that the selected
 /// seconds keep exactly their own requests.
@@ -50,6 +53,7 @@ pub(super) fn coarsen_seconds(
     true
 }
 
+/// The seconds at which a group of merged seconds must begin.
 fn edges_s(run: &RunFile, selection: &RunSelection) -> [u32; 4] {
     let (from, to) = selection.seconds.unwrap_or_default();
     [
@@ -63,8 +67,8 @@ fn edges_s(run: &RunFile, selection: &RunSelection) -> [u32; 4] {
 fn merge_adjacent_buckets(histogram: &SparseHistogram, step: u16) -> SparseHistogram {
     let mut merged = SparseHistogram::default();
     for &(index, count) in histogram.bucket_counts() {
-        // Below 128, buckets are 1 µs wide, so merging them would change a latency by much more.
-        let middle = if index < 128 { index } else { index - index % step + step / 2 };
+        let middle =
+            if index < FIRST_MERGED_BUCKET { index } else { index - index % step + step / 2 };
         merged.add_to_bucket(middle, count);
     }
     merged
@@ -88,7 +92,9 @@ pub(super) fn gather_counts(run: &mut RunFile, selection: &RunSelection) -> Opti
     let edges = edges_s(run, selection);
     let is_coarse = run.series.resolution().histogram_s >= MIN_SECONDS_TO_MERGE_COUNTS;
     let seconds = &mut run.series.seconds;
-    (is_coarse && !seconds.is_empty()).then_some(())?;
+    if !is_coarse || seconds.is_empty() {
+        return None;
+    }
     let totals = COUNTERS
         .map(|counter| seconds.iter().map(|s| *counter(&mut s.sum_over_operations())).collect());
     let lacks_histograms = |before: &PerSecondRecord, next: &PerSecondRecord| {
@@ -113,34 +119,53 @@ pub(super) fn gather_counts(run: &mut RunFile, selection: &RunSelection) -> Opti
 pub(super) fn spread_counts(run: &mut RunFile, totals: &SecondTotals) -> Option<()> {
     let seconds = &mut run.series.seconds;
     let mut t_s = 0_u32;
-    let mut cells = 0;
     for second in seconds.iter_mut() {
         t_s = t_s.checked_add(second.t_s)?;
         second.t_s = t_s;
     }
+
+    let mut cells = 0;
     for (counter, totals) in COUNTERS.into_iter().zip(totals) {
+        if totals.len() != seconds.len() {
+            return None;
+        }
+        // For each operation, the requests that are not yet assigned to a second.
         let mut pending: BTreeMap<String, u64> = BTreeMap::new();
-        (totals.len() == seconds.len()).then_some(())?;
         for (second, total) in seconds.iter_mut().zip(totals) {
             for (name, op) in &mut second.ops {
                 *pending.entry(name.clone()).or_default() += u64::from(std::mem::take(counter(op)));
             }
             cells += pending.len();
-            let mut needed = u64::from(*total);
-            let mut available = pending.values().sum::<u64>();
-            (needed <= available && cells <= MAX_SPREAD_CELLS).then_some(())?;
-            for (name, count) in pending.iter_mut().filter(|(_, count)| **count > 0) {
-                // Rounding down never takes more than `count`, and the last one gets the rest.
-                let share =
-                    (u128::from(needed) * u128::from(*count) / u128::from(available)) as u64;
-                needed = needed - share;
-                available = available - *count;
-                *count -= share;
-                if share > 0 {
-                    *counter(second.ops.entry(name.clone()).or_default()) =
-                        u32::try_from(share).ok()?;
-                }
+            if cells > MAX_SPREAD_CELLS {
+                return None;
             }
+            assign_in_proportion(&mut pending, *total, second, counter)?;
+        }
+    }
+    Some(())
+}
+
+/// Moves `total` of the `pending` requests to a second, from each operation by its share. `None` if
+/// there are fewer.
+fn assign_in_proportion(
+    pending: &mut BTreeMap<String, u64>,
+    total: u32,
+    second: &mut PerSecondRecord,
+    counter: Counter,
+) -> Option<()> {
+    let mut needed = u64::from(total);
+    let mut available = pending.values().sum::<u64>();
+    if needed > available {
+        return None;
+    }
+    for (name, count) in pending.iter_mut().filter(|(_, count)| **count > 0) {
+        // Rounding down never takes more than `count`, and the last one gets the rest.
+        let share = (u128::from(needed) * u128::from(*count) / u128::from(available)) as u64;
+        needed -= share;
+        available -= *count;
+        *count -= share;
+        if share > 0 {
+            *counter(second.ops.entry(name.clone()).or_default()) = u32::try_from(share).ok()?;
         }
     }
     Some(())

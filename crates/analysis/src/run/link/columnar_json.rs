@@ -15,37 +15,35 @@ pub(super) fn to_columnar(value: Value) -> Value {
         Value::Object(fields) => Value::Object(
             fields.into_iter().map(|(name, value)| (name, to_columnar(value))).collect(),
         ),
-        Value::Array(list)
-            if list.len() > 1
-                && list.iter().all(Value::is_object)
-                && list.iter().any(has_fields) =>
-        {
-            let rows = list.len();
-            let mut columns: Map<String, Value> = Map::new();
-            for (row, object) in list.into_iter().enumerate() {
-                let Value::Object(fields) = object else { continue };
-                for (name, value) in fields {
-                    let column = columns
-                        .entry(name)
-                        .or_insert_with(|| Value::Array(vec![Value::Null; rows]));
-                    if let Some(cell) = column.get_mut(row) {
-                        *cell = value;
-                    }
-                }
-            }
-            let columns =
-                columns.into_iter().map(|(name, column)| (name, to_columnar(column))).collect();
-            Value::Object(Map::from_iter([(
-                COLUMNAR_MARKER_KEY.to_string(),
-                Value::Object(columns),
-            )]))
-        }
+        Value::Array(list) if is_table(&list) => objects_to_columns(list),
         Value::Array(list) => Value::Array(list.into_iter().map(to_columnar).collect()),
         Value::Number(number) => {
             as_whole_number(&number).map_or(Value::Number(number), Value::from)
         }
         other => other,
     }
+}
+
+fn is_table(list: &[Value]) -> bool {
+    list.len() > 1 && list.iter().all(Value::is_object) && list.iter().any(has_fields)
+}
+
+/// A column has null where an object lacks its field.
+fn objects_to_columns(list: Vec<Value>) -> Value {
+    let rows = list.len();
+    let mut columns: Map<String, Value> = Map::new();
+    for (row, object) in list.into_iter().enumerate() {
+        let Value::Object(fields) = object else { continue };
+        for (name, value) in fields {
+            let column =
+                columns.entry(name).or_insert_with(|| Value::Array(vec![Value::Null; rows]));
+            if let Some(cell) = column.get_mut(row) {
+                *cell = value;
+            }
+        }
+    }
+    let columns = columns.into_iter().map(|(name, column)| (name, to_columnar(column))).collect();
+    Value::Object(Map::from_iter([(COLUMNAR_MARKER_KEY.to_string(), Value::Object(columns))]))
 }
 
 /// Returns 5 for `5.0`, because readers of decimal numbers treat both alike.

@@ -16,23 +16,23 @@ use flate2::Crc;
 use fwit_plan::json;
 use fwit_plan::link_compression::{DecompressError, compress_for_url, decompress_from_url};
 use fwit_plan::secret::redact_plan_secrets;
-use fwit_run_file::shared_view::SharedView;
+use fwit_run_file::format::RunFile;
+use fwit_run_file::latencies::EncodedHistogram;
+use fwit_run_file::shared_view::{RequestScope, SharedView};
+use fwit_run_file::{RunFileError, into_validated_run, parse_and_upgrade_run};
+use hdrhistogram::Histogram;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use self::compact_histograms::{CellBoundaries, CompactHistograms};
 pub use self::omissions::LinkOptions;
-use self::omissions::OMISSION_ORDER;
+use self::omissions::{OMISSION_ORDER, OmittableData};
 use super::exact_figures::{resolve_selection, scope_of_operation, visit_latencies};
 use super::intervals::PerSecondLatencies;
 use super::select::{RunSelection, extract_selection};
 use super::summary;
 use super::view::{Measure, RunView};
 use crate::judgement::Scope;
-use fwit_run_file::format::RunFile;
-use fwit_run_file::latencies::EncodedHistogram;
-use fwit_run_file::shared_view::RequestScope;
-use fwit_run_file::{RunFileError, into_validated_run, parse_and_upgrade_run};
 
 /// Maximum length of an encoded run, in characters. Browsers support 64,000 and more, but messages
 /// in chat programs are limited: in Mattermost, to 16,383.
@@ -41,14 +41,19 @@ pub const MAX_LINK_CHARS: usize = 16_000;
 /// Maximum length of all encoded runs in the link of a comparison. Slack allows 40,000 characters.
 pub const MAX_COMPARISON_LINK_CHARS: usize = 2 * MAX_LINK_CHARS;
 
-/// The versions of the format. Version 2 is written only if the payload has `totals`.
-const LINK_FORMAT_VERSIONS: [&str; 2] = ["1", "2"];
+/// The versions of the format. The second is written only if the payload has `totals`.
+const BASE_VERSION: &str = "1";
+const VERSION_WITH_TOTALS: &str = "2";
 
 /// Maximum size of a link's unpacked text, bytes.
 const MAX_UNPACKED_BYTES: usize = 1 << 20;
 
-/// Cells for each power of ten, to be tried in this order. A cell is 4 % or 12 % wide.
-const CELLS_PER_DECADE: [u32; 2] = [60, 20];
+/// Cells for each power of ten. A cell is 4 % or 12 % wide.
+const FINE_CELLS_PER_DECADE: u32 = 60;
+const COARSE_CELLS_PER_DECADE: u32 = 20;
+
+/// The length of a CRC-32 in hexadecimal.
+const CHECKSUM_CHARS: usize = 8;
 
 /// Always omitted: the full resolution of curves and histograms.
 const OMITTED_RESOLUTION_LABEL: &str = "fine steps of curves and histograms";
@@ -106,50 +111,66 @@ impl Default for LinkOptions {
 /// Encodes a run as part of a URL, with as much detail as fits.
 pub fn encode_run_link(file: &RunFile, options: &LinkOptions) -> Result<String, LinkError> {
     let view = summary::build_run_view(file);
-    let encode = |run: &RunFile| -> Result<Option<String>, LinkError> {
-        // Skips packing if the result would certainly be too long.
-        let ops = run.series.seconds.iter().flat_map(|second| second.ops.values());
-        let numbers: usize = ops.map(|op| op.cluster.bucket_counts().len()).sum::<usize>()
-            + run.series.seconds.len();
-        for cells_per_decade in CELLS_PER_DECADE
-            .into_iter()
-            .skip(options.is_summary.into())
-            .filter(|_| numbers <= options.max_chars)
-        {
-            let link = encode_link_at_resolution(run, &view, &options.selection, cells_per_decade)?;
-            if link.len() <= options.max_chars {
-                return Ok(Some(link));
-            }
-        }
-        Ok(None)
-    };
     let mut run = file.clone();
     run.shared_view = collect_shared_view(file, options);
     omissions::strip_undisplayed_data(&mut run);
     note_omission(&mut run, OMITTED_RESOLUTION_LABEL);
-    let (unused, others) = OMISSION_ORDER.split_at(if options.is_for_comparison {
-        omissions::NOT_IN_COMPARISONS
-    } else {
-        0
-    });
-    for omission in unused.iter().chain(options.is_summary.then_some(&omissions::SUMMARY_OMISSION))
-    {
-        if (omission.remove)(&mut run, options) {
-            note_omission(&mut run, omission.label);
-        }
+
+    let unused_count = if options.is_for_comparison { omissions::NOT_IN_COMPARISONS } else { 0 };
+    let (unused, optional) = OMISSION_ORDER.split_at(unused_count);
+    for data in unused {
+        omit(&mut run, data, options);
     }
-    if let Some(link) = encode(&run)? {
+    if options.is_summary {
+        omit(&mut run, &omissions::SUMMARY_OMISSION, options);
+    }
+
+    if let Some(link) = encode_if_it_fits(&run, &view, options)? {
         return Ok(link);
     }
-    for omission in others {
-        if (omission.remove)(&mut run, options) {
-            note_omission(&mut run, omission.label);
-            if let Some(link) = encode(&run)? {
-                return Ok(link);
-            }
+    for data in optional {
+        if omit(&mut run, data, options)
+            && let Some(link) = encode_if_it_fits(&run, &view, options)?
+        {
+            return Ok(link);
         }
     }
     Err(LinkError::TooLong)
+}
+
+/// Returns whether the run had such data.
+fn omit(run: &mut RunFile, data: &OmittableData, options: &LinkOptions) -> bool {
+    let was_present = (data.remove)(run, options);
+    if was_present {
+        note_omission(run, data.label);
+    }
+    was_present
+}
+
+/// At the finest resolution that fits. `view` is that of the complete run.
+fn encode_if_it_fits(
+    run: &RunFile,
+    view: &RunView,
+    options: &LinkOptions,
+) -> Result<Option<String>, LinkError> {
+    // Skips packing if the result would certainly be too long.
+    let ops = run.series.seconds.iter().flat_map(|second| second.ops.values());
+    let buckets: usize = ops.map(|op| op.cluster.bucket_counts().len()).sum();
+    if buckets + run.series.seconds.len() > options.max_chars {
+        return Ok(None);
+    }
+    let resolutions: &[u32] = if options.is_summary {
+        &[COARSE_CELLS_PER_DECADE]
+    } else {
+        &[FINE_CELLS_PER_DECADE, COARSE_CELLS_PER_DECADE]
+    };
+    for cells_per_decade in resolutions {
+        let link = encode_link_at_resolution(run, view, &options.selection, *cells_per_decade)?;
+        if link.len() <= options.max_chars {
+            return Ok(Some(link));
+        }
+    }
+    Ok(None)
 }
 
 fn collect_shared_view(file: &RunFile, options: &LinkOptions) -> Option<SharedView> {
@@ -210,6 +231,33 @@ fn encode_link_at_resolution(
 ) -> Result<String, LinkError> {
     let all = run.latency.iter().map(|e| &e.hist).chain(run.censored.iter().map(|e| &e.hist));
     let histograms: Vec<_> = all.map(EncodedHistogram::to_histogram).collect();
+    let ends = choose_cell_boundaries(run, view, &histograms, cells_per_decade);
+    let cells = CompactHistograms::new(&ends, &histograms);
+    let mut bare = run.clone();
+    let totals = coarse_seconds::gather_counts(&mut bare, selection);
+    let version = if totals.is_some() { VERSION_WITH_TOTALS } else { BASE_VERSION };
+    bare.latency.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
+    bare.censored.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
+    // Converts via text, in which 32-bit numbers have no superfluous digits.
+    let mut run = json::parse_json(json::to_compact_string(&bare).as_bytes())
+        .map_err(|_| LinkError::NoRun)?;
+    redact_plan_secrets(&mut run);
+    let data = compress_for_url(&json::to_compact_string(&LinkPayload {
+        run: columnar_json::to_columnar(run),
+        cells,
+        totals,
+    }));
+    Ok(format!("{version}.{data}.{}", checksum_hex(&data)))
+}
+
+/// The latencies that tables show get their own cells. `histograms` are those of the run's
+/// `latency`, followed by those of `censored`.
+fn choose_cell_boundaries(
+    run: &RunFile,
+    view: &RunView,
+    histograms: &[Histogram<u64>],
+    cells_per_decade: u32,
+) -> CellBoundaries {
     let longest = histograms.iter().map(|h| h.max()).max().unwrap_or_default();
     let mut ends = CellBoundaries::new(cells_per_decade, longest);
     let is_present = |measure: &Measure| run.latency.iter().any(|entry| entry.measure == *measure);
@@ -232,22 +280,7 @@ fn encode_link_at_resolution(
             .iter_recorded()
             .for_each(|bucket| ends.add_own_cell_for(bucket.value_iterated_to()));
     }
-    let cells = CompactHistograms::new(&ends, &histograms);
-    let mut bare = run.clone();
-    let totals = coarse_seconds::gather_counts(&mut bare, selection);
-    let version = LINK_FORMAT_VERSIONS[usize::from(totals.is_some())];
-    bare.latency.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
-    bare.censored.iter_mut().for_each(|entry| entry.hist = EncodedHistogram::default());
-    // Converts via text, in which 32-bit numbers have no superfluous digits.
-    let mut run = json::parse_json(json::to_compact_string(&bare).as_bytes())
-        .map_err(|_| LinkError::NoRun)?;
-    redact_plan_secrets(&mut run);
-    let data = compress_for_url(&json::to_compact_string(&LinkPayload {
-        run: columnar_json::to_columnar(run),
-        cells,
-        totals,
-    }));
-    Ok(format!("{version}.{data}.{}", checksum_hex(&data)))
+    ends
 }
 
 /// CRC-32 in hexadecimal.
@@ -260,20 +293,7 @@ fn checksum_hex(data: &str) -> String {
 /// Decodes the run in a link. The file lists its missing data.
 pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
     let link = fwit_plan::link_compression::strip_paste_artifacts(link);
-    let mut parts = link.splitn(3, '.');
-    let version = parts.next().unwrap_or_default();
-    if version.is_empty() || !version.bytes().all(|b| b.is_ascii_digit()) {
-        return Err(LinkError::NoRun);
-    }
-    if !LINK_FORMAT_VERSIONS.contains(&version) {
-        return Err(LinkError::TooNew(version.into()));
-    }
-    let data = parts.next().unwrap_or_default();
-    match parts.next() {
-        Some(sum) if sum == checksum_hex(data) => {}
-        Some(sum) if sum.len() >= 8 => return Err(LinkError::Corrupted),
-        _ => return Err(LinkError::Truncated(data.len())),
-    }
+    let data = verified_data(&link)?;
     let text = decompress_from_url(data, MAX_UNPACKED_BYTES).map_err(|error| match error {
         DecompressError::Corrupt => LinkError::Corrupted,
         DecompressError::TooLarge => LinkError::InvalidRun(RunFileError::TooLarge),
@@ -296,4 +316,23 @@ pub fn decode_run_link(link: &str) -> Result<RunFile, LinkError> {
         run.left_out.push(OMITTED_RESOLUTION_LABEL.into());
     }
     into_validated_run(run).map_err(LinkError::InvalidRun)
+}
+
+/// The `DATA` of a link, if its version is known and its checksum is right.
+fn verified_data(link: &str) -> Result<&str, LinkError> {
+    let mut parts = link.splitn(3, '.');
+    let version = parts.next().unwrap_or_default();
+    if version.is_empty() || !version.bytes().all(|b| b.is_ascii_digit()) {
+        return Err(LinkError::NoRun);
+    }
+    if ![BASE_VERSION, VERSION_WITH_TOTALS].contains(&version) {
+        return Err(LinkError::TooNew(version.into()));
+    }
+    let data = parts.next().unwrap_or_default();
+    match parts.next() {
+        Some(sum) if sum == checksum_hex(data) => {}
+        Some(sum) if sum.len() >= CHECKSUM_CHARS => return Err(LinkError::Corrupted),
+        _ => return Err(LinkError::Truncated(data.len())),
+    }
+    Ok(data)
 }

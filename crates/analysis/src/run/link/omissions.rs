@@ -105,32 +105,34 @@ pub(super) fn strip_undisplayed_data(run: &mut RunFile) {
     run.series.seconds.iter_mut().for_each(|second| second.flows.clear());
     // These results are computed again when the link is opened.
     run.checks.iter_mut().for_each(|check| check.detail.clear());
-    for (_, estimates) in run.shared_view.iter_mut().flat_map(|shared| &mut shared.estimates) {
-        for estimate in estimates.percentiles.iter_mut().chain([&mut estimates.rate]).flatten() {
-            (estimate.value, estimate.log_standard_error) = (
-                round_to_significant_digits(estimate.value, 7),
-                round_to_significant_digits(estimate.log_standard_error, 5),
-            );
-        }
-        // The standard errors already include the factors.
-        for correction in [&mut estimates.rate_correction, &mut estimates.median_correction] {
-            (correction.correlation, correction.factor) = (
-                (correction.correlation * 100.0).round() / 100.0,
-                correction.factor.map(f64::round),
-            );
-        }
-    }
     // Only merging needs these histograms.
     run.deliveries = None;
     run.latency.iter_mut().for_each(|entry| entry.first_byte = EncodedHistogram::default());
-    for op in run.clients.iter_mut().flat_map(|client| client.ops.values_mut()) {
-        (op.mean_us, op.sd_us) =
-            (round_to_significant_digits(op.mean_us, 3), round_to_significant_digits(op.sd_us, 2));
+    remove_insignificant_digits(run);
+}
+
+fn remove_insignificant_digits(run: &mut RunFile) {
+    for (_, estimates) in run.shared_view.iter_mut().flat_map(|shared| &mut shared.estimates) {
+        for estimate in estimates.percentiles.iter_mut().chain([&mut estimates.rate]).flatten() {
+            estimate.value = round_to_significant_digits(estimate.value, 7);
+            estimate.log_standard_error =
+                round_to_significant_digits(estimate.log_standard_error, 5);
+        }
+        // The standard errors already include the factors.
+        for correction in [&mut estimates.rate_correction, &mut estimates.median_correction] {
+            correction.correlation = (correction.correlation * 100.0).round() / 100.0;
+            correction.factor = correction.factor.map(f64::round);
+        }
     }
+    for op in run.clients.iter_mut().flat_map(|client| client.ops.values_mut()) {
+        op.mean_us = round_to_significant_digits(op.mean_us, 3);
+        op.sd_us = round_to_significant_digits(op.sd_us, 2);
+    }
+    let shorten = |value: f32| round_to_significant_digits(f64::from(value), 3) as f32;
     for second in &mut run.series.seconds {
-        let short = |value: f32| round_to_significant_digits(f64::from(value), 3) as f32;
-        (second.in_flight, second.waiting) = (short(second.in_flight), short(second.waiting));
-        second.littles_law_ratio = second.littles_law_ratio.map(short);
+        second.in_flight = shorten(second.in_flight);
+        second.waiting = shorten(second.waiting);
+        second.littles_law_ratio = second.littles_law_ratio.map(shorten);
     }
 }
 
@@ -167,27 +169,39 @@ fn remove_per_second_breakdown(run: &mut RunFile, options: &LinkOptions) -> bool
 
 /// Seconds without a success keep theirs, because it tells an outage from a pause.
 fn remove_concurrency(run: &mut RunFile) -> bool {
-    let active =
-        run.series.seconds.iter_mut().filter(|s| s.ops.values().any(|op| op.successes > 0));
-    active.fold(false, |any, s| {
-        (std::mem::take(&mut s.in_flight) + std::mem::take(&mut s.waiting) > 0.0) | any
-    })
+    let mut any = false;
+    for second in &mut run.series.seconds {
+        if second.ops.values().any(|op| op.successes > 0) {
+            any |= second.in_flight + second.waiting > 0.0;
+            second.in_flight = 0.0;
+            second.waiting = 0.0;
+        }
+    }
+    any
 }
 
 fn remove_slowest_requests(run: &mut RunFile) -> bool {
-    let seconds = &mut run.series.seconds;
-    clear_if_nonempty(&mut run.slowest)
-        | seconds.iter_mut().fold(false, |any, s| s.slowest.take().is_some() | any)
+    let mut any = clear_if_nonempty(&mut run.slowest);
+    for second in &mut run.series.seconds {
+        any |= second.slowest.take().is_some();
+    }
+    any
 }
 
+/// What the selection needs stays.
 fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions) -> bool {
+    let selection = &options.selection;
     let mut any = false;
     for second in &mut run.series.seconds {
-        any |= options.selection.nodes.is_empty() && !std::mem::take(&mut second.nodes).is_empty();
+        if selection.nodes.is_empty() {
+            any |= !std::mem::take(&mut second.nodes).is_empty();
+        }
+        let is_selected =
+            selection.seconds.is_some_and(|(from, to)| (from..to).contains(&second.t_s));
         for op in second.ops.values_mut() {
-            if options.selection.seconds.is_none_or(|(from, to)| !(from..to).contains(&second.t_s))
-            {
-                any |= std::mem::take(&mut op.not_found) | std::mem::take(&mut op.conflict) > 0;
+            if !is_selected {
+                any |= std::mem::take(&mut op.not_found) > 0;
+                any |= std::mem::take(&mut op.conflict) > 0;
             }
             // Timeouts are part of the latencies.
             any |= op.kinds.extract_if(.., |kind, _| *kind != RequestOutcome::Timeout).count() > 0;
@@ -197,7 +211,11 @@ fn remove_per_second_nodes_and_outcomes(run: &mut RunFile, options: &LinkOptions
 }
 
 fn remove_error_samples(run: &mut RunFile) -> bool {
-    run.errors.iter_mut().fold(false, |any, group| clear_if_nonempty(&mut group.samples) | any)
+    let mut any = false;
+    for group in &mut run.errors {
+        any |= clear_if_nonempty(&mut group.samples);
+    }
+    any
 }
 
 fn remove_secondary_latencies(run: &mut RunFile, options: &LinkOptions) -> bool {

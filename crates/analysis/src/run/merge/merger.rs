@@ -1,7 +1,5 @@
 //! Adds up the parts of a run, one after the other.
 
-use std::collections::BTreeMap;
-
 use fwit_plan::plan::Plan;
 use fwit_plan::plan::serialization::to_plan_file;
 use fwit_plan::plan::split::{
@@ -12,7 +10,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::RunFileError;
 use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::format::{
-    ClientRecord, NodeCountsRecord, OperationRecord, RunFile, TimeSeriesRecord, WindowDurations,
+    NodeCountsRecord, OperationRecord, RunFile, TimeSeriesRecord, WindowDurations,
 };
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latencies::EncodedHistogram;
@@ -21,15 +19,14 @@ use fwit_run_file::timestamp;
 use fwit_run_file::workload::CleanupSkipReason;
 
 use super::arrangement::Arrangement;
+use super::clients::MergedClients;
+use super::events::TimeRange;
 use super::fixed_point::seconds_since;
 use super::part::{MergeError, RunPart};
 use super::sums::RunSums;
 use super::{events, health, seconds, validate};
 use crate::run::summary;
 use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};
-
-/// Prefix of a client's name, before its number.
-const CLIENT_NAME_PREFIX: &str = "entity-";
 
 /// Merges the parts of a run, keeping the sums of the parts added so far.
 #[derive(Debug)]
@@ -199,7 +196,7 @@ impl RunMerger {
         let WindowDurations { warmup_s, measured_s } = run.window;
         let end_us = start_us.saturating_add(((warmup_s + measured_s) * 1e6) as i64);
         self.ended_us = self.ended_us.max(end_us);
-        self.events.add_part(number, (start_us, end_us), &mut run);
+        self.events.add_part(number, TimeRange { from_us: start_us, until_us: end_us }, &mut run);
         let sum = |count_of: fn(&NodeCountsRecord) -> u64| {
             run.counts.iter().fold(0_u64, |sum, counts| sum.saturating_add(count_of(counts)))
         };
@@ -253,7 +250,8 @@ impl RunMerger {
         let mut browsers: Vec<BrowserResult> = self.browsers.into_iter().flatten().collect();
         for ((browser, start), range) in browsers.iter_mut().zip(&self.starts).zip(&ranges) {
             browser.started_s = start.map_or(0.0, |start| seconds_since(run_start_us, start));
-            (browser.first_client, browser.clients) = *range;
+            browser.first_client = range.first;
+            browser.clients = range.count;
         }
         let unchecked = self.sums.findings.unverified_parts().clone();
         self.subscribers.sort_by_key(|(part, _)| *part);
@@ -266,6 +264,7 @@ impl RunMerger {
             self.kind,
             self.plan.verify.then_some(&unchecked),
         );
+        let whole_run = TimeRange { from_us: run_start_us, until_us: self.ended_us };
         let operations = self.plan.cluster.protocol.operations().iter();
         let mut file = RunFile {
             id: id.into(),
@@ -287,7 +286,7 @@ impl RunMerger {
                 ..SubscriberResults::default()
             },
             health,
-            leadership: self.events.take_leadership((run_start_us, self.ended_us)),
+            leadership: self.events.take_leadership(whole_run),
             timeline: self.events.take_timeline(run_start_us),
             vitals: self.events.take_server_metrics(run_start_us),
             browsers,
@@ -297,48 +296,5 @@ impl RunMerger {
         self.sums.write_to_run(&mut file, run_start_us, &ranges);
         health::evaluate_merged_run(&self.plan, &mut file);
         Ok(file)
-    }
-}
-
-/// The clients of each part, with their numbers in that part.
-#[derive(Debug, Default)]
-struct MergedClients(BTreeMap<u32, Vec<(u32, ClientRecord)>>);
-
-impl MergedClients {
-    /// Adds the clients of a part.
-    fn add_part(&mut self, part: u32, list: Vec<ClientRecord>) {
-        let number_limit = list.len() as u32 + 10_000;
-        let number = |(index, client): (u32, ClientRecord)| {
-            let parsed = client.name.strip_prefix(CLIENT_NAME_PREFIX).and_then(|n| n.parse().ok());
-            (parsed.filter(|n| *n < number_limit).unwrap_or(index), client)
-        };
-        self.0.insert(part, (0..).zip(list).map(number).collect());
-    }
-
-    /// For each part, the first number and the count of its clients, including those that the user
-    /// added during the run.
-    fn client_number_ranges(&self, planned_counts: impl Iterator<Item = u32>) -> Vec<(u32, u32)> {
-        let mut next = 0;
-        let range = |(part, planned): (u32, u32)| {
-            let clients = self.0.get(&part).into_iter().flatten();
-            let count = clients.map(|(number, _)| number + 1).fold(planned, u32::max);
-            let first = next;
-            next += count;
-            (first, count)
-        };
-        (0..).zip(planned_counts).map(range).collect()
-    }
-
-    /// All clients, with their new numbers from these ranges.
-    fn into_renumbered(self, ranges: &[(u32, u32)]) -> Vec<ClientRecord> {
-        let mut all = Vec::new();
-        for (part, list) in self.0 {
-            let (first, _) = ranges.get(part as usize).copied().unwrap_or_default();
-            all.extend(list.into_iter().map(|(number, client)| ClientRecord {
-                name: format!("{CLIENT_NAME_PREFIX}{}", first + number),
-                ..client
-            }));
-        }
-        all
     }
 }

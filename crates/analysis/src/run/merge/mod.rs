@@ -15,6 +15,7 @@
 //! The tests are in crates/runner/tests/merge/.
 
 mod arrangement;
+mod clients;
 mod concurrency;
 mod events;
 mod findings;

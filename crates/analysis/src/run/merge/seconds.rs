@@ -10,6 +10,7 @@ use fwit_quantities::units::Micros;
 use fwit_run_file::format::{
     FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, RunFile,
 };
+use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use fwit_run_file::slowest::SlowestRequestOfSecond;
 
@@ -27,8 +28,9 @@ const LITTLES_LAW_WINDOW_S: usize = 5;
 struct PerSecondSums {
     in_flight: u64,
     waiting: u64,
-    /// For Little's law: recorded time, and counted time.
-    littles_law: [u64; 2],
+    /// The numerator and the denominator of the ratio of Little's law, in millionths.
+    recorded_time: u64,
+    counted_time: u64,
     ops: BTreeMap<String, OperationSecondStats>,
     flows: BTreeMap<String, FlowSecondStats>,
     nodes: BTreeMap<String, NodeSecondStats>,
@@ -40,44 +42,40 @@ struct PerSecondSums {
 #[derive(Debug, Default)]
 pub(super) struct MergedSeconds(BTreeMap<i64, BTreeMap<u32, PerSecondSums>>);
 
-/// The seconds of a part.
-fn per_second_sums(run: &RunFile) -> impl Iterator<Item = (u32, PerSecondSums)> {
-    let list = &run.series.seconds;
-    let in_system =
-        |s: &PerSecondRecord| to_thousandths(f64::from(s.in_flight) + f64::from(s.waiting));
-    let entry = move |(i, file): (usize, &PerSecondRecord)| {
-        let before = list.get((i + 1).saturating_sub(LITTLES_LAW_WINDOW_S)..=i).unwrap_or_default();
-        let counted = before.iter().fold(0_u64, |sum, s| sum.saturating_add(in_system(s)));
-        let littles_law = file.littles_law_ratio.map(|ratio| {
-            [
-                counted.saturating_mul(to_thousandths(f64::from(ratio))),
-                counted.saturating_mul(1_000),
-            ]
-        });
-        let nodes = file
-            .nodes
-            .iter()
-            .map(|(name, node)| (name.clone(), NodeSecondStats::from_array(*node)));
-        let second = PerSecondSums {
-            in_flight: to_thousandths(f64::from(file.in_flight)),
-            waiting: to_thousandths(f64::from(file.waiting)),
-            littles_law: littles_law.unwrap_or_default(),
-            ops: file.ops.clone(),
-            flows: file.flows.clone(),
-            nodes: nodes.collect(),
-            parts: LatencyBreakdownSums::from_array(file.parts),
-            slowest: file.slowest.clone(),
-        };
-        (file.t_s, second)
+/// The sums of one second of a part. `window` is the seconds over which its ratio of Little's law
+/// was computed, which weight that ratio.
+fn per_second_sums(second: &PerSecondRecord, window: &[PerSecondRecord]) -> PerSecondSums {
+    let mut sums = PerSecondSums {
+        in_flight: to_thousandths(f64::from(second.in_flight)),
+        waiting: to_thousandths(f64::from(second.waiting)),
+        ops: second.ops.clone(),
+        flows: second.flows.clone(),
+        parts: LatencyBreakdownSums::from_array(second.parts),
+        slowest: second.slowest.clone(),
+        ..PerSecondSums::default()
     };
-    list.iter().enumerate().map(entry)
+    for (name, node) in &second.nodes {
+        sums.nodes.insert(name.clone(), NodeSecondStats::from_array(*node));
+    }
+    if let Some(ratio) = second.littles_law_ratio {
+        let in_system =
+            |s: &PerSecondRecord| to_thousandths(f64::from(s.in_flight) + f64::from(s.waiting));
+        let counted = window.iter().map(in_system).fold(0_u64, u64::saturating_add);
+        sums.recorded_time = counted.saturating_mul(to_thousandths(f64::from(ratio)));
+        sums.counted_time = counted.saturating_mul(to_thousandths(1.0));
+    }
+    sums
 }
 
 impl MergedSeconds {
     /// Adds the seconds of a part that began at this time.
     pub(super) fn add_part(&mut self, start_us: i64, run: &RunFile) {
         let sums = self.0.entry(start_us.div_euclid(START_ALIGNMENT_US)).or_default();
-        per_second_sums(run).for_each(|(t_s, second)| sums.entry(t_s).or_default().merge(second));
+        let seconds = &run.series.seconds;
+        for (index, second) in seconds.iter().enumerate() {
+            let window = &seconds[(index + 1).saturating_sub(LITTLES_LAW_WINDOW_S)..=index];
+            sums.entry(second.t_s).or_default().merge(per_second_sums(second, window));
+        }
     }
 
     /// All seconds, from the start of the first part on.
@@ -99,8 +97,8 @@ impl PerSecondSums {
     fn merge(&mut self, more: PerSecondSums) {
         self.in_flight = self.in_flight.saturating_add(more.in_flight);
         self.waiting = self.waiting.saturating_add(more.waiting);
-        let sums = self.littles_law.iter_mut().zip(more.littles_law);
-        sums.for_each(|(a, b)| *a = a.saturating_add(b));
+        self.recorded_time = self.recorded_time.saturating_add(more.recorded_time);
+        self.counted_time = self.counted_time.saturating_add(more.counted_time);
         for (name, op) in more.ops {
             self.ops.entry(name).or_default().merge(&op);
         }
@@ -119,19 +117,16 @@ impl PerSecondSums {
 
     fn into_per_second_record(self, t_s: u32, load: &LoadConfig) -> PerSecondRecord {
         let middle = Micros(u64::from(t_s) * 1_000_000 + 500_000);
-        let [recorded, counted] = self.littles_law;
-        let ratio = recorded as f64 / counted as f64;
+        let ratio = self.recorded_time as f64 / self.counted_time as f64;
         PerSecondRecord {
             t_s,
             flows: self.flows,
             in_flight: (self.in_flight as f64 / 1e3) as f32,
             waiting: (self.waiting as f64 / 1e3) as f32,
-            littles_law_ratio: (counted > 0)
-                .then(|| fwit_run_file::histogram_codec::round_to_three_decimals(ratio) as f32),
-            target: (!load.stages.is_empty()).then(|| {
-                fwit_run_file::histogram_codec::round_to_three_decimals(load.target_load_at(middle))
-                    as f32
-            }),
+            littles_law_ratio: (self.counted_time > 0)
+                .then(|| round_to_three_decimals(ratio) as f32),
+            target: (!load.stages.is_empty())
+                .then(|| round_to_three_decimals(load.target_load_at(middle)) as f32),
             ops: self.ops,
             nodes: self.nodes.into_iter().map(|(name, node)| (name, node.to_array())).collect(),
             parts: self.parts.to_array(),

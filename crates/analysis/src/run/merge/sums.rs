@@ -16,6 +16,7 @@ use fwit_stats::histogram::{canonical_histogram, new_latency_histogram};
 use hdrhistogram::Histogram;
 
 use super::arrangement::Arrangement;
+use super::clients::ClientRange;
 use super::concurrency::ConcurrencySums;
 use super::findings::MergedErrorsAndViolations;
 use super::nodes::MergedNodes;
@@ -169,12 +170,12 @@ impl RunSums {
     }
 
     /// Replaces the fields of `merged` that have sums. Times count from `start_us`. `client_ranges`
-    /// has the first client number and the number of clients of each part, if they are renumbered.
+    /// has one entry per part, or none if the clients keep their numbers.
     pub(crate) fn write_to_run(
         mut self,
         merged: &mut RunFile,
         start_us: i64,
-        client_ranges: &[(u32, u32)],
+        client_ranges: &[ClientRange],
     ) {
         let measured_s = self.window.measured_s;
         merged.window = self.window;
