@@ -21,7 +21,7 @@ use fwit_quantities::ratio::{
 };
 use fwit_quantities::units::format_three_significant_digits;
 
-use super::charts::OptionalChart;
+use crate::charts::{MIN_TAIL_SAMPLES, OptionalChart};
 use crate::comparison::change::{AT_LEAST, CANT_TELL, NOT_COMPARABLE};
 use crate::comparison::compared_runs::RunStyle;
 use crate::run::checks::check_headline;
@@ -199,38 +199,30 @@ pub fn variant_percentile_chart(
     view: &ExperimentView,
     operation_group: &str,
 ) -> Result<OptionalChart, ChartError> {
-    let curves: Vec<PercentileCurve> = view
-        .curves
-        .iter()
-        .filter(|c| c.group == operation_group)
-        .map(|c| {
-            let column =
-                |i: usize| c.points.iter().filter_map(|p| p.get(i).copied()).collect::<Vec<f64>>();
-            PercentileCurve {
-                label: view
-                    .variants
-                    .get(c.variant as usize)
-                    .map_or_else(String::new, |a| a.name.clone()),
-                color: variant_styles(view)
-                    .get(c.variant as usize)
-                    .map_or(ColorName::Text, RunStyle::color),
-                ranks: column(0),
-                values: column(1),
-                band: Some([column(2), column(3)])
-                    .filter(|b| b.iter().flatten().all(|v| v.is_finite())),
-                max_reliable_rank: max_reliable_rank(c.count, 10),
-            }
-        })
-        .collect();
+    let styles = variant_styles(view);
+    let mut curves = Vec::new();
+    for curve in view.curves.iter().filter(|curve| curve.group == operation_group) {
+        let style = styles.get(curve.variant as usize);
+        let column = |index: usize| {
+            Vec::from_iter(curve.points.iter().filter_map(|point| point.get(index).copied()))
+        };
+        let [ranks, values, lows, highs]: [Vec<f64>; 4] = std::array::from_fn(column);
+        let has_band = lows.iter().chain(&highs).all(|value| value.is_finite());
+        curves.push(PercentileCurve {
+            label: style.map(|style| style.name.clone()).unwrap_or_default(),
+            color: style.map_or(ColorName::Text, RunStyle::color),
+            ranks,
+            values,
+            band: has_band.then_some([lows, highs]),
+            max_reliable_rank: max_reliable_rank(curve.count, MIN_TAIL_SAMPLES),
+        });
+    }
     if curves.is_empty() {
         return Ok(None);
     }
+    let title = format!("Latency by percentile, typical period, {operation_group}");
     let axis = ChartAxis::log("latency", AxisQuantity::Micros);
-    Ok(Some(Arc::new(PercentileChart::new(
-        &format!("Latency by percentile, typical period, {operation_group}"),
-        axis,
-        curves,
-    )?)))
+    Ok(Some(Arc::new(PercentileChart::new(&title, axis, curves)?)))
 }
 
 /// Summarizes an experiment before its start, in one sentence.
@@ -270,23 +262,43 @@ pub fn experiment_progress_message(p: &ExperimentProgress, variants: &[String]) 
     )
 }
 
-/// Advice, if the two variants differ only in whether clients stick to the leader, and the medians
-/// of reads or writes differ. It says nothing about a kind without a proven difference.
-fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Option<&'static str> {
-    let sticky = |variant: usize| {
-        let changes = &view.variants.get(variant)?.changes;
-        let [off, _] = STICKINESS_PATHS;
-        let only = changes.iter().all(|(path, _)| STICKINESS_PATHS.contains(&path.as_str()));
-        let (_, value) = changes.iter().find(|(path, _)| path == off).filter(|_| only)?;
-        Some(value != "true")
-    };
-    let b = sticky(c.variant as usize).filter(|b| sticky(0) == Some(!b))?;
-    // Whether sticking to the leader is faster.
-    let faster = |id: &str| {
+/// Whether a variant's clients stick to the leader. `None` unless that is all that it sets.
+fn is_sticky_variant(view: &ExperimentView, variant: usize) -> Option<bool> {
+    let changes = &view.variants.get(variant)?.changes;
+    if !changes.iter().all(|(path, _)| STICKINESS_PATHS.contains(&path.as_str())) {
+        return None;
+    }
+    let [disabling_path, _] = STICKINESS_PATHS;
+    let (_, is_disabled) = changes.iter().find(|(path, _)| path == disabling_path)?;
+    Some(is_disabled != "true")
+}
+
+/// Whether sticking to the leader has the lower median. `None` without a proven difference.
+struct StickinessEffect {
+    helps_reads: Option<bool>,
+    helps_writes: Option<bool>,
+}
+
+/// `None` unless the two variants differ only in whether clients stick to the leader.
+fn find_stickiness_effect(
+    view: &ExperimentView,
+    c: &VariantComparison,
+) -> Option<StickinessEffect> {
+    let is_candidate_sticky = is_sticky_variant(view, c.variant as usize)?;
+    if is_sticky_variant(view, 0)? == is_candidate_sticky {
+        return None;
+    }
+    let helps = |id: &str| {
         let found = c.primaries.iter().find(|m| m.id == id && m.is_relevant_difference());
-        found.map(|m| m.improves == b)
+        found.map(|m| m.improves == is_candidate_sticky)
     };
-    Some(match (faster("read.p50"), faster("write.p50")) {
+    Some(StickinessEffect { helps_reads: helps("read.p50"), helps_writes: helps("write.p50") })
+}
+
+/// It says nothing about a kind of operations without a proven difference.
+fn stickiness_recommendation(view: &ExperimentView, c: &VariantComparison) -> Option<&'static str> {
+    let effect = find_stickiness_effect(view, c)?;
+    Some(match (effect.helps_reads, effect.helps_writes) {
         (Some(true), Some(true)) => "Let clients stick to the leader.",
         (Some(false), Some(false)) => "Don't let clients stick to the leader.",
         (Some(false), Some(true)) => "Stick to the leader for writes, but not for reads.",

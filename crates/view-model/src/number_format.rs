@@ -1,9 +1,13 @@
 //! Formats numbers for tables and tiles: latencies, counts, percentages, durations and sizes.
 
 use fwit_analysis::run::columns::percentile_name;
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::{LatencySummary, PercentileVisibility, percentile_visibility};
+use fwit_analysis::run::view::{
+    LatencySummary, Percentile, PercentileVisibility, percentile_visibility,
+};
 use fwit_quantities::units::format_three_significant_digits;
+pub use fwit_run_file::count_format::{
+    format_count_with_noun, format_integer, format_percent, join_some_with_and, join_with_and,
+};
 
 /// A latency in milliseconds, with up to three significant digits. The unit is not included,
 /// because headings have it.
@@ -17,10 +21,6 @@ pub fn format_ms(us: f64) -> String {
         format_three_significant_digits(ms)
     }
 }
-
-pub use fwit_run_file::count_format::{
-    format_count_with_noun, format_integer, format_percent, join_some_with_and, join_with_and,
-};
 
 /// A duration in the form `0:07`, `9:59`, `1:02:03`.
 pub fn format_stopwatch_time(us: u64) -> String {
@@ -63,52 +63,25 @@ impl FormattedValue {
 
 /// The cell for a percentile, in milliseconds.
 pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> FormattedValue {
-    let p = percentile.quantile();
-    let value = summary.at_us[percentile];
-    let name = percentile_name(p);
+    let hidden = |caveat: Option<String>| FormattedValue {
+        text: "–".into(),
+        visibility: PercentileVisibility::Hidden,
+        caveat,
+    };
     if !summary.has_percentile(percentile) {
-        let caveat = Some(format!("The file does not contain {name}."));
-        return FormattedValue {
-            text: "–".into(),
-            visibility: PercentileVisibility::Hidden,
-            caveat,
-        };
+        let name = percentile_name(percentile.quantile());
+        return hidden(Some(format!("The file does not contain {name}.")));
     }
-    let visibility = percentile_visibility(p, summary.count_including_censored());
-    let needed = (10.0 / (1.0 - p)).round() as u64;
-    let samples_text = if summary.count_including_censored() == 1 {
-        "1 successful request".to_string()
-    } else {
-        format!("{} successful requests", format_integer(summary.count_including_censored()))
-    };
-    let caveat = match visibility {
-        PercentileVisibility::Full => None,
-        PercentileVisibility::Greyed => Some(format!(
-            "A rough value: of {samples_text}, fewer than ten were slower than {name}. It is reliable \
-             from {} on.",
-            format_integer(needed)
-        )),
-        PercentileVisibility::Hidden => Some(format!(
-            "{samples_text}: too few for {name}, which needs {} to say anything.",
-            format_integer(needed)
-        )),
-    };
-    let timed_out = summary.censored.filter(|_| {
-        visibility != PercentileVisibility::Hidden && summary.is_percentile_lower_bound(percentile)
-    });
-    let caveat = match timed_out {
-        Some(censored) => Some(format!(
-            "{name} falls among the {} requests that were abandoned without a response: it is \
-             longer than this. For successful requests alone it is {} ms.",
-            format_integer(censored.count),
-            format_ms(censored.successes_at_us[percentile] as f64),
-        )),
-        None => caveat,
-    };
-    let text = match visibility {
-        PercentileVisibility::Hidden => "–".into(),
-        _ => format_ms_or_lower_bound(timed_out.is_some(), value),
-    };
+    let samples = summary.count_including_censored();
+    let visibility = percentile_visibility(percentile.quantile(), samples);
+    let too_few_samples = describe_too_few_samples(percentile, samples, visibility);
+    if visibility == PercentileVisibility::Hidden {
+        return hidden(too_few_samples);
+    }
+
+    let lower_bound = describe_lower_bound(summary, percentile);
+    let text = format_ms_or_lower_bound(lower_bound.is_some(), summary.at_us[percentile]);
+    let caveat = lower_bound.or(too_few_samples);
     if summary.is_approximate && visibility == PercentileVisibility::Full {
         let caveat = caveat.or_else(|| {
             Some("Approximate: the link has exact values only for the view that was shared.".into())
@@ -116,6 +89,42 @@ pub fn percentile_cell(summary: &LatencySummary, percentile: Percentile) -> Form
         return FormattedValue { text, visibility: PercentileVisibility::Greyed, caveat };
     }
     FormattedValue { text, visibility, caveat }
+}
+
+/// `None` if the percentile is shown in full.
+fn describe_too_few_samples(
+    percentile: Percentile,
+    samples: u64,
+    visibility: PercentileVisibility,
+) -> Option<String> {
+    /// A percentile is reliable with this many slower requests.
+    const RELIABLE_TAIL_SAMPLES: f64 = 10.0;
+    let name = percentile_name(percentile.quantile());
+    let needed =
+        format_integer((RELIABLE_TAIL_SAMPLES / (1.0 - percentile.quantile())).round() as u64);
+    let samples = format_count_with_noun(samples, "successful request");
+    match visibility {
+        PercentileVisibility::Full => None,
+        PercentileVisibility::Greyed => Some(format!(
+            "A rough value: of {samples}, fewer than ten were slower than {name}. It is reliable \
+             from {needed} on."
+        )),
+        PercentileVisibility::Hidden => {
+            Some(format!("{samples}: too few for {name}, which needs {needed} to say anything."))
+        }
+    }
+}
+
+/// `None` unless the percentile falls among abandoned requests.
+fn describe_lower_bound(summary: &LatencySummary, percentile: Percentile) -> Option<String> {
+    let censored = summary.censored.filter(|_| summary.is_percentile_lower_bound(percentile))?;
+    Some(format!(
+        "{} falls among the {} requests that were abandoned without a response: it is longer than \
+         this. For successful requests alone it is {} ms.",
+        percentile_name(percentile.quantile()),
+        format_integer(censored.count),
+        format_ms(censored.successes_at_us[percentile] as f64),
+    ))
 }
 
 /// Mean and maximum, in milliseconds. A dash if there are no samples.

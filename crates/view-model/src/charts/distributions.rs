@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::LogHistogram;
-use fwit_analysis::run::view::{RunView, VirtualClientView};
+use fwit_analysis::run::view::{LogHistogram, OperationKind, RunView, VirtualClientView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::figure::ChartError;
 use fwit_chart::histogram::{BarHeightMode, HistogramChart, HistogramSeries};
@@ -60,6 +59,28 @@ fn log_step_of(histogram: &LogHistogram) -> Option<f64> {
     Some((histogram.edges_us.get(1)? / histogram.edges_us.first()?).ln())
 }
 
+struct ChartedClient<'a> {
+    /// The index of its run's style among the distinct styles.
+    group: usize,
+    run: &'a RunView,
+    client: &'a VirtualClientView,
+}
+
+impl ChartedClient<'_> {
+    /// Over its selected operations of this kind. NaN if it has no successful request.
+    fn mean_us(&self, kind: OperationKind, selection: &RunSelection) -> f64 {
+        let mut sum_us = 0.0;
+        let mut count = 0.0;
+        for ((name, op_kind), op) in self.run.ops.iter().zip(&self.client.ops) {
+            if *op_kind == kind && selection.includes_operation(name, kind) {
+                sum_us += op.mean_us * op.count as f64;
+                count += op.count as f64;
+            }
+        }
+        if count > 0.0 { sum_us / count } else { f64::NAN }
+    }
+}
+
 /// One dot per client at its mean latency, with a row for each run's reads and one for its writes.
 /// Groups of fast and slow clients appear as separate clusters. Returns the number of rows too.
 pub fn comparison_client_chart(
@@ -67,64 +88,60 @@ pub fn comparison_client_chart(
     styles: &[RunStyle],
     selection: &RunSelection,
 ) -> (Result<OptionalChart, ChartError>, usize) {
-    let is_selected =
-        |client: &&VirtualClientView| selection.includes_node(client.sticky_or_home_node());
     let groups = distinct_styles(styles);
-    let clients: Vec<(usize, &RunView, &VirtualClientView)> = styles
-        .iter()
-        .filter_map(|style| groups.iter().position(|group| *group == style))
-        .zip(runs)
-        .flat_map(|(index, run)| {
-            run.clients.iter().filter(is_selected).map(move |client| (index, *run, client))
-        })
-        .collect();
-    let mut rows = Vec::new();
-    for (kind, kind_name) in OPERATION_KINDS {
-        for (row_run, style) in groups.iter().enumerate() {
-            let mean_us = |(index, run, client): &(usize, &RunView, &VirtualClientView)| {
-                let ops = run.ops.iter().zip(&client.ops).filter(|((name, op_kind), _)| {
-                    *index == row_run
-                        && *op_kind == kind
-                        && selection.includes_operation(name, kind)
-                });
-                let (sum_us, count) = ops.fold((0.0, 0.0), |(sum_us, count), (_, op)| {
-                    (sum_us + op.mean_us * op.count as f64, count + op.count as f64)
-                });
-                if count > 0.0 { sum_us / count } else { f64::NAN }
-            };
-            let means: Vec<f64> = clients.iter().map(mean_us).collect();
-            if means.iter().any(|mean| mean.is_finite()) {
-                rows.push(StripRow {
-                    label: if groups.len() > 1 {
-                        format!("{kind_name}, {}", style.name)
-                    } else {
-                        kind_name.into()
-                    },
-                    means,
-                });
+    let mut clients = Vec::new();
+    for (&run, style) in runs.iter().zip(styles) {
+        let Some(group) = groups.iter().position(|known| *known == style) else { continue };
+        for client in &run.clients {
+            if selection.includes_node(client.sticky_or_home_node()) {
+                clients.push(ChartedClient { group, run, client });
             }
         }
     }
+    let rows = client_rows(&clients, &groups, selection);
     let row_count = rows.len();
     if rows.is_empty() {
         return (Ok(None), 0);
     }
+
     let groups = groups
         .iter()
         .map(|style| StripClientGroup { label: style.name.clone(), color: style.color() });
-    let clients = clients.iter().map(|(index, _, client)| StripClient {
+    let dots = clients.iter().map(|ChartedClient { group, client, .. }| StripClient {
         label: format!("{} on {}", client.name, client.sticky_or_home_node()),
-        group: *index,
+        group: *group,
     });
+    let title = "Fast and slow clients (one dot each)";
     let axis = ChartAxis::log("mean latency", AxisQuantity::Micros);
-    let chart = StripChart::new(
-        "Fast and slow clients (one dot each)",
-        axis,
-        groups.collect(),
-        clients.collect(),
-        rows,
-    );
+    let chart = StripChart::new(title, axis, groups.collect(), dots.collect(), rows);
     (chart.map(some_chart), row_count)
+}
+
+/// A row has a mean for every client, which is NaN for those of other groups.
+fn client_rows(
+    clients: &[ChartedClient],
+    groups: &[&RunStyle],
+    selection: &RunSelection,
+) -> Vec<StripRow> {
+    let mut rows = Vec::new();
+    for (kind, kind_name) in OPERATION_KINDS {
+        for (group, style) in groups.iter().enumerate() {
+            let mean_us = |client: &ChartedClient| {
+                if client.group == group { client.mean_us(kind, selection) } else { f64::NAN }
+            };
+            let means: Vec<f64> = clients.iter().map(mean_us).collect();
+            if !means.iter().any(|mean| mean.is_finite()) {
+                continue;
+            }
+            let label = if groups.len() > 1 {
+                format!("{kind_name}, {}", style.name)
+            } else {
+                kind_name.into()
+            };
+            rows.push(StripRow { label, means });
+        }
+    }
+    rows
 }
 
 /// Repeats have the same style, and follow each other.

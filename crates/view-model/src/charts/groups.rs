@@ -78,11 +78,11 @@ impl ChartedGroups<'_> {
         let across = grouping.across.as_deref().unwrap_or_default();
         let positions =
             Vec::from_iter(self.rows.iter().filter_map(|row| grouping.rows[*row].position));
-        let is_geometric = matches!(positions[..], [first, second, .., last] if first > 0.0 && last - first > 1.5 * positions.len() as f64 * (second - first));
-        let x_axis = if is_geometric { ChartAxis::log } else { ChartAxis::linear }(
-            across,
-            AxisQuantity::Plain,
-        );
+        let x_axis = if is_geometric(&positions) {
+            ChartAxis::log(across, AxisQuantity::Plain)
+        } else {
+            ChartAxis::linear(across, AxisQuantity::Plain)
+        };
         let title = format!("{} by {across}", capitalize_metric(metric));
         self.chart(&title, ChartAxis { ticks: positions, ..x_axis }, metric, &|row, _| {
             Some((grouping.rows[row].position?, grouping.rows[row].label.clone()))
@@ -96,17 +96,10 @@ impl ChartedGroups<'_> {
     ) -> Result<OptionalChart, ChartError> {
         let title = format!("{} against throughput", capitalize_metric(metric));
         let x_axis = ChartAxis::linear("throughput", AxisQuantity::PerSecond);
-
         self.chart(&title, x_axis, metric, &|row, group| {
             let rate = self.figures.value(row, group, throughput).typical?;
-            Some((
-                rate,
-                format!(
-                    "{} at {}",
-                    format_value(throughput, rate),
-                    self.table().grouping.rows[row].label
-                ),
-            ))
+            let load = &self.table().grouping.rows[row].label;
+            Some((rate, format!("{} at {load}", format_value(throughput, rate))))
         })
     }
 
@@ -144,4 +137,12 @@ pub fn capitalize_metric(metric: &Metric) -> String {
     } else {
         capitalize(&metric.name)
     }
+}
+
+/// Whether ascending positions spread much further than steps like the first one would take them,
+/// as 1, 4 and 16 do.
+fn is_geometric(positions: &[f64]) -> bool {
+    const MIN_SPREAD_RATIO: f64 = 1.5;
+    let &[first, second, .., last] = positions else { return false };
+    first > 0.0 && last - first > MIN_SPREAD_RATIO * positions.len() as f64 * (second - first)
 }

@@ -13,15 +13,10 @@ pub(crate) mod time_series;
 
 use std::sync::Arc;
 
-pub use self::time_series::{
-    LiveCharts, TimelineMarks, concurrency_chart, time_series_measure, without_partial_last_second,
-};
-use self::time_series::{operation_color, title_with_measure};
-use crate::comparison::compared_runs::RunStyle;
 use fwit_analysis::run::intervals::{
     ComparisonIntervals, INTERVAL_QUANTILES, RunIntervalEstimates,
 };
-use fwit_analysis::run::view::{self, Measure, PerSecondView, RunView};
+use fwit_analysis::run::view::{self, Measure, RunView};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::{Chart, ChartError};
@@ -31,6 +26,12 @@ use fwit_chart::number::AxisQuantity;
 use fwit_chart::percentile::{PercentileChart, PercentileCurve, max_reliable_rank};
 use fwit_chart::scene::DashPattern;
 
+pub use self::time_series::{
+    LiveCharts, TimelineMarks, concurrency_chart, time_series_measure, without_partial_last_second,
+};
+use self::time_series::{operation_color, title_with_measure};
+use crate::comparison::compared_runs::RunStyle;
+
 /// A chart to show; `None` if there is nothing to draw.
 pub type OptionalChart = Option<Arc<dyn Chart>>;
 
@@ -39,7 +40,7 @@ pub(crate) fn some_chart(chart: impl Chart + 'static) -> OptionalChart {
 }
 
 /// Number of samples required above a percentile for it to be drawn as reliable.
-const MIN_TAIL_SAMPLES: u64 = 10;
+pub(crate) const MIN_TAIL_SAMPLES: u64 = 10;
 
 /// What each curve of a run represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -163,18 +164,18 @@ pub fn latency_heatmap(run: &RunView) -> Result<OptionalChart, ChartError> {
     let marks = TimelineMarks::from_run(run);
     let x = marks.time_axis();
     let y = ChartAxis::log("latency", AxisQuantity::Micros);
-    let line = |(i, label, dash): (usize, &str, DashPattern)| {
-        let point = |s: &PerSecondView| Some([f64::from(s.t_s) + 0.5, f64::from(s.cluster_us?[i])]);
-        HeatmapLine {
-            label: label.into(),
-            dash,
-            points: without_partial_last_second(run).iter().filter_map(point).collect(),
-        }
-    };
+    let mut medians = Vec::new();
+    let mut tails = Vec::new();
+    for second in without_partial_last_second(run) {
+        let Some([p50_us, p99_us]) = second.cluster_us else { continue };
+        let middle_s = f64::from(second.t_s) + 0.5;
+        medians.push([middle_s, f64::from(p50_us)]);
+        tails.push([middle_s, f64::from(p99_us)]);
+    }
     let chart = Heatmap::new("Latency heat map", x, y, grid, heat.counts.clone())?
         .with_y_range_from_counts_after(run.file.window.warmup_s)
-        .with_line(line((0, "p50", DashPattern::Solid)))
-        .with_line(line((1, "p99", DashPattern::Dashed)));
+        .with_line(HeatmapLine { label: "p50".into(), dash: DashPattern::Solid, points: medians })
+        .with_line(HeatmapLine { label: "p99".into(), dash: DashPattern::Dashed, points: tails });
     Ok(some_chart(chart.with_annotations(marks.to_time_annotations())))
 }
 
@@ -213,21 +214,18 @@ pub fn comparison_percentile_chart(
 ) -> Result<OptionalChart, ChartError> {
     let intervals = intervals.filter(|c| c.measure == time_series_measure(measure));
     let spreads = intervals.and_then(|c| c.for_operation(None));
-    let (curves, line_styles): (Vec<PercentileCurve>, Vec<usize>) = runs
-        .iter()
-        .zip(styles)
-        .enumerate()
-        .filter_map(|(i, (run, style))| {
-            let measured = curves_for_measure(run, measure)
-                .iter()
-                .find(|c| c.node.is_none() && c.op.is_none())?;
-            let mut curve = (measured.count > 0)
-                .then(|| percentile_curve(&style.name, style.color(), measured))?;
-            let spread = spreads.and_then(|s| s.runs.get(i)).and_then(Option::as_ref);
-            curve.band = spread.map(|run| confidence_band(&curve.ranks, &curve.values, run));
-            Some((curve, style.line_style))
-        })
-        .unzip();
+    let mut curves = Vec::new();
+    let mut line_styles = Vec::new();
+    for (index, (run, style)) in runs.iter().zip(styles).enumerate() {
+        let of_all =
+            curves_for_measure(run, measure).iter().find(|c| c.node.is_none() && c.op.is_none());
+        let Some(measured) = of_all.filter(|curve| curve.count > 0) else { continue };
+        let mut curve = percentile_curve(&style.name, style.color(), measured);
+        let spread = spreads.and_then(|s| s.runs.get(index)).and_then(Option::as_ref);
+        curve.band = spread.map(|run| confidence_band(&curve.ranks, &curve.values, run));
+        curves.push(curve);
+        line_styles.push(style.line_style);
+    }
     if curves.is_empty() {
         return Ok(None);
     }
@@ -237,39 +235,56 @@ pub fn comparison_percentile_chart(
     Ok(some_chart(PercentileChart::new(&title, axis, curves)?.with_style_indices(line_styles)))
 }
 
-/// The lower and upper edge of a curve's confidence band. Between percentiles that have a
-/// confidence interval, the band is interpolated log-linearly.
+/// The confidence interval of a percentile, as factors of its value.
+#[derive(Clone, Copy)]
+struct RelativeInterval {
+    rank: f64,
+    low: f64,
+    high: f64,
+}
+
+/// Log-linear between the `known` intervals, which are sorted by rank. `None` beyond them.
+fn interpolate_interval(known: &[RelativeInterval], rank: f64) -> Option<RelativeInterval> {
+    let (below, from_rank) = known.split_at(known.partition_point(|interval| interval.rank < rank));
+    let after = from_rank.first()?;
+    let Some(before) = below.last() else {
+        return (after.rank <= rank).then_some(*after);
+    };
+    let t = (rank - before.rank) / (after.rank - before.rank);
+    Some(RelativeInterval {
+        rank,
+        low: before.low.powf(1.0 - t) * after.low.powf(t),
+        high: before.high.powf(1.0 - t) * after.high.powf(t),
+    })
+}
+
+/// The lower and upper edge of a curve's confidence band. NaN where there is none.
 fn confidence_band(ranks: &[f64], values: &[f64], run: &RunIntervalEstimates) -> [Vec<f64>; 2] {
-    let known: Vec<(f64, f64, f64)> = INTERVAL_QUANTILES
-        .iter()
-        .zip(&run.at)
-        .filter_map(|(p, s)| {
-            s.filter(|s| s.value > 0.0).map(|s| (*p, s.low / s.value, s.high / s.value))
-        })
-        .collect();
-    let mut out = [Vec::with_capacity(ranks.len()), Vec::with_capacity(ranks.len())];
-    for (p, value) in ranks.iter().zip(values) {
-        let after = known.partition_point(|k| k.0 < *p);
-        let (low, high) = match (after.checked_sub(1).and_then(|i| known.get(i)), known.get(after))
-        {
-            (Some(a), Some(b)) => {
-                let t = (p - a.0) / (b.0 - a.0);
-                (a.1.powf(1.0 - t) * b.1.powf(t), a.2.powf(1.0 - t) * b.2.powf(t))
-            }
-            (None, Some(b)) if b.0 <= *p => (b.1, b.2),
-            _ => (f64::NAN, f64::NAN),
-        };
-        // The curve has steps, but the band is smooth. The band is widened to include the curve.
-        out[0].push((value * low).min(*value));
-        out[1].push((value * high).max(*value));
-        if low.is_nan() {
-            out.iter_mut().for_each(|side| {
-                side.pop();
-                side.push(f64::NAN);
-            });
+    let mut known = Vec::new();
+    for (rank, estimate) in INTERVAL_QUANTILES.iter().zip(&run.at) {
+        if let Some(estimate) = estimate.filter(|estimate| estimate.value > 0.0) {
+            let low = estimate.low / estimate.value;
+            let high = estimate.high / estimate.value;
+            known.push(RelativeInterval { rank: *rank, low, high });
         }
     }
-    out
+
+    let mut lower = Vec::with_capacity(ranks.len());
+    let mut upper = Vec::with_capacity(ranks.len());
+    for (rank, value) in ranks.iter().zip(values) {
+        match interpolate_interval(&known, *rank) {
+            // The curve has steps, but the band is smooth. It is widened to include the curve.
+            Some(RelativeInterval { low, high, .. }) if !low.is_nan() => {
+                lower.push((value * low).min(*value));
+                upper.push((value * high).max(*value));
+            }
+            _ => {
+                lower.push(f64::NAN);
+                upper.push(f64::NAN);
+            }
+        }
+    }
+    [lower, upper]
 }
 
 /// Groups of clients leave the first two colours to compared runs.
@@ -277,9 +292,10 @@ pub(crate) const FIRST_GROUP_COLOR: usize = 2;
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use fwit_analysis::run::sample::sample_run_view;
-    use fwit_analysis::run::view::{LatencyHeatMap, LogHistogram};
+    use fwit_analysis::run::view::{LatencyHeatMap, LogHistogram, PerSecondView};
+
+    use super::*;
 
     fn run_with_chart_data(id: &str) -> RunView {
         let mut run = sample_run_view(id, 1.0);

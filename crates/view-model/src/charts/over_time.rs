@@ -1,5 +1,6 @@
 //! The charts over time of results and comparisons: latency, throughput and errors.
 
+mod annotations;
 mod explore;
 
 use std::collections::BTreeMap;
@@ -10,10 +11,8 @@ use fwit_analysis::run::time_buckets::{
     BucketLatency, CommonTimeAxis, TimeBucket, end_of_complete_seconds, first_measured_second,
 };
 use fwit_analysis::run::view::{
-    HealthVerdict, Measure, OperationKind, Percentile, PercentileVisibility, RunView,
-    percentile_visibility,
+    Measure, OperationKind, Percentile, PercentileVisibility, RunView, percentile_visibility,
 };
-use fwit_chart::annotations::{HighlightKind, HighlightedRange, TimeAnnotations};
 use fwit_chart::axis::ChartAxis;
 use fwit_chart::color::ColorName;
 use fwit_chart::figure::ChartError;
@@ -21,7 +20,7 @@ use fwit_chart::line::{Level, LineChart, LineSeries};
 use fwit_chart::number::AxisQuantity;
 
 use super::some_chart;
-use super::time_series::{TimelineMarks, WARMUP_ROW, extent_of, latency_axis, time_series_measure};
+use super::time_series::{extent_of, latency_axis, time_series_measure};
 use crate::comparison::compared_runs::RunStyle;
 use crate::document::ChartWithNote;
 use crate::page::view_state::{OPERATION_KINDS, percentile_label};
@@ -71,19 +70,17 @@ struct Point {
 
 /// The kind of operations whose requests the buckets split between the run's two groups of clients.
 fn group_cut(run: &ChartedRun) -> Option<OperationKind> {
-    let ((kind, cut_us), [fast, slow]) =
-        (run.selected.buckets.client_gap?, &run.whole.latency_groups.groups[..])
-    else {
-        return None;
-    };
-    let is_selected =
-        run.selected.buckets.list.iter().any(|bucket| bucket.group_medians_us != [None; 2]);
+    let buckets = &run.selected.buckets;
+    let (kind, cut_us) = buckets.client_gap?;
+    let [fast, slow] = &run.whole.latency_groups.groups[..] else { return None };
+    let is_selected = buckets.list.iter().any(|bucket| bucket.group_medians_us != [None; 2]);
     // With stages, the clients ran at different times.
-    (is_selected
-        && run.whole.file.plan.load.stages.is_empty()
-        && dividing_kind(run.whole)? == kind
-        && (mean_of_kind_us(fast, kind)?..mean_of_kind_us(slow, kind)?).contains(&(cut_us as f64)))
-    .then_some(kind)
+    let has_stages = !run.whole.file.plan.load.stages.is_empty();
+    if !is_selected || has_stages || dividing_kind(run.whole)? != kind {
+        return None;
+    }
+    let between_groups_us = mean_of_kind_us(fast, kind)?..mean_of_kind_us(slow, kind)?;
+    between_groups_us.contains(&(cut_us as f64)).then_some(kind)
 }
 
 /// One run, or several on a common time axis.
@@ -151,6 +148,11 @@ impl<'a> TimeCharts<'a> {
         }
     }
 
+    /// More than two runs would have too many lines.
+    fn shows_client_groups(&self, run: &ChartedRun, kind: Option<OperationKind>) -> bool {
+        self.runs.len() <= 2 && kind.is_some() && group_cut(run) == kind
+    }
+
     /// A line is drawn only if its tile has a value. The median of two groups of clients would jump
     /// between them, so each gets a line.
     fn latency_lines(
@@ -173,11 +175,7 @@ impl<'a> TimeCharts<'a> {
         if percentile_visibility(percentile.quantile(), count) == PercentileVisibility::Hidden {
             return Vec::new();
         }
-        let has_groups = percentile == Percentile::P50
-            && self.runs.len() <= 2
-            && kind.is_some()
-            && group_cut(run) == kind;
-        if has_groups {
+        if percentile == Percentile::P50 && self.shows_client_groups(run, kind) {
             let line = |side: usize, clients| {
                 self.line(run, &format!("{label}, {clients}"), &|bucket| {
                     bucket.group_medians_us[side].map(f64::from)
@@ -206,30 +204,42 @@ impl<'a> TimeCharts<'a> {
     /// For one run: its reads and writes, or else the chosen percentile, with p99 above the median.
     pub fn latency_of_run(&self, is_split: bool, level: Option<&Level>) -> ChartWithNote {
         let run = &self.runs[0];
+        let lines = if self.has_only_means() {
+            self.latency_lines(run, "mean", None, self.percentile)
+        } else if is_split && !run.selected.by_kind.is_empty() {
+            self.lines_by_kind(run)
+        } else {
+            self.lines_by_percentile(run)
+        };
+        self.latency_chart("Latency over time", &lines, self.percentile, level)
+    }
+
+    fn lines_by_kind(&self, run: &ChartedRun) -> Vec<Line> {
         let mut lines = Vec::new();
-        for (kind, name) in OPERATION_KINDS.into_iter().filter(|_| is_split) {
+        for (kind, name) in OPERATION_KINDS {
             let mut of_kind = self.latency_lines(run, name, Some(kind), self.percentile);
             if kind == OperationKind::Write {
-                of_kind.iter_mut().for_each(|line| line.color = run.style.second_tone());
-                of_kind.last_mut().into_iter().for_each(|line| line.is_secondary = true);
+                for line in &mut of_kind {
+                    line.color = run.style.second_tone();
+                }
+                if let Some(last) = of_kind.last_mut() {
+                    last.is_secondary = true;
+                }
             }
             lines.extend(of_kind);
         }
-        if self.has_only_means() {
-            lines = self.latency_lines(run, "mean", None, self.percentile);
-        } else if !is_split || run.selected.by_kind.is_empty() {
-            let lines_at = |percentile| {
-                self.latency_lines(run, &percentile_label(percentile), None, percentile)
-            };
-            lines = lines_at(self.percentile);
-            let tail = if self.percentile == Percentile::P50 {
-                lines_at(Percentile::P99)
-            } else {
-                Vec::new()
-            };
-            lines.extend(tail.into_iter().map(|line| Line { is_secondary: true, ..line }));
+        lines
+    }
+
+    fn lines_by_percentile(&self, run: &ChartedRun) -> Vec<Line> {
+        let lines_at =
+            |percentile| self.latency_lines(run, &percentile_label(percentile), None, percentile);
+        let mut lines = lines_at(self.percentile);
+        if self.percentile == Percentile::P50 {
+            let tail = lines_at(Percentile::P99).into_iter();
+            lines.extend(tail.map(|line| Line { is_secondary: true, ..line }));
         }
-        self.latency_chart("Latency over time", &lines, self.percentile, level)
+        lines
     }
 
     /// Of one kind of operations, or of all, in each run.
@@ -275,7 +285,7 @@ impl<'a> TimeCharts<'a> {
         );
         notes.dedup();
         let axis = latency_axis(extent_of(lines.iter().flat_map(Line::values)));
-        let chart = self.build_chart(title, axis, lines, false);
+        let chart = self.build_chart(title, axis, lines);
         (chart.map(|chart| some_chart(chart.with_level(level.cloned()))), notes.join(" "))
     }
 
@@ -330,7 +340,7 @@ impl<'a> TimeCharts<'a> {
             return (Ok(None), "No complete second was measured.".into());
         }
         let axis = ChartAxis::linear("requests", AxisQuantity::PerSecond);
-        let chart = self.build_chart(title, axis, lines, title == THROUGHPUT_TITLE);
+        let chart = self.build_chart(title, axis, lines);
         (chart.map(some_chart), self.ignored_filter_notes().join(" "))
     }
 
@@ -379,13 +389,11 @@ impl<'a> TimeCharts<'a> {
         self.groups().count() == 2
     }
 
-    /// With `marks_idle_seconds`, a bucket in which a second had no success gets a bar down to 0.
     fn build_chart(
         &self,
         title: &str,
         y_axis: ChartAxis,
         lines: &[Line],
-        marks_idle_seconds: bool,
     ) -> Result<LineChart, ChartError> {
         let lines = &merge_repeats(lines);
         let times = self.bucket_starts_s();
@@ -400,86 +408,40 @@ impl<'a> TimeCharts<'a> {
             .with_style_indices(lines.iter().map(|line| line.line_style).collect())
             .with_annotations(self.annotations())
             .with_error_bars();
-        let has_outage = self.runs.iter().any(|run| !run.whole.outages.is_empty());
+
+        // An outage that is shorter than a bucket would be only a dip in its throughput.
+        let marks_idle_seconds =
+            title == THROUGHPUT_TITLE && self.runs.iter().any(|run| !run.whole.outages.is_empty());
         for line in lines {
-            let values = |value: &dyn Fn(&Point) -> Option<f64>| -> Arc<[f64]> {
-                times
-                    .iter()
-                    .map(|t| line.points.get(t).and_then(value).unwrap_or(f64::NAN))
-                    .collect()
-            };
-            let has_bars = marks_idle_seconds
-                && has_outage
-                && line.points.values().any(|point| point.has_idle_second);
-            let band = has_bars.then(|| {
-                [
-                    values(&|p| p.has_idle_second.then_some(0.0)),
-                    values(&|p| p.has_idle_second.then_some(p.value)),
-                ]
-            });
-            let y = values(&|point| Some(point.value));
             chart = chart.with_series(LineSeries {
                 label: line.label.clone(),
                 color: line.color,
-                y,
-                band,
+                y: line.values_at(&times, |point| Some(point.value)),
+                band: if marks_idle_seconds { line.idle_bars(&times) } else { None },
             })?;
         }
         Ok(chart)
     }
-
-    /// Faults, outages and leader changes. In a comparison, each is named after its run.
-    fn annotations(&self) -> TimeAnnotations {
-        let mut highlights = Vec::new();
-        for (index, run) in self.runs.iter().enumerate() {
-            let origin_s = f64::from(run.origin_s);
-            let is_alone = self.runs.len() == 1;
-            let marks = TimelineMarks::from_run(run.whole);
-            let is_shown = |range: &HighlightedRange| match range.row {
-                _ if range.to - origin_s <= f64::from(self.from_s) => false,
-                WARMUP_ROW => index == 0,
-                // Brief delays that did not affect the result are marked only in Details.
-                row if row == marks.disturbance_row() => {
-                    is_alone && run.whole.file.health.verdict != HealthVerdict::Healthy
-                }
-                _ => is_alone || range.kind != HighlightKind::State,
-            };
-            for mut range in marks.to_time_annotations().highlights.into_iter().filter(is_shown) {
-                (range.from, range.to) = ((range.from - origin_s).max(0.0), range.to - origin_s);
-                if !is_alone && range.row != WARMUP_ROW {
-                    range.label = format!("{}: {}", run.style.name, range.label);
-                }
-                highlights.push(range);
-            }
-            if !is_alone {
-                highlights.extend(leader_changes(run));
-            }
-        }
-        TimeAnnotations { highlights }
-    }
-}
-
-/// A comparison has no room for the times of all leaders.
-fn leader_changes(run: &ChartedRun) -> Vec<HighlightedRange> {
-    let elections = run.whole.file.leadership.iter().flat_map(|history| history.elections());
-    let changes = elections.filter_map(|election| {
-        let leader = election.to.filter(|to| *to != election.from)?;
-        let from = election.at_s + election.no_leader_s - f64::from(run.origin_s);
-        let label = format!("{}: {leader}", run.style.name);
-        Some(HighlightedRange {
-            from,
-            to: from + 0.2,
-            row: "New leader",
-            label,
-            kind: HighlightKind::Event,
-        })
-    });
-    changes.collect()
 }
 
 impl Line {
     fn values(&self) -> impl Iterator<Item = f64> {
         self.points.values().map(|point| point.value)
+    }
+
+    /// NaN where there is no point, or no value of it.
+    fn values_at(&self, times: &[u32], value_of: fn(&Point) -> Option<f64>) -> Arc<[f64]> {
+        times.iter().map(|t| self.points.get(t).and_then(value_of).unwrap_or(f64::NAN)).collect()
+    }
+
+    /// The ends of bars down to 0, in the buckets in which a second had no success.
+    fn idle_bars(&self, times: &[u32]) -> Option<[Arc<[f64]>; 2]> {
+        if !self.points.values().any(|point| point.has_idle_second) {
+            return None;
+        }
+        let lower = self.values_at(times, |point| point.has_idle_second.then_some(0.0));
+        let upper = self.values_at(times, |point| point.has_idle_second.then_some(point.value));
+        Some([lower, upper])
     }
 }
 

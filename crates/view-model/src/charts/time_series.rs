@@ -109,7 +109,7 @@ const TIMELINE_ROWS: [(TimelineEventKind, &str); 3] = [
 pub(super) const WARMUP_ROW: &str = "Warm-up";
 
 /// Shorter events are widened to this duration so that they are visible.
-const MIN_MARK_DURATION_S: f64 = 0.2;
+pub(super) const MIN_MARK_DURATION_S: f64 = 0.2;
 
 /// A chart over the seconds of a run, with its marks.
 pub(crate) fn new_time_series_chart(
@@ -126,7 +126,9 @@ pub(crate) fn new_time_series_chart(
 
 /// The complete seconds of a run. An incomplete last one would look like a drop.
 pub fn without_partial_last_second(run: &RunView) -> &[PerSecondView] {
-    let end = run.file.window.warmup_s + run.file.window.measured_s + 0.05;
+    /// A second that lacks no more than this counts as complete.
+    const TOLERANCE_S: f64 = 0.05;
+    let end = run.file.window.warmup_s + run.file.window.measured_s + TOLERANCE_S;
     let n = run.seconds.partition_point(|s| f64::from(s.t_s) + 1.0 <= end);
     run.seconds.get(..n).unwrap_or_default()
 }

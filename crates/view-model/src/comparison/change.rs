@@ -72,31 +72,15 @@ impl ChangeDescription {
                 };
             }
         };
-        let Sides { baseline: before, candidate: after } = estimate.values;
-        let size = match estimate.metric.unit {
-            ValueUnit::Share if tone == ColorTone::Faint => {
-                format_percentage_points(after - before)
-            }
-            ValueUnit::Share => if tone == ColorTone::Bad { "worse" } else { "better" }.into(),
-            _ if estimate.ratio.is_infinite() => "up from 0".into(),
-            _ if tone != ColorTone::Faint => judged.describe_size(AT_LEAST),
-            _ if estimate.is_approximate => format!("≈{}", format_ratio_short(estimate.ratio)),
-            _ => format_ratio_short(estimate.ratio),
-        };
         let confidence_interval =
             estimate.interval.map(|[low, high]| format_ratio_range(low, high));
-        let tooltip = match &confidence_interval {
-            Some(range) => format!("95 % confidence interval: {range}."),
-            None => "There is no confidence interval.".into(),
-        };
-        let tooltip = match verdict.bound() {
-            Some(_) => format!(
-                "Measured: {}. The bound allows for the load generator's error. {tooltip}",
-                format_ratio_short(estimate.ratio)
-            ),
-            None => tooltip,
-        };
-        ChangeDescription { text: size, tone, tooltip, confidence_interval, masked_change: None }
+        ChangeDescription {
+            text: describe_size(judged),
+            tone,
+            tooltip: describe_certainty(judged, confidence_interval.as_deref()),
+            confidence_interval,
+            masked_change: None,
+        }
     }
 
     pub fn tone_and_text(self) -> (ColorTone, String) {
@@ -117,6 +101,41 @@ impl ChangeDescription {
             TableCell::with_tone(confidence_interval.unwrap_or("–".into()), ColorTone::Faint),
         ]
     }
+}
+
+/// In words if the change is better or worse, and otherwise as a signed number.
+fn describe_size(judged: &JudgedMetric) -> String {
+    let estimate = &judged.estimate;
+    let outcome = judged.verdict.outcome();
+    if matches!(estimate.metric.unit, ValueUnit::Share) {
+        let Sides { baseline, candidate } = estimate.values;
+        return match outcome {
+            Outcome::Better => "better".into(),
+            Outcome::Worse => "worse".into(),
+            _ => format_percentage_points(candidate - baseline),
+        };
+    }
+    if estimate.ratio.is_infinite() {
+        "up from 0".into()
+    } else if matches!(outcome, Outcome::Better | Outcome::Worse) {
+        judged.describe_size(AT_LEAST)
+    } else if estimate.is_approximate {
+        format!("≈{}", format_ratio_short(estimate.ratio))
+    } else {
+        format_ratio_short(estimate.ratio)
+    }
+}
+
+fn describe_certainty(judged: &JudgedMetric, confidence_interval: Option<&str>) -> String {
+    let interval = match confidence_interval {
+        Some(range) => format!("95 % confidence interval: {range}."),
+        None => "There is no confidence interval.".into(),
+    };
+    if judged.verdict.bound().is_none() {
+        return interval;
+    }
+    let measured = format_ratio_short(judged.estimate.ratio);
+    format!("Measured: {measured}. The bound allows for the load generator's error. {interval}")
 }
 
 #[cfg(test)]

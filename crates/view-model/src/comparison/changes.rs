@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use fwit_analysis::grouping::settings::DifferingSetting;
 use fwit_analysis::run::view::{RunView, UserLabels};
 use fwit_quantities::sides::Sides;
 
@@ -9,6 +10,8 @@ use super::differences::listed_settings;
 
 const MAX_NAMED_CHANGES: usize = 3;
 const SHORT_HASH_CHARS: usize = 7;
+/// The length of a SHA-256 hash.
+const MAX_HASH_CHARS: usize = 64;
 const COMMIT: &str = "commit";
 const COMMIT_TAG_KEYS: [&str; 5] = [COMMIT, "sha", "rev", "revision", "git"];
 /// They only count or date the runs.
@@ -23,7 +26,7 @@ pub struct ChangedSide<'a> {
 
 /// A hash has both letters and digits, which tells it from a word and from a date.
 fn is_commit_hash(text: &str) -> bool {
-    (SHORT_HASH_CHARS..=64).contains(&text.len())
+    (SHORT_HASH_CHARS..=MAX_HASH_CHARS).contains(&text.len())
         && text.bytes().all(|byte| byte.is_ascii_hexdigit())
         && text.contains(|c: char| c.is_ascii_digit())
         && text.contains(|c: char| c.is_ascii_alphabetic())
@@ -73,49 +76,74 @@ fn lowercase_first(text: &str) -> String {
 /// `Changed: commit 4143d3a → 9c01e2f, clients 20 → 5.` What the names say is left out.
 pub fn describe_changes(sides: &Sides<ChangedSide>) -> Option<String> {
     let runs = Vec::from_iter(sides.iter().flat_map(|side| side.runs.iter().copied()));
-    let is_in_names = |texts: Sides<&str>| {
-        sides.iter().zip(texts).all(|(side, text)| side.name.split(", ").any(|part| part == text))
-    };
+    let mut changes = changed_tags(sides, &runs);
+    changes.extend(changed_settings(sides, &runs));
+    if changes.is_empty() {
+        return None;
+    }
+
+    let more = changes.len().saturating_sub(MAX_NAMED_CHANGES);
+    changes.truncate(MAX_NAMED_CHANGES);
+    let rest = if more > 0 { format!(", and {more} more (see Details)") } else { String::new() };
+    Some(format!("Changed: {}{rest}.", changes.join(", ")))
+}
+
+/// Whether each side's text is a part of its name.
+fn is_in_names(sides: &Sides<ChangedSide>, texts: Sides<&str>) -> bool {
+    sides.iter().zip(texts).all(|(side, text)| side.name.split(", ").any(|part| part == text))
+}
+
+/// The commit comes first. `runs` are those of both sides.
+fn changed_tags(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
     let tags = Vec::from_iter(runs.iter().map(|run| tags_by_key(&run.file.labels)));
     let mut keys = Vec::from_iter(tags.iter().flat_map(BTreeMap::keys));
     keys.sort_by_key(|key| (*key != COMMIT, *key));
     keys.dedup();
+
     let mut changes = Vec::new();
     for key in keys {
-        let values =
+        let of_runs =
             Vec::from_iter(tags.iter().map(|tags| tags.get(key).cloned().unwrap_or("none".into())));
-        if let Some(Sides { baseline: before, candidate: after }) =
-            values_by_side(sides, &values).filter(|values| !is_in_names(*values))
-        {
-            changes.push(format!("{key} {before} → {after}"));
+        let Some(values) = values_by_side(sides, &of_runs) else { continue };
+        if !is_in_names(sides, values) {
+            changes.push(format!("{key} {} → {}", values.baseline, values.candidate));
         }
     }
-    for setting in listed_settings(&runs).filter(|setting| setting.label != "Seed") {
-        let Some(Sides { baseline: before, candidate: after }) =
-            values_by_side(sides, &setting.values)
-        else {
-            continue;
-        };
-        if values_by_side(sides, &setting.phrases).is_some_and(is_in_names) {
-            continue;
+    changes
+}
+
+/// `runs` are those of both sides.
+fn changed_settings(sides: &Sides<ChangedSide>, runs: &[&RunView]) -> Vec<String> {
+    let mut changes = Vec::new();
+    for setting in listed_settings(runs).filter(|setting| setting.label != "Seed") {
+        let Some(values) = values_by_side(sides, &setting.values) else { continue };
+        let phrases = values_by_side(sides, &setting.phrases);
+        if !phrases.is_some_and(|phrases| is_in_names(sides, phrases)) {
+            changes.push(describe_changed_setting(&setting, values));
         }
-        let label = setting.label.trim_start_matches("Simulated cluster, ").replace(", ", " ");
-        let is_word = label.chars().nth(1).is_some_and(char::is_lowercase);
-        let label = if is_word { lowercase_first(&label) } else { label };
-        // A plan omits operations that it lacks, and switches that are off.
-        changes.push(match (label.strip_prefix("weight of "), before, after) {
-            (Some(operation), "–", _) => format!("“{operation}” added"),
-            (Some(operation), _, "–") => format!("“{operation}” removed"),
-            (_, "–", "yes") => format!("{label} no → yes"),
-            (_, "yes", "–") => format!("{label} yes → no"),
-            _ if setting.has_short_values() => format!("{label} {before} → {after}"),
-            _ => label,
-        });
     }
-    let more = changes.len().saturating_sub(MAX_NAMED_CHANGES);
-    changes.truncate(MAX_NAMED_CHANGES);
-    let rest = if more > 0 { format!(", and {more} more (see Details)") } else { String::new() };
-    (!changes.is_empty()).then(|| format!("Changed: {}{rest}.", changes.join(", ")))
+    changes
+}
+
+fn describe_changed_setting(setting: &DifferingSetting, values: Sides<&str>) -> String {
+    let Sides { baseline: before, candidate: after } = values;
+    let label = label_within_sentence(&setting.label);
+    // A plan omits operations that it lacks, and switches that are off.
+    match (label.strip_prefix("weight of "), before, after) {
+        (Some(operation), "–", _) => format!("“{operation}” added"),
+        (Some(operation), _, "–") => format!("“{operation}” removed"),
+        (_, "–", "yes") => format!("{label} no → yes"),
+        (_, "yes", "–") => format!("{label} yes → no"),
+        _ if setting.has_short_values() => format!("{label} {before} → {after}"),
+        _ => label,
+    }
+}
+
+/// An abbreviation such as `RTT` keeps its capital.
+fn label_within_sentence(label: &str) -> String {
+    let label = label.trim_start_matches("Simulated cluster, ").replace(", ", " ");
+    let is_word = label.chars().nth(1).is_some_and(char::is_lowercase);
+    if is_word { lowercase_first(&label) } else { label }
 }
 
 #[cfg(test)]

@@ -4,9 +4,9 @@
 //! The first run is always the baseline. A run keeps its name, colour and line style when it is
 //! moved.
 
-use fwit_analysis::grouping::GroupingChoice;
 use std::fmt;
 
+use fwit_analysis::grouping::GroupingChoice;
 use fwit_analysis::run::compare::run_letter;
 use fwit_analysis::run::operation_aliases::OperationAliases;
 use fwit_analysis::run::view::RunView;
@@ -321,59 +321,61 @@ impl ComparedRuns {
         }
         compared_runs
     }
-}
 
-impl fmt::Display for ComparedRuns {
-    /// `ID,ID`, followed by a query for values that differ from the defaults:
-    /// `?names=…&colors=…&lines=…&pairs=…&from=…`. `pairs` has two names per pair. `from` is last,
-    /// so that a truncated link is detected.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.ids().join(","))?;
-        let mut separator = '?';
-        let mut list = |name: &str, value_of: fn(&RunStyle) -> String| {
-            let values: Vec<String> =
-                self.list.iter().map(|entry| value_of(&entry.style)).collect();
-            let defaults = (0..values.len()).map(|n| value_of(&RunStyle::default_for_index(n)));
-            if values.iter().cloned().eq(defaults) {
-                return Ok(());
-            }
-            let prefix = std::mem::replace(&mut separator, '&');
-            write!(f, "{prefix}{name}={}", values.join(","))
-        };
-        list("names", |style| encode_query_value(&style.name))?;
-        list("colors", |style| (style.color + 1).to_string())?;
-        list("lines", |style| (style.line_style + 1).to_string())?;
-        let names = self.pairs.iter().flat_map(|(from, to)| [from, to]);
-        let names: Vec<String> = names.map(|name| encode_query_value(name)).collect();
-        if !names.is_empty() {
-            write!(f, "{}pairs={}", std::mem::replace(&mut separator, '&'), names.join(","))?;
+    /// `names=…`, `colors=…`, `lines=…`, `pairs=…`, the grouping and `from=…`. `pairs` has two names
+    /// per pair. `from` is last, so that a truncated link is detected.
+    fn query_parameters(&self) -> Vec<String> {
+        let mut parameters = Vec::new();
+        parameters.extend(self.style_parameter("names", |style| encode_query_value(&style.name)));
+        parameters.extend(self.style_parameter("colors", |style| (style.color + 1).to_string()));
+        parameters
+            .extend(self.style_parameter("lines", |style| (style.line_style + 1).to_string()));
+
+        let paired = self.pairs.iter().flat_map(|(from, to)| [from, to]);
+        let paired: Vec<String> = paired.map(|name| encode_query_value(name)).collect();
+        if !paired.is_empty() {
+            parameters.push(format!("pairs={}", paired.join(",")));
         }
+
         let GroupingChoice { by, across, baseline, repeats, pattern, row } = &self.grouping;
-        for (name, value) in [
+        let choices = [
             ("by", by),
             ("across", across),
             ("baseline", baseline),
             ("repeats", repeats),
             ("pattern", pattern),
             ("row", row),
-        ]
-        .into_iter()
-        .filter(|(_, value)| !value.is_empty())
-        {
-            write!(
-                f,
-                "{}{name}={}",
-                std::mem::replace(&mut separator, '&'),
-                encode_query_value(value)
-            )?;
+        ];
+        for (name, value) in choices {
+            if !value.is_empty() {
+                parameters.push(format!("{name}={}", encode_query_value(value)));
+            }
         }
-        let sources: Vec<String> =
-            self.list.iter().map(|run| run.source.to_query_value()).collect();
+
+        let sources = Vec::from_iter(self.list.iter().map(|run| run.source.to_query_value()));
         if sources.iter().any(|source| !source.is_empty()) {
-            write!(f, "{separator}from={}", sources.join(","))?;
+            parameters.push(format!("from={}", sources.join(",")));
         }
-        Ok(())
+        parameters
     }
+
+    /// One value for each run. `None` if all runs have their defaults.
+    fn style_parameter(&self, name: &str, value_of: fn(&RunStyle) -> String) -> Option<String> {
+        let values = Vec::from_iter(self.list.iter().map(|run| value_of(&run.style)));
+        let defaults =
+            Vec::from_iter((0..values.len()).map(|n| value_of(&RunStyle::default_for_index(n))));
+        (values != defaults).then(|| format!("{name}={}", values.join(",")))
+    }
+}
+
+/// `ID,ID`, followed by a query for values that differ from the defaults.
+fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    write!(f, "{}", self.ids().join(","))?;
+    let parameters = self.query_parameters();
+    if !parameters.is_empty() {
+        write!(f, "?{}", parameters.join("&"))?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

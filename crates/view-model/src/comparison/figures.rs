@@ -4,7 +4,6 @@ use fwit_analysis::judgement::ResponseClass;
 use fwit_analysis::judgement::groups::{GroupTable, GroupValue};
 use fwit_analysis::judgement::{JudgedMetric, Metric, Scope, Statistic};
 use fwit_analysis::run::view::OperationKind;
-use fwit_quantities::sides::Sides;
 
 use super::change::{CANT_TELL, ChangeDescription, format_number};
 use super::compared_runs::RunStyle;
@@ -62,10 +61,8 @@ impl Figures<'_> {
             Some(judged.find(|judged| judged.estimate.metric == *metric)?.estimate.values)
         };
         match group {
-            0 => (1..self.styles.len())
-                .find_map(shares_of)
-                .map(|Sides { baseline: before, candidate: _ }| before),
-            _ => shares_of(group).map(|Sides { baseline: _, candidate: after }| after),
+            0 => (1..self.styles.len()).find_map(shares_of).map(|shares| shares.baseline),
+            _ => shares_of(group).map(|shares| shares.candidate),
         }
     }
 
@@ -74,6 +71,12 @@ impl Figures<'_> {
             .find(metric)
             .map_or((self.table, metric), |(table, index)| (table, &table.metrics[index]));
         table.cells[row][group].judged(metric)
+    }
+
+    /// Whether [`Figures::text`] has a number.
+    pub fn has_value(&self, row: usize, group: usize, metric: &Metric) -> bool {
+        let value = self.value(row, group, metric);
+        value.typical.or(value.of_failed_runs).map_or(value.is_rounded_to_zero, f64::is_finite)
     }
 
     /// Without its unit. `≈` marks a rough value, as in the tables of a run.

@@ -4,7 +4,9 @@
 use std::collections::BTreeSet;
 
 use fwit_analysis::checks::{CheckStatus, overall_status};
-use fwit_analysis::run::view::{ReadVerification, RunView, VerificationFinding};
+use fwit_analysis::run::view::{
+    EventImpact, ReadVerification, RunView, VerificationFinding, VerificationResult,
+};
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 
 use super::table::table_row;
@@ -17,33 +19,17 @@ use crate::run::verification::{self, VerificationSeverity};
 use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
 use crate::tone::ColorTone;
 
+/// Of the timeline of a contradiction, CSS pixels.
+const TIMELINE_AXIS_HEIGHT: f64 = 60.0;
+const TIMELINE_ROW_HEIGHT: f64 = 44.0;
+const MAX_FINDINGS_IN_TEXT: usize = 5;
+
 pub(super) fn cluster_event_blocks(run: &RunView) -> Vec<Block> {
     let sentences = run.file.leadership.iter().flat_map(event_descriptions::describe_leadership);
     let memory = run.file.vitals.iter().flat_map(server_metrics::describe_memory_growth);
     let mut blocks: Vec<Block> = sentences.chain(memory).map(text_block).collect();
     if !run.event_impacts.is_empty() {
-        let rows = run.event_impacts.iter().map(|e| {
-            let [before, during, after] = [e.before, e.during, e.after]
-                .map(|s| event_descriptions::format_range_metrics(s.as_ref()));
-            table_row![
-                &e.description,
-                event_descriptions::format_event_time_range(e),
-                before,
-                during,
-                after,
-                event_descriptions::recovery_label(e)
-            ]
-        });
-        let heads = [
-            ("what", 0),
-            ("when", 0),
-            ("before", 2),
-            ("during", 1),
-            ("after", 3),
-            ("recovered", 0),
-        ]
-        .map(|(name, hide_priority)| text_column(name).with_hide_priority(hide_priority));
-        blocks.push(DocumentTable::new("What happened", heads.into(), rows.collect()).into_block());
+        blocks.push(event_impacts_table(&run.event_impacts));
         blocks.push(hint_block(
             "Before and after are up to 30 s each. The cluster has recovered when three seconds \
              together reach 90 % of the rate before.",
@@ -52,56 +38,82 @@ pub(super) fn cluster_event_blocks(run: &RunView) -> Vec<Block> {
     blocks
 }
 
+fn event_impacts_table(events: &[EventImpact]) -> Block {
+    let row = |event: &EventImpact| {
+        table_row![
+            &event.description,
+            event_descriptions::format_event_time_range(event),
+            event_descriptions::format_range_metrics(event.before.as_ref()),
+            event_descriptions::format_range_metrics(event.during.as_ref()),
+            event_descriptions::format_range_metrics(event.after.as_ref()),
+            event_descriptions::recovery_label(event),
+        ]
+    };
+    let headers = vec![
+        text_column("what"),
+        text_column("when"),
+        text_column("before").with_hide_priority(2),
+        text_column("during").with_hide_priority(1),
+        text_column("after").with_hide_priority(3),
+        text_column("recovered"),
+    ];
+    DocumentTable::new("What happened", headers, events.iter().map(row).collect()).into_block()
+}
+
 pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
     let Some(results) = &run.file.verification else { return Vec::new() };
     let mut blocks = vec![correctness_tiles(results)];
-    let elections: Vec<_> = run.file.leadership.iter().flat_map(|l| l.elections()).collect();
-    let contradictions = results.linearizable.iter().flat_map(|l| &l.contradictions);
-    let mut contradiction_blocks = contradictions.enumerate().map(|(i, c)| {
-        let clients = c.operations.iter().map(|op| op.client).collect::<BTreeSet<_>>().len();
-        let rows = clients + usize::from(!elections.is_empty());
-        let chart = contradiction::operation_timeline_chart(c, &elections);
-        let chart = chart_block(60.0 + 44.0 * rows as f64, chart);
-        [
-            text_block(contradiction::describe_contradiction(c)),
-            chart,
-            Block::Control(PageControl::Contradiction(i)),
-        ]
-    });
-    blocks.extend(contradiction_blocks.next().into_iter().flatten());
-    blocks.push(Block::Collapsible(
-        "More contradictions".into(),
-        contradiction_blocks.flatten().collect(),
-    ));
-    blocks.extend(verification::describe_verification(results).into_iter().map(
-        |(severity, message)| {
-            Block::Text(
-                if severity == VerificationSeverity::Bad {
-                    TextStyle::Error
-                } else {
-                    TextStyle::Plain
-                },
-                message,
-            )
-        },
-    ));
+    blocks.extend(contradiction_blocks(run, results));
+    for (severity, message) in verification::describe_verification(results) {
+        let style =
+            if severity == VerificationSeverity::Bad { TextStyle::Error } else { TextStyle::Plain };
+        blocks.push(Block::Text(style, message));
+    }
     if results.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unchecked > 0) {
         blocks.push(checked_reads_table(&results.reads));
     }
+
     let status = overall_status(run.file.checks.iter().filter(|check| check.kind.is_correctness()));
     if status == CheckStatus::Passed && run.event_impacts.is_empty() {
-        blocks.push(hint_block("No node failed in this run. Clusters lose data mostly during faults, so check with one too."));
+        blocks.push(hint_block(
+            "No node failed in this run. Clusters lose data mostly during faults, so check with \
+             one too.",
+        ));
     }
+
     let (allowed, violations): (Vec<_>, Vec<_>) =
-        results.findings.iter().partition(|f| f.is_allowed);
+        results.findings.iter().partition(|finding| finding.is_allowed);
     blocks.push(findings_table("Findings: the first of each kind", &violations));
     let label = "Stale reads that are allowed";
     blocks.push(Block::Collapsible(label.into(), vec![findings_table(label, &allowed)]));
     blocks
 }
 
+/// The sentence and the timeline of each contradiction. All but the first are folded.
+fn contradiction_blocks(run: &RunView, results: &VerificationResult) -> Vec<Block> {
+    let elections =
+        Vec::from_iter(run.file.leadership.iter().flat_map(|history| history.elections()));
+    let histories = results.linearizable.iter().flat_map(|found| &found.contradictions);
+    let mut first = Vec::new();
+    let mut others = Vec::new();
+    for (index, history) in histories.enumerate() {
+        let clients = BTreeSet::from_iter(history.operations.iter().map(|op| op.client)).len();
+        let rows = if elections.is_empty() { clients } else { clients + 1 };
+        let height = TIMELINE_AXIS_HEIGHT + TIMELINE_ROW_HEIGHT * rows as f64;
+        let blocks = if index == 0 { &mut first } else { &mut others };
+        blocks.push(text_block(contradiction::describe_contradiction(history)));
+        blocks.push(chart_block(
+            height,
+            contradiction::operation_timeline_chart(history, &elections),
+        ));
+        blocks.push(Block::Control(PageControl::Contradiction(index)));
+    }
+    first.push(Block::Collapsible("More contradictions".into(), others));
+    first
+}
+
 /// Three separate verdicts. Each says so if nothing was checked for it.
-fn correctness_tiles(results: &fwit_run_file::verification::VerificationResult) -> Block {
+fn correctness_tiles(results: &VerificationResult) -> Block {
     let tile = |name, found: u64, checked: u64, noun: &str| match (found, checked) {
         (0, 0) => MetricTile {
             tone: ColorTone::Warn,
@@ -170,7 +182,7 @@ fn findings_table(label: &str, findings: &[&VerificationFinding]) -> Block {
     let heads =
         heads.map(|(name, hide_priority)| text_column(name).with_hide_priority(hide_priority));
     DocumentTable {
-        max_brief_rows: Some(5),
+        max_brief_rows: Some(MAX_FINDINGS_IN_TEXT),
         ..DocumentTable::new(label, heads.into(), rows.collect())
     }
     .into_block()

@@ -5,6 +5,7 @@ use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow};
 use fwit_run_file::count_format::format_count_with_noun;
 
 use super::requests::value_cell;
+use super::table::table_row;
 use super::{Block, DocumentTable, RowKind, TableCell, TextStyle, number_column, text_column};
 use crate::number_format::format_integer;
 use crate::run::endpoints::EndpointLabels;
@@ -30,49 +31,51 @@ pub(super) fn flow_blocks(run: &RunView) -> Vec<Block> {
     if run.flows.is_empty() {
         return Vec::new();
     }
-    let labels = EndpointLabels::new(&[run]);
-    let columns = PERCENTILES.map(StatColumn::Percentile);
-    let empty = StatsRow::default();
-    let times = |row: &StatsRow| columns.map(|column| value_cell(column, row, Measure::Response));
-    let mut rows = Vec::new();
-    for (flow, row) in run.file.flows.iter().zip(&run.flows) {
-        let counts = [
-            flow_heading(&flow.name, flow.steps.len(), flow.failed() > 0),
-            format_integer(flow.completed).into(),
-            TableCell::from_failure_count(flow.failed()),
-            format_integer(flow.cut_off).into(),
-        ];
-        rows.push(counts.into_iter().chain(times(row)).collect());
-        for (index, step) in flow.steps.iter().enumerate() {
-            let counts = [
-                step_heading(index, &step.op, &labels),
-                "".into(),
-                TableCell::from_failure_count(step.failed),
-                "".into(),
-            ];
-            rows.push(
-                counts
-                    .into_iter()
-                    .chain(times(run.row(Some(&step.op)).unwrap_or(&empty)))
-                    .collect(),
-            );
-        }
+    let mut headers = vec![text_column("Flow")];
+    headers.extend(["completed", "failed", "cut off"].map(number_column));
+    // The highest percentile is hidden first.
+    for (percentile, hide_priority) in PERCENTILES.into_iter().zip(0..) {
+        let heading = StatColumn::Percentile(percentile).heading();
+        headers.push(number_column(&heading).with_unit("ms").with_hide_priority(hide_priority));
     }
-    let counts = [number_column("completed"), number_column("failed"), number_column("cut off")];
-    let time_column = |(column, priority): (StatColumn, u8)| {
-        number_column(&column.heading()).with_unit("ms").with_hide_priority(priority)
-    };
-    let headers = [text_column("Flow")]
-        .into_iter()
-        .chain(counts)
-        .chain(columns.into_iter().zip([0, 1, 2]).map(time_column));
+
     let mut note =
         "A flow's time is the sum of its steps' response times, without think times.".to_owned();
     if run.file.plan.load.is_open() {
-        note += " The plan's rate counts arrivals: each starts a pass through a flow, or a lone request.";
+        note += " The plan's rate counts arrivals: each starts a pass through a flow, or a lone \
+                 request.";
     }
     vec![
-        DocumentTable::new("Flows", headers.collect(), rows).into_block(),
+        DocumentTable::new("Flows", headers, flow_rows(run)).into_block(),
         Block::Text(TextStyle::Hint, note),
     ]
+}
+
+fn flow_rows(run: &RunView) -> Vec<Vec<TableCell>> {
+    let labels = EndpointLabels::new(&[run]);
+    let no_requests = StatsRow::default();
+    let mut rows = Vec::new();
+    for (flow, passes) in run.file.flows.iter().zip(&run.flows) {
+        let mut cells = table_row![
+            flow_heading(&flow.name, flow.steps.len(), flow.failed() > 0),
+            format_integer(flow.completed),
+            TableCell::from_failure_count(flow.failed()),
+            format_integer(flow.cut_off),
+        ];
+        cells.extend(time_cells(passes));
+        rows.push(cells);
+
+        for (index, step) in flow.steps.iter().enumerate() {
+            let heading = step_heading(index, &step.op, &labels);
+            let mut cells = table_row![heading, "", TableCell::from_failure_count(step.failed), ""];
+            cells.extend(time_cells(run.row(Some(&step.op)).unwrap_or(&no_requests)));
+            rows.push(cells);
+        }
+    }
+    rows
+}
+
+fn time_cells(row: &StatsRow) -> [TableCell; 3] {
+    PERCENTILES
+        .map(|percentile| value_cell(StatColumn::Percentile(percentile), row, Measure::Response))
 }

@@ -5,6 +5,7 @@ use fwit_chart::number::format_fixed;
 
 use super::table::table_row;
 use super::{Block, DocumentTable, TableCell, TextStyle, number_column, text_block, text_column};
+use crate::charts::FIRST_GROUP_COLOR;
 use crate::number_format::{format_integer, format_ms};
 
 pub(super) fn run_group_blocks(run: &RunView) -> Vec<Block> {
@@ -33,50 +34,56 @@ fn finding_blocks(name: &str, groups: &LatencyGroupsView) -> Vec<Block> {
 }
 
 fn group_means_table(name: &str, view: &LatencyGroupsView) -> Block {
-    let mut heads = vec![text_column("operation")];
+    let mut headers = vec![text_column("operation")];
     for group in &view.groups {
         let location = if group.place.is_empty() { "unknown nodes" } else { &group.place };
         let heading = format!("{}, {} on {location}: mean", group.name, group.clients.len());
-        heads.extend([
-            number_column(&heading).with_unit("ms"),
-            number_column("successful").with_hide_priority(1),
-        ]);
+        headers.push(number_column(&heading).with_unit("ms"));
+        headers.push(number_column("successful").with_hide_priority(1));
     }
-    heads.extend((view.groups.len() == 2).then(|| number_column("second ÷ first")));
-    let rows = view.ops.iter().enumerate().map(|(i, op)| {
-        let means: Vec<_> = view.groups.iter().map(|g| g.ops.get(i).copied().flatten()).collect();
-        let max_mean_us = means.iter().flatten().map(|mean| mean.mean_us).fold(0.0, f64::max);
-        let mut cells = table_row![op];
-        for (color, mean) in means.iter().enumerate() {
-            cells.extend(mean.map_or(table_row!["–", "0"], |mean| {
-                let bar =
-                    Some((mean.mean_us / max_mean_us, color + crate::charts::FIRST_GROUP_COLOR));
-                table_row![
-                    TableCell { bar, ..format_ms(mean.mean_us).into() },
-                    format_integer(mean.count)
-                ]
-            }));
+    if view.groups.len() == 2 {
+        headers.push(number_column("second ÷ first"));
+    }
+    let rows = (0..view.ops.len()).map(|op| operation_row(view, op));
+    DocumentTable::new(format!("Latency groups of {name}"), headers, rows.collect()).into_block()
+}
+
+/// Each group's mean and count for the operation with this index, and the ratio of two groups.
+fn operation_row(view: &LatencyGroupsView, op: usize) -> Vec<TableCell> {
+    let means =
+        Vec::from_iter(view.groups.iter().map(|group| group.ops.get(op).copied().flatten()));
+    let max_mean_us = means.iter().flatten().map(|mean| mean.mean_us).fold(0.0, f64::max);
+    let mut cells = table_row![&view.ops[op]];
+    for (group, mean) in means.iter().enumerate() {
+        let Some(mean) = mean else {
+            cells.extend(table_row!["–", "0"]);
+            continue;
+        };
+        let bar = Some((mean.mean_us / max_mean_us, FIRST_GROUP_COLOR + group));
+        cells.push(TableCell { bar, ..format_ms(mean.mean_us).into() });
+        cells.push(format_integer(mean.count).into());
+    }
+    match means.as_slice() {
+        [Some(first), Some(second)] if first.mean_us > 0.0 => {
+            cells.push(format_fixed(second.mean_us / first.mean_us, 2).into());
         }
-        match means.as_slice() {
-            [Some(a), Some(b)] if a.mean_us > 0.0 => {
-                cells.push(format_fixed(b.mean_us / a.mean_us, 2).into());
-            }
-            [_, _] => cells.push("–".into()),
-            _ => {}
-        }
-        cells
-    });
-    DocumentTable::new(format!("Latency groups of {name}"), heads, rows.collect()).into_block()
+        [_, _] => cells.push("–".into()),
+        _ => {}
+    }
+    cells
 }
 
 fn evidence_blocks(name: &str, groups: &LatencyGroupsView) -> Vec<Block> {
     let mut blocks: Vec<Block> =
         groups.evidence.iter().map(|e| text_block(&e.description)).collect();
-    blocks.extend(groups.rank_correlation.zip(groups.correlation).map(|(spearman, pearson)| {
-let spearman = format_fixed(spearman, 2);
-let pearson = format_fixed(pearson, 2);
-        text_block(format!("Correlation of the clients’ read and write means: {spearman} (Spearman), {pearson} (Pearson)."))
-    }));
+    if let (Some(spearman), Some(pearson)) = (groups.rank_correlation, groups.correlation) {
+        blocks.push(text_block(format!(
+            "Correlation of the clients’ read and write means: {} (Spearman), {} (Pearson).",
+            format_fixed(spearman, 2),
+            format_fixed(pearson, 2)
+        )));
+    }
+
     let rows = groups.requests.iter().map(|r| {
         let labels = r.labels.iter().map(|l| format!("{} {:.2}", l.name, l.eta_squared));
         table_row![

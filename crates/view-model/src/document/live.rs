@@ -7,6 +7,7 @@ use fwit_quantities::units::Micros;
 
 use super::SectionLayout::{Folded, Main, Titled};
 use super::board::{LIVE_CHART_HEIGHT, kind_heading};
+use super::request_errors::error_messages_table;
 use super::run::{self, ShownRun, status, tail_tile};
 use super::{
     Block, BoardColumn, BuiltTabs, Cause, ChartSync, Document, Headline, MetricTile, RunFilters,
@@ -203,7 +204,7 @@ fn detail_sections(LiveInput { live, seconds, .. }: LiveInput) -> Vec<Section> {
             Titled,
             "errors",
             "Errors",
-            vec![requests::error_messages_table(&Vec::from_iter(&run.file.errors), 0)],
+            vec![error_messages_table(&Vec::from_iter(&run.file.errors), 0)],
         ),
         new_section(Titled, "events", events_heading, timeline_and_subscriber_blocks(live)),
         new_section(

@@ -15,6 +15,7 @@ pub mod frame_html;
 pub mod html;
 mod latency_groups;
 pub mod live;
+mod request_errors;
 mod requests;
 pub mod run;
 pub mod summary;
@@ -460,7 +461,10 @@ pub fn text_block(text: impl Into<String>) -> Block {
 /// Explains `≈` below the last table that has this mark.
 fn add_rough_value_legend(blocks: &mut Vec<Block>) {
     let is_rough = |row: &Vec<TableCell>| row.iter().any(|cell| cell.text.starts_with('≈'));
-    let has_mark = |block: &Block| matches!(block, Block::Table(table) if table.rows.iter().chain(&table.total).any(is_rough));
+    let has_mark = |block: &Block| match block {
+        Block::Table(table) => table.rows.iter().chain(&table.total).any(is_rough),
+        _ => false,
+    };
     if let Some(index) = blocks.iter().rposition(has_mark) {
         blocks.insert(index + 1, hint_block("≈ marks a rough value."));
     }

@@ -1,27 +1,29 @@
-//! Document blocks about a run's requests: latencies, the slowest requests, bytes transferred and
-//! errors.
+//! Document blocks about a run's requests: latencies, the slowest requests and bytes transferred.
 
-use fwit_analysis::run::view::Percentile;
-use fwit_analysis::run::view::{
-    ErrorGroup, ErrorSample, Measure, RunView, StatsRow, available_measures,
-};
+use fwit_analysis::run::view::{Measure, Percentile, RunView, StatsRow, available_measures};
 use fwit_quantities::sample::RequestOutcome;
-use fwit_quantities::units::{Micros, capitalize};
+use fwit_quantities::units::capitalize;
 
-use super::RunFilters;
 use super::table::table_row;
 use super::{
-    Block, ChartSync, ColumnHeader, DocumentTable, PageControl, TableCell, charts_block,
-    hint_block, number_column, text_block, text_column,
+    Block, ColumnHeader, DocumentTable, PageControl, RunFilters, TableCell, hint_block,
+    number_column, text_block, text_column,
 };
 use crate::number_format::{self, format_bytes, format_integer};
 use crate::run::browser_overhead::{self, OVERHEAD_MARK, OVERHEAD_MARK_DESCRIPTION};
 use crate::run::selection::time_origin_s;
+use crate::run::slowest_requests;
 use crate::run::table_cells::{StatColumn, latency_table_cell, used_nodes_and_unused_note};
-use crate::run::{request_errors, slowest_requests};
 use crate::tone::ColorTone;
 
 const MAX_SLOWEST_ROWS: usize = 20;
+const MAX_SLOWEST_ROWS_IN_TEXT: usize = 5;
+/// One for each of [`slowest_requests::SLOWEST_REQUEST_COLUMNS`].
+const SLOWEST_HIDE_PRIORITIES: [u8; 7] = [0, 0, 0, 0, 1, 2, 3];
+/// A hide priority above all those of [`column_header`].
+const HIDDEN_FIRST: u8 = 7;
+/// The lowest hide priority that lets a column be hidden.
+const HIDDEN_LAST: u8 = 1;
 
 fn column_header(column: StatColumn) -> ColumnHeader {
     let hide_priority = match column {
@@ -37,6 +39,20 @@ fn column_header(column: StatColumn) -> ColumnHeader {
     };
     let unit = if column.is_latency() { "ms" } else { "" };
     ColumnHeader { is_sortable: true, unit, hide_priority, ..number_column(&column.heading()) }
+}
+
+/// A narrow table keeps the figures that a tool's file has.
+fn column_header_for_run(column: StatColumn, run: &RunView, measure: Measure) -> ColumnHeader {
+    let is_missing =
+        |percentile: Percentile| !run.total.latency(measure).has_percentile(percentile);
+    let header = column_header(column);
+    let hide_priority = match column {
+        StatColumn::Percentile(percentile) if is_missing(percentile) => HIDDEN_FIRST,
+        StatColumn::Percentile(Percentile::P95) if run.file.source.is_some() => HIDDEN_LAST,
+        _ if column.is_latency() && is_missing(Percentile::P99) => HIDDEN_LAST,
+        _ => header.hide_priority,
+    };
+    header.with_hide_priority(hide_priority)
 }
 
 pub(super) fn value_cell(column: StatColumn, row: &StatsRow, measure: Measure) -> TableCell {
@@ -98,21 +114,7 @@ pub(super) fn latency_table_with_columns(
         cells
     };
     let mut heads: Vec<ColumnHeader> = group_by.iter().copied().map(text_column).collect();
-    let is_missing = |percentile| !run.total.latency(measure).has_percentile(percentile);
-    heads.extend(columns.iter().map(|column| {
-        let head = column_header(*column);
-        // A narrow table keeps the figures that a tool's file has.
-        match column {
-            StatColumn::Percentile(percentile) if is_missing(*percentile) => {
-                head.with_hide_priority(7)
-            }
-            StatColumn::Percentile(Percentile::P95) if run.file.source.is_some() => {
-                head.with_hide_priority(1)
-            }
-            _ if column.is_latency() && is_missing(Percentile::P99) => head.with_hide_priority(1),
-            _ => head,
-        }
-    }));
+    heads.extend(columns.iter().map(|column| column_header_for_run(*column, run, measure)));
     heads.extend(
         outcomes.iter().map(|o| ColumnHeader { is_sortable: true, ..number_column(o.label()) }),
     );
@@ -133,25 +135,32 @@ fn overhead_mark_legend(run: &RunView, rows: &[StatsRow], measure: Measure) -> O
 
 /// `Status codes: 200 × 9,120, 302 → /login → 200 × 30. Retries: 2.`
 pub(super) fn describe_status_counts(run: &RunView) -> Option<String> {
-    let mut direct = run.file.statuses.clone();
     let traffic = &run.file.traffic;
+    let mut direct = run.file.statuses.clone();
     for chain in &traffic.redirect_chains {
-        direct
-            .entry(chain.last_status)
-            .and_modify(|count| *count = count.saturating_sub(chain.count));
+        if let Some(count) = direct.get_mut(&chain.last_status) {
+            *count = count.saturating_sub(chain.count);
+        }
     }
-    let direct = direct
-        .into_iter()
-        .filter(|(_, count)| *count > 0)
-        .map(|(status, count)| (status.to_string(), count));
-    let redirected = traffic.redirect_chains.iter().map(|chain| (chain.to_string(), chain.count));
-    let counts = direct
-        .chain(redirected)
-        .map(|(label, count)| format!("{label} × {}", format_integer(count)));
-    let counts = Vec::from_iter(counts).join(", ");
-    let retries =
-        (traffic.retries > 0).then(|| format!(" Retries: {}.", format_integer(traffic.retries)));
-    (!counts.is_empty()).then(|| format!("Status codes: {counts}.{}", retries.unwrap_or_default()))
+
+    let mut counts = Vec::new();
+    for (status, count) in direct {
+        if count > 0 {
+            counts.push(format!("{status} × {}", format_integer(count)));
+        }
+    }
+    for chain in &traffic.redirect_chains {
+        counts.push(format!("{chain} × {}", format_integer(chain.count)));
+    }
+    if counts.is_empty() {
+        return None;
+    }
+
+    let mut text = format!("Status codes: {}.", counts.join(", "));
+    if traffic.retries > 0 {
+        text += &format!(" Retries: {}.", format_integer(traffic.retries));
+    }
+    Some(text)
 }
 
 pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> Vec<Block> {
@@ -167,8 +176,10 @@ pub(super) fn by_operation_blocks(whole_run: &RunView, filters: RunFilters) -> V
     blocks.extend(
         describe_status_counts(run).filter(|_| filters.selection.is_none()).map(text_block),
     );
-    blocks.push(hint_block("Latencies in ms. ≈ is a rough value, – means too few samples or no value. Counts are of requests sent in the \
-        measured time, and rates of responses that arrived in it."));
+    blocks.push(hint_block(
+        "Latencies in ms. ≈ is a rough value, – means too few samples or no value. Counts are of \
+         requests sent in the measured time, and rates of responses that arrived in it.",
+    ));
     blocks.extend(overhead_mark_legend(run, &run.by_op, measure));
     blocks.extend(
         browser_overhead::describe_browser_overhead(whole_run).filter(|_| by_fwit).map(hint_block),
@@ -189,66 +200,78 @@ pub(super) fn by_node_blocks(run: &RunView, measure: Measure) -> Vec<Block> {
     if run.file.source.is_some() && run.file.nodes.len() < 2 {
         return Vec::new();
     }
-    let (rows, others) = used_nodes_and_unused_note(&run.by_node);
-    let both = latency_table(run, &["operation", "node"], &run.by_op_node, measure);
+    let (rows, unused_note) = used_nodes_and_unused_note(&run.by_node);
     let mut blocks = Vec::new();
     if rows.iter().any(|row| row.last_hop_outcomes.is_some()) {
-        let cells = |row: &StatsRow| {
-            let last = row.at_last_hop();
-            table_row![
-                row.node.clone().unwrap_or_default(),
-                format_integer(last.successes()),
-                format_integer(last.errors()),
-                format_integer(row.issued)
-            ]
-        };
-        let heads = [text_column("node")]
-            .into_iter()
-            .chain(["served", "failed there", "contacted first"].map(number_column));
-        blocks.push(
-            DocumentTable::new("Load by node", heads.collect(), rows.iter().map(cells).collect())
-                .into_block(),
-        );
+        blocks.push(load_by_node_table(&rows));
     }
     blocks.push(latency_table(run, &["node"], &rows, measure).into_block());
-    blocks.extend((run.total.redirected > 0).then(|| hint_block("Latencies, and the filter by node, count a request at the node that it contacted first.")));
+    if run.total.redirected > 0 {
+        blocks.push(hint_block(
+            "Latencies, and the filter by node, count a request at the node that it contacted \
+             first.",
+        ));
+    }
+    let both = latency_table(run, &["operation", "node"], &run.by_op_node, measure);
     blocks.push(Block::Collapsible("By operation and node".into(), vec![both.into_block()]));
-    blocks.extend(others.map(hint_block));
+    blocks.extend(unused_note.map(hint_block));
     blocks.extend(overhead_mark_legend(run, &run.by_op_node, measure));
     blocks
 }
 
-pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
-    let table = |op: Option<&str>| {
-        let heads =
-            slowest_requests::SLOWEST_REQUEST_COLUMNS.into_iter().zip([0, 0, 0, 0, 1, 2, 3]);
-        let heads = heads.map(|((name, is_number), hide_priority)| ColumnHeader {
-            is_number,
-            hide_priority,
-            ..text_column(name)
-        });
-        let rows =
-            slowest_requests::slowest_requests(run, op, MAX_SLOWEST_ROWS).into_iter().map(|slow| {
-                let mut cells = slowest_requests::slow_request_cells(slow, time_origin_s(&[run]))
-                    .map(TableCell::from);
-                let [.., id] = &mut cells;
-                id.link = slowest_requests::trace_viewer_url(filters.trace_viewer, &slow.id);
-                cells.into()
-            });
-        let name = op.unwrap_or("all operations");
-        let table = DocumentTable::new(
-            format!("Slowest requests of {name}"),
-            heads.collect(),
-            rows.collect(),
-        );
-        (name.to_owned(), vec![DocumentTable { max_brief_rows: Some(5), ..table }.into_block()])
+fn load_by_node_table(rows: &[StatsRow]) -> Block {
+    let cells = |row: &StatsRow| {
+        let last = row.at_last_hop();
+        table_row![
+            row.node.clone().unwrap_or_default(),
+            format_integer(last.successes()),
+            format_integer(last.errors()),
+            format_integer(row.issued)
+        ]
     };
-    let ops = [None].into_iter().chain(run.by_op.iter().map(|row| row.op.as_deref()));
-    let is_traced =
-        run.file.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some());
-    let mut blocks = Vec::from_iter(is_traced.then_some(Block::Control(PageControl::TraceViewer)));
-    blocks.push(Block::Alternatives("Requests of", ops.map(table).collect()));
+    let mut headers = vec![text_column("node")];
+    headers.extend(["served", "failed there", "contacted first"].map(number_column));
+    DocumentTable::new("Load by node", headers, rows.iter().map(cells).collect()).into_block()
+}
+
+pub(super) fn slowest_request_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    if run.file.slowest.iter().any(|slow| slowest_requests::extract_trace_id(&slow.id).is_some()) {
+        blocks.push(Block::Control(PageControl::TraceViewer));
+    }
+    let mut options = vec![slowest_requests_option(run, None, filters.trace_viewer)];
+    for row in &run.by_op {
+        options.push(slowest_requests_option(run, row.op.as_deref(), filters.trace_viewer));
+    }
+    blocks.push(Block::Alternatives("Requests of", options));
     blocks
+}
+
+/// The name and the table of one operation, or of all.
+fn slowest_requests_option(
+    run: &RunView,
+    op: Option<&str>,
+    trace_viewer: &str,
+) -> (String, Vec<Block>) {
+    let mut headers = Vec::new();
+    let columns = slowest_requests::SLOWEST_REQUEST_COLUMNS;
+    for ((name, is_number), hide_priority) in columns.into_iter().zip(SLOWEST_HIDE_PRIORITIES) {
+        headers.push(ColumnHeader { is_number, hide_priority, ..text_column(name) });
+    }
+
+    let origin_s = time_origin_s(&[run]);
+    let mut rows = Vec::new();
+    for slow in slowest_requests::slowest_requests(run, op, MAX_SLOWEST_ROWS) {
+        let mut cells = slowest_requests::slow_request_cells(slow, origin_s).map(TableCell::from);
+        let [.., id] = &mut cells;
+        id.link = slowest_requests::trace_viewer_url(trace_viewer, &slow.id);
+        rows.push(Vec::from(cells));
+    }
+
+    let name = op.unwrap_or("all operations");
+    let mut table = DocumentTable::new(format!("Slowest requests of {name}"), headers, rows);
+    table.max_brief_rows = Some(MAX_SLOWEST_ROWS_IN_TEXT);
+    (name.to_owned(), vec![table.into_block()])
 }
 
 pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
@@ -292,92 +315,4 @@ pub(super) fn bytes_transferred_blocks(run: &RunView) -> Vec<Block> {
             "Bodies of successful requests and their responses, {encoding}, on all hops, without headers."
         )),
     ]
-}
-
-pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
-    if run.file.errors.is_empty() {
-        let warmup = run.seconds.iter().filter(|s| f64::from(s.t_s) < run.file.window.warmup_s);
-        return vec![match warmup.map(|second| u64::from(second.errors)).sum() {
-            _ if run.total.errors() > 0 => {
-                hint_block("The file does not say what the errors were.")
-            }
-            0 => return Vec::new(),
-            n => hint_block(format!(
-                "No request failed in the measured time. In the warm-up, {} failed.",
-                format_integer(n)
-            )),
-        }];
-    }
-    let selection = filters.selection.map(|part| part.selection.clone()).unwrap_or_default();
-    let groups = request_errors::error_groups_in_selection(&run.file.errors, &selection);
-    let is_timed = run.seconds.iter().any(|second| second.errors > 0);
-    let chart = is_timed.then(|| request_errors::run_errors_chart(run, &selection.ops));
-    let mut blocks = vec![charts_block(200.0, ChartSync::Time, chart.into_iter().collect())];
-    if groups.is_empty() {
-        blocks.push(hint_block("Nothing failed in this part."));
-    } else if selection.seconds.is_some() {
-        blocks.push(hint_block(
-            "These errors occurred in the selected seconds. Counts are of the whole run.",
-        ));
-    }
-    blocks.extend(request_errors::advice_for_errors(&run.file.errors).into_iter().map(text_block));
-    blocks.push(error_messages_table(&groups, time_origin_s(&[run])));
-    blocks
-}
-
-/// One row per message and node, most frequent first. Operations often fail for the same reason.
-/// Times count from `origin_s`.
-pub(super) fn error_messages_table(groups: &[&ErrorGroup], origin_s: u32) -> Block {
-    let time_us = |us: u64| us.saturating_sub(1_000_000 * u64::from(origin_s));
-    let sample = |s: &ErrorSample| {
-        let status = if s.status == 0 { "no status".into() } else { format!("HTTP {}", s.status) };
-        format!(
-            "at {}, client {}: {status} after {}",
-            Micros(time_us(s.at_us)),
-            s.client,
-            Micros(s.took_us)
-        )
-    };
-    let mut alike = std::collections::BTreeMap::<_, Vec<&ErrorGroup>>::new();
-    for group in groups {
-        alike
-            .entry((group.kind_label(), &group.text, group.failing_node()))
-            .or_default()
-            .push(group);
-    }
-    let rows = alike.into_iter().filter_map(|((kind, message, node), groups)| {
-        let first = groups.iter().min_by_key(|group| group.first_us)?;
-        let last = groups.iter().max_by_key(|group| group.last_us)?;
-        let sum = groups.iter().fold(0_u64, |sum, group| sum.saturating_add(group.count));
-        let details = groups.iter().flat_map(|group| &group.samples).map(sample).collect();
-        Some(table_row![
-            TableCell::with_tone(kind, ColorTone::Bad),
-            TableCell { value: Some(sum as f64), ..format_integer(sum).into() },
-            TableCell {
-                details,
-                ..TableCell::from(if message.is_empty() { "none" } else { message })
-            },
-            node,
-            request_errors::format_counts_by_name(
-                groups.iter().map(|group| (group.op.as_str(), group.count))
-            ),
-            request_errors::format_error_time(first, time_us(first.first_us)),
-            request_errors::format_error_time(last, time_us(last.last_us)),
-        ])
-    });
-    let heads = vec![
-        text_column("kind"),
-        number_column("count"),
-        text_column("message"),
-        text_column("node"),
-        text_column("operations").with_hide_priority(2),
-        number_column("first").with_hide_priority(3),
-        number_column("last").with_hide_priority(3),
-    ];
-    let mut table = DocumentTable {
-        max_brief_rows: Some(8),
-        ..DocumentTable::new("Messages", heads, rows.collect())
-    };
-    table.sort_by_column(1, true);
-    table.into_block()
 }

@@ -6,6 +6,7 @@ use fwit_plan::plan::validate_plan;
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, OperationKind};
 use fwit_run_file::warning::WarningKind;
 
+use super::request_errors::error_messages_table;
 use super::run::status;
 use super::{
     Block, Document, TextStyle, add_rough_value_legend, hint_block, note_block, requests,
@@ -14,8 +15,8 @@ use super::{
 use crate::number_format::format_percent;
 use crate::run::browser_limit::describe_browser_limit;
 use crate::run::table_cells::StatColumn;
-use crate::run::verdict::run_verdict;
-use crate::run::{checks, messages, rolling, stickiness, subscribers};
+use crate::run::verdict::{problems_beside_verdict, run_verdict};
+use crate::run::{checks, messages, request_errors, rolling, stickiness, subscribers};
 use crate::tone::ColorTone;
 
 /// The limits of `percentile_visibility`.
@@ -32,53 +33,67 @@ pub struct RunSummary {
 }
 
 pub fn run_summary(run: &RunView) -> RunSummary {
+    let facts = messages::run_setup_facts(run);
+    RunSummary {
+        head: Document {
+            notes: finding_blocks(run),
+            ..Document::new(&run.file.name, facts, &run.file.started_at)
+        },
+        figures: figure_blocks(run),
+        warnings: list_warnings(run),
+        notes: list_notes(run),
+    }
+}
+
+fn finding_blocks(run: &RunView) -> Vec<Block> {
+    let mut blocks = Vec::new();
+    if let Some(limit) = describe_browser_limit(&[run]) {
+        blocks.push(note_block(ColorTone::Warn, limit, Vec::new()));
+    }
     let verdict = run_verdict(run);
-    let findings = Some(verdict.headline)
-        .filter(|_| !verdict.states_only_medians)
-        .into_iter()
-        .chain(verdict.cause);
-    let limit =
-        describe_browser_limit(&[run]).map(|line| note_block(ColorTone::Warn, line, Vec::new()));
-    let mut findings = Vec::from_iter(limit.into_iter().chain(findings.map(text_block)));
-    findings.extend(rolling::rolling_table(run));
+    if !verdict.states_only_medians {
+        blocks.push(text_block(verdict.headline));
+    }
+    blocks.extend(verdict.cause.map(text_block));
+    blocks.extend(rolling::rolling_table(run));
+    blocks
+}
+
+fn list_warnings(run: &RunView) -> Vec<String> {
     let health = &run.file.health;
-    let (label, reason) = messages::run_health_label_and_reason(run);
-    let is_distorted = health.verdict != HealthVerdict::Healthy || run.is_simulated();
-    let has_fault_verdict = crate::run::verdict::describe_faults(run).is_some();
-    let is_repeated = |line: &&String| {
-        has_fault_verdict && run.outages.iter().any(|outage| outage.to_warning() == **line)
-    };
-    let unsent_kinds = [WarningKind::UnclearNumber, WarningKind::RequestsWithheld];
-    let not_sent_as_planned =
-        health.warnings.iter().filter(|warning| unsent_kinds.contains(&warning.kind));
-    let warnings = run.headlines.iter().filter(|line| !is_repeated(line)).chain(&run.warnings);
-    let warnings = warnings.chain(not_sent_as_planned.map(|warning| &warning.text)).cloned();
-    let passed = |kind| {
-        run.file
-            .checks
-            .iter()
-            .find(|check| check.kind == kind && check.status == CheckStatus::Passed)
+    let mut warnings = problems_beside_verdict(run);
+    warnings.extend(run.warnings.iter().cloned());
+    for warning in &health.warnings {
+        // These say that the load was not sent as planned.
+        if matches!(warning.kind, WarningKind::UnclearNumber | WarningKind::RequestsWithheld) {
+            warnings.push(warning.text.clone());
+        }
+    }
+    if health.verdict != HealthVerdict::Healthy || run.is_simulated() {
+        let (label, reason) = messages::run_health_label_and_reason(run);
+        warnings.push(format!("{label} {reason}"));
+    }
+    warnings
+}
+
+fn list_notes(run: &RunView) -> Vec<String> {
+    let hint = |kind: WarningKind| run.file.health.warning(kind).map(|hint| hint.text.clone());
+    let passed = |kind: CheckKind| {
+        let mut checks = run.file.checks.iter();
+        checks.find(|check| check.kind == kind && check.status == CheckStatus::Passed)
     };
     let notes = [
         messages::late_responses_note(run),
-        health.warning(WarningKind::ClientsPaused).map(|hint| hint.text.clone()),
-        health.warning(WarningKind::ConnectTime).map(|hint| hint.text.clone()),
+        hint(WarningKind::ClientsPaused),
+        hint(WarningKind::ConnectTime),
         stickiness::stickiness_note(run),
         subscribers::event_delivery_summary(run).map(|(_, line)| line),
-        health.warning(WarningKind::RowsRepeated).map(|hint| hint.text.clone()),
+        hint(WarningKind::RowsRepeated),
         passed(CheckKind::Revocation).map(|check| format!("Revocation: {}.", check.detail)),
         passed(CheckKind::Cleanup).map(|check| format!("Cleanup: {}.", check.detail)),
         describe_remaining_data(run),
     ];
-    RunSummary {
-        head: Document {
-            notes: findings,
-            ..Document::new(&run.file.name, messages::run_setup_facts(run), &run.file.started_at)
-        },
-        figures: figure_blocks(run),
-        warnings: warnings.chain(is_distorted.then(|| format!("{label} {reason}"))).collect(),
-        notes: notes.into_iter().flatten().collect(),
-    }
+    notes.into_iter().flatten().collect()
 }
 
 fn figure_blocks(run: &RunView) -> Vec<Block> {
@@ -121,11 +136,9 @@ fn figure_blocks(run: &RunView) -> Vec<Block> {
         .flat_map(|block| block.to_label_value_pairs());
     blocks.extend(nodes.map(|(name, text)| text_block(format!("{name}: {text}"))));
     if !run.file.errors.is_empty() {
-        blocks.push(requests::error_messages_table(&Vec::from_iter(&run.file.errors), 0));
+        blocks.push(error_messages_table(&Vec::from_iter(&run.file.errors), 0));
         blocks.extend(
-            crate::run::request_errors::advice_for_errors(&run.file.errors)
-                .into_iter()
-                .map(text_block),
+            request_errors::advice_for_errors(&run.file.errors).into_iter().map(text_block),
         );
     }
     blocks
@@ -159,10 +172,20 @@ pub fn describe_remaining_data(run: &RunView) -> Option<String> {
 
 /// The thresholds that were met, the verdict, and the checks that did not pass, worst first.
 pub fn verdict_blocks(run: &RunView) -> Vec<Block> {
-    let all = &run.file.checks;
-    let mut open: Vec<&Check> =
-        all.iter().filter(|check| check.status != CheckStatus::Passed).collect();
+    let (mut met, mut open): (Vec<&Check>, Vec<&Check>) =
+        run.file.checks.iter().partition(|check| check.status == CheckStatus::Passed);
+    met.retain(|check| check.kind == CheckKind::Threshold);
     open.sort_by_key(|check| std::cmp::Reverse(check.status));
+
+    let item = |check: &Check| Block::Check(check.status, checks::describe_check(check));
+    let mut blocks = Vec::from_iter(met.into_iter().map(item));
+    blocks.push(verdict_line(run));
+    blocks.extend(open.into_iter().map(item));
+    blocks
+}
+
+fn verdict_line(run: &RunView) -> Block {
+    let all = &run.file.checks;
     let status = overall_status(all);
     let label = match status {
         CheckStatus::Passed => "Passed",
@@ -170,46 +193,51 @@ pub fn verdict_blocks(run: &RunView) -> Vec<Block> {
         CheckStatus::NotChecked => "Not fully checked",
         CheckStatus::Failed => "Failed",
     };
-    let has_error_threshold =
-        run.file.thresholds.iter().any(|threshold| threshold.text.contains("errors"));
-    let errors = (status == CheckStatus::Passed && run.total.errors() > 0 && !has_error_threshold)
-        .then(|| {
-            format!(
-                " But {} of the requests failed, and no threshold limits errors.",
-                format_percent(run.total.error_share())
-            )
-        });
-    let is_limited = |flow: &str| {
-        run.file
-            .thresholds
-            .iter()
-            .any(|threshold| threshold.text.contains(&format!("{flow}.errors")))
-    };
-    let mut unlimited = run
-        .flows
-        .iter()
-        .filter_map(|row| Some((row.op.as_ref()?, row)))
-        .filter(|(name, _)| !is_limited(name));
-    let failing = unlimited.find(|(_, row)| status == CheckStatus::Passed && row.errors() > 0);
-    let failed_passes = failing.map(|(name, row)| {
-        format!(
-            " But {} of the passes through “{name}” failed, and no threshold limits that.",
-            format_percent(row.error_share())
-        )
-    });
-    let problem = checks::failed_check_headline(all).map(|text| format!(" {text}"));
-    let line = format!(
-        "{label}. {}{}",
-        checks::summarize_checks(all),
-        problem.or(failed_passes).or(errors).unwrap_or_default()
-    );
+    let mut line = format!("{label}. {}", checks::summarize_checks(all));
+    if let Some(problem) = checks::failed_check_headline(all) {
+        line += &format!(" {problem}");
+    } else if status == CheckStatus::Passed
+        && let Some(failures) = UnlimitedFailures::find(run)
+    {
+        line += &format!(" {}", failures.describe());
+    }
     let style = if status == CheckStatus::Failed { TextStyle::Error } else { TextStyle::Verdict };
-    let listed = open.iter().map(|check| Block::Check(check.status, checks::describe_check(check)));
-    let is_met =
-        |check: &&Check| check.kind == CheckKind::Threshold && check.status == CheckStatus::Passed;
-    let met = all
-        .iter()
-        .filter(is_met)
-        .map(|check| Block::Check(check.status, checks::describe_check(check)));
-    met.chain([Block::Text(style, line)]).chain(listed).collect()
+    Block::Text(style, line)
+}
+
+/// Failures that no threshold limits, so that the run passes despite them.
+enum UnlimitedFailures<'a> {
+    Passes { flow: &'a str, share: f64 },
+    Requests { share: f64 },
+}
+
+impl<'a> UnlimitedFailures<'a> {
+    fn find(run: &'a RunView) -> Option<UnlimitedFailures<'a>> {
+        let has_threshold_on = |metric: &str| {
+            run.file.thresholds.iter().any(|threshold| threshold.text.contains(metric))
+        };
+        for row in &run.flows {
+            let Some(flow) = row.op.as_deref() else { continue };
+            if row.errors() > 0 && !has_threshold_on(&format!("{flow}.errors")) {
+                return Some(UnlimitedFailures::Passes { flow, share: row.error_share() });
+            }
+        }
+        if run.total.errors() > 0 && !has_threshold_on("errors") {
+            return Some(UnlimitedFailures::Requests { share: run.total.error_share() });
+        }
+        None
+    }
+
+    fn describe(&self) -> String {
+        match self {
+            UnlimitedFailures::Passes { flow, share } => format!(
+                "But {} of the passes through “{flow}” failed, and no threshold limits that.",
+                format_percent(*share)
+            ),
+            UnlimitedFailures::Requests { share } => format!(
+                "But {} of the requests failed, and no threshold limits errors.",
+                format_percent(*share)
+            ),
+        }
+    }
 }

@@ -1,5 +1,7 @@
 //! "Where the time goes" beside the main table of an API.
 
+use std::collections::BTreeMap;
+
 use fwit_analysis::run::view::RunView;
 use fwit_chart::stacked_bars::{BarPart, StackedBar, StackedBarChart};
 
@@ -7,7 +9,7 @@ use super::{Section, SectionLayout, chart_block, new_section};
 use crate::charts::some_chart;
 use crate::comparison::compared_runs::RunStyle;
 use crate::run::endpoints::is_api;
-use crate::run::latency_breakdown::{LatencyBreakdownBar, format_segment_ms};
+use crate::run::latency_breakdown::{LatencyBreakdownBar, LatencySegment, format_segment_ms};
 
 const HEADING: &str = "Where the time goes (mean, ms)";
 /// A smaller part of a bar is not visible. Details has all parts.
@@ -19,7 +21,7 @@ pub(super) fn time_parts_section(runs: &[&RunView], styles: &[RunStyle]) -> Opti
         return None;
     }
     let styled = Vec::from_iter(runs.iter().copied().zip(styles));
-    let groups = styled.chunk_by(|a, b| a.1 == b.1);
+    let groups = styled.chunk_by(|(_, a), (_, b)| a == b);
     let bars = groups.map(|repeats| mean_bar(repeats, runs.len() > 1)).collect::<Option<_>>()?;
     let chart = StackedBarChart { title: HEADING.into(), bars };
     let block = chart_block(chart.height(), Ok(some_chart(chart)));
@@ -27,24 +29,29 @@ pub(super) fn time_parts_section(runs: &[&RunView], styles: &[RunStyle]) -> Opti
 }
 
 fn mean_bar(repeats: &[(&RunView, &RunStyle)], is_named: bool) -> Option<StackedBar> {
-    let mut means = std::collections::BTreeMap::<usize, (&str, f64)>::new();
+    // By the index of the segment, so that they stay in the order of time.
+    let mut means = BTreeMap::<usize, LatencySegment>::new();
     for (run, _) in repeats {
-        for segment in
-            LatencyBreakdownBar::new("", run.total.parts.as_ref()?, run.is_browser_run()).segments
-        {
-            means.entry(segment.index).or_insert((segment.name, 0.0)).1 +=
-                segment.mean_us / repeats.len() as f64;
+        let bar = LatencyBreakdownBar::new("", run.total.parts.as_ref()?, run.is_browser_run());
+        for segment in bar.segments {
+            let mean =
+                means.entry(segment.index).or_insert(LatencySegment { mean_us: 0.0, ..segment });
+            mean.mean_us += segment.mean_us / repeats.len() as f64;
         }
     }
-    let total_us: f64 = means.values().map(|(_, us)| us).sum();
-    let visible = means.into_values().filter(|(_, us)| *us >= MIN_SHARE * total_us);
+
+    let total_us: f64 = means.values().map(|segment| segment.mean_us).sum();
+    let mut parts = Vec::new();
+    for LatencySegment { name, mean_us, .. } in means.into_values() {
+        if mean_us >= MIN_SHARE * total_us {
+            parts.push(BarPart { name, value: mean_us, text: format_segment_ms(mean_us) });
+        }
+    }
     let (_, style) = repeats.first()?;
     Some(StackedBar {
         name: if is_named { style.name.clone() } else { String::new() },
         color: style.color(),
-        parts: visible
-            .map(|(name, us)| BarPart { name, value: us, text: format_segment_ms(us) })
-            .collect(),
+        parts,
         total_text: format_segment_ms(total_us),
     })
 }

@@ -16,7 +16,15 @@ use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::format_percent;
 use crate::run::stickiness::nothing_redirects;
 
+/// Of the chart of clients, CSS pixels.
 const CLIENT_ROW_HEIGHT: f64 = 44.0;
+const CLIENT_AXIS_HEIGHT: f64 = 50.0;
+/// The space that each row of bars gets in addition, CSS pixels.
+const BAR_ROW_PADDING: f64 = 6.0;
+/// A diagram names a node's errors above this share.
+const NOTABLE_ERROR_SHARE: f64 = 0.01;
+/// Keeps the rates of an empty time span finite.
+const MIN_LENGTH_S: f64 = 1e-3;
 /// The room beside the main table, CSS pixels. The shares of more nodes are only in the diagram.
 const MAX_ASIDE_HEIGHT: f64 = 190.0;
 
@@ -28,33 +36,46 @@ fn row_of(run: &RunView, node: &NodeRecord) -> StatsRow {
         .unwrap_or_default()
 }
 
-/// The successful requests that were sent to each node first, and those that it served. Older files
-/// have only the number of redirects, which all went to the leader if it never changed.
-fn first_and_served(run: &RunView) -> Option<Vec<[f64; 2]>> {
-    let rows = run.file.nodes.iter().map(|node| (node, row_of(run, node)));
-    if run.total.redirected == 0
-        || !run.file.plan.has_leader()
-        || run.by_node.iter().any(|row| row.last_hop_outcomes.is_some())
-    {
-        return Some(
-            rows.map(|(_, row)| {
-                [row.successes(), row.at_last_hop().successes()].map(|count| count as f64)
-            })
-            .collect(),
-        );
+/// The successful requests of one node.
+#[derive(Clone, Copy)]
+struct NodeTraffic {
+    /// Those that were sent to it first.
+    contacted: f64,
+    served: f64,
+}
+
+impl NodeTraffic {
+    fn from_row(row: &StatsRow) -> NodeTraffic {
+        NodeTraffic {
+            contacted: row.successes() as f64,
+            served: row.at_last_hop().successes() as f64,
+        }
     }
+
+    fn since(self, earlier: NodeTraffic) -> NodeTraffic {
+        NodeTraffic {
+            contacted: (self.contacted - earlier.contacted).max(0.0),
+            served: (self.served - earlier.served).max(0.0),
+        }
+    }
+}
+
+/// In the order of the run's nodes. `None` if the file does not show where redirects went.
+fn traffic_by_node(run: &RunView) -> Option<Vec<NodeTraffic>> {
+    let rows = Vec::from_iter(run.file.nodes.iter().map(|node| row_of(run, node)));
+    let has_redirects_to_leader = run.total.redirected > 0 && run.file.plan.has_leader();
+    if !has_redirects_to_leader || run.by_node.iter().any(|row| row.last_hop_outcomes.is_some()) {
+        return Some(rows.iter().map(NodeTraffic::from_row).collect());
+    }
+
+    // Older files have only the number of redirects. All went to the leader if it never changed.
     let leader = stable_leader(run).filter(|_| run.total.errors() == 0)?;
-    Some(
-        rows.enumerate()
-            .map(|(index, (_, row))| {
-                [
-                    row.successes() as f64,
-                    row.successes().saturating_sub(row.redirected) as f64
-                        + if index == leader { run.total.redirected as f64 } else { 0.0 },
-                ]
-            })
-            .collect(),
-    )
+    let mut traffic = Vec::from_iter(rows.iter().map(|row| NodeTraffic {
+        contacted: row.successes() as f64,
+        served: row.successes().saturating_sub(row.redirected) as f64,
+    }));
+    traffic[leader].served += run.total.redirected as f64;
+    Some(traffic)
 }
 
 /// Whether followers accepted writes. Clients can't see what those pass on to the leader.
@@ -95,38 +116,45 @@ fn role_of(run: &RunView, node: &NodeRecord) -> &'static str {
     }
 }
 
-/// `counts` are those of [`first_and_served`], during `length_s`.
+fn describe_problem(run: &RunView, node: &NodeRecord) -> Option<String> {
+    if is_unresponsive(run, node) {
+        return Some("no response".into());
+    }
+    let error_share = row_of(run, node).at_last_hop().error_share();
+    (error_share > NOTABLE_ERROR_SHARE).then(|| format!("{} failed", format_percent(error_share)))
+}
+
+/// `traffic` is that of each node during `length_s`. `None` for a single node.
 fn traffic_diagram(
     run: &RunView,
     style: &RunStyle,
-    counts: &[[f64; 2]],
+    traffic: &[NodeTraffic],
     length_s: f64,
     clients_at: &dyn Fn(&NodeRecord) -> usize,
 ) -> Option<TrafficChart> {
-    let describe = |(node, [first, served]): (&NodeRecord, &[f64; 2])| {
-        let error_share = row_of(run, node).at_last_hop().error_share();
-        let problem = if is_unresponsive(run, node) {
-            Some("no response".into())
-        } else {
-            (error_share > 0.01).then(|| format!("{} failed", format_percent(error_share)))
-        };
-        TrafficNode {
+    if run.file.nodes.len() <= 1 {
+        return None;
+    }
+    let length_s = length_s.max(MIN_LENGTH_S);
+    let mut nodes = Vec::new();
+    for (node, requests) in run.file.nodes.iter().zip(traffic) {
+        let problem = describe_problem(run, node);
+        let distance = node.round_trip_us().map(|us| format!("{} away", Micros(us)));
+        nodes.push(TrafficNode {
             name: shorten_name(&node.name),
             role: role_of(run, node),
             has_problem: problem.is_some(),
-            detail: problem
-                .or(node.round_trip_us().map(|us| format!("{} away", Micros(us))))
-                .unwrap_or_default(),
+            detail: problem.or(distance).unwrap_or_default(),
             clients: clients_at(node),
-            first_rate: first / length_s.max(1e-3),
-            last_rate: served / length_s.max(1e-3),
-        }
-    };
-    (run.file.nodes.len() > 1).then(|| TrafficChart {
+            first_rate: requests.contacted / length_s,
+            last_rate: requests.served / length_s,
+        });
+    }
+    Some(TrafficChart {
         title: format!("Traffic of “{}”", style.name),
         last_heading: if may_forward(run) { "Received" } else { "Served" },
         color: style.color(),
-        nodes: run.file.nodes.iter().zip(counts).map(describe).collect(),
+        nodes,
     })
 }
 
@@ -155,17 +183,19 @@ pub(super) fn traffic_blocks(
     } else {
         (whole_runs, "The whole run is shown, with all operations.")
     };
-    let diagram = |((run, whole), style): ((&&RunView, &&RunView), &RunStyle)| {
-        let counts = first_and_served(run).filter(|_| !run.by_node.is_empty())?;
+    let mut blocks = Vec::new();
+    for ((run, whole), style) in shown.iter().zip(whole_runs).zip(styles) {
+        let Some(traffic) = traffic_by_node(run).filter(|_| !run.by_node.is_empty()) else {
+            continue;
+        };
         let clients_at = |node: &NodeRecord| {
             whole.clients.iter().filter(|client| *client.sticky_or_home_node() == node.name).count()
         };
-        Some(diagram_block(
-            traffic_diagram(run, style, &counts, run.file.window.measured_s, &clients_at)?,
-            note,
-        ))
-    };
-    shown.iter().zip(whole_runs).zip(styles).filter_map(diagram).collect()
+        let diagram =
+            traffic_diagram(run, style, &traffic, run.file.window.measured_s, &clients_at);
+        blocks.extend(diagram.map(|diagram| diagram_block(diagram, note)));
+    }
+    blocks
 }
 
 pub(super) fn bars_block(chart: BarChart) -> Block {
@@ -173,7 +203,7 @@ pub(super) fn bars_block(chart: BarChart) -> Block {
 }
 
 fn padded_height(chart: &BarChart) -> f64 {
-    chart.height() + 6.0 * chart.rows.len() as f64
+    chart.height() + BAR_ROW_PADDING * chart.rows.len() as f64
 }
 
 /// Each node's share of the successful requests. Repeats have the same style, and count together.
@@ -193,38 +223,38 @@ pub(super) fn served_section(
     new_section(SectionLayout::Aside, "served", heading, Vec::from_iter(block))
 }
 
-/// `None` unless all runs have the same nodes.
+/// One row for each node, with one bar for each style. `None` unless all runs have the same nodes.
 fn served_bars(runs: &[&RunView], styles: &[RunStyle]) -> Option<Vec<BarRow>> {
-    let first = runs.first()?;
     let nodes = &runs.first()?.file.nodes;
-    let mut rows = Vec::from_iter(nodes.iter().enumerate().map(|(index, node)| {
-        let has_one_role = runs
-            .iter()
-            .all(|run| run.file.nodes.get(index).is_some_and(|other| other.leads == node.leads));
-        let role = if has_one_role && role_of(first, node) == "leader" { " (leader)" } else { "" };
-        BarRow { name: format!("{}{role}", shorten_name(&node.name)), bars: Vec::new() }
-    }));
-    for group in Vec::from_iter(runs.iter().zip(styles)).chunk_by(|a, b| a.1 == b.1) {
+    let has_same_nodes = |run: &&RunView| {
+        run.file.nodes.iter().map(|node| &node.name).eq(nodes.iter().map(|node| &node.name))
+    };
+    if !runs.iter().all(has_same_nodes) {
+        return None;
+    }
+
+    let mut rows = Vec::new();
+    for (index, node) in nodes.iter().enumerate() {
+        let leads_in_all = runs.iter().all(|run| run.file.nodes[index].leads == Some(true));
+        let role = if leads_in_all { " (leader)" } else { "" };
+        rows.push(BarRow { name: format!("{}{role}", shorten_name(&node.name)), bars: Vec::new() });
+    }
+
+    let styled = Vec::from_iter(runs.iter().zip(styles));
+    for repeats in styled.chunk_by(|(_, a), (_, b)| a == b) {
         let mut served = vec![0.0; nodes.len()];
-        for (run, _) in group {
-            let has_same_nodes = run
-                .file
-                .nodes
-                .iter()
-                .map(|node| &node.name)
-                .eq(nodes.iter().map(|node| &node.name));
-            let counts = first_and_served(run).filter(|_| has_same_nodes)?;
-            served.iter_mut().zip(counts).for_each(|(sum, [_, count])| *sum += count);
+        for (run, _) in repeats {
+            for (sum, traffic) in served.iter_mut().zip(traffic_by_node(run)?) {
+                *sum += traffic.served;
+            }
         }
-        let style = group[0].1;
         let total = Some(served.iter().sum::<f64>()).filter(|total| *total > 0.0)?;
+        let (_, style) = repeats[0];
         for (row, count) in rows.iter_mut().zip(served) {
-            let series = if runs.len() > 1 { style.name.clone() } else { String::new() };
-            let text = format!("{:.0}\u{202f}%", 100.0 * count / total);
             row.bars.push(Bar {
-                series,
+                series: if runs.len() > 1 { style.name.clone() } else { String::new() },
                 value: count / total,
-                text,
+                text: format!("{:.0}\u{202f}%", 100.0 * count / total),
                 color: style.color(),
                 style: BarStyle::Solid,
             });
@@ -242,7 +272,7 @@ pub(super) fn clients_block(
     let (chart, rows) = comparison_client_chart(runs, styles, selection);
     let note = if selection.seconds.is_some() { "The whole run is shown." } else { "" };
     annotated_charts_block(
-        50.0 + CLIENT_ROW_HEIGHT * rows as f64,
+        CLIENT_AXIS_HEIGHT + CLIENT_ROW_HEIGHT * rows as f64,
         ChartSync::None,
         vec![(chart, note.into())],
     )
@@ -255,25 +285,22 @@ pub(super) fn live_traffic_block(
     style: &RunStyle,
 ) -> Option<Block> {
     let run = &live.view;
-    let none = LiveSnapshot::default();
     let is_continued = previous.phase == live.phase
         && previous.view.total.issued <= run.total.issued
         && previous.elapsed_us < live.elapsed_us;
-    let before = &if is_continued { previous } else { &none }.view;
     let now_s = live.elapsed_us as f64 / 1e6;
     let from_s = if is_continued {
         previous.elapsed_us as f64 / 1e6
     } else {
         Some(run.file.plan.load.warmup_s).filter(|warmup_s| *warmup_s < now_s).unwrap_or_default()
     };
-    let growth = |node: &NodeRecord, value: fn(&StatsRow) -> f64| {
-        (value(&row_of(run, node)) - value(&row_of(before, node))).max(0.0)
-    };
-    let counts = Vec::from_iter(run.file.nodes.iter().map(|node| {
-        [
-            growth(node, |row| row.successes() as f64),
-            growth(node, |row| row.at_last_hop().successes() as f64),
-        ]
+    let traffic = Vec::from_iter(run.file.nodes.iter().map(|node| {
+        let now = NodeTraffic::from_row(&row_of(run, node));
+        if is_continued {
+            now.since(NodeTraffic::from_row(&row_of(&previous.view, node)))
+        } else {
+            now
+        }
     }));
     let clients_at = |node: &NodeRecord| {
         live.clients_by_node
@@ -281,6 +308,6 @@ pub(super) fn live_traffic_block(
             .find(|(name, _)| *name == node.name)
             .map_or(0, |(_, count)| *count as usize)
     };
-    let diagram = traffic_diagram(run, style, &counts, now_s - from_s, &clients_at)?;
+    let diagram = traffic_diagram(run, style, &traffic, now_s - from_s, &clients_at)?;
     Some(diagram_block(TrafficChart { title: "Traffic in the last second".into(), ..diagram }, ""))
 }

@@ -119,60 +119,14 @@ pub(super) fn trend_board(trend: &RunTrend, percentile: Percentile) -> Vec<Board
     metrics.iter().map(column).collect()
 }
 
-fn comparison_link(before: &TrendRun, after: &TrendRun) -> String {
-    Route::Compare(vec![before.card.id.clone(), after.card.id.clone()].into()).to_string()
+/// A link to the comparison of two runs.
+fn comparison_cell(text: &str, before: &TrendRun, after: &TrendRun) -> TableCell {
+    let route = Route::Compare(vec![before.card.id.clone(), after.card.id.clone()].into());
+    TableCell { link: Some(route.to_string()), ..text.into() }
 }
 
 /// The latest first. The first run after the main step is highlighted.
 pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
-    let row = |(index, run): (usize, &TrendRun)| {
-        let TrendRun { card, start_time, .. } = run;
-        let is_step = main_step(&trend.steps).is_some_and(|step| step.run_after == index);
-        let link = has_links.then(|| Route::Result(card.id.clone()).to_string());
-        let name = TableCell {
-            link,
-            ..TableCell::heading(
-                run.name_and_commit(),
-                if is_step { RowKind::Highlighted } else { RowKind::Plain },
-            )
-        };
-        let [p50, p95, p99] = [card.p50_us, card.p95_us, card.p99_us]
-            .map(|us| us.map_or("–".into(), |us| format_ms(us as f64)));
-        let has_errors = trend.runs.iter().any(|run| run.card.errors > 0);
-        let errors = if has_errors {
-            format_number(&error_metric(), card.error_share)
-        } else {
-            String::new()
-        };
-        let changes = TableCell {
-            tooltip: Some(run.plan_changes.join("\n")),
-            ..run.summarize_plan_changes().into()
-        };
-        let link = index
-            .checked_sub(1)
-            .filter(|_| has_links)
-            .map(|before| comparison_link(&trend.runs[before], run));
-        let compare = TableCell {
-            text: link.as_ref().map_or("", |_| "compare").into(),
-            link,
-            ..TableCell::default()
-        };
-        let checks =
-            if card.has_failed_check { TableCell::passed_if(false) } else { TableCell::default() };
-        let started = if has_start_time(&card.started_at) { &start_time.text } else { "" };
-        table_row![
-            name,
-            started,
-            format_three_significant_digits(card.rate_per_s),
-            p50,
-            p95,
-            p99,
-            errors,
-            checks,
-            changes,
-            compare
-        ]
-    };
     let latency = |name| number_column(name).with_unit("ms");
     let headers = vec![
         text_column("Run"),
@@ -186,37 +140,60 @@ pub(super) fn runs_table(trend: &RunTrend, has_links: bool) -> DocumentTable {
         text_column("changed in the plan").with_hide_priority(3),
         number_column("with the run before").with_hide_priority(3),
     ];
-    let table = DocumentTable::new(
-        "Runs of the trend",
-        headers,
-        trend.runs.iter().enumerate().rev().map(row).collect(),
-    );
+    let rows = (0..trend.runs.len()).rev().map(|index| run_row(trend, index, has_links));
+    let table = DocumentTable::new("Runs of the trend", headers, rows.collect());
     DocumentTable { max_brief_rows: Some(MAX_ROWS_IN_TEXT), ..table }.without_empty_columns()
+}
+
+fn run_row(trend: &RunTrend, index: usize, has_links: bool) -> Vec<TableCell> {
+    let run = &trend.runs[index];
+    let card = &run.card;
+    let is_step = main_step(&trend.steps).is_some_and(|step| step.run_after == index);
+    let kind = if is_step { RowKind::Highlighted } else { RowKind::Plain };
+    let name = TableCell {
+        link: has_links.then(|| Route::Result(card.id.clone()).to_string()),
+        ..TableCell::heading(run.name_and_commit(), kind)
+    };
+    let started = if has_start_time(&card.started_at) { run.start_time.text.as_str() } else { "" };
+
+    let rate = format_three_significant_digits(card.rate_per_s);
+    let [p50, p95, p99] = [card.p50_us, card.p95_us, card.p99_us]
+        .map(|us| us.map_or("–".into(), |us| format_ms(us as f64)));
+    let has_error_column = trend.runs.iter().any(|other| other.card.errors > 0);
+    let errors = if has_error_column {
+        format_number(&error_metric(), card.error_share)
+    } else {
+        String::new()
+    };
+    let checks =
+        if card.has_failed_check { TableCell::passed_if(false) } else { TableCell::default() };
+
+    let changes = TableCell {
+        tooltip: Some(run.plan_changes.join("\n")),
+        ..run.summarize_plan_changes().into()
+    };
+    let compare = if has_links && index > 0 {
+        comparison_cell("compare", &trend.runs[index - 1], run)
+    } else {
+        TableCell::default()
+    };
+    table_row![name, started, rate, p50, p95, p99, errors, checks, changes, compare]
 }
 
 /// The latest first.
 fn steps_table(trend: &RunTrend, has_links: bool) -> Block {
     let row = |step: &JudgedStep| {
-        let text = describe_step(
-            step,
-            &trend.short_label(step.run_after),
-            trend.steps.last() == Some(step),
-        );
-        let link = has_links
-            .then(|| comparison_link(&trend.runs[step.run_before], &trend.runs[step.run_after]));
-        table_row![
-            text,
-            TableCell {
-                text: link.as_ref().map_or("", |_| "Compare before and after").into(),
-                link,
-                ..TableCell::default()
-            }
-        ]
+        let is_last = trend.steps.last() == Some(step);
+        let text = describe_step(step, &trend.short_label(step.run_after), is_last);
+        let (before, after) = (&trend.runs[step.run_before], &trend.runs[step.run_after]);
+        let compare = if has_links {
+            comparison_cell("Compare before and after", before, after)
+        } else {
+            TableCell::default()
+        };
+        table_row![text, compare]
     };
-    let table = DocumentTable::new(
-        "Steps",
-        vec![text_column("Step"), number_column("runs")],
-        trend.steps.iter().rev().map(row).collect(),
-    );
-    table.without_empty_columns().into_block()
+    let headers = vec![text_column("Step"), number_column("runs")];
+    let rows = trend.steps.iter().rev().map(row);
+    DocumentTable::new("Steps", headers, rows.collect()).without_empty_columns().into_block()
 }

@@ -41,46 +41,65 @@ pub fn add_group(groups: &mut Vec<RunGroup>, new: RunGroup) {
 /// One group for each top-level folder, named after the deepest folder that has all its runs.
 /// `runs` are IDs with the paths of their folders.
 pub fn group_by_folder<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
-    let mut by_top_folder = BTreeMap::<&str, Vec<(String, Vec<&str>)>>::new();
+    let mut by_top_folder = BTreeMap::<&str, Vec<RunInFolder>>::new();
     for (id, path) in runs {
         let path = Vec::from_iter(path.split('/').filter(|part| !["", ".", ".."].contains(part)));
-        if let Some(top) = path.first() {
-            by_top_folder.entry(top).or_default().push((id, path));
+        if let Some(&top) = path.first() {
+            by_top_folder.entry(top).or_default().push(RunInFolder { id, path });
         }
     }
-    let group = |runs: Vec<(String, Vec<&str>)>| {
-        let first = &runs[0].1;
-        let is_common =
-            |depth: &usize| runs.iter().all(|(_, path)| path.get(*depth) == first.get(*depth));
-        let depth = (0..first.len()).take_while(is_common).count();
-        RunGroup {
-            folder: Some(first[depth - 1].into()),
-            ids: runs.iter().map(|(id, _)| id.clone()).collect(),
-            subfolders: runs
-                .iter()
-                .map(|(id, path)| (id.clone(), path[depth..].join("/")))
-                .collect(),
-            headline: None,
-        }
-    };
-    by_top_folder.into_values().map(group).collect()
+    by_top_folder.values().map(|runs| folder_group(runs)).collect()
+}
+
+struct RunInFolder<'a> {
+    id: String,
+    /// The folders from the top down.
+    path: Vec<&'a str>,
+}
+
+/// There is at least one run, and all have the same top-level folder.
+fn folder_group(runs: &[RunInFolder]) -> RunGroup {
+    let first = &runs[0].path;
+    let is_common =
+        |depth: &usize| runs.iter().all(|run| run.path.get(*depth) == first.get(*depth));
+    let depth = (0..first.len()).take_while(is_common).count();
+    RunGroup {
+        folder: Some(first[depth - 1].into()),
+        ids: runs.iter().map(|run| run.id.clone()).collect(),
+        subfolders: runs.iter().map(|run| (run.id.clone(), run.path[depth..].join("/"))).collect(),
+        headline: None,
+    }
+}
+
+/// A file named like `07-name-ID.fwit.json`. Files sort in the order in which a sweep writes them.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct NumberedFile {
+    /// The time with which its ID begins.
+    started: String,
+    number: u32,
+    id: String,
+}
+
+impl NumberedFile {
+    fn parse(id: String, file_name: &str) -> Option<NumberedFile> {
+        const ID_TIME_CHARS: usize = "20261230-203648".len();
+        const MIN_DIGITS: usize = 2;
+        let (digits, _) = file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
+        let number = digits.parse::<u32>().ok().filter(|_| digits.len() >= MIN_DIGITS)?;
+        Some(NumberedFile { started: id.get(..ID_TIME_CHARS)?.to_owned(), number, id })
+    }
 }
 
 /// One group for each sweep whose files are among these. `runs` are IDs with the names of their
-/// files. A sweep numbers its files as it runs, and IDs begin with the time.
+/// files.
 pub fn group_sweep_files<'a>(runs: impl Iterator<Item = (String, &'a str)>) -> Vec<RunGroup> {
-    const ID_TIME_CHARS: usize = "20261230-203648".len();
-    let numbered = runs.filter_map(|(id, file_name)| {
-        let (number, _) = file_name.strip_suffix(&format!("-{id}.fwit.json"))?.split_once('-')?;
-        let number: u32 = number.parse().ok().filter(|_| number.len() >= 2)?;
-        Some((id.get(..ID_TIME_CHARS)?.to_owned(), number, id))
-    });
-    let mut numbered = Vec::from_iter(numbered);
-    numbered.sort();
+    let mut files =
+        Vec::from_iter(runs.filter_map(|(id, file_name)| NumberedFile::parse(id, file_name)));
+    files.sort();
     // A run's own name may begin with a number too, but hardly with the next one.
-    let sweeps = numbered.chunk_by(|earlier, later| later.1 == earlier.1 + 1);
-    let group = |files: &[(String, u32, String)]| RunGroup {
-        ids: files.iter().map(|(_, _, id)| id.clone()).collect(),
+    let sweeps = files.chunk_by(|earlier, later| later.number == earlier.number + 1);
+    let group = |files: &[NumberedFile]| RunGroup {
+        ids: files.iter().map(|file| file.id.clone()).collect(),
         ..RunGroup::default()
     };
     sweeps.filter(|files| files.len() > 1).map(group).collect()

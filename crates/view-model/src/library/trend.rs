@@ -4,6 +4,7 @@
 //! Only library cards are read, not run files, so that hundreds of runs can be shown at once. No
 //! line connects runs of different plans or tools, or a real run with a simulated one.
 
+use fwit_analysis::grouping::settings::is_generated_field;
 use fwit_analysis::judgement::series::{
     JudgedStep, MIN_SERIES_LENGTH, RunSetup, judge_steps, split_into_series,
 };
@@ -329,37 +330,37 @@ fn card_metrics(card: &LibraryCard) -> [Option<f64>; 5] {
 
 /// The differences between two runs that are not due to chance or the cluster.
 fn describe_setup_changes(before: &LibraryCard, card: &LibraryCard) -> Vec<String> {
-    let mut list = Vec::new();
-    let tool = |card: &LibraryCard| match (card.tool.as_str(), card.simulated) {
-        ("", true) => "simulated".to_string(),
-        ("", false) => "fwit".to_string(),
-        (tool, _) => tool.to_string(),
-    };
-    if tool(before) != tool(card) {
-        list.push(format!("Measured by: {} → {}", tool(before), tool(card)));
+    let mut changes = Vec::new();
+    if measured_by(before) != measured_by(card) {
+        changes.push(format!("Measured by: {} → {}", measured_by(before), measured_by(card)));
     }
     let has_plans = before.tool.is_empty() && card.tool.is_empty();
     // An imported run has no plan, but may have a number of clients.
     if !has_plans && before.clients != card.clients && before.clients.min(card.clients) > 0 {
-        list.push(format!("Clients: {} → {}", before.clients, card.clients));
+        changes.push(format!("Clients: {} → {}", before.clients, card.clients));
     }
     if has_plans && before.setting != card.setting {
-        let of_plan = diff_plan_json(&[&before.plan, &card.plan]);
-        list.extend(
-            of_plan
-                .iter()
-                .filter(|d| {
-                    d.field != "seed"
-                        && !fwit_analysis::grouping::settings::is_generated_field(&d.field)
-                })
-                .map(|d| {
-                    let values: Vec<String> =
-                        d.values.iter().map(|v| format_field_value(&d.field, v)).collect();
-                    format!("{}: {}", field_label(&d.field), values.join(" → "))
-                }),
-        );
+        for difference in diff_plan_json(&[&before.plan, &card.plan]) {
+            let field = &difference.field;
+            if field != "seed" && !is_generated_field(field) {
+                let values = difference.values.iter().map(|value| format_field_value(field, value));
+                changes.push(format!(
+                    "{}: {}",
+                    field_label(field),
+                    Vec::from_iter(values).join(" → ")
+                ));
+            }
+        }
     }
-    list
+    changes
+}
+
+fn measured_by(card: &LibraryCard) -> &str {
+    match card.tool.as_str() {
+        "" if card.simulated => "simulated",
+        "" => "fwit",
+        tool => tool,
+    }
 }
 
 #[cfg(test)]

@@ -129,64 +129,7 @@ impl Route {
     /// Parses a URL fragment, with or without the leading `#`.
     pub fn parse(hash: &str) -> Route {
         let hash = hash.strip_prefix('#').unwrap_or(hash);
-        let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
-        let mut parts = path.split('/').filter(|p| !p.is_empty()).map(percent_decode);
-        match (parts.next().as_deref(), parts.next(), parts.next()) {
-            (None, _, _) => Route::Plan(parse_prefill(query)),
-            (Some("published"), None, _) => Route::Published,
-            (Some("run"), None, _) => Route::Live,
-            (Some("watch"), None, _) => Route::Watch,
-            (Some("runs"), None, _) => Route::Library(query_values(query, "q").concat()),
-            (Some("open"), None, _) => {
-                let runs: Vec<String> =
-                    query_values(query, "run").into_iter().take(MAX_FILES_PER_LINK).collect();
-                if runs.is_empty() {
-                    Route::Unknown(hash.to_string())
-                } else {
-                    Route::Open { runs, titles: query_values(query, "title") }
-                }
-            }
-            (Some("link"), None, _) => Route::Linked(query_values(query, "run").concat()),
-            (Some("run"), Some(id), None) if is_valid_run_id(&id) => Route::Result(id),
-            (Some("experiment"), None, _) => Route::Experiment(None),
-            (Some("experiment"), Some(id), None) if is_valid_run_id(&id) => {
-                Route::Experiment(Some(id))
-            }
-            (Some("compare"), Some(list), None) => {
-                let ids: Vec<String> = list.split(',').map(ToString::to_string).collect();
-                if ids.len() >= 2 && ids.iter().all(|id| is_valid_run_id(id)) {
-                    let [names, colors, lines] =
-                        ["names", "colors", "lines"].map(|name| query_list_values(query, name));
-                    let mut runs = ComparedRuns::from_query_values(ids, &names, &colors, &lines)
-                        .with_source_query_values(&query_list_values(query, "from"));
-                    let pairs = query_list_values(query, "pairs");
-                    let pairs = pairs.as_chunks().0.iter().cloned();
-                    runs.pairs = pairs.map(|[from, to]| (from, to)).collect();
-                    let [by, across, baseline, repeats, pattern, row] =
-                        ["by", "across", "baseline", "repeats", "pattern", "row"]
-                            .map(|name| query_values(query, name).concat());
-                    runs.grouping = GroupingChoice { by, across, baseline, repeats, pattern, row };
-                    Route::Compare(runs)
-                } else {
-                    Route::Unknown(hash.to_string())
-                }
-            }
-            (Some("trend"), list, None) => {
-                let ids: Vec<String> =
-                    list.iter().flat_map(|l| l.split(',')).map(ToString::to_string).collect();
-                let by_time = query_values(query, "by").iter().any(|by| by == "time");
-                if ids.iter().all(|id| is_valid_run_id(id)) {
-                    Route::Trend(TrendQuery {
-                        ids,
-                        search: query_values(query, "q").concat(),
-                        by_time,
-                    })
-                } else {
-                    Route::Unknown(hash.to_string())
-                }
-            }
-            _ => Route::Unknown(hash.to_string()),
-        }
+        parse_known_route(hash).unwrap_or_else(|| Route::Unknown(hash.to_string()))
     }
 }
 
@@ -231,6 +174,71 @@ impl fmt::Display for Route {
 }
 
 const MAX_FILES_PER_LINK: usize = 2_000;
+
+fn parse_known_route(hash: &str) -> Option<Route> {
+    let (path, query) = hash.split_once('?').unwrap_or((hash, ""));
+    let parts = Vec::from_iter(path.split('/').filter(|part| !part.is_empty()).map(percent_decode));
+    let parts = Vec::from_iter(parts.iter().map(String::as_str));
+    Some(match parts[..] {
+        [] => Route::Plan(parse_prefill(query)),
+        ["published"] => Route::Published,
+        ["run"] => Route::Live,
+        ["run", id] if is_valid_run_id(id) => Route::Result(id.into()),
+        ["watch"] => Route::Watch,
+        ["runs"] => Route::Library(query_values(query, "q").concat()),
+        ["open"] => parse_open(query)?,
+        ["link"] => Route::Linked(query_values(query, "run").concat()),
+        ["experiment"] => Route::Experiment(None),
+        ["experiment", id] if is_valid_run_id(id) => Route::Experiment(Some(id.into())),
+        ["compare", list] => Route::Compare(parse_comparison(parse_run_ids(list)?, query)?),
+        ["trend"] => Route::Trend(parse_trend(Vec::new(), query)),
+        ["trend", list] => Route::Trend(parse_trend(parse_run_ids(list)?, query)),
+        _ => return None,
+    })
+}
+
+/// `None` without a file.
+fn parse_open(query: &str) -> Option<Route> {
+    let mut runs = query_values(query, "run");
+    runs.truncate(MAX_FILES_PER_LINK);
+    (!runs.is_empty()).then(|| Route::Open { runs, titles: query_values(query, "title") })
+}
+
+/// `None` if one is invalid.
+fn parse_run_ids(list: &str) -> Option<Vec<String>> {
+    list.split(',').map(|id| is_valid_run_id(id).then(|| id.to_string())).collect()
+}
+
+/// `None` for a single run.
+fn parse_comparison(ids: Vec<String>, query: &str) -> Option<ComparedRuns> {
+    if ids.len() < 2 {
+        return None;
+    }
+    let list = |name: &str| query_list_values(query, name);
+    let mut runs =
+        ComparedRuns::from_query_values(ids, &list("names"), &list("colors"), &list("lines"))
+            .with_source_query_values(&list("from"));
+
+    let paired_names = list("pairs");
+    let (pairs, _unpaired) = paired_names.as_chunks::<2>();
+    runs.pairs = pairs.iter().cloned().map(|[from, to]| (from, to)).collect();
+
+    let value = |name: &str| query_values(query, name).concat();
+    runs.grouping = GroupingChoice {
+        by: value("by"),
+        across: value("across"),
+        baseline: value("baseline"),
+        repeats: value("repeats"),
+        pattern: value("pattern"),
+        row: value("row"),
+    };
+    Some(runs)
+}
+
+fn parse_trend(ids: Vec<String>, query: &str) -> TrendQuery {
+    let by_time = query_values(query, "by").iter().any(|by| by == "time");
+    TrendQuery { ids, search: query_values(query, "q").concat(), by_time }
+}
 
 /// Whether a text can be a run's ID: letters, digits, `-`, `_` and `.`, at most 100 characters.
 pub fn is_valid_run_id(text: &str) -> bool {

@@ -23,8 +23,15 @@ pub fn with_default_browser_load(mut plan: Plan) -> Plan {
     plan
 }
 
-/// How the browser limited a run, if it did. A capacity search names its own bottleneck.
-pub(super) fn find_browser_limit(run: &RunView) -> Option<&'static str> {
+/// How the browser limited a run.
+#[derive(Clone, Copy)]
+pub(super) enum BrowserLimit {
+    Overloaded,
+    Connections,
+}
+
+/// A capacity search names its own bottleneck, and so has none here.
+pub(super) fn find_browser_limit(run: &RunView) -> Option<BrowserLimit> {
     let health = &run.file.health;
     if !run.is_browser_run()
         || run.file.capacity.is_some()
@@ -32,24 +39,27 @@ pub(super) fn find_browser_limit(run: &RunView) -> Option<&'static str> {
     {
         None
     } else if run.total.rate_per_s > EASY_RATE_PER_S && health.was_busy() {
-        Some("it could not keep up with the load")
+        Some(BrowserLimit::Overloaded)
     } else {
-        health.warning(WarningKind::ConnectionLimit).map(|_| "clients waited for its connections")
+        health.warning(WarningKind::ConnectionLimit).map(|_| BrowserLimit::Connections)
     }
 }
 
 /// `None` unless the browser limited one of these runs.
 pub fn describe_browser_limit(runs: &[&RunView]) -> Option<String> {
-    let causes = Vec::from_iter(runs.iter().filter_map(|run| find_browser_limit(run)));
-    let which = match (causes.len(), runs.len()) {
+    let limits = Vec::from_iter(runs.iter().filter_map(|run| find_browser_limit(run)));
+    let cause = match limits.first()? {
+        BrowserLimit::Overloaded => "it could not keep up with the load",
+        BrowserLimit::Connections => "clients waited for its connections",
+    };
+    let which = match (limits.len(), runs.len()) {
         (_, 1) => "this run".into(),
         (2, 2) => "both runs".into(),
         (limited, all) => format!("{limited} of {all} runs"),
     };
     Some(format!(
-        "The browser limited {which}: {}. The figures may describe it rather than the cluster. \
-         “fwit serve --native” sends far more.",
-        causes.first()?
+        "The browser limited {which}: {cause}. The figures may describe it rather than the \
+         cluster. “fwit serve --native” sends far more."
     ))
 }
 

@@ -9,45 +9,59 @@ use fwit_chart::spans::{SpanChartBar, TimelineChart};
 use fwit_run_file::leadership::LeaderElection;
 use fwit_run_file::verification::{HistoryOperation, NonLinearizableHistory};
 
+use super::event_descriptions::describe_election_outcome;
 use crate::charts::{OptionalChart, some_chart};
+
+/// Leaders are polled once a second, so an election is seen up to this much later.
+const LEADER_POLL_INTERVAL_S: f64 = 1.0;
+/// A history names its two values in the order of their writes.
+const FIRST_VALUE: &str = "A";
+const SECOND_VALUE: &str = "B";
+
+/// The operations that show a value returning after another one replaced it.
+struct Rollback<'a> {
+    first: &'a HistoryOperation,
+    /// Has the other value.
+    between: &'a HistoryOperation,
+    /// Has the value of `first` again.
+    last: &'a HistoryOperation,
+    /// A write of the other value that got no response.
+    pending_write: Option<&'a HistoryOperation>,
+}
+
+fn find_rollback(operations: &[HistoryOperation]) -> Option<Rollback<'_>> {
+    let last = operations.iter().max_by_key(|op| op.began_us)?;
+    let completed = || operations.iter().filter(|op| op.ended_us.is_some());
+    let first = completed().filter(|op| op.value == last.value).min_by_key(|op| op.ended_us)?;
+    let between = completed().filter(|op| op.value != last.value).min_by_key(|op| op.ended_us)?;
+    let pending_write = operations
+        .iter()
+        .find(|op| op.writes && op.ended_us.is_none() && op.value == between.value);
+    Some(Rollback { first, between, last, pending_write })
+}
 
 /// Explains what happened, without terms such as linearizability.
 pub fn describe_contradiction(contradiction: &NonLinearizableHistory) -> String {
-    // The last operation has the value that reappeared. That value must also have been there before
-    // the other one.
-    let Some(last) = contradiction.operations.iter().max_by_key(|op| op.began_us) else {
-        return String::new();
+    let Some(rollback) = find_rollback(&contradiction.operations) else { return String::new() };
+    let pending = match rollback.pending_write {
+        Some(op) => format!(" Client {} had sent {} and got no response.", op.client, op.value),
+        None => String::new(),
     };
-    let first_completed = |returns: bool| {
-        let matching =
-            contradiction.operations.iter().filter(|op| (op.value == last.value) == returns);
-        matching.filter_map(|op| Some((op.ended_us?, op))).min_by_key(|(ended, _)| *ended)
-    };
-    let (Some((_, first)), Some((_, between))) = (first_completed(true), first_completed(false))
-    else {
-        return String::new();
-    };
-    let pending_write = contradiction
-        .operations
-        .iter()
-        .find(|op| op.writes && op.ended_us.is_none() && op.value == between.value);
-    let sent = pending_write
-        .map(|op| format!(" Client {} had sent {} and got no response.", op.client, op.value));
     format!(
-        "{} and then {}, but later {} again.{} No order of these operations explains that.",
-        describe_operation(first, true),
-        describe_operation(between, false),
-        describe_operation(last, false),
-        sent.unwrap_or_default()
+        "Client {} and then client {}, but later client {} again.{pending} No order of these \
+         operations explains that.",
+        describe_operation(rollback.first),
+        describe_operation(rollback.between),
+        describe_operation(rollback.last)
     )
 }
 
-fn describe_operation(op: &HistoryOperation, starts_sentence: bool) -> String {
-    let who = if starts_sentence { "Client" } else { "client" };
+/// Begins with the number of the client.
+fn describe_operation(op: &HistoryOperation) -> String {
     let verb = if op.writes { "wrote" } else { "read" };
     // The value existed by the time of the response. Without a response, use the start time.
     let time = format_run_time(op.ended_us.unwrap_or(op.began_us) as f64 / 1e6);
-    format!("{who} {} {verb} {} at {time}", op.client, op.value)
+    format!("{} {verb} {} at {time}", op.client, op.value)
 }
 
 /// One row per client and one bar per operation, from request to response. Elections between
@@ -60,54 +74,70 @@ pub fn operation_timeline_chart(
         return Ok(None);
     }
     let mut clients: Vec<u32> = Vec::new();
+    let mut bars = Vec::new();
     for op in &contradiction.operations {
-        if !clients.contains(&op.client) {
+        let row = clients.iter().position(|client| *client == op.client).unwrap_or(clients.len());
+        if row == clients.len() {
             clients.push(op.client);
         }
+        bars.push(operation_bar(op, row));
     }
-    let color = |value: &str| ColorName::for_series(usize::from(value != "A"));
-    let span = |op: &HistoryOperation| SpanChartBar {
-        row: clients.iter().position(|client| *client == op.client).unwrap_or_default(),
-        from: op.began_us as f64 / 1e6,
-        to: op.ended_us.map(|us| us as f64 / 1e6),
-        text: format!(
-            "{} {} ({}{})",
-            if op.writes { "writes" } else { "reads" },
-            op.value,
-            op.node,
-            if op.ended_us.is_none() { ", no response" } else { "" }
-        ),
-        color: color(&op.value),
-    };
-    let mut rows: Vec<String> = clients.iter().map(|client| format!("client {client}")).collect();
-    let mut spans: Vec<SpanChartBar> = contradiction.operations.iter().map(span).collect();
-    let first = spans.iter().map(|span| span.from).fold(f64::INFINITY, f64::min);
-    let last = spans.iter().map(|span| span.to.unwrap_or(span.from)).fold(0.0, f64::max);
-    // Leaders are polled once a second, so an election is seen up to a second late.
-    let between =
-        elections.iter().filter(|e| e.at_s <= last + 1.0 && e.at_s + e.no_leader_s >= first);
-    spans.extend(between.map(|election| SpanChartBar {
-        row: clients.len(),
-        from: election.at_s,
-        to: Some(election.at_s + election.no_leader_s),
-        text: super::event_descriptions::describe_election_outcome(election),
-        color: ColorName::Muted,
-    }));
-    rows.extend((spans.len() > contradiction.operations.len()).then(|| "election".to_string()));
-    let legend = ["A", "B"].map(|value| {
-        let order = if value == "A" { "written first" } else { "written after it" };
-        (format!("{value}: {order}"), color(value))
-    });
+    let mut rows = Vec::from_iter(clients.iter().map(|client| format!("client {client}")));
+
+    let election_bars = election_bars(elections, &bars, rows.len());
+    if !election_bars.is_empty() {
+        rows.push("election".to_string());
+        bars.extend(election_bars);
+    }
+
+    let legend = vec![
+        (format!("{FIRST_VALUE}: written first"), value_color(FIRST_VALUE)),
+        (format!("{SECOND_VALUE}: written after it"), value_color(SECOND_VALUE)),
+    ];
     let axis = ChartAxis::linear("time", AxisQuantity::Elapsed);
     let title = format!("Operations on the key {}", contradiction.key);
-    TimelineChart::new(
-        (&title, &describe_contradiction(contradiction)),
-        axis,
-        rows,
-        spans,
-        legend.into(),
-    )
-    .map(some_chart)
+    let summary = describe_contradiction(contradiction);
+    TimelineChart::new((&title, &summary), axis, rows, bars, legend).map(some_chart)
+}
+
+fn value_color(value: &str) -> ColorName {
+    if value == FIRST_VALUE { ColorName::for_series(0) } else { ColorName::for_series(1) }
+}
+
+fn operation_bar(op: &HistoryOperation, row: usize) -> SpanChartBar {
+    let verb = if op.writes { "writes" } else { "reads" };
+    let remark = if op.ended_us.is_none() { ", no response" } else { "" };
+    SpanChartBar {
+        row,
+        from: op.began_us as f64 / 1e6,
+        to: op.ended_us.map(|us| us as f64 / 1e6),
+        text: format!("{verb} {} ({}{remark})", op.value, op.node),
+        color: value_color(&op.value),
+    }
+}
+
+/// The elections that overlap the time of the operations.
+fn election_bars(
+    elections: &[LeaderElection],
+    operations: &[SpanChartBar],
+    row: usize,
+) -> Vec<SpanChartBar> {
+    let first_s = operations.iter().map(|bar| bar.from).fold(f64::INFINITY, f64::min);
+    let last_s = operations.iter().map(|bar| bar.to.unwrap_or(bar.from)).fold(0.0, f64::max);
+    let mut bars = Vec::new();
+    for election in elections {
+        let end_s = election.at_s + election.no_leader_s;
+        if election.at_s <= last_s + LEADER_POLL_INTERVAL_S && end_s >= first_s {
+            bars.push(SpanChartBar {
+                row,
+                from: election.at_s,
+                to: Some(end_s),
+                text: describe_election_outcome(election),
+                color: ColorName::Muted,
+            });
+        }
+    }
+    bars
 }
 
 #[cfg(test)]

@@ -4,11 +4,17 @@
 use fwit_analysis::run::fault_phases::MAX_FAULT_EFFECT_DELAY_S;
 use fwit_analysis::run::view::{
     EventImpact, LeaderElection, LeadershipHistory, RunView, ThroughputRecovery, TimeRangeStats,
-    TimelineEventKind,
+    TimelineEventKind, WriteGap,
 };
-use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_quantities::units::{Micros, capitalize, format_three_significant_digits};
 
 use crate::number_format::{format_integer, format_percent, format_stopwatch_time};
+
+/// Further elections and gaps are only counted.
+const MAX_LISTED_ELECTIONS: usize = 20;
+const MAX_LISTED_GAPS: usize = 10;
+/// A shorter event gets one time instead of two, because times are in whole seconds.
+const MIN_EVENT_SPAN_S: f64 = 0.5;
 
 /// The faults in the measured window. If the run injected none, elections count as faults.
 fn list_faults(run: &RunView) -> Vec<&EventImpact> {
@@ -61,7 +67,7 @@ pub(crate) fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
     let fault = &worst.description;
     let time = format_elapsed(worst.at_s);
     let mut sentences = vec![format!("After “{fault}” at {time}, {}.", effects.next()?)];
-    sentences.extend(effects.map(|effect| fwit_quantities::units::capitalize(&effect) + "."));
+    sentences.extend(effects.map(|effect| capitalize(&effect) + "."));
     sentences.extend(
         (faults.len() > 1).then(|| format!("This was the worst of {} faults.", faults.len())),
     );
@@ -70,41 +76,47 @@ pub(crate) fn describe_worst_fault(run: &RunView) -> Option<Vec<String>> {
 
 /// The leaders, and the effects of elections; one sentence each.
 pub fn describe_leadership(leadership: &LeadershipHistory) -> Vec<String> {
-    let mut sentences = Vec::new();
-    sentences.extend(describe_first_leader(leadership));
+    let mut sentences = Vec::from_iter(describe_first_leader(leadership));
+
     let elections = leadership.elections();
-    sentences.extend(elections.iter().take(20).map(describe_election));
-    if elections.len() > 20 {
-        sentences.push(format!("{} more changes of the leader.", elections.len() - 20));
+    sentences.extend(elections.iter().take(MAX_LISTED_ELECTIONS).map(describe_election));
+    if elections.len() > MAX_LISTED_ELECTIONS {
+        let more = elections.len() - MAX_LISTED_ELECTIONS;
+        sentences.push(format!("{more} more changes of the leader."));
     }
-    let is_outside_election = |gap: &&fwit_analysis::run::view::WriteGap| {
-        let of_election = |e: &LeaderElection| e.no_writes_s == Some(gap.until_s - gap.from_s);
-        !elections.iter().any(of_election)
-    };
-    let gaps: Vec<_> = leadership.gaps.iter().filter(is_outside_election).collect();
-    sentences.extend(gaps.iter().take(10).map(|gap| {
-        format!(
-            "No write was acknowledged for {} from {} on.",
-            format_duration(gap.until_s - gap.from_s),
-            format_elapsed(gap.from_s)
-        )
-    }));
-    if gaps.len() > 10 {
-        sentences.push(format!("{} more such gaps.", gaps.len() - 10));
+
+    let gaps =
+        Vec::from_iter(leadership.gaps.iter().filter(|gap| !is_of_election(gap, &elections)));
+    sentences.extend(gaps.iter().take(MAX_LISTED_GAPS).map(|gap| describe_write_gap(gap)));
+    if gaps.len() > MAX_LISTED_GAPS {
+        sentences.push(format!("{} more such gaps.", gaps.len() - MAX_LISTED_GAPS));
     }
-    if leadership.writes > 0 {
-        let share = leadership.to_leader as f64 / leadership.writes as f64;
-        let unknown = match leadership.unknown {
-            0 => String::new(),
-            n => format!("; {} more were issued while no leader was known", format_integer(n)),
-        };
-        sentences.push(format!(
-            "{} of {} writes were issued to the leader itself{unknown}.",
-            format_percent(share),
-            format_integer(leadership.writes)
-        ));
-    }
+
+    sentences.extend(describe_writes_to_leader(leadership));
     sentences
+}
+
+/// An election records the length of its gap, and its sentence reports that.
+fn is_of_election(gap: &WriteGap, elections: &[LeaderElection]) -> bool {
+    elections.iter().any(|election| election.no_writes_s == Some(gap.until_s - gap.from_s))
+}
+
+fn describe_write_gap(gap: &WriteGap) -> String {
+    let length = format_duration(gap.until_s - gap.from_s);
+    format!("No write was acknowledged for {length} from {} on.", format_elapsed(gap.from_s))
+}
+
+fn describe_writes_to_leader(leadership: &LeadershipHistory) -> Option<String> {
+    if leadership.writes == 0 {
+        return None;
+    }
+    let share = format_percent(leadership.to_leader as f64 / leadership.writes as f64);
+    let writes = format_integer(leadership.writes);
+    let unknown = match leadership.unknown {
+        0 => String::new(),
+        count => format!("; {} more were issued while no leader was known", format_integer(count)),
+    };
+    Some(format!("{share} of {writes} writes were issued to the leader itself{unknown}."))
 }
 
 fn describe_first_leader(leadership: &LeadershipHistory) -> Option<String> {
@@ -154,7 +166,7 @@ fn format_approximate_duration(s: f64) -> String {
 
 /// The time of an episode: `0:08 to 0:11`.
 pub fn format_event_time_range(e: &EventImpact) -> String {
-    if e.until_s - e.at_s < 0.5 {
+    if e.until_s - e.at_s < MIN_EVENT_SPAN_S {
         format_elapsed(e.at_s)
     } else {
         format!("{} to {}", format_elapsed(e.at_s), format_elapsed(e.until_s))
@@ -191,7 +203,7 @@ pub fn recovery_label(e: &EventImpact) -> String {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::run::view::{LeaderSpan, WriteGap};
+    use fwit_analysis::run::view::LeaderSpan;
 
     use super::*;
 

@@ -30,67 +30,114 @@ pub fn event_delivery_summary(run: &RunView) -> Option<(ColorTone, String)> {
     Some((tone, line))
 }
 
+/// What a run shows about the loss of events.
+enum EventLoss {
+    NothingAcknowledged,
+    NothingReceived,
+    /// None was lost, but this many subscribers received nothing.
+    PartlyChecked {
+        silent_subscribers: usize,
+    },
+    NothingLost,
+    /// `missed` deliveries were due while their stream was broken.
+    Lost {
+        missed: u64,
+    },
+}
+
+impl EventLoss {
+    fn find(events: &SubscriberResults) -> EventLoss {
+        let silent_subscribers = events.list.iter().filter(|s| s.received == 0).count();
+        if events.published == 0 {
+            EventLoss::NothingAcknowledged
+        } else if events.total_lost() > 0 {
+            EventLoss::Lost { missed: events.list.iter().map(|s| s.missed).sum() }
+        } else if silent_subscribers == events.list.len() {
+            EventLoss::NothingReceived
+        } else if silent_subscribers > 0 {
+            EventLoss::PartlyChecked { silent_subscribers }
+        } else {
+            EventLoss::NothingLost
+        }
+    }
+}
+
 /// Received and lost events, and their latency; one sentence each.
-pub fn describe_event_delivery(v: &SubscriberResults) -> Vec<String> {
-    let received = v.total_delivered();
-    let lost = v.total_lost();
-    let missed: u64 = v.list.iter().map(|s| s.missed).sum();
-    let disconnected = v.list.iter().filter(|s| s.disconnects > 0).count();
-    let without_events = v.list.iter().filter(|s| s.received == 0).count();
-    let mut sentences = Vec::new();
-    let listeners = if v.list.len() == 1 {
-        "the subscriber".to_string()
-    } else {
-        format!("each of the {} subscribers", v.list.len())
-    };
-    sentences.push(match (v.published, received, lost) {
-        (0, ..) => "No event was acknowledged, so loss can't be checked.".to_string(),
-        (_, _, 0) if without_events == v.list.len() => "No event was published while a subscriber listened, \
-                                              so loss can't be checked."
-            .to_string(),
-        (n, _, 0) if without_events > 0 => format!(
-            "Of {} acknowledged events none was lost where one listened; {without_events} of {} subscribers \
-             received nothing, so their loss can't be checked.",
-            format_integer(n),
-            v.list.len()
-        ),
-        (n, _, 0) => format!(
-            "No event was lost: of {} acknowledged events, all that were published while \
-             {listeners} listened were delivered ({} deliveries).",
-            format_integer(n),
-            format_integer(received)
-        ),
-        (n, ..) => format!(
-            "Of {} acknowledged events, {} deliveries came and {} did not{}.",
-            format_integer(n),
-            format_integer(received),
-            format_integer(lost),
-            match missed {
-                0 => String::new(),
-                m => format!(", {} of them published while the stream was broken", format_integer(m)),
-            }
-        ),
-    });
-    if disconnected > 0 {
-        let disconnects: u32 = v.list.iter().map(|s| s.disconnects).sum();
-        let down: f64 = v.list.iter().map(|s| s.down_s).sum();
-        let catch_up_note =
-            if lost == 0 { "; what was published meanwhile came afterwards" } else { "" };
-        sentences.push(format!(
-            "Streams broke {} and were down for {down:.1} s together{catch_up_note}.",
-            if disconnects == 1 { "once".to_string() } else { format!("{disconnects} times") }
-        ));
-    }
-    if v.delivery.count > 0 {
-        let percentiles = [Percentile::P50, Percentile::P90, Percentile::P99]
-            .map(|p| percentile_cell(&v.delivery, p).text);
-        sentences.push(format!(
-            "Publish to receipt: p50 {} ms, p90 {} ms, p99 {} ms. Both ends are this page’s clock: \
-             there is no offset between clocks in it.",
-            percentiles[0], percentiles[1], percentiles[2]
-        ));
-    }
+pub fn describe_event_delivery(events: &SubscriberResults) -> Vec<String> {
+    let mut sentences = vec![describe_loss(events)];
+    sentences.extend(describe_disconnects(events));
+    sentences.extend(describe_delivery_latency(events));
     sentences
+}
+
+fn describe_loss(events: &SubscriberResults) -> String {
+    let published = format_integer(events.published);
+    let delivered = format_integer(events.total_delivered());
+    let subscribers = events.list.len();
+    match EventLoss::find(events) {
+        EventLoss::NothingAcknowledged => {
+            "No event was acknowledged, so loss can't be checked.".into()
+        }
+        EventLoss::NothingReceived => {
+            "No event was published while a subscriber listened, so loss can't be checked.".into()
+        }
+        EventLoss::PartlyChecked { silent_subscribers } => format!(
+            "Of {published} acknowledged events none was lost where one listened; \
+             {silent_subscribers} of {subscribers} subscribers received nothing, so their loss \
+             can't be checked."
+        ),
+        EventLoss::NothingLost => {
+            let listeners = match subscribers {
+                1 => "the subscriber".to_string(),
+                _ => format!("each of the {subscribers} subscribers"),
+            };
+            format!(
+                "No event was lost: of {published} acknowledged events, all that were published \
+                 while {listeners} listened were delivered ({delivered} deliveries)."
+            )
+        }
+        EventLoss::Lost { missed } => {
+            let lost = format_integer(events.total_lost());
+            let cause = match missed {
+                0 => String::new(),
+                _ => format!(
+                    ", {} of them published while the stream was broken",
+                    format_integer(missed)
+                ),
+            };
+            format!(
+                "Of {published} acknowledged events, {delivered} deliveries came and {lost} did \
+                 not{cause}."
+            )
+        }
+    }
+}
+
+fn describe_disconnects(events: &SubscriberResults) -> Option<String> {
+    let times = match events.list.iter().map(|s| s.disconnects).sum::<u32>() {
+        0 => return None,
+        1 => "once".to_string(),
+        count => format!("{count} times"),
+    };
+    let down_s: f64 = events.list.iter().map(|s| s.down_s).sum();
+    let catch_up = if events.total_lost() == 0 {
+        "; what was published meanwhile came afterwards"
+    } else {
+        ""
+    };
+    Some(format!("Streams broke {times} and were down for {down_s:.1} s together{catch_up}."))
+}
+
+fn describe_delivery_latency(events: &SubscriberResults) -> Option<String> {
+    if events.delivery.count == 0 {
+        return None;
+    }
+    let [p50, p90, p99] = [Percentile::P50, Percentile::P90, Percentile::P99]
+        .map(|percentile| percentile_cell(&events.delivery, percentile).text);
+    Some(format!(
+        "Publish to receipt: p50 {p50} ms, p90 {p90} ms, p99 {p99} ms. Both ends are this page’s \
+         clock: there is no offset between clocks in it."
+    ))
 }
 
 #[cfg(test)]

@@ -102,7 +102,10 @@ fn verdict_on_speed(run: &RunView) -> RunVerdict {
         let sentences = [speed, format!("{groups} (means).")].into_iter().chain(cause);
         return RunVerdict { states_only_medians, ..RunVerdict::from_sentences(sentences) };
     }
-    let has_nearer_nodes = matches!(&explanation, Some(LatencyExplanation::DistantLeader(leader)) if !leader.nearer_nodes.is_empty());
+    let has_nearer_nodes = match &explanation {
+        Some(LatencyExplanation::DistantLeader(leader)) => !leader.nearer_nodes.is_empty(),
+        _ => false,
+    };
     RunVerdict {
         has_distant_leader: has_nearer_nodes && run.is_sticky(),
         states_only_medians,
@@ -159,6 +162,15 @@ pub(crate) fn describe_faults(run: &RunView) -> Option<Vec<String>> {
         sentences.insert(sentences.len().min(1), overlap);
     }
     (!sentences.is_empty()).then_some(sentences)
+}
+
+/// The run's main warnings, without the outages that the verdict on a fault already reports.
+pub(crate) fn problems_beside_verdict(run: &RunView) -> Vec<String> {
+    let mut problems = run.headlines.clone();
+    if describe_faults(run).is_some() {
+        problems.retain(|line| run.outages.iter().all(|outage| outage.to_warning() != *line));
+    }
+    problems
 }
 
 fn describe_failing_nodes(failing: FailingNodes) -> String {

@@ -1,7 +1,9 @@
 //! Describes the results of a run's correctness checks: keys and counters that were read back, and
 //! reads checked under load.
 
-use fwit_analysis::run::view::{UncheckedCount, VerificationResult, ViolationKind};
+use fwit_analysis::run::view::{
+    CounterVerification, ReadVerification, UncheckedCount, VerificationResult, ViolationKind,
+};
 use fwit_quantities::units::Micros;
 use fwit_run_file::verification::LinearizabilityResult;
 
@@ -18,192 +20,216 @@ pub enum VerificationSeverity {
 }
 
 /// The results, one sentence each.
-pub fn describe_verification(v: &VerificationResult) -> Vec<(VerificationSeverity, String)> {
-    let mut sentences: Vec<_> = v.linearizable.iter().map(describe_linearizability).collect();
-    sentences.push(describe_key_read_back(v));
-    sentences.extend(describe_counters(v));
-    sentences.extend(describe_checked_reads(v));
+pub fn describe_verification(results: &VerificationResult) -> Vec<(VerificationSeverity, String)> {
+    let mut sentences = Vec::new();
+    if let Some(histories) = &results.linearizable {
+        sentences.push((linearizability_severity(histories), describe_linearizability(histories)));
+    }
+    sentences.push((read_back_severity(results), describe_key_read_back(results)));
+
+    let counters = &results.counters;
+    if checked_counter_count(counters) + unchecked_counter_count(counters) > 0 {
+        sentences.push((counters_severity(counters), describe_counters(counters)));
+    }
+    let reads = ReadTotals::new(results);
+    if reads.checked + reads.unchecked > 0 {
+        sentences.push((reads.severity(), describe_checked_reads(&reads)));
+    }
     sentences
 }
 
-fn describe_linearizability(l: &LinearizabilityResult) -> (VerificationSeverity, String) {
-    if let Some(reason) = &l.not_checked {
-        return (
-            VerificationSeverity::Warning,
-            format!("Whether keys are linearizable was not checked: {reason}."),
-        );
+impl VerificationSeverity {
+    /// `violations` break a guarantee. `doubts` are suspicious or were not checked.
+    fn from_counts(violations: u64, doubts: u64) -> VerificationSeverity {
+        match (violations, doubts) {
+            (0, 0) => VerificationSeverity::Good,
+            (0, _) => VerificationSeverity::Warning,
+            _ => VerificationSeverity::Bad,
+        }
+    }
+}
+
+fn linearizability_severity(histories: &LinearizabilityResult) -> VerificationSeverity {
+    match histories.not_checked {
+        Some(_) => VerificationSeverity::Warning,
+        None if histories.broken > 0 => VerificationSeverity::Bad,
+        None => VerificationSeverity::Good,
+    }
+}
+
+fn describe_linearizability(histories: &LinearizabilityResult) -> String {
+    if let Some(reason) = &histories.not_checked {
+        return format!("Whether keys are linearizable was not checked: {reason}.");
     }
     let checked = format!(
         "{} on {}",
-        format_count_with_noun(l.operations, "operation"),
-        format_count_with_noun(l.keys, "key")
+        format_count_with_noun(histories.operations, "operation"),
+        format_count_with_noun(histories.keys, "key")
     );
-    match l.broken {
-        0 => (VerificationSeverity::Good, format!("Linearizable as far as checked: {checked}.")),
-        1 => (
-            VerificationSeverity::Bad,
-            format!("Not linearizable: 1 key has an inconsistent history ({checked})."),
-        ),
-        n => {
-            let n = format_integer(n);
-            (
-                VerificationSeverity::Bad,
-                format!("Not linearizable: {n} keys have inconsistent histories ({checked})."),
-            )
+    match histories.broken {
+        0 => format!("Linearizable as far as checked: {checked}."),
+        1 => format!("Not linearizable: 1 key has an inconsistent history ({checked})."),
+        count => {
+            let count = format_integer(count);
+            format!("Not linearizable: {count} keys have inconsistent histories ({checked}).")
         }
     }
 }
 
-fn describe_key_read_back(v: &VerificationResult) -> (VerificationSeverity, String) {
-    let checked = v.read_back_key_count();
-    let mut message = match checked {
+fn read_back_severity(keys: &VerificationResult) -> VerificationSeverity {
+    let violations = keys.missing + keys.outdated + keys.refused + keys.differs;
+    let doubts = keys.foreign + keys.unchecked + keys.not_compared;
+    VerificationSeverity::from_counts(violations, doubts)
+}
+
+fn describe_key_read_back(keys: &VerificationResult) -> String {
+    let mut message = match keys.read_back_key_count() {
         0 => "No key was read back.".to_string(),
-        1 => "1 key that this run wrote was read back after the load".to_string(),
-        n => {
-            format!("{} keys that this run wrote were read back after the load", format_integer(n))
-        }
-    };
-    if checked > 0 {
-        let wrong = [
-            (v.missing, "missing although the write was acknowledged"),
-            (v.outdated, "with an older value than the one acknowledged last"),
-            (v.foreign, "with a value that this run did not write"),
-            (v.refused, "with a value whose write was refused"),
-            (v.differs, "with different values on the nodes"),
-        ];
-        let wrong: Vec<String> = wrong
-            .iter()
-            .filter(|(n, _)| *n > 0)
-            .map(|(n, problem)| format!("{} {problem}", format_integer(*n)))
-            .collect();
-        if wrong.is_empty() && v.not_compared > 0 {
-            message.push_str(&format!(": {}.", v.existence_only_check_message()));
-        } else if wrong.is_empty() {
-            message.push_str(if checked == 1 {
-                ": it matches the acknowledged writes."
-            } else {
-                ": all match the acknowledged writes."
-            });
-        } else {
-            message.push_str(&format!(
-                ": {} right, {}.",
-                format_integer(v.present),
-                wrong.join(", ")
-            ));
-        }
-    }
-    if v.late > 0 {
-        let late = format!(
-            " {} correct only when read again a moment later.",
-            match v.late {
-                1 => "1 was".to_string(),
-                n => format!("{} were", format_integer(n)),
-            }
-        );
-        message.push_str(&late);
-    }
-    message.push_str(&describe_unchecked(&v.reasons, v.unchecked));
-    let lost = v.missing + v.outdated + v.refused + v.differs;
-    let severity = match (lost, v.foreign + v.unchecked + v.not_compared) {
-        (0, 0) => VerificationSeverity::Good,
-        (0, _) => VerificationSeverity::Warning,
-        _ => VerificationSeverity::Bad,
-    };
-    (severity, message)
-}
-
-fn describe_counters(v: &VerificationResult) -> Option<(VerificationSeverity, String)> {
-    let c = &v.counters;
-    let checked = c.right + c.low + c.high;
-    let unchecked: u64 = c.unchecked.iter().map(|u| u.count).sum();
-    if checked + unchecked == 0 {
-        return None;
-    }
-    let mut message = match (checked, c.low + c.high) {
-        (0, _) => "No counter was checked.".to_string(),
-        (n, 0) => {
-            format!("{} rose by what was acknowledged.", format_count_with_noun(n, "counter"))
-        }
-        (n, _) => {
-            let low = format!(
-                "{} too low ({} missing)",
-                format_integer(c.low),
-                format_count_with_noun(c.lost, "increment")
-            );
-            let extra = format_count_with_noun(c.extra, "increment");
-            let high = format!("{} too high ({extra} more than were sent)", format_integer(c.high));
-            let wrong: Vec<String> = [(c.low, low), (c.high, high)]
-                .into_iter()
-                .filter(|w| w.0 > 0)
-                .map(|w| w.1)
-                .collect();
-            format!("Of {}, {}.", format_count_with_noun(n, "counter"), wrong.join(" and "))
-        }
-    };
-    message.push_str(&describe_unchecked(&c.unchecked, unchecked));
-    let severity = match (c.low + c.high, unchecked) {
-        (0, 0) => VerificationSeverity::Good,
-        (0, _) => VerificationSeverity::Warning,
-        _ => VerificationSeverity::Bad,
-    };
-    Some((severity, message))
-}
-
-fn describe_checked_reads(v: &VerificationResult) -> Option<(VerificationSeverity, String)> {
-    let sum = |count_of: fn(&fwit_analysis::run::view::ReadVerification) -> u64| {
-        v.reads.iter().map(count_of).sum::<u64>()
-    };
-    let checked = sum(|r| r.checked);
-    let stale = v.stale_read_count();
-    let foreign = sum(|r| r.foreign);
-    if checked + sum(|r| r.unchecked) == 0 {
-        return None;
-    }
-    let max_staleness_us = v.reads.iter().map(|r| r.stale_max_us).max().unwrap_or_default();
-    let mut message = match stale {
-        0 => format!(
-            "Of {} checked under load, none was stale.",
-            format_count_with_noun(checked, "read")
+        1 => format!(
+            "1 key that this run wrote was read back after the load: {}.",
+            describe_found_values(keys)
         ),
-        _ => format!(
-            "Of {} checked under load, {} stale: what they found had been replaced before they \
-             began, by up to {}.",
-            format_count_with_noun(checked, "read"),
-            if stale == 1 {
-                "1 was".to_string()
-            } else {
-                format!("{} were", format_integer(stale))
-            },
-            Micros(max_staleness_us)
+        count => format!(
+            "{} keys that this run wrote were read back after the load: {}.",
+            format_integer(count),
+            describe_found_values(keys)
         ),
     };
-    if foreign > 0 {
-        let found = format!(
-            " {} found a value that this run did not write, on a key that it had written: another \
-             writer, or the value is not where the protocol says.",
-            format_count_with_noun(foreign, "read")
-        );
-        message.push_str(&found);
+    if keys.late > 0 {
+        let late = format_count_with_was(keys.late);
+        message += &format!(" {late} correct only when read again a moment later.");
     }
-    let refused = sum(|r| r.refused);
-    if refused > 0 {
-        let found = format_count_with_noun(refused, "read");
-        message.push_str(&format!(" {found} found a value whose write was refused."));
+    message + &describe_unchecked(&keys.reasons, keys.unchecked)
+}
+
+/// What the keys that were read back contained, as a clause.
+fn describe_found_values(keys: &VerificationResult) -> String {
+    let problems = [
+        (keys.missing, "missing although the write was acknowledged"),
+        (keys.outdated, "with an older value than the one acknowledged last"),
+        (keys.foreign, "with a value that this run did not write"),
+        (keys.refused, "with a value whose write was refused"),
+        (keys.differs, "with different values on the nodes"),
+    ];
+    let mut wrong = Vec::new();
+    for (count, problem) in problems {
+        if count > 0 {
+            wrong.push(format!("{} {problem}", format_integer(count)));
+        }
     }
-    let unchecked = sum(|r| r.unchecked);
-    if unchecked > 0 {
-        let found = format!(
-            " {} found a value too old to be remembered.",
-            format_count_with_noun(unchecked, "read")
-        );
-        message.push_str(&found);
+
+    if !wrong.is_empty() {
+        format!("{} right, {}", format_integer(keys.present), wrong.join(", "))
+    } else if keys.not_compared > 0 {
+        keys.existence_only_check_message()
+    } else if keys.read_back_key_count() == 1 {
+        "it matches the acknowledged writes".into()
+    } else {
+        "all match the acknowledged writes".into()
     }
-    let severity = match (refused, stale + foreign + unchecked) {
-        (0, 0) => VerificationSeverity::Good,
-        (0, _) => VerificationSeverity::Warning,
-        _ => VerificationSeverity::Bad,
+}
+
+fn checked_counter_count(counters: &CounterVerification) -> u64 {
+    counters.right + counters.low + counters.high
+}
+
+fn unchecked_counter_count(counters: &CounterVerification) -> u64 {
+    counters.unchecked.iter().map(|reason| reason.count).sum()
+}
+
+fn counters_severity(counters: &CounterVerification) -> VerificationSeverity {
+    VerificationSeverity::from_counts(
+        counters.low + counters.high,
+        unchecked_counter_count(counters),
+    )
+}
+
+fn describe_counters(counters: &CounterVerification) -> String {
+    let mut wrong = Vec::new();
+    if counters.low > 0 {
+        let lost = format_count_with_noun(counters.lost, "increment");
+        wrong.push(format!("{} too low ({lost} missing)", format_integer(counters.low)));
+    }
+    if counters.high > 0 {
+        let extra = format_count_with_noun(counters.extra, "increment");
+        wrong.push(format!(
+            "{} too high ({extra} more than were sent)",
+            format_integer(counters.high)
+        ));
+    }
+
+    let checked = checked_counter_count(counters);
+    let all = format_count_with_noun(checked, "counter");
+    let message = if checked == 0 {
+        "No counter was checked.".to_string()
+    } else if wrong.is_empty() {
+        format!("{all} rose by what was acknowledged.")
+    } else {
+        format!("Of {all}, {}.", wrong.join(" and "))
     };
-    Some((severity, message))
+    message + &describe_unchecked(&counters.unchecked, unchecked_counter_count(counters))
+}
+
+/// The reads under load, of all operations and nodes.
+struct ReadTotals {
+    checked: u64,
+    stale: u64,
+    foreign: u64,
+    refused: u64,
+    unchecked: u64,
+    max_staleness: Micros,
+}
+
+impl ReadTotals {
+    fn new(results: &VerificationResult) -> ReadTotals {
+        let all = &results.reads;
+        let sum = |count_of: fn(&ReadVerification) -> u64| all.iter().map(count_of).sum::<u64>();
+        ReadTotals {
+            checked: sum(|reads| reads.checked),
+            stale: results.stale_read_count(),
+            foreign: sum(|reads| reads.foreign),
+            refused: sum(|reads| reads.refused),
+            unchecked: sum(|reads| reads.unchecked),
+            max_staleness: Micros(all.iter().map(|reads| reads.stale_max_us).max().unwrap_or(0)),
+        }
+    }
+
+    fn severity(&self) -> VerificationSeverity {
+        VerificationSeverity::from_counts(self.refused, self.stale + self.foreign + self.unchecked)
+    }
+}
+
+fn describe_checked_reads(reads: &ReadTotals) -> String {
+    let checked = format_count_with_noun(reads.checked, "read");
+    let mut message = match reads.stale {
+        0 => format!("Of {checked} checked under load, none was stale."),
+        stale => format!(
+            "Of {checked} checked under load, {} stale: what they found had been replaced before \
+             they began, by up to {}.",
+            format_count_with_was(stale),
+            reads.max_staleness
+        ),
+    };
+    let other_values = [
+        (
+            reads.foreign,
+            "that this run did not write, on a key that it had written: another writer, or the \
+             value is not where the protocol says",
+        ),
+        (reads.refused, "whose write was refused"),
+        (reads.unchecked, "too old to be remembered"),
+    ];
+    for (count, kind) in other_values {
+        if count > 0 {
+            message += &format!(" {} found a value {kind}.", format_count_with_noun(count, "read"));
+        }
+    }
+    message
+}
+
+/// `1 was`, `2 were`.
+fn format_count_with_was(count: u64) -> String {
+    if count == 1 { "1 was".into() } else { format!("{} were", format_integer(count)) }
 }
 
 /// What could not be checked, and why.
@@ -236,8 +262,6 @@ pub fn violation_label(violation: ViolationKind) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use fwit_analysis::run::view::{CounterVerification, ReadVerification};
-
     use super::*;
 
     fn verification_messages(v: &VerificationResult) -> Vec<String> {

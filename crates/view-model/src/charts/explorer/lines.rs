@@ -14,10 +14,13 @@ use fwit_chart::scene::DashPattern;
 
 use super::change_limits::ChangeLimits;
 use super::details::Details;
-use super::samples::{Reading, Samples, values_of};
-use super::{ExploredQuantity, TimeExplorer};
+use super::samples::{Reading, Samples, SideSamples, values_of};
+use super::{ExploredQuantity, ExploredSide, TimeExplorer};
 use crate::charts::time_series::{extent_of, latency_axis};
 use crate::page::view_state::{EnlargedView, percentile_label};
+
+/// The least range of a chart of changes whose noise is unknown.
+const DEFAULT_CHANGE_EXTENT: [f64; 2] = [-0.05, 0.05];
 
 #[derive(Clone)]
 pub struct ExploredChart {
@@ -93,22 +96,12 @@ fn value_lines(
     let mut styles = Vec::new();
     let mut dashed = Vec::new();
     for (side, values) in explorer.sides.iter().zip(&samples.sides) {
-        let lines: Vec<(String, Arc<[f64]>)> = match &side.client_medians {
-            Some([fast, slow]) => vec![
-                (format!("{}, fast clients", side.label), fast[..].into()),
-                (format!("{}, slow clients", side.label), slow[..].into()),
-            ],
-            None => vec![(side.label.clone(), values_of(&values.typical).collect())],
-        };
-        for (index, (label, y)) in lines.into_iter().enumerate() {
-            let band =
-                (index == 0 && !values.tail.is_empty()).then(|| band_up_to(&y, &values.tail));
-            dashed.extend(
-                (index > 0 || side.is_dashed && side.client_medians.is_none())
-                    .then_some(styles.len()),
-            );
+        for SideLine { series, is_dashed } in side_lines(side, values) {
+            if is_dashed {
+                dashed.push(styles.len());
+            }
             styles.push(side.line_style);
-            chart = chart.with_series(LineSeries { label, color: side.color, y, band })?;
+            chart = chart.with_series(series)?;
         }
     }
     // A log axis would otherwise begin at the lowest median, and cut off half of a distribution.
@@ -120,12 +113,37 @@ fn value_lines(
     Ok(chart.with_style_indices(styles).with_secondary_series(dashed))
 }
 
+struct SideLine {
+    series: LineSeries,
+    is_dashed: bool,
+}
+
+/// One line, or one for the fast clients and one for the slow. The first has the band.
+fn side_lines(side: &ExploredSide, values: &SideSamples) -> Vec<SideLine> {
+    let with_band = |label: String, y: Arc<[f64]>| {
+        let band = (!values.tail.is_empty()).then(|| band_up_to(&y, &values.tail));
+        LineSeries { label, color: side.color, y, band }
+    };
+    let Some([fast, slow]) = &side.client_medians else {
+        let series = with_band(side.label.clone(), values_of(&values.typical).collect());
+        return vec![SideLine { series, is_dashed: side.is_dashed }];
+    };
+    let fast = with_band(format!("{}, fast clients", side.label), fast[..].into());
+    let label = format!("{}, slow clients", side.label);
+    let slow = LineSeries { label, color: side.color, y: slow[..].into(), band: None };
+    vec![SideLine { series: fast, is_dashed: false }, SideLine { series: slow, is_dashed: true }]
+}
+
 /// Both edges have the same gaps. A window's tail may be below the median of one of its periods.
 fn band_up_to(line: &[f64], tail: &[Option<Reading>]) -> [Arc<[f64]>; 2] {
-    let edges = line.iter().zip(values_of(tail)).map(|(low, high)| {
-        if low.is_finite() && high.is_finite() { [*low, high.max(*low)] } else { [f64::NAN; 2] }
-    });
-    [0, 1].map(|edge| edges.clone().map(|both| both[edge]).collect())
+    let mut lower = Vec::new();
+    let mut upper = Vec::new();
+    for (&low, high) in line.iter().zip(values_of(tail)) {
+        let is_gap = !low.is_finite() || !high.is_finite();
+        lower.push(if is_gap { f64::NAN } else { low });
+        upper.push(if is_gap { f64::NAN } else { high.max(low) });
+    }
+    [lower.into(), upper.into()]
 }
 
 fn change_lines(
@@ -152,7 +170,7 @@ fn change_lines(
             &candidate.tail,
         ))?;
     }
-    let extent = limits.typical.unwrap_or([-0.05, 0.05]);
+    let extent = limits.typical.unwrap_or(DEFAULT_CHANGE_EXTENT);
     let chart = chart.with_neutral_band(Some(limits.to_band())).with_y_extent(Some(extent));
     Ok(chart.with_style_indices(vec![0, 0]).with_secondary_series(vec![1]))
 }

@@ -5,8 +5,7 @@ use fwit_analysis::run::time_buckets::{BucketLatency, TimeBucket};
 use fwit_analysis::run::view::{OperationKind, Percentile};
 
 use super::{
-    ChartedRun, ERRORS_TITLE, Line, THROUGHPUT_TITLE, TimeCharts, group_cut, latency_title,
-    merge_repeats,
+    ChartedRun, ERRORS_TITLE, Line, THROUGHPUT_TITLE, TimeCharts, latency_title, merge_repeats,
 };
 use crate::charts::explorer::{ExploredQuantity, ExploredSide, SideData, TimeExplorer};
 use crate::page::view_state::OPERATION_KINDS;
@@ -88,7 +87,7 @@ impl TimeCharts<'_> {
         } else {
             return None;
         };
-        let has_groups = self.runs.len() <= 2 && kind.is_some() && group_cut(first) == kind;
+        let has_groups = self.shows_client_groups(first, kind);
         Some(ExploredSide {
             label: label.into(),
             color: first.style.color(),

@@ -8,7 +8,8 @@ use fwit_analysis::run::view::{OperationKind, Percentile, RunView};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 
-use super::{Compared, Shape, pair_latencies};
+use super::metrics::pair_latencies;
+use super::{BASELINE, Compared, ONLY_ROW, Shape};
 use crate::charts::explorer::TimeExplorer;
 use crate::charts::groups::{ChartedGroups, capitalize_metric};
 use crate::charts::over_time::TimeCharts;
@@ -24,54 +25,55 @@ use crate::page::view_state::ResultViewState;
 use crate::run::import_source::has_start_time;
 use crate::tone::ColorTone;
 
+/// The height that a row of bars gets if the board has room, CSS pixels.
+const BAR_ROW_HEIGHT: f64 = 36.0;
+
 pub(super) fn comparison_board(compared: &Compared) -> Vec<BoardColumn> {
-    let Compared { input, figures, shape, board_metrics: metrics, .. } = compared;
-    let tiles = metrics.iter().map(|metric| vec![metric_tile(compared, metric)]);
-    let (runs, whole_runs, styles) = compared.runs_of_first_row();
-    let over_time = input.time_charts(&runs, &whole_runs, &styles);
+    let metrics = &compared.board_metrics;
     let charted = focused_groups(compared);
-    if figures.table.is_of_capacities() && *shape != Shape::Sweep {
-        let curves = (charted.capacity_curves(input.runs), String::new());
-        return tiles
-            .zip([curves])
-            .map(|(tiles, chart)| BoardColumn::new(tiles, ChartSync::None, chart))
-            .collect();
+    if compared.figures.table.is_of_capacities() && compared.shape != Shape::Sweep {
+        let Some(capacity) = metrics.first() else { return Vec::new() };
+        let curves = (charted.capacity_curves(compared.input.runs), String::new());
+        let tiles = vec![metric_tile(compared, capacity)];
+        return vec![BoardColumn::new(tiles, ChartSync::None, curves)];
     }
-    if *shape == Shape::Pair && whole_runs.iter().all(|run| !run.seconds.is_empty()) {
-        let column = |(tiles, metric): (_, &Metric)| {
-            let judged = figures.judged(0, compared.answer.group, metric);
-            let explorer =
-                explorer_of(&over_time, metric).map(|explorer| explorer.judged_as(judged));
-            BoardColumn::new(tiles, ChartSync::Time, time_chart(&over_time, metric))
-                .with_explorer(explorer)
-        };
-        return tiles.zip(metrics).map(column).collect();
+
+    let runs = compared.runs_of_first_row();
+    if compared.shape == Shape::Pair && runs.whole.iter().all(|run| !run.seconds.is_empty()) {
+        let charts = compared.input.time_charts(&runs);
+        return metrics.iter().map(|metric| time_column(compared, &charts, metric)).collect();
     }
-    tiles
-        .zip(metrics)
-        .map(|(tiles, metric)| {
-            let has_values = charted.extent(metric).is_some();
-            let (chart, height) = match compared.grouping().rows[charted.rows[0]].position {
-                _ if !has_values && input.selection.is_whole_run() => {
-                    return BoardColumn { tiles, ..BoardColumn::default() };
-                }
-                _ if !has_values => {
-                    let placeholder = (Ok(None), "No values with this filter.".into());
-                    return BoardColumn::new(tiles, ChartSync::None, placeholder);
-                }
-                Some(_) if *shape == Shape::Sweep => {
-                    (charted.across_number(metric), BOARD_CHART_HEIGHT)
-                }
-                _ => {
-                    let bars = bar_chart(compared, &charted, metric);
-                    let height =
-                        bars.height().max((36.0 * bars.rows.len() as f64).min(BOARD_CHART_HEIGHT));
-                    (Ok(some_chart(bars)), height)
-                }
-            };
-            BoardColumn::new(tiles, ChartSync::None, (chart, String::new())).with_height(height)
-        })
-        .collect()
+    metrics.iter().map(|metric| groups_column(compared, &charted, metric)).collect()
+}
+
+fn time_column(compared: &Compared, charts: &TimeCharts, metric: &Metric) -> BoardColumn {
+    let judged = compared.figures.judged(ONLY_ROW, compared.answer.group, metric);
+    let explorer = explorer_of(charts, metric).map(|explorer| explorer.judged_as(judged));
+    let tiles = vec![metric_tile(compared, metric)];
+    BoardColumn::new(tiles, ChartSync::Time, time_chart(charts, metric)).with_explorer(explorer)
+}
+
+/// Curves for a sweep across a number, and otherwise bars.
+fn groups_column(compared: &Compared, charted: &ChartedGroups, metric: &Metric) -> BoardColumn {
+    let tiles = vec![metric_tile(compared, metric)];
+    if charted.extent(metric).is_none() {
+        if compared.input.selection.is_whole_run() {
+            return BoardColumn { tiles, ..BoardColumn::default() };
+        }
+        let placeholder = (Ok(None), "No values with this filter.".into());
+        return BoardColumn::new(tiles, ChartSync::None, placeholder);
+    }
+
+    let is_across_number = compared.grouping().rows[charted.rows[0]].position.is_some();
+    if compared.shape == Shape::Sweep && is_across_number {
+        let curves = (charted.across_number(metric), String::new());
+        return BoardColumn::new(tiles, ChartSync::None, curves);
+    }
+    let bars = bar_chart(compared, charted, metric);
+    let preferred_height = (BAR_ROW_HEIGHT * bars.rows.len() as f64).min(BOARD_CHART_HEIGHT);
+    let height = bars.height().max(preferred_height);
+    BoardColumn::new(tiles, ChartSync::None, (Ok(some_chart(bars)), String::new()))
+        .with_height(height)
 }
 
 fn kind_of(metric: &Metric) -> Option<OperationKind> {
@@ -180,23 +182,24 @@ fn metric_tile(compared: &Compared, metric: &Metric) -> MetricTile {
             .unwrap_or_default(),
         _ => compared.answer.group,
     };
-    let has_value = [0, group].iter().any(|side| figures.text(row, *side, metric) != "–");
+    let has_value =
+        figures.has_value(row, BASELINE, metric) || figures.has_value(row, group, metric);
     let mut tile = MetricTile {
-        before: (group > 0 && has_value).then(|| figures.text(row, 0, metric)),
+        before: (group != BASELINE && has_value).then(|| figures.text(row, BASELINE, metric)),
         value: figures.text(row, group, metric),
         change: figures
             .judged(row, group, metric)
             .map(|judged| ChangeDescription::new(judged).tone_and_text()),
         ..MetricTile::from_metric(metric)
     };
-    if metric.counts_failures() && group == 0 && errors_of(&0) > 0.0 {
+    if metric.counts_failures() && group == BASELINE && errors_of(&BASELINE) > 0.0 {
         tile.tone = ColorTone::Bad;
     }
     if compared.shape == Shape::Sweep {
         tile = tile.qualified(&format!("at {}", compared.grouping().rows[row].label));
     }
     if names.len() > 2 {
-        tile.qualified(&format!("({} → {})", names[0], names[group]))
+        tile.qualified(&format!("({} → {})", names[BASELINE], names[group]))
     } else {
         tile
     }
@@ -226,13 +229,12 @@ pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
     if let Some(in_time_order) = groups_of_dated_series(compared) {
         return in_time_order;
     }
-    let named = compared.answer.findings.iter().map(|finding| &finding.estimate.metric);
     let is_of_focus = |metric: &&Metric| {
         let judged = figures.judged(row, compared.answer.group, metric);
         !metric.counts_failures()
             && judged.is_some_and(|judged| compared.answer.findings.contains(judged))
     };
-    let metric = named.clone().find(is_of_focus).unwrap_or(&compared.board_metrics[0]);
+    let metric = compared.named_metrics().find(is_of_focus).unwrap_or(&compared.board_metrics[0]);
     let cost = |group: usize| {
         let value = figures.value(row, group, metric).typical;
         value.map_or(f64::INFINITY, |value| if metric.is_higher_better() { -value } else { value })
@@ -246,42 +248,50 @@ pub(super) fn ranked_groups(compared: &Compared, row: usize) -> Vec<usize> {
     groups
 }
 
+/// A sweep has a row of bars for each of its rows. Otherwise each group has a row with one bar.
 fn bar_chart(compared: &Compared, charted: &ChartedGroups, metric: &Metric) -> BarChart {
-    let figures = &compared.figures;
     let grouping = compared.grouping();
-    let shares_color = compared.shape == Shape::Ranking && figures.styles.len() > MAX_NAMED_GROUPS;
-    let bar = |row: usize, group: usize, series: &str| {
-        let style = match group {
-            _ if metric.counts_failures() => BarStyle::Solid,
-            _ if !figures.is_ranked(row, group) => BarStyle::Hatched,
-            1.. if shares_color && group != compared.answer.group => BarStyle::Pale,
-            _ => BarStyle::Solid,
-        };
-        let color = match group {
-            _ if metric.counts_failures() && !figures.is_ranked(row, group) => ColorName::Bad,
-            1.. if shares_color => ColorName::for_series(1),
-            _ => figures.styles[group].color(),
-        };
-        let value = figures.value(row, group, metric).typical.unwrap_or_default();
-        Bar { series: series.into(), value, text: figures.text(row, group, metric), color, style }
-    };
-    let rows = if compared.shape == Shape::Sweep {
-        let bars_of = |row| {
-            charted.groups.iter().map(|group| bar(row, *group, &grouping.names[*group])).collect()
-        };
-        charted
-            .rows
-            .iter()
-            .map(|row| BarRow { name: grouping.rows[*row].label.clone(), bars: bars_of(*row) })
-            .collect()
+    let mut rows = Vec::new();
+    if compared.shape == Shape::Sweep {
+        for &row in &charted.rows {
+            let bars = charted.groups.iter().map(|&group| Bar {
+                series: grouping.names[group].clone(),
+                ..group_bar(compared, row, group, metric)
+            });
+            rows.push(BarRow { name: grouping.rows[row].label.clone(), bars: bars.collect() });
+        }
     } else {
-        let groups = ranked_groups(compared, 0).into_iter();
-        groups
-            .map(|group| BarRow {
-                name: grouping.names[group].clone(),
-                bars: vec![bar(0, group, "")],
-            })
-            .collect()
-    };
+        for group in ranked_groups(compared, ONLY_ROW) {
+            let bars = vec![group_bar(compared, ONLY_ROW, group, metric)];
+            rows.push(BarRow { name: grouping.names[group].clone(), bars });
+        }
+    }
     BarChart { title: capitalize_metric(metric), rows }
+}
+
+fn group_bar(compared: &Compared, row: usize, group: usize, metric: &Metric) -> Bar {
+    let figures = &compared.figures;
+    let has_many_groups =
+        compared.shape == Shape::Ranking && figures.styles.len() > MAX_NAMED_GROUPS;
+    let shares_color = has_many_groups && group != BASELINE;
+    let has_more_failures = !figures.is_ranked(row, group);
+
+    let style = if metric.counts_failures() {
+        BarStyle::Solid
+    } else if has_more_failures {
+        BarStyle::Hatched
+    } else if shares_color && group != compared.answer.group {
+        BarStyle::Pale
+    } else {
+        BarStyle::Solid
+    };
+    let color = if metric.counts_failures() && has_more_failures {
+        ColorName::Bad
+    } else if shares_color {
+        ColorName::for_series(1)
+    } else {
+        figures.styles[group].color()
+    };
+    let value = figures.value(row, group, metric).typical.unwrap_or_default();
+    Bar { series: String::new(), value, text: figures.text(row, group, metric), color, style }
 }

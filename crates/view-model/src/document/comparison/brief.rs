@@ -2,8 +2,8 @@
 
 use fwit_analysis::judgement::{Metric, Scope, Statistic};
 
-use super::main_table::tails_of;
-use super::{Compared, Shape};
+use super::metrics::tails_of;
+use super::{BASELINE, CANDIDATE, Compared, ONLY_ROW, Shape};
 use crate::comparison::change::{format_number, unit_label};
 use crate::comparison::figures::error_metric;
 use crate::document::table::{ColumnHeader, interval_column};
@@ -11,10 +11,6 @@ use crate::document::{Block, DocumentTable, TableCell, number_column, text_colum
 
 /// With more groups, a sweep gets one line for each.
 const MAX_GROUP_COLUMNS: usize = 5;
-/// The indexes of the groups of a pair, and of its row.
-const BASELINE: usize = 0;
-const CANDIDATE: usize = 1;
-const ONLY_ROW: usize = 0;
 
 /// `None` if the page's table is as short.
 pub(super) fn brief_table(compared: &Compared) -> Option<Block> {
@@ -36,7 +32,7 @@ fn label_with_unit(metric: &Metric) -> String {
 
 /// The metrics of the board, and those that the headline names.
 fn metrics_of(compared: &Compared, further: impl IntoIterator<Item = Metric>) -> Vec<Metric> {
-    let named = compared.answer.findings.iter().map(|finding| finding.estimate.metric.clone());
+    let named = compared.named_metrics().cloned();
     let mut metrics = compared.board_metrics.clone();
     for metric in further.into_iter().chain(named) {
         if !metrics.contains(&metric) {
@@ -94,7 +90,7 @@ fn group_columns<'a>(compared: &'a Compared) -> impl Iterator<Item = ColumnHeade
 /// One line for each row: every group's value of the headline's metric, and what fits of the others.
 fn sweep_table(compared: &Compared) -> DocumentTable {
     let mut others = metrics_of(compared, []);
-    let named = compared.answer.findings.first().map(|finding| &finding.estimate.metric);
+    let named = compared.named_metrics().next();
     let position = others.iter().position(|metric| Some(metric) == named);
     let main = others.remove(position.unwrap_or_default());
     match compared.figures.styles.len() {

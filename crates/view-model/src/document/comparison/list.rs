@@ -38,46 +38,53 @@ pub(super) fn runs_apart_blocks(grouping: &Grouping, measure: Measure) -> Vec<Bl
 }
 
 fn runs_table(label: &str, runs: &[RunApart], measure: Measure) -> DocumentTable {
-    let has = |column: StatColumn| {
-        runs.iter().map(move |run| column.table_value(&run.total, measure).is_some())
-    };
-    let [median, p95, p99] =
-        [Percentile::P50, Percentile::P95, Percentile::P99].map(StatColumn::Percentile);
-    let tail = if has(p99).filter(|has| *has).count() >= has(p95).filter(|has| *has).count() {
-        p99
-    } else {
-        p95
-    };
-    let lacks_median = has(median)
-        .zip(has(StatColumn::Mean))
-        .any(|(has_median, has_mean)| has_mean && !has_median);
-    let latencies =
-        Vec::from_iter(lacks_median.then_some(StatColumn::Mean).into_iter().chain([median, tail]));
-
+    let latencies = latency_columns(runs, measure);
     let sortable = |header: ColumnHeader| ColumnHeader { is_sortable: true, ..header };
     let mut headers =
         vec![ColumnHeader { is_never_cut: true, ..text_column("Run") }, number_column("load")];
     headers.push(sortable(number_column("per second")));
-    headers.extend(
-        latencies.iter().map(|column| sortable(number_column(&column.heading()).with_unit("ms"))),
-    );
+    for column in &latencies {
+        headers.push(sortable(number_column(&column.heading()).with_unit("ms")));
+    }
     headers.extend([sortable(number_column("errors")), number_column("checks")]);
 
-    let row = |run: &RunApart| {
-        let figures = [StatColumn::Rate].iter().chain(&latencies);
-        let mut cells =
-            vec![TableCell::heading(&run.label, RowKind::Plain), run.load.clone().into()];
-        // Without a success, a tool's latencies are those of its errors, or zeros.
-        let cell = |column: &StatColumn| match run.total.successes() {
-            0 if *column != StatColumn::Rate => "–".into(),
-            _ => value_cell(*column, &run.total, measure),
-        };
-        cells.extend(figures.map(cell));
-        cells.push(errors_cell(run));
-        cells.push(if run.has_failed_check { TableCell::passed_if(false) } else { "".into() });
-        cells
-    };
-    DocumentTable::new(label, headers, runs.iter().map(row).collect()).without_empty_columns()
+    let rows = runs.iter().map(|run| run_row(run, &latencies, measure));
+    DocumentTable::new(label, headers, rows.collect()).without_empty_columns()
+}
+
+/// The median and the tail that most runs have. The mean is added if a run has only that.
+fn latency_columns(runs: &[RunApart], measure: Measure) -> Vec<StatColumn> {
+    let [median, p95, p99] =
+        [Percentile::P50, Percentile::P95, Percentile::P99].map(StatColumn::Percentile);
+    let has =
+        |run: &RunApart, column: StatColumn| column.table_value(&run.total, measure).is_some();
+    let count_with = |column: StatColumn| runs.iter().filter(|run| has(run, column)).count();
+    let tail = if count_with(p99) >= count_with(p95) { p99 } else { p95 };
+    if runs.iter().any(|run| has(run, StatColumn::Mean) && !has(run, median)) {
+        vec![StatColumn::Mean, median, tail]
+    } else {
+        vec![median, tail]
+    }
+}
+
+fn run_row(run: &RunApart, latencies: &[StatColumn], measure: Measure) -> Vec<TableCell> {
+    let mut cells = vec![
+        TableCell::heading(&run.label, RowKind::Plain),
+        run.load.clone().into(),
+        value_cell(StatColumn::Rate, &run.total, measure),
+    ];
+    // Without a success, a tool's latencies are those of its errors, or zeros.
+    let has_latencies = run.total.successes() > 0;
+    for column in latencies {
+        cells.push(if has_latencies {
+            value_cell(*column, &run.total, measure)
+        } else {
+            "–".into()
+        });
+    }
+    cells.push(errors_cell(run));
+    cells.push(if run.has_failed_check { TableCell::passed_if(false) } else { "".into() });
+    cells
 }
 
 fn errors_cell(RunApart { total, .. }: &RunApart) -> TableCell {

@@ -2,45 +2,53 @@
 
 mod board;
 mod brief;
+mod facts;
 mod list;
 mod main_table;
+mod metrics;
 mod tables;
 mod tabs;
 #[cfg(test)]
 pub(crate) mod tests;
 
-use fwit_analysis::checks::{CheckKind, CheckStatus};
 use fwit_analysis::grouping::Grouping;
+use fwit_analysis::judgement::Metric;
 use fwit_analysis::judgement::groups::GroupTable;
-use fwit_analysis::judgement::{Metric, Scope, Statistic};
 use fwit_analysis::run::compare::RunComparison;
 use fwit_analysis::run::intervals::ComparisonIntervals;
 use fwit_analysis::run::operation_aliases::unmatched_operations;
 use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{Measure, OperationKind, Percentile, RunView};
+use fwit_analysis::run::view::{Measure, Percentile, RunView};
 use fwit_quantities::sides::Sides;
-use fwit_run_file::import_source::UNCOUNTED_FAILURES;
 
 pub use self::board::{preview_board, sweep_charts_block};
-use super::run::{best_tail, context_facts, has_reads_and_writes};
+use self::facts::facts_of;
+use self::metrics::{board_metrics, detail_metrics, only_kind_of};
 use super::{
-    Block, BuiltTabs, Cause, Caveats, Document, Legend, SectionLayout, hint_block, name_filter,
-    new_section, trend,
+    Block, BuiltTabs, Cause, Caveats, Document, Headline, Legend, SectionLayout, hint_block,
+    name_filter, new_section, trend,
 };
 use crate::charts::over_time::TimeCharts;
 use crate::comparison::caveats::{caveats_of_list, list_caveats};
 use crate::comparison::changes::{ChangedSide, describe_changes};
-use crate::comparison::compared_runs::RunStyle;
+use crate::comparison::compared_runs::{MAX_NAMED_GROUPS, RunStyle};
 use crate::comparison::differences::describe_other_leaders;
-use crate::comparison::figures::{Figures, error_metric};
+use crate::comparison::figures::Figures;
 use crate::comparison::headline::{ComparisonAnswer, comparison_answer, list_headline};
 use crate::comparison::input::HeadlineInput;
 use crate::library::trend::RunTrend;
 use crate::number_format::format_count_with_noun;
 use crate::page::filter_options::MAIN_PERCENTILES;
-use crate::page::view_state::{OPERATION_KINDS, ResultTab, percentile_label};
-use crate::run::endpoints::{EndpointLabels, is_api};
+use crate::page::view_state::{ResultTab, percentile_label};
+use crate::run::endpoints::EndpointLabels;
 use crate::run::selection::NODES_IGNORED_NOTE;
+
+/// The index of the baseline among the groups.
+const BASELINE: usize = 0;
+/// The index of the other group of a pair.
+const CANDIDATE: usize = 1;
+/// The index of the row of a table that is no sweep.
+const ONLY_ROW: usize = 0;
 
 const UNPAIRED_OPERATIONS_HINT: &str = "Operations are compared by name. Pair those with different \
                                         names with `fwit compare --pair`.";
@@ -65,14 +73,20 @@ pub struct ComparisonInput<'a> {
 
 impl ComparisonInput<'_> {
     /// The charts over time of these runs, with the reader's filters.
-    fn time_charts<'a>(
-        &self,
-        runs: &[&'a RunView],
-        whole_runs: &[&'a RunView],
-        styles: &'a [RunStyle],
-    ) -> TimeCharts<'a> {
+    fn time_charts<'a>(&self, runs: &'a StyledRuns<'a>) -> TimeCharts<'a> {
+        let StyledRuns { selected, whole, styles } = runs;
         let measure = self.comparison.measure;
-        TimeCharts::new(runs, whole_runs, styles, self.selection, measure, self.percentile)
+        TimeCharts::new(selected, whole, styles, self.selection, measure, self.percentile)
+    }
+
+    /// Capacity searches are compared as a whole, whatever is selected.
+    fn are_capacity_searches(&self) -> bool {
+        self.whole_runs.iter().all(|run| run.file.capacity.is_some())
+    }
+
+    /// `None` if each run stands for itself.
+    fn groups(&self) -> Option<&Grouping> {
+        self.grouping.filter(|grouping| !grouping.is_by_single_run)
     }
 
     fn names(&self) -> Vec<String> {
@@ -86,6 +100,46 @@ enum Shape {
     Pair,
     Ranking,
     Sweep,
+}
+
+impl Shape {
+    fn from_table(table: &GroupTable) -> Shape {
+        if table.cells.len() > 1 {
+            Shape::Sweep
+        } else if table.grouping.names.len() > 2 {
+            Shape::Ranking
+        } else {
+            Shape::Pair
+        }
+    }
+}
+
+/// The lists have one entry per run.
+#[derive(Default)]
+struct StyledRuns<'a> {
+    selected: Vec<&'a RunView>,
+    whole: Vec<&'a RunView>,
+    /// Repeats have the same style, and follow each other.
+    styles: Vec<RunStyle>,
+}
+
+impl<'a> StyledRuns<'a> {
+    fn push(&mut self, selected: &'a RunView, whole: &'a RunView, style: &RunStyle) {
+        self.selected.push(selected);
+        self.whole.push(whole);
+        self.styles.push(style.clone());
+    }
+
+    /// The first run of each group.
+    fn without_repeats(&self) -> StyledRuns<'a> {
+        let mut firsts = StyledRuns::default();
+        for (index, style) in self.styles.iter().enumerate() {
+            if firsts.styles.last() != Some(style) {
+                firsts.push(self.selected[index], self.whole[index], style);
+            }
+        }
+        firsts
+    }
 }
 
 /// What all parts of the document are drawn from.
@@ -104,13 +158,20 @@ impl Compared<'_> {
         self.figures.table.grouping
     }
 
-    /// The selected parts, the whole runs and the styles of the first row, group by group.
-    fn runs_of_first_row(&self) -> (Vec<&RunView>, Vec<&RunView>, Vec<RunStyle>) {
-        let groups = self.grouping().rows[0].runs.iter().zip(&self.figures.styles);
-        let members = groups.flat_map(|(group, style)| group.iter().map(move |run| (*run, style)));
-        members
-            .map(|(run, style)| (self.input.runs[run], self.input.whole_runs[run], style.clone()))
-            .collect()
+    /// Group by group.
+    fn runs_of_first_row(&self) -> StyledRuns<'_> {
+        let mut runs = StyledRuns::default();
+        for (group, style) in self.grouping().rows[0].runs.iter().zip(&self.figures.styles) {
+            for run in group {
+                runs.push(self.input.runs[*run], self.input.whole_runs[*run], style);
+            }
+        }
+        runs
+    }
+
+    /// The figures that the headline names.
+    fn named_metrics(&self) -> impl Iterator<Item = &Metric> {
+        self.answer.findings.iter().map(|finding| &finding.estimate.metric)
     }
 }
 
@@ -124,23 +185,21 @@ pub fn comparison_document(input: ComparisonInput) -> Document {
     })
 }
 
-fn build_document(input: ComparisonInput) -> Document {
-    let names = input.names();
-    let measure = input.comparison.measure;
+fn build_document(mut input: ComparisonInput) -> Document {
     if let Some(grouping) = input.grouping.filter(|grouping| grouping.list.is_some()) {
         return list_document(input, grouping);
     }
+    if input.are_capacity_searches() {
+        input.runs = input.whole_runs;
+    }
+
+    let names = input.names();
+    let measure = input.comparison.measure;
     let single_runs = input
         .grouping
         .unwrap_or(&Grouping::of_single_runs(Vec::new()))
         .with_run_names(names.clone());
-    let groups = input.grouping.filter(|grouping| !grouping.is_by_single_run);
-    let grouping = groups.unwrap_or(&single_runs);
-    let is_of_capacities = input.whole_runs.iter().all(|run| run.file.capacity.is_some());
-    let input = ComparisonInput {
-        runs: if is_of_capacities { input.whole_runs } else { input.runs },
-        ..input
-    };
+    let grouping = input.groups().unwrap_or(&single_runs);
     let table =
         GroupTable::new(grouping, input.runs, measure, input.percentile, Some(input.comparison));
 
@@ -154,111 +213,132 @@ fn build_document(input: ComparisonInput) -> Document {
     let mut caveats = list_caveats(headline_input);
     add_caveats_of_view(&mut caveats, input, &table);
     let answer = comparison_answer(headline_input, &mut caveats);
-    let mut headline = answer.headline.clone();
-    if !is_of_capacities {
-        name_filter(&mut headline, input.selection, input.whole_runs);
-    }
-    let shape = match (table.cells.len(), grouping.names.len()) {
-        (2.., _) => Shape::Sweep,
-        (_, 3..) => Shape::Ranking,
-        _ => Shape::Pair,
-    };
-    let labels = EndpointLabels::new(input.whole_runs);
-    headline.text = labels.apply_to(&headline.text);
-    headline.reason = labels.apply_to(&headline.reason);
-    if shape != Shape::Sweep && !answer.is_of_step && answer.group > 0 {
-        let sides = Sides::new(0, answer.group).map(|group| ChangedSide {
-            name: &grouping.names[group],
-            runs: grouping.rows[0].runs[group].iter().map(|run| input.whole_runs[*run]).collect(),
-        });
-        headline.add_reason(describe_changes(&sides));
-    }
-    let figures = Figures {
-        table: &table,
-        details: detail_metrics(input, &table, shape)
-            .into_iter()
-            .filter(|metrics| !is_of_capacities && !metrics.is_empty())
-            .map(|metrics| {
-                GroupTable::with_metrics(
-                    grouping,
-                    input.runs,
-                    measure,
-                    metrics,
-                    Some(input.comparison),
-                )
-            })
-            .collect(),
-        only_kind: only_kind_of(input.runs),
-        styles: if groups.is_some() {
-            RunStyle::for_names(&grouping.names)
-        } else {
-            input.styles.to_vec()
-        },
-    };
-    let has_series = answer.is_of_step
-        && measure == Measure::Cluster
-        && MAIN_PERCENTILES.contains(&input.percentile);
-    let series = has_series.then(|| RunTrend::from_compared_runs(input.runs, &names));
-    let has_unpaired =
-        !unmatched_operations(&Vec::from_iter(input.runs.iter().map(|run| run.op_names())))
-            .is_empty();
+
+    let shape = Shape::from_table(&table);
     let compared = Compared {
         input,
-        figures,
+        figures: figures_of(input, &table, shape),
         answer,
         shape,
         board_metrics: board_metrics(input, &table, shape),
-        labels,
+        labels: EndpointLabels::new(input.whole_runs),
     };
-    let judgements = || table.cells.iter().flatten().map(|cell| &cell.judgement);
-    let document = Document {
-        keys: compared.figures.styles.clone(),
-        headline,
-        caveats,
-        board: series.as_ref().map_or_else(
-            || board::comparison_board(&compared),
-            |series| trend::trend_board(series, input.percentile),
-        ),
-        brief: Vec::from_iter(
-            (input.tabs == BuiltTabs::All && !has_series)
-                .then(|| brief::brief_table(&compared))
-                .flatten()
-                .map(|block| with_endpoint_labels(block, &compared.labels))
-                .into_iter()
-                .flat_map(|block| {
-                    let is_short = grouping.apart.len() <= list::MAX_RUNS_APART_IN_TEXT;
-                    [block].into_iter().chain(
-                        list::runs_apart_blocks(grouping, measure)
-                            .into_iter()
-                            .filter(move |_| is_short),
-                    )
-                }),
-        ),
-        legend: match judgements().any(|judgement| judgement.masked().next().is_some()) {
-            _ if grouping.names.len() <= 1 || has_series => Legend::None,
-            true => Legend::NoiseOrDelay,
-            false => Legend::Noise,
-        },
-        is_limited_by_browser: judgements().any(|judgement| judgement.work.browser_limit.is_some()),
-        notes: Vec::from_iter(has_unpaired.then(|| hint_block(UNPAIRED_OPERATIONS_HINT))),
-        ..Document::new(&title_of(grouping), facts_of(input, groups), "")
-    };
-    let document = match has_series {
-        true => Document {
-            keys: Vec::new(),
-            title: format_count_with_noun(names.len() as u64, "run"),
-            ..document
-        },
-        false => document,
-    };
-    let document = if is_of_capacities {
-        document
-    } else {
-        document.with_selection(input.selection, input.whole_runs)
-    };
+    let series = series_of(&compared);
+    let mut document = first_screen(&compared, series.as_ref(), caveats);
+    if !input.are_capacity_searches() {
+        document = document.with_selection(input.selection, input.whole_runs);
+    }
     document.with_tabs(tabs::list_tabs(&compared), input.tabs, &|tab| {
         tabs::sections_of(&compared, series.as_ref(), tab)
     })
+}
+
+fn figures_of<'a>(
+    input: ComparisonInput<'a>,
+    table: &'a GroupTable<'a>,
+    shape: Shape,
+) -> Figures<'a> {
+    let grouping = table.grouping;
+    let measure = input.comparison.measure;
+    let mut details = Vec::new();
+    if !input.are_capacity_searches() {
+        for metrics in detail_metrics(input, table, shape) {
+            details.push(GroupTable::with_metrics(
+                grouping,
+                input.runs,
+                measure,
+                metrics,
+                Some(input.comparison),
+            ));
+        }
+    }
+    let styles = match input.groups() {
+        Some(groups) => RunStyle::for_names(&groups.names),
+        None => input.styles.to_vec(),
+    };
+    Figures { table, details, only_kind: only_kind_of(input.runs), styles }
+}
+
+/// The runs as a trend, if the headline is about a step and a trend has the selected figures.
+fn series_of(Compared { input, answer, .. }: &Compared) -> Option<RunTrend> {
+    let has_series = answer.is_of_step
+        && input.comparison.measure == Measure::Cluster
+        && MAIN_PERCENTILES.contains(&input.percentile);
+    has_series.then(|| RunTrend::from_compared_runs(input.runs, &input.names()))
+}
+
+/// The document without its tabs.
+fn first_screen(compared: &Compared, series: Option<&RunTrend>, caveats: Caveats) -> Document {
+    let input = compared.input;
+    let table = compared.figures.table;
+    let mut cells = table.cells.iter().flatten();
+    let mut document = Document {
+        headline: displayed_headline(compared),
+        caveats,
+        is_limited_by_browser: cells.any(|cell| cell.judgement.work.browser_limit.is_some()),
+        ..Document::new(&title_of(table.grouping), facts_of(input, input.groups()), "")
+    };
+    let operations = Vec::from_iter(input.runs.iter().map(|run| run.op_names()));
+    if !unmatched_operations(&operations).is_empty() {
+        document.notes.push(hint_block(UNPAIRED_OPERATIONS_HINT));
+    }
+
+    if let Some(series) = series {
+        document.title = format_count_with_noun(input.styles.len() as u64, "run");
+        document.board = trend::trend_board(series, input.percentile);
+        return document;
+    }
+    document.keys.clone_from(&compared.figures.styles);
+    document.board = board::comparison_board(compared);
+    document.legend = legend_of(table);
+    if input.tabs == BuiltTabs::All {
+        document.brief = brief_blocks(compared);
+    }
+    document
+}
+
+/// The answer with the reader's filter, the labels of endpoints, and what was changed.
+fn displayed_headline(compared: &Compared) -> Headline {
+    let Compared { input, answer, labels, .. } = compared;
+    let mut headline = answer.headline.clone();
+    if !input.are_capacity_searches() {
+        name_filter(&mut headline, input.selection, input.whole_runs);
+    }
+    headline.text = labels.apply_to(&headline.text);
+    headline.reason = labels.apply_to(&headline.reason);
+
+    if compared.shape != Shape::Sweep && !answer.is_of_step && answer.group != BASELINE {
+        let grouping = compared.grouping();
+        let runs_by_group = &grouping.rows[ONLY_ROW].runs;
+        let sides = Sides::new(BASELINE, answer.group).map(|group| ChangedSide {
+            name: &grouping.names[group],
+            runs: runs_by_group[group].iter().map(|run| input.whole_runs[*run]).collect(),
+        });
+        headline.add_reason(describe_changes(&sides));
+    }
+    headline
+}
+
+fn legend_of(table: &GroupTable) -> Legend {
+    let mut cells = table.cells.iter().flatten();
+    if table.grouping.names.len() <= 1 {
+        Legend::None
+    } else if cells.any(|cell| cell.judgement.masked().next().is_some()) {
+        Legend::NoiseOrDelay
+    } else {
+        Legend::Noise
+    }
+}
+
+/// For Markdown and the terminal. Empty if the page's table is short enough for them.
+fn brief_blocks(compared: &Compared) -> Vec<Block> {
+    let Some(table) = brief::brief_table(compared) else { return Vec::new() };
+    let mut blocks = vec![with_endpoint_labels(table, &compared.labels)];
+    let grouping = compared.grouping();
+    if grouping.apart.len() <= list::MAX_RUNS_APART_IN_TEXT {
+        blocks.extend(list::runs_apart_blocks(grouping, compared.input.comparison.measure));
+    }
+    blocks
 }
 
 fn list_document(input: ComparisonInput, grouping: &Grouping) -> Document {
@@ -289,80 +369,15 @@ fn with_endpoint_labels(mut block: Block, labels: &EndpointLabels) -> Block {
     block
 }
 
-fn only_kind_of(runs: &[&RunView]) -> Option<OperationKind> {
-    let ops = main_table::operations_of(runs);
-    let kind = ops.first()?.1;
-    ops.iter().all(|(_, other)| *other == kind).then_some(kind)
-}
-
 fn title_of(grouping: &Grouping) -> String {
     match grouping.names.len() {
         1 => grouping
             .across
             .as_ref()
             .map_or("Repeats".into(), |across| format!("Sweep across {across}")),
-        2..=4 => grouping.names.join(" vs. "),
+        2..=MAX_NAMED_GROUPS => grouping.names.join(" vs. "),
         count => format!("{count} groups"),
     }
-}
-
-/// What all runs have in common, and how two of them differ.
-fn facts_of(input: ComparisonInput, groups: Option<&Grouping>) -> Vec<String> {
-    let runs = input.whole_runs;
-    let names = input.names();
-    let is_context = |fact: &String| !fact.starts_with("from “") && !fact.ends_with("sticky");
-    let lists = Vec::from_iter(
-        runs.iter().map(|run| Vec::from_iter(context_facts(run).into_iter().filter(is_context))),
-    );
-    let is_common = |fact: &&String| lists.iter().all(|list| list.contains(fact));
-    let mut facts = Vec::from_iter(lists.iter().take(1).flatten().filter(is_common).cloned());
-    // Runs of one URL are named after it.
-    if let Some((method, url)) = runs.first().and_then(|run| run.file.name.split_once(" http"))
-        && let Some((_, address)) = url.split_once("://")
-        && runs.iter().all(|run| run.file.name == runs[0].file.name && run.file.source.is_none())
-    {
-        facts.retain(|fact| !address.starts_with(fact.as_str()) && fact != "1 node");
-        facts.insert(0, format!("{method} {address}"));
-    }
-    // The fact with the tool's name has its version, which not every output prints.
-    let tools =
-        Vec::from_iter(runs.iter().map(|run| run.file.source.as_ref().map(|source| &source.tool)));
-    if let [Some(tool), _, _, ..] = tools[..]
-        && tools.iter().all(|other| *other == Some(tool))
-        && !facts.iter().any(|fact| fact.starts_with(tool))
-    {
-        facts.insert(0, tool.clone());
-    }
-    if let [before, after] = &lists[..] {
-        let own = |list: &[String]| {
-            Vec::from_iter(
-                list.iter().filter(|fact| !is_common(fact) && !names.contains(fact)).cloned(),
-            )
-            .join(", ")
-        };
-        let differences = [own(before), own(after)];
-        facts
-            .extend(differences.iter().all(|own| !own.is_empty()).then(|| differences.join(" → ")));
-    }
-    facts.extend(groups.and_then(Grouping::describe));
-    if input.comparison.measure != Measure::Cluster {
-        facts.push(format!("{} time", input.comparison.measure.label()));
-    }
-    let counts_failures = |run: &&RunView| !run.file.environment.contains_key(UNCOUNTED_FAILURES);
-    if runs
-        .iter()
-        .all(|run| run.total.errors() == 0 && run.total.issued > 0 && counts_failures(run))
-    {
-        facts.push("no errors".into());
-    }
-    let has_kept_writes = |run: &&RunView| {
-        run.file
-            .checks
-            .iter()
-            .any(|check| check.kind == CheckKind::WritesKept && check.status == CheckStatus::Passed)
-    };
-    facts.extend(runs.iter().all(has_kept_writes).then(|| "no lost writes".into()));
-    facts
 }
 
 fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &GroupTable) {
@@ -388,94 +403,4 @@ fn add_caveats_of_view(caveats: &mut Caveats, input: ComparisonInput, table: &Gr
     // The facts say so.
     caveats.remove(Cause::Simulated);
     caveats.add(Cause::OtherLeaders, describe_other_leaders(input.whole_runs));
-}
-
-/// Reads and writes, or all operations. If a filter leaves neither kind, all take the first column.
-fn latency_scopes(runs: &[&RunView], whole_runs: &[&RunView], measure: Measure) -> Vec<Scope> {
-    let has_successes = |run: &&&RunView| run.total.successes() > 0;
-    let mut with_latencies = whole_runs.iter().filter(has_successes).peekable();
-    let is_split = with_latencies.peek().is_some()
-        && with_latencies.all(|run| has_reads_and_writes(run, measure));
-    let has_kinds = runs.iter().any(|run| !run.by_kind.is_empty() || run.total.successes() == 0);
-    match is_split {
-        true if has_kinds => OPERATION_KINDS.map(|(kind, _)| Scope::Kind(kind)).into(),
-        true => vec![Scope::All, Scope::Kind(OperationKind::Write)],
-        false => vec![Scope::All],
-    }
-}
-
-/// The latencies on the board of a pair. An API has its median and a tail.
-fn pair_latencies(
-    runs: &[&RunView],
-    whole_runs: &[&RunView],
-    measure: Measure,
-    displayed: Statistic,
-) -> Vec<Metric> {
-    if !whole_runs.iter().all(|run| is_api(run)) {
-        return latencies_by_kind(runs, whole_runs, measure, displayed);
-    }
-    let with_latencies = whole_runs.iter().filter(|run| run.total.successes() > 0);
-    let summaries = Vec::from_iter(with_latencies.map(|run| run.total.latency(measure)));
-    let other = match best_tail(&summaries).filter(|_| !summaries.is_empty()) {
-        _ if matches!(displayed, Statistic::Percentile(p) if p >= 0.99) => Some(Percentile::P50),
-        tail => tail,
-    };
-    let other = other.map(|percentile| Statistic::Percentile(percentile.quantile()));
-    let mut metrics = Vec::from_iter(
-        [displayed].into_iter().chain(other).map(|statistic| Metric::new(statistic, Scope::All)),
-    );
-    metrics.dedup();
-    metrics.sort_by_key(Metric::is_tail);
-    metrics
-}
-
-fn latencies_by_kind(
-    runs: &[&RunView],
-    whole_runs: &[&RunView],
-    measure: Measure,
-    displayed: Statistic,
-) -> Vec<Metric> {
-    latency_scopes(runs, whole_runs, measure)
-        .into_iter()
-        .map(|scope| Metric::new(displayed, scope))
-        .collect()
-}
-
-fn board_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> Vec<Metric> {
-    if table.is_of_capacities() {
-        return table.metrics.clone();
-    }
-    let latencies = if shape == Shape::Pair { pair_latencies } else { latencies_by_kind };
-    let mut metrics =
-        latencies(input.runs, input.whole_runs, input.comparison.measure, table.displayed);
-    metrics.push(Metric::new(Statistic::Throughput, Scope::All));
-    metrics.extend(input.whole_runs.iter().any(|run| run.total.errors() > 0).then(error_metric));
-    metrics
-}
-
-/// The latencies of kinds and operations, at the chosen percentile and the tails that the table has.
-/// The second list has the further percentiles of a pair. They are tested apart, so that they don't
-/// make the others harder to prove.
-fn detail_metrics(input: ComparisonInput, table: &GroupTable, shape: Shape) -> [Vec<Metric>; 2] {
-    let mut scopes =
-        vec![Scope::All, Scope::Kind(OperationKind::Read), Scope::Kind(OperationKind::Write)];
-    let mut statistics = vec![table.displayed];
-    if shape == Shape::Pair {
-        scopes.extend(
-            main_table::operations_of(input.runs).into_iter().map(|(op, _)| Scope::Operation(op)),
-        );
-        // The headline may name the typical latency, whichever percentile is selected.
-        statistics
-            .extend(Some(table.metrics[0].statistic).filter(|typical| *typical != table.displayed));
-        statistics.extend(main_table::tails_of(table).map(|tail| tail.statistic));
-    }
-    let further = [0.5, 0.9, 0.95, 0.99].map(Statistic::Percentile).into_iter();
-    let further = further
-        .filter(|statistic| shape == Shape::Pair && !statistics.contains(statistic))
-        .collect();
-    [statistics, further].map(|statistics: Vec<Statistic>| {
-        let metrics_of =
-            |statistic| scopes.iter().map(move |scope| Metric::new(statistic, scope.clone()));
-        statistics.into_iter().flat_map(metrics_of).collect()
-    })
 }

@@ -109,39 +109,6 @@ fn summary_blocks(view: &ExperimentView) -> Vec<Block> {
 
 /// Each interval is drawn over its margin, all on one logarithmic scale.
 fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable {
-    let plot_of = |m: &MetricComparison| {
-        let interval = m.ci95.filter(|_| m.difference.is_none())?.map(f64::ln);
-        Some(IntervalPlot { estimate: m.ratio.ln(), interval, margin: m.margin.ln_1p() })
-    };
-    // A pooled tail without a verdict has no check, but it is the only figure of the tail.
-    let metrics =
-        Vec::from_iter(c.primaries.iter().chain(c.exploratory.iter().filter(|m| m.pooled)));
-    let extents = metrics
-        .iter()
-        .filter_map(|m| plot_of(m))
-        .flat_map(|plot| [plot.interval[0], plot.interval[1], plot.margin]);
-    let extent =
-        extents.map(f64::abs).filter(|extent| extent.is_finite()).fold(f64::MIN_POSITIVE, f64::max);
-    let row = |m: &MetricComparison| {
-        let plot = plot_of(m).map(|IntervalPlot { estimate, interval, margin }| IntervalPlot {
-            estimate: estimate / extent,
-            interval: interval.map(|end| end / extent),
-            margin: margin / extent,
-        });
-        table_row![
-            &m.name,
-            format_metric_value(m.unit, m.a),
-            format_metric_value(m.unit, m.b),
-            TableCell::with_tone(format_metric_change(m), verdict_tone(m)),
-            TableCell { plot, ..TableCell::with_tone("", verdict_tone(m)) },
-            format_metric_interval(m),
-            TableCell::with_tone(
-                format!("±{}\u{202f}%", (1e3 * m.margin).round() / 10.0),
-                ColorTone::Faint
-            ),
-            verdict_cell(m),
-        ]
-    };
     let styles = variant_styles(view);
     let variant_column = |name, variant: u32| ColumnHeader {
         color: styles.get(variant as usize).map(|style| style.color()),
@@ -157,8 +124,46 @@ fn primary_table(view: &ExperimentView, c: &VariantComparison) -> DocumentTable 
         interval_column("margin").with_hide_priority(2),
         text_column("verdict"),
     ];
-    DocumentTable::new(comparison_label(c), headers, metrics.into_iter().map(row).collect())
-        .without_empty_columns()
+
+    // A pooled tail without a verdict has no check, but it is the only figure of the tail.
+    let metrics =
+        Vec::from_iter(c.primaries.iter().chain(c.exploratory.iter().filter(|m| m.pooled)));
+    let extent = plot_extent(&metrics);
+    let rows = metrics.iter().map(|metric| primary_row(metric, extent));
+    DocumentTable::new(comparison_label(c), headers, rows.collect()).without_empty_columns()
+}
+
+/// The logarithms of a metric's ratios, divided by `extent`. `None` without an interval of ratios.
+fn log_plot(metric: &MetricComparison, extent: f64) -> Option<IntervalPlot> {
+    let interval = metric.ci95.filter(|_| metric.difference.is_none())?;
+    Some(IntervalPlot {
+        estimate: metric.ratio.ln() / extent,
+        interval: interval.map(|end| end.ln() / extent),
+        margin: metric.margin.ln_1p() / extent,
+    })
+}
+
+/// The largest finite distance of an interval's end or a margin from no change. It is positive.
+fn plot_extent(metrics: &[&MetricComparison]) -> f64 {
+    let plots = metrics.iter().filter_map(|metric| log_plot(metric, 1.0));
+    let positions =
+        plots.flat_map(|IntervalPlot { interval: [low, high], margin, .. }| [low, high, margin]);
+    positions.map(f64::abs).filter(|extent| extent.is_finite()).fold(f64::MIN_POSITIVE, f64::max)
+}
+
+fn primary_row(metric: &MetricComparison, extent: f64) -> Vec<TableCell> {
+    let tone = verdict_tone(metric);
+    let margin_percent = (1e3 * metric.margin).round() / 10.0;
+    table_row![
+        &metric.name,
+        format_metric_value(metric.unit, metric.a),
+        format_metric_value(metric.unit, metric.b),
+        TableCell::with_tone(format_metric_change(metric), tone),
+        TableCell { plot: log_plot(metric, extent), ..TableCell::with_tone("", tone) },
+        format_metric_interval(metric),
+        TableCell::with_tone(format!("±{margin_percent}\u{202f}%"), ColorTone::Faint),
+        verdict_cell(metric),
+    ]
 }
 
 fn format_metric_interval(m: &MetricComparison) -> String {

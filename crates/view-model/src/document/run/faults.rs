@@ -110,15 +110,23 @@ fn describe_change(ratio: f64, figure: PhaseFigure) -> (String, ColorTone) {
     (describe_ratio(ratio, wording), if is_better { ColorTone::Good } else { ColorTone::Bad })
 }
 
-/// The largest clear change of a latency that remains after the headline's fault.
+/// The figure and the ratio of the largest clear change of a latency that remains after a fault.
+fn find_lasting_change(shown: &ShownRun, fault: &FaultPhases) -> Option<(PhaseFigure, f64)> {
+    let changes = latency_figures(shown).into_iter().filter_map(|(_, figure)| {
+        let change = lasting_change(fault, figure).filter(|change| change.is_clear)?;
+        Some((figure, change.ratio))
+    });
+    changes.max_by(|(_, a), (_, b)| a.ln().abs().total_cmp(&b.ln().abs()))
+}
+
+/// What remains after the headline's fault.
 pub(super) fn describe_lasting_change(shown: &ShownRun) -> Option<String> {
     let fault = shown.selected.faults.get(shown_fault(shown.whole, None))?;
-    let changes = latency_figures(shown).into_iter().filter_map(|(name, figure)| {
-        let change = lasting_change(fault, figure).filter(|change| change.is_clear)?;
-        Some((name, figure, change.ratio))
-    });
-    let (name, figure, ratio) = changes.max_by(|a, b| a.2.ln().abs().total_cmp(&b.2.ln().abs()))?;
-    let subject = if name == "Latency" { "requests".into() } else { name.to_lowercase() };
+    let (figure, ratio) = find_lasting_change(shown, fault)?;
+    let subject = match figure {
+        PhaseFigure::Latency { kind: Some(kind), .. } => kind_heading(kind).to_lowercase(),
+        _ => "requests".into(),
+    };
     let (change, _) = describe_change(ratio, figure);
     Some(format!("Afterwards, {subject} are {change} ({}).", percentile_label(shown.percentile)))
 }
@@ -139,25 +147,32 @@ fn change_cell(fault: &FaultPhases, figure: PhaseFigure) -> TableCell {
 
 fn phases_table(shown: &ShownRun, fault: &FaultPhases) -> Block {
     let phases = named_phases(fault);
-    let percentile = percentile_label(shown.percentile);
-    let latencies = latency_figures(shown)
-        .into_iter()
-        .map(|(name, figure)| (format!("{name} {percentile}, ms"), figure));
-    let figures = latencies.chain([("Throughput, per second".into(), PhaseFigure::Throughput)]);
-    let mut rows = Vec::from_iter(figures.map(|(name, figure)| {
-        let values = phases.iter().map(|(_, phase)| format_value(phase, figure).into());
-        Vec::from_iter([name.into()].into_iter().chain(values).chain([change_cell(fault, figure)]))
-    }));
-    let errors = phases.iter().map(|(_, phase)| TableCell::from_failure_count(phase.total.errors));
-    rows.push(["Errors".into()].into_iter().chain(errors).chain(["".into()]).collect());
     let mut headers = vec![text_column(&name_of(fault))];
-    headers.extend(phases.iter().map(|(name, phase)| {
-        number_column(&format!(
-            "{name}, {}",
-            format_time_range([phase.from_s, phase.to_s].map(f64::from))
-        ))
-    }));
+    for (name, phase) in &phases {
+        let range = format_time_range([phase.from_s, phase.to_s].map(f64::from));
+        headers.push(number_column(&format!("{name}, {range}")));
+    }
     headers.push(ColumnHeader { hide_priority: 1, ..number_column("before → after") });
+
+    let figure_row = |name: String, figure: PhaseFigure| {
+        let mut cells = vec![TableCell::from(name)];
+        cells.extend(phases.iter().map(|(_, phase)| TableCell::from(format_value(phase, figure))));
+        cells.push(change_cell(fault, figure));
+        cells
+    };
+    let percentile = percentile_label(shown.percentile);
+    let mut rows = Vec::new();
+    for (name, figure) in latency_figures(shown) {
+        rows.push(figure_row(format!("{name} {percentile}, ms"), figure));
+    }
+    rows.push(figure_row("Throughput, per second".into(), PhaseFigure::Throughput));
+
+    let mut errors = vec![TableCell::from("Errors")];
+    errors
+        .extend(phases.iter().map(|(_, phase)| TableCell::from_failure_count(phase.total.errors)));
+    errors.push(TableCell::default());
+    rows.push(errors);
+
     DocumentTable::new(format!("Phases of {}", name_of(fault)), headers, rows)
         .without_empty_columns()
         .into_block()

@@ -4,6 +4,7 @@ mod board;
 mod capacity;
 mod clients;
 mod faults;
+mod operations_table;
 pub mod status;
 pub(super) mod summary_tab;
 pub(super) mod tabs;
@@ -21,7 +22,7 @@ use super::{Cause, Document, Headline, RunFilters, name_filter};
 use crate::comparison::compared_runs::RunStyle;
 use crate::number_format::percentile_cell;
 use crate::page::view_state::ResultTab;
-use crate::run::verdict::{describe_faults, run_verdict};
+use crate::run::verdict::{RunVerdict, problems_beside_verdict, run_verdict};
 use crate::run::{checks, contradiction, messages, rolling};
 
 /// A run as the filters show it.
@@ -124,37 +125,41 @@ pub fn run_headline(run: &RunView) -> String {
 /// What there is to say, the most important first: a failed check, the verdict, problems, and the
 /// verdict's cause.
 fn answer_sentences(shown: &ShownRun) -> Vec<String> {
+    let whole = shown.whole;
+    let verdict = run_verdict(shown.selected);
+    let mut sentences = Vec::new();
+    if let Some(failure) = describe_failed_check(whole) {
+        sentences.extend([failure.text, failure.reason]);
+    }
+    // A search has its result only as a whole.
+    if whole.file.capacity.is_some() && !shown.selection.is_whole_run() {
+        sentences.push(run_verdict(whole).headline);
+    }
+    sentences.push(headline_of_selection(shown, &verdict));
+    sentences.extend(problems_beside_verdict(whole));
+
+    let causes = verdict.cause.into_iter().chain(faults::describe_lasting_change(shown));
+    sentences.push(Vec::from_iter(causes).join(" "));
+    sentences.retain(|sentence| !sentence.is_empty());
+    sentences
+}
+
+/// The verdict on the selected part, for the selected latency, with the name of the filter.
+fn headline_of_selection(shown: &ShownRun, verdict: &RunVerdict) -> String {
     let ShownRun { whole, selected, measure, .. } = *shown;
-    let verdict = run_verdict(selected);
-    let mut headline = Headline::new(verdict.headline);
-    if measure != Measure::Cluster && verdict.states_only_medians {
+    let text = if measure != Measure::Cluster && verdict.states_only_medians {
         let median = percentile_cell(selected.total.latency(measure), Percentile::P50).text;
-        headline.text = format!("The {} time is {median} ms (median).", measure.label());
-    }
-    if headline.text.is_empty() && !shown.selection.is_whole_run() {
-        headline.text = if selected.total.issued == 0 {
-            "No request was sent."
-        } else {
-            "No request succeeded."
-        }
-        .into();
-    }
-    name_filter(&mut headline, &shown.selection, &[whole]);
-    // The verdict of a run with a fault already reports its outage.
-    let has_fault_verdict = describe_faults(whole).is_some();
-    let is_repeated = |line: &String| {
-        has_fault_verdict && whole.outages.iter().any(|outage| outage.to_warning() == *line)
+        format!("The {} time is {median} ms (median).", measure.label())
+    } else if !verdict.headline.is_empty() || shown.selection.is_whole_run() {
+        verdict.headline.clone()
+    } else if selected.total.issued == 0 {
+        "No request was sent.".into()
+    } else {
+        "No request succeeded.".into()
     };
-    let problems = whole.headlines.iter().filter(|line| !is_repeated(line)).cloned();
-    let failure =
-        describe_failed_check(whole).into_iter().flat_map(|failure| [failure.text, failure.reason]);
-    let lasting_change = faults::describe_lasting_change(shown);
-    let cause =
-        verdict.cause.into_iter().chain(lasting_change).reduce(|line, next| line + " " + &next);
-    let is_filtered_search = whole.file.capacity.is_some() && !shown.selection.is_whole_run();
-    let capacity = is_filtered_search.then(|| run_verdict(whole).headline);
-    let sentences = failure.chain(capacity).chain([headline.text]).chain(problems).chain(cause);
-    sentences.filter(|sentence| !sentence.is_empty()).collect()
+    let mut headline = Headline::new(text);
+    name_filter(&mut headline, &shown.selection, &[whole]);
+    headline.text
 }
 
 /// The verdict itself names a rolling fault's check, and that most requests have failed.

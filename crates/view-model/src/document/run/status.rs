@@ -19,58 +19,66 @@ const MAX_LISTED_CHECKS: usize = 70;
 const MAX_EXPANDED_CHECKS: usize = 3;
 
 pub(in crate::document) fn list_caveats(run: &RunView) -> Caveats {
+    let health = &run.file.health;
     let mut caveats = Caveats::default();
-    let join = |lines: Vec<String>| lines.into_iter().reduce(|line, next| line + " " + &next);
     caveats.add(Cause::Browser, describe_browser_limit(&[run]));
-    if matches!(run.file.health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
-        && run.file.source.is_none()
-    {
-        caveats.add(Cause::Timing, messages::run_health_label_and_reason(run).1);
+    if is_doubtful(health.verdict) && run.file.source.is_none() {
+        let (_, reason) = messages::run_health_label_and_reason(run);
+        caveats.add(Cause::Timing, reason);
     }
     let import_warnings = run.file.source.iter().flat_map(|source| &source.warnings);
     caveats
-        .add(Cause::IncompleteFiles, join(import_warnings.chain(&run.warnings).cloned().collect()));
-
-    let unchecked = run.file.checks.iter().filter(|check| check.status == CheckStatus::NotChecked);
-    let mut lines = Vec::from_iter(
-        unchecked.take(MAX_EXPANDED_CHECKS).map(|check| checks::describe_check(check) + "."),
-    );
-    let skipped = run.file.capacity.iter().flat_map(|capacity| &capacity.skipped_checks);
-    let skipped = Vec::from_iter(skipped.map(|name| format!("“{name}”"))).join(", ");
-    lines.extend(
-        (!skipped.is_empty()).then(|| format!("A capacity search skips these checks: {skipped}.")),
-    );
-    caveats.add(Cause::UndecidedChecks, join(lines));
-
-    let verification = run.file.verification.as_ref();
-    if let Some(count @ 1..) =
-        verification.map(|v| v.stale_read_count().saturating_sub(v.forbidden_stale_read_count()))
-    {
-        let reads = format_count_with_noun(count, "read");
-        caveats.add(
-            Cause::StaleReads,
-            format!("{reads} returned a stale value where the protocol allows that."),
-        );
-    }
-    // With `verify`, the list of checks has the events.
-    let has_event_check =
-        run.file.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered);
-    let delivery = subscribers::event_delivery_summary(run);
-    let is_problem = |(tone, _): &(ColorTone, String)| {
-        matches!(tone, ColorTone::Warn | ColorTone::Bad) && !has_event_check
-    };
-    caveats.add(Cause::Events, delivery.filter(is_problem).map(|(_, line)| line));
+        .add(Cause::IncompleteFiles, join_sentences(import_warnings.chain(&run.warnings).cloned()));
+    caveats.add(Cause::UndecidedChecks, describe_undecided_checks(run));
+    caveats.add(Cause::StaleReads, describe_allowed_stale_reads(run));
+    caveats.add(Cause::Events, describe_delivery_problem(run));
     caveats.add(Cause::Stickiness, stickiness_note(run));
     caveats.add(Cause::LateResponses, messages::late_responses_note(run));
-    caveats.add(
-        Cause::ConnectTime,
-        run.file.health.warning(WarningKind::ConnectTime).map(|hint| hint.text.clone()),
-    );
-    caveats.add(
-        Cause::Link,
-        (!run.file.left_out.is_empty()).then(|| omitted_data_message(&run.file.left_out)),
-    );
+    if let Some(hint) = health.warning(WarningKind::ConnectTime) {
+        caveats.add(Cause::ConnectTime, hint.text.clone());
+    }
+    if !run.file.left_out.is_empty() {
+        caveats.add(Cause::Link, omitted_data_message(&run.file.left_out));
+    }
     caveats
+}
+
+fn is_doubtful(verdict: HealthVerdict) -> bool {
+    matches!(verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited)
+}
+
+fn join_sentences(sentences: impl Iterator<Item = String>) -> Option<String> {
+    sentences.reduce(|line, next| line + " " + &next)
+}
+
+fn describe_undecided_checks(run: &RunView) -> Option<String> {
+    let unchecked = run.file.checks.iter().filter(|check| check.status == CheckStatus::NotChecked);
+    let unchecked =
+        unchecked.take(MAX_EXPANDED_CHECKS).map(|check| checks::describe_check(check) + ".");
+    join_sentences(unchecked.chain(describe_skipped_checks(run)))
+}
+
+fn describe_skipped_checks(run: &RunView) -> Option<String> {
+    let skipped = &run.file.capacity.as_ref()?.skipped_checks;
+    let names = Vec::from_iter(skipped.iter().map(|name| format!("“{name}”")));
+    (!names.is_empty())
+        .then(|| format!("A capacity search skips these checks: {}.", names.join(", ")))
+}
+
+fn describe_allowed_stale_reads(run: &RunView) -> Option<String> {
+    let results = run.file.verification.as_ref()?;
+    let allowed = results.stale_read_count().saturating_sub(results.forbidden_stale_read_count());
+    let reads = format_count_with_noun(allowed, "read");
+    (allowed > 0).then(|| format!("{reads} returned a stale value where the protocol allows that."))
+}
+
+fn describe_delivery_problem(run: &RunView) -> Option<String> {
+    // With `verify`, the list of checks has the events.
+    if run.file.checks.iter().any(|check| check.kind == CheckKind::EventsDelivered) {
+        return None;
+    }
+    let (tone, line) = subscribers::event_delivery_summary(run)?;
+    matches!(tone, ColorTone::Warn | ColorTone::Bad).then_some(line)
 }
 
 /// A summary of the checks, with each check as a reason, worst first. `None` if there are only
@@ -116,9 +124,7 @@ impl From<CheckStatus> for ColorTone {
 
 pub(in crate::document) fn health_note(run: &RunView) -> Block {
     let health = &run.file.health;
-    let is_doubtful =
-        matches!(health.verdict, HealthVerdict::Doubtful | HealthVerdict::ClientLimited);
-    let tone = if is_doubtful { ColorTone::Warn } else { ColorTone::Plain };
+    let tone = if is_doubtful(health.verdict) { ColorTone::Warn } else { ColorTone::Plain };
     let (prefix, line) = messages::run_health_label_and_reason(run);
     let rest = |reason: &String| reason.strip_prefix(&line).unwrap_or(reason).trim().to_owned();
     let warnings = health.limits.iter().chain(&health.timing_warnings);

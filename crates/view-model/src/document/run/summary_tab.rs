@@ -3,23 +3,21 @@
 use std::collections::BTreeMap;
 
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
-use fwit_analysis::run::view::{ErrorGroup, Percentile, RunView, StatsRow};
+use fwit_analysis::run::view::{ErrorGroup, RunView};
 use fwit_chart::bars::{Bar, BarChart, BarRow, BarStyle};
 use fwit_chart::color::ColorName;
 use fwit_quantities::units::capitalize;
 
-use super::{ShownRun, has_reads_and_writes};
-use crate::document::board::kind_heading;
+use super::ShownRun;
+use super::operations_table::operations_table;
+use crate::document::flows::flow_blocks;
 use crate::document::table::table_row;
 use crate::document::time_parts::time_parts_section;
 use crate::document::{
     Block, BuiltTabs, DocumentTable, RowKind, Section, SectionLayout, TableCell, new_section,
-    number_column, requests, text_block, text_column, traffic,
+    number_column, part_blocks, text_block, text_column, traffic,
 };
 use crate::number_format::{format_count_with_noun, format_integer};
-use crate::page::view_state::OPERATION_KINDS;
-use crate::run::endpoints::{EndpointLabels, is_api};
-use crate::run::table_cells::StatColumn;
 use crate::run::{checks, request_errors, rolling, verification};
 use crate::tone::ColorTone;
 
@@ -27,45 +25,46 @@ const MAX_ERROR_BARS: usize = 5;
 const MAX_FINDINGS_PER_CHECK: usize = 3;
 
 pub(in crate::document) fn summary_sections(shown: &ShownRun, built: BuiltTabs) -> Vec<Section> {
-    let ShownRun { whole, selected, selection, style, .. } = shown;
-    let search = whole.file.capacity.as_ref().filter(|search| !search.steps.is_empty());
-    let table = match search {
-        Some(search) if selection.is_whole_run() => {
-            Some(super::capacity::steps_table(search).into_block())
-        }
-        Some(_) => None,
-        None => rolling::rolling_table(whole)
-            .filter(|_| selection.is_whole_run())
-            .or_else(|| checks_table(whole)),
-    };
-    let mut blocks = Vec::from_iter(table);
+    let ShownRun { whole, selected, selection, .. } = shown;
+    let mut blocks = Vec::from_iter(special_table(shown));
     blocks.extend(super::faults::phase_blocks(shown, built == BuiltTabs::All));
     if blocks.is_empty() {
         blocks.push(operations_table(shown).into_block());
     }
     if selection.is_whole_run() {
-        blocks.extend(crate::document::flows::flow_blocks(whole));
-        blocks.extend(crate::document::part_blocks(whole));
+        blocks.extend(flow_blocks(whole));
+        blocks.extend(part_blocks(whole));
     }
     let is_in_text = !selected.faults.is_empty()
         || whole.file.faults.iter().any(|fault| fault.rolling.is_some());
-    // Errors are counted for the whole run.
-    let errors = request_errors::error_groups_in_selection(&whole.file.errors, selection);
-    let aside = match selected.total.errors() {
-        1.. if selection.seconds.is_none() && !errors.is_empty() => new_section(
-            SectionLayout::Aside,
-            "error-bars",
-            "Errors",
-            vec![error_bars(&errors, whole.file.nodes.len() > 1)],
-        ),
-        _ => time_parts_section(&[selected], std::slice::from_ref(style)).unwrap_or_else(|| {
-            traffic::served_section(&[selected], std::slice::from_ref(style), selection)
-        }),
-    };
     vec![
         new_section(SectionLayout::Main, "summary", "Summary", blocks).in_text_if(is_in_text),
-        aside,
+        aside_section(shown),
     ]
+}
+
+/// The table that replaces that of the operations: the steps of a search or of a rolling fault, or
+/// failed checks.
+fn special_table(ShownRun { whole, selection, .. }: &ShownRun) -> Option<Block> {
+    let is_whole_run = selection.is_whole_run();
+    if let Some(search) = whole.file.capacity.as_ref().filter(|search| !search.steps.is_empty()) {
+        return is_whole_run.then(|| super::capacity::steps_table(search).into_block());
+    }
+    rolling::rolling_table(whole).filter(|_| is_whole_run).or_else(|| checks_table(whole))
+}
+
+/// Bars of the errors, or else of the parts of the latency, or of the nodes' shares.
+fn aside_section(shown: &ShownRun) -> Section {
+    let ShownRun { whole, selected, selection, style, .. } = shown;
+    // Errors are counted for the whole run, so a time range has no bars of them.
+    let errors = request_errors::error_groups_in_selection(&whole.file.errors, selection);
+    if selected.total.errors() > 0 && selection.seconds.is_none() && !errors.is_empty() {
+        let bars = error_bars(&errors, whole.file.nodes.len() > 1);
+        return new_section(SectionLayout::Aside, "error-bars", "Errors", vec![bars]);
+    }
+    let styles = std::slice::from_ref(style);
+    time_parts_section(&[selected], styles)
+        .unwrap_or_else(|| traffic::served_section(&[selected], styles, selection))
 }
 
 /// For Markdown and the terminal: the main table without its folded rows, the thresholds, and the
@@ -78,95 +77,26 @@ pub(super) fn brief_blocks(shown: &ShownRun) -> Vec<Block> {
     let mut table = search.map_or_else(|| operations_table(shown), super::capacity::steps_table);
     table.rows.retain(|row| row.first().is_none_or(|cell| cell.row != RowKind::Child));
     table.max_brief_rows = Some(MAX_ROWS);
-    let all = &run.file.checks;
-    let mut listed =
-        Vec::from_iter(all.iter().filter(|check| {
-            check.kind == CheckKind::Threshold || check.status != CheckStatus::Passed
-        }));
-    listed.sort_by_key(|check| std::cmp::Reverse(check.status));
-    let items = listed
-        .iter()
-        .take(MAX_CHECKS)
-        .map(|check| Block::Check(check.status, checks::describe_check(check)));
-    let has_more = listed.len() > MAX_CHECKS
-        || all.iter().any(|check| !check.kind.applies_to_every_run() && !listed.contains(&check));
-    // A search expects some of its steps to fail.
-    let total = (has_more && search.is_none()).then(|| text_block(checks::summarize_checks(all)));
-    [table.into_block()]
-        .into_iter()
-        .chain(crate::document::flows::flow_blocks(run))
-        .chain(crate::document::part_blocks(run))
-        .chain(items)
-        .chain(total)
-        .collect()
-}
+    let mut blocks = vec![table.into_block()];
+    blocks.extend(flow_blocks(run));
+    blocks.extend(part_blocks(run));
 
-/// The endpoints of an API, or else reads and writes with their single operations below them.
-fn operations_table(shown: &ShownRun) -> DocumentTable {
-    let ShownRun { whole, selected, measure, percentile, .. } = *shown;
-    let latency = whole.total.latency(measure);
-    let is_shown = |other: &Percentile| {
-        let is_main = [Percentile::P50, Percentile::P95, Percentile::P99].contains(other);
-        let replaces_p95 = *other == Percentile::P90 && !latency.has_percentile(Percentile::P95);
-        latency.has_percentile(*other) && (is_main || replaces_p95 || *other == percentile)
-    };
-    let mut columns = vec![StatColumn::Rate];
-    columns.extend(
-        (!latency.has_percentile(percentile) && latency.has_mean()).then_some(StatColumn::Mean),
-    );
-    columns.extend(Percentile::ALL.into_iter().filter(is_shown).map(StatColumn::Percentile));
-    columns.extend(latency.has_max().then_some(StatColumn::Max));
-    columns.extend((whole.total.errors() > 0).then_some(StatColumn::Errors));
-    columns.retain(|column| {
-        !column.is_latency()
-            || latency.count_including_censored() > 0
-            || whole.total.successes() > 0
+    let all = &run.file.checks;
+    let (mut listed, unlisted): (Vec<&Check>, Vec<&Check>) = all.iter().partition(|check| {
+        check.kind == CheckKind::Threshold || check.status != CheckStatus::Passed
     });
-    let cells = |name: &str, kind, row: &StatsRow| {
-        let values = columns.iter().map(|column| requests::value_cell(*column, row, measure));
-        Vec::from_iter([TableCell::heading(name, kind)].into_iter().chain(values))
-    };
-    let name_of = |row: &StatsRow| row.op.clone().unwrap_or_default();
-    let mut ungrouped =
-        Vec::from_iter(selected.by_op.iter().filter(|row| row.issued > 0 || row.rate_per_s > 0.0));
-    let is_grouped = ungrouped.len() > 1 && !is_api(whole) && has_reads_and_writes(whole, measure);
-    let mut rows = Vec::new();
-    for (kind, _) in OPERATION_KINDS.into_iter().filter(|_| is_grouped) {
-        let Some(summary) = selected.summary_of_kind(kind) else { continue };
-        let ops = Vec::from_iter(
-            ungrouped.extract_if(.., |row| selected.ops.contains(&(name_of(row), kind))),
-        );
-        let sum = StatsRow {
-            cluster: *summary,
-            completed: ops.iter().map(|row| row.completed).sum(),
-            rate_per_s: ops.iter().map(|row| row.rate_per_s).sum(),
-            outcomes: std::array::from_fn(|index| ops.iter().map(|row| row.outcomes[index]).sum()),
-            ..StatsRow::default()
-        };
-        rows.push(cells(kind_heading(kind), RowKind::Parent { is_open: false }, &sum));
-        rows.extend(ops.iter().map(|row| cells(&name_of(row), RowKind::Child, row)));
+    listed.sort_by_key(|check| std::cmp::Reverse(check.status));
+    for check in listed.iter().take(MAX_CHECKS) {
+        blocks.push(Block::Check(check.status, checks::describe_check(check)));
     }
-    let labels = EndpointLabels::new(&[whole]);
-    for row in ungrouped {
-        let mut cells = cells(&name_of(row), RowKind::Plain, row);
-        if is_api(whole) {
-            cells[0] = TableCell::endpoint(&name_of(row), &labels);
-        }
-        rows.push(cells);
+
+    let has_more = listed.len() > MAX_CHECKS
+        || unlisted.iter().any(|check| !check.kind.applies_to_every_run());
+    // A search expects some of its steps to fail.
+    if has_more && search.is_none() {
+        blocks.push(text_block(checks::summarize_checks(all)));
     }
-    let header = |column: &StatColumn| {
-        let is_spare = matches!(column, StatColumn::Max)
-            || *column == StatColumn::Percentile(Percentile::P95) && percentile != Percentile::P95;
-        let name = if *column == StatColumn::Rate { "per second".into() } else { column.heading() };
-        number_column(&name)
-            .with_unit(if column.is_latency() { "ms" } else { "" })
-            .with_hide_priority(is_spare.into())
-    };
-    let headers = [text_column(if is_api(whole) { "Endpoint" } else { "Operation" })]
-        .into_iter()
-        .chain(columns.iter().map(header));
-    let total = (selected.by_op.len() != 1).then(|| cells("All", RowKind::Plain, &selected.total));
-    DocumentTable { total, ..DocumentTable::new("Operations", headers.collect(), rows) }
+    blocks
 }
 
 /// The failed checks with their first findings. `None` if no more than the requests have failed.
@@ -176,48 +106,19 @@ fn checks_table(run: &RunView) -> Option<Block> {
     if failed.iter().all(|check| check.kind.applies_to_every_run()) {
         return None;
     }
-    let row = |check: &Check, kind| {
-        let result = match check.status {
-            CheckStatus::Passed | CheckStatus::Failed => {
-                TableCell::passed_if(check.status == CheckStatus::Passed)
-            }
-            other => other.label().into(),
-        };
-        table_row![TableCell::heading(checks::display_name(check), kind), &check.detail, result]
-    };
+
     let mut rows = Vec::new();
     for check in failed {
-        let findings = run.file.verification.iter().flat_map(|results| &results.findings);
-        let lost = findings.filter(|finding| {
-            check.kind == CheckKind::WritesKept
-                && finding.client.is_none()
-                && finding.acknowledged.is_some()
-        });
-        let children = Vec::from_iter(lost.take(MAX_FINDINGS_PER_CHECK).map(|finding| {
-            table_row![
-                TableCell::heading(&finding.key, RowKind::Child),
-                &finding.message,
-                verification::violation_label(finding.kind)
-            ]
-        }));
-        rows.push(row(
-            check,
-            if children.is_empty() { RowKind::Plain } else { RowKind::Parent { is_open: true } },
-        ));
-        rows.extend(children);
+        let findings =
+            if check.kind == CheckKind::WritesKept { lost_write_rows(run) } else { Vec::new() };
+        let kind =
+            if findings.is_empty() { RowKind::Plain } else { RowKind::Parent { is_open: true } };
+        rows.push(check_row(check, kind));
+        rows.extend(findings);
     }
     if !others.is_empty() {
-        let heading = TableCell::heading(
-            format_count_with_noun(others.len() as u64, "other check"),
-            RowKind::Parent { is_open: false },
-        );
-        let result = match others.iter().filter(|check| check.status == CheckStatus::Passed).count()
-        {
-            passed if passed == others.len() => TableCell::passed_if(true),
-            passed => TableCell::with_tone(format!("{passed} passed"), ColorTone::Faint),
-        };
-        rows.push(table_row![heading, "", result]);
-        rows.extend(others.iter().map(|check| row(check, RowKind::Child)));
+        rows.push(other_checks_row(&others));
+        rows.extend(others.iter().map(|check| check_row(check, RowKind::Child)));
     }
     let headers = vec![
         text_column("Check"),
@@ -225,6 +126,41 @@ fn checks_table(run: &RunView) -> Option<Block> {
         number_column("result"),
     ];
     Some(DocumentTable::new("Checks", headers, rows).into_block())
+}
+
+fn check_row(check: &Check, kind: RowKind) -> Vec<TableCell> {
+    let result = match check.status {
+        CheckStatus::Passed => TableCell::passed_if(true),
+        CheckStatus::Failed => TableCell::passed_if(false),
+        other => other.label().into(),
+    };
+    table_row![TableCell::heading(checks::display_name(check), kind), &check.detail, result]
+}
+
+/// The first acknowledged writes that were not found after the load. Findings of clients are from
+/// during the load.
+fn lost_write_rows(run: &RunView) -> Vec<Vec<TableCell>> {
+    let findings = run.file.verification.iter().flat_map(|results| &results.findings);
+    let lost =
+        findings.filter(|finding| finding.client.is_none() && finding.acknowledged.is_some());
+    let mut rows = Vec::new();
+    for finding in lost.take(MAX_FINDINGS_PER_CHECK) {
+        let key = TableCell::heading(&finding.key, RowKind::Child);
+        rows.push(table_row![key, &finding.message, verification::violation_label(finding.kind)]);
+    }
+    rows
+}
+
+/// The folded row above the checks that did not fail.
+fn other_checks_row(others: &[&Check]) -> Vec<TableCell> {
+    let name = format_count_with_noun(others.len() as u64, "other check");
+    let passed = others.iter().filter(|check| check.status == CheckStatus::Passed).count();
+    let result = if passed == others.len() {
+        TableCell::passed_if(true)
+    } else {
+        TableCell::with_tone(format!("{passed} passed"), ColorTone::Faint)
+    };
+    table_row![TableCell::heading(name, RowKind::Parent { is_open: false }), "", result]
 }
 
 /// The most frequent errors by node and kind.

@@ -10,7 +10,7 @@ use crate::document::table::table_row;
 use crate::document::{
     Block, ChartSync, DocumentTable, PageControl, RunFilters, Section, TAB_CHART_HEIGHT,
     chart_block, charts_block, events, hint_block, latency_groups, new_section, number_column,
-    plan_json_block, requests, text_block, text_column, traffic,
+    plan_json_block, request_errors, requests, text_block, text_column, traffic,
 };
 use crate::run::table_cells::role_and_timing_header_labels;
 use crate::run::{import_source, latency_breakdown, server_metrics, simulated};
@@ -90,71 +90,63 @@ pub(super) fn node_sections(shown: &ShownRun) -> Vec<Section> {
 }
 
 pub(super) fn detail_sections(shown: &ShownRun, filters: RunFilters) -> Vec<Section> {
-    let run = shown.whole;
+    let mut sections = Vec::new();
+    // Only the page selects a measure, and only there can labels be edited.
+    if filters.measure.is_some() {
+        let labels = vec![Block::Control(PageControl::Labels)];
+        sections.push(new_section(Main, "labels", "Tags and note", labels));
+    }
+    sections.extend(outcome_sections(shown.whole, filters));
+    sections.extend(measurement_sections(shown));
+    sections.extend(origin_sections(shown.whole));
+    sections
+}
+
+/// What happened to the requests and the cluster.
+fn outcome_sections(run: &RunView, filters: RunFilters) -> Vec<Section> {
+    let operations = requests::by_operation_blocks(run, filters);
     let has_errors = !run.file.errors.is_empty();
-    let missing = import_source::unavailable_views(run)
-        .into_iter()
-        .map(|(view, reason)| (view.into(), reason));
+    let errors_layout = if has_errors { Titled } else { Folded };
+    let errors = request_errors::error_blocks(run, filters);
+    let slowest = requests::slowest_request_blocks(run, filters);
     let events_heading = if run.file.plan.has_leader() { "Leader and events" } else { "Events" };
     vec![
-        new_section(
-            Main,
-            "labels",
-            "Tags and note",
-            Vec::from_iter(filters.measure.map(|_| Block::Control(PageControl::Labels))),
-        ),
-        new_section(
-            Folded,
-            "operations",
-            "By operation",
-            requests::by_operation_blocks(run, filters),
-        )
-        .in_text_if(true),
+        new_section(Folded, "operations", "By operation", operations).in_text_if(true),
         new_section(Folded, "correctness", "Correctness", events::correctness_blocks(run))
             .in_text_if(true),
-        new_section(
-            if has_errors { Titled } else { Folded },
-            "errors",
-            "Errors",
-            requests::error_blocks(run, filters),
-        )
-        .in_text_if(has_errors),
-        new_section(
-            Folded,
-            "slowest",
-            "Slowest requests",
-            requests::slowest_request_blocks(run, filters),
-        )
-        .in_text_if(true)
-        .ignoring_selection(),
+        new_section(errors_layout, "errors", "Errors", errors).in_text_if(has_errors),
+        new_section(Folded, "slowest", "Slowest requests", slowest)
+            .in_text_if(true)
+            .ignoring_selection(),
         new_section(Folded, "events", events_heading, events::cluster_event_blocks(run))
             .in_text_if(!run.event_impacts.is_empty()),
         new_section(Folded, "checks", "Checks and timing", check_blocks(run)).in_text_if(true),
-        new_section(
-            Folded,
-            "parts",
-            "Where the time goes",
-            latency_breakdown_blocks(shown.selected),
-        ),
-        new_section(
-            Folded,
-            "bytes",
-            "Bytes sent and received",
-            requests::bytes_transferred_blocks(run),
-        )
-        .ignoring_selection(),
+    ]
+}
+
+/// What was measured besides latencies and errors.
+fn measurement_sections(shown: &ShownRun) -> Vec<Section> {
+    let run = shown.whole;
+    let parts = latency_breakdown_blocks(shown.selected);
+    let bytes = requests::bytes_transferred_blocks(run);
+    vec![
+        new_section(Folded, "parts", "Where the time goes", parts),
+        new_section(Folded, "bytes", "Bytes sent and received", bytes).ignoring_selection(),
         new_section(Folded, "time", "Concurrency", vec![concurrency_block(run)])
             .ignoring_selection(),
         new_section(Folded, "subscribers", "Subscribers", events::subscriber_blocks(run)),
         new_section(Folded, "browsers", "Browsers", events::browser_blocks(run)),
+    ]
+}
+
+/// Where the run comes from.
+fn origin_sections(run: &RunView) -> Vec<Section> {
+    let missing = import_source::unavailable_views(run).into_iter();
+    let missing = Block::Facts(missing.map(|(view, reason)| (view.into(), reason)).collect());
+    vec![
         new_section(Folded, "source", "About this file", import_source_blocks(run))
             .in_text_if(true),
-        new_section(
-            Folded,
-            "missing",
-            "What this file can't show",
-            vec![Block::Facts(missing.collect())],
-        ),
+        new_section(Folded, "missing", "What this file can't show", vec![missing]),
         new_section(Folded, "environment", "Environment", vec![environment_block(run)]),
         new_section(Folded, "plan", "Plan", plan_blocks(run)),
     ]
