@@ -1,66 +1,80 @@
 //! Messages about extra addresses in the plan form.
 
 use fwit_engine::cluster::addresses::{CONNECTIONS_PER_ORIGIN, ExtraAddressError};
-use fwit_plan::plan::Plan;
+use fwit_plan::plan::{NodeConfig, Plan};
 use fwit_view_model::number_format::join_some_with_and;
 
 use super::extra_addresses::{AddressSearchOutcome, AddressSearchOutcomes, urls_to_lines};
 
-/// Results of the search for extra addresses, one sentence each: first what was found, then where
-/// nothing was.
-pub fn describe_address_search(plan: &Plan, states: &AddressSearchOutcomes) -> Vec<String> {
-    // Nodes with the same result share a sentence.
-    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
-    for node in &plan.cluster.nodes {
-        let message = match states.get(&node.url) {
-            Some(AddressSearchOutcome::Found(text))
-                if *text == urls_to_lines(&node.extra_addresses) =>
-            {
-                let count = node.extra_addresses.len();
-                format!(
-                    "{count} addresses found for {{}}: {} connections{{each}}.",
-                    count as u32 * CONNECTIONS_PER_ORIGIN
-                )
-            }
-            Some(AddressSearchOutcome::NotFound(reason)) if node.extra_addresses.len() < 2 => {
-                not_found_message_template(reason)
-            }
-            _ => continue,
-        };
-        match groups.iter_mut().find(|(text, _)| *text == message) {
-            Some((_, nodes)) => nodes.push(&node.name),
-            None => groups.push((message, vec![&node.name])),
-        }
-    }
-    let format_message = |(text, nodes): (String, Vec<&str>)| {
-        let many = nodes.len() > 1;
-        let verb = |text: String, one: &str, several: &str| {
-            text.replace(&format!("{{{one}}}"), if many { several } else { one })
-        };
-        let text = verb(verb(verb(text, "does", "do"), "wants", "want"), "speaks", "speak");
-        let text = text.replace("{each}", if many { " each" } else { "" });
-        text.replace("{}", &join_some_with_and(&nodes, 5))
-    };
-    groups.into_iter().map(format_message).collect()
+/// Further nodes are only counted.
+const MAX_NAMED_NODES: usize = 5;
+
+/// What the search found for a node.
+#[derive(PartialEq)]
+enum SearchFinding<'a> {
+    /// This many addresses.
+    Found(usize),
+    NotFound(&'a ExtraAddressError),
 }
 
-/// Why a node has no extra addresses. `{}` is replaced by the node's name.
-fn not_found_message_template(reason: &ExtraAddressError) -> String {
-    match reason {
-        ExtraAddressError::NodeUnreachable => {
-            "{} {does} not respond as a node yet: “Check connections” says why. It is asked again \
-             at the start."
-                .into()
+/// Results of the search for extra addresses, one sentence each. Nodes with the same result share a
+/// sentence.
+pub fn describe_address_search(plan: &Plan, states: &AddressSearchOutcomes) -> Vec<String> {
+    let mut groups: Vec<(SearchFinding, Vec<&str>)> = Vec::new();
+    for node in &plan.cluster.nodes {
+        let Some(finding) = current_finding(node, states) else { continue };
+        match groups.iter_mut().find(|(known, _)| *known == finding) {
+            Some((_, nodes)) => nodes.push(&node.name),
+            None => groups.push((finding, vec![&node.name])),
         }
-        ExtraAddressError::NeedsKey => {
-            "{} {wants} an API key: type it, and “Find extra addresses” asks with it.".into()
+    }
+    groups.iter().map(|(finding, nodes)| describe_finding(finding, nodes)).collect()
+}
+
+/// `None` if there was no search, or if the user has changed the node's addresses since.
+fn current_finding<'a>(
+    node: &NodeConfig,
+    states: &'a AddressSearchOutcomes,
+) -> Option<SearchFinding<'a>> {
+    let count = node.extra_addresses.len();
+    match states.get(&node.url)? {
+        AddressSearchOutcome::Found(text) if *text == urls_to_lines(&node.extra_addresses) => {
+            Some(SearchFinding::Found(count))
         }
-        ExtraAddressError::Multiplexed => "{} {speaks} HTTP/2 or 3: one address is enough.".into(),
-        ExtraAddressError::AliasUnreachable(url) => {
-            format!("No extra address for {{}}: this browser does not reach it at {url}.")
+        AddressSearchOutcome::NotFound(reason) if count < 2 => {
+            Some(SearchFinding::NotFound(reason))
         }
-        ExtraAddressError::DifferentServer(url) => {
-            format!("No extra address for {{}}: {url} may be another node.")
+        _ => None,
+    }
+}
+
+fn describe_finding(finding: &SearchFinding, nodes: &[&str]) -> String {
+    let names = join_some_with_and(nodes, MAX_NAMED_NODES);
+    let by_number =
+        |one: &'static str, several: &'static str| if nodes.len() > 1 { several } else { one };
+    match finding {
+        SearchFinding::Found(count) => {
+            let connections = *count as u32 * CONNECTIONS_PER_ORIGIN;
+            let each = by_number("", " each");
+            format!("{count} addresses found for {names}: {connections} connections{each}.")
+        }
+        SearchFinding::NotFound(ExtraAddressError::NodeUnreachable) => format!(
+            "{names} {} not respond as a node yet: “Check connections” says why. It is asked again \
+             at the start.",
+            by_number("does", "do")
+        ),
+        SearchFinding::NotFound(ExtraAddressError::NeedsKey) => format!(
+            "{names} {} an API key: type it, and “Find extra addresses” asks with it.",
+            by_number("wants", "want")
+        ),
+        SearchFinding::NotFound(ExtraAddressError::Multiplexed) => {
+            format!("{names} {} HTTP/2 or 3: one address is enough.", by_number("speaks", "speak"))
+        }
+        SearchFinding::NotFound(ExtraAddressError::AliasUnreachable(url)) => {
+            format!("No extra address for {names}: this browser does not reach it at {url}.")
+        }
+        SearchFinding::NotFound(ExtraAddressError::DifferentServer(url)) => {
+            format!("No extra address for {names}: {url} may be another node.")
         }
     }
 }

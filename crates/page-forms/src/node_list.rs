@@ -13,7 +13,48 @@ use crate::request_rows::parse_draft_protocol;
 use crate::sentence::host_and_port;
 use crate::target::is_local_cluster;
 
-const LOCAL_CLUSTER_ADVICE: &str = "No response. Start the local cluster with “cargo run -p fwit-cluster -- up --client-ms 400,5,5”, or enter your own URLs.";
+/// Why a node can't be used.
+enum NodeProblem {
+    /// The status of `GET /`, which is all that the draft would send.
+    RootFails(u16),
+    KeyRefused,
+    KeyNeeded,
+    LocalClusterDown,
+    TimedOut,
+    BlockedByCors {
+        with_key: bool,
+    },
+    /// The advice of the connection check.
+    Other(String),
+}
+
+impl NodeProblem {
+    /// What follows the names of the nodes: the cause, and the next step.
+    fn describe(self) -> String {
+        match self {
+            NodeProblem::RootFails(status) => {
+                format!("GET / gives {status}. Add a path, or choose your system under Protocol.")
+            }
+            NodeProblem::KeyRefused => "The API key is refused. Enter another one.".into(),
+            NodeProblem::KeyNeeded => "An API key is needed. Enter it below.".into(),
+            NodeProblem::LocalClusterDown => {
+                "No response. Start the local cluster with “cargo run -p fwit-cluster -- up \
+                 --client-ms 400,5,5”, or enter your own URLs."
+                    .into()
+            }
+            NodeProblem::TimedOut => {
+                "No response in time. Check that it runs, and that no firewall drops the request."
+                    .into()
+            }
+            NodeProblem::BlockedByCors { with_key } => format!(
+                "The browser blocks the responses. Add the CORS header \
+                 “Access-Control-Allow-Origin: *”{}, or use “fwit serve --native”.",
+                if with_key { " and allow the key's header" } else { "" }
+            ),
+            NodeProblem::Other(advice) => advice,
+        }
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeProbeState {
@@ -60,41 +101,49 @@ impl NodeProbe {
         file.operations.iter().all(|spec| spec.request.label() == "GET /").then_some(status)
     }
 
-    /// What follows the names of the nodes: the cause, and the next step.
-    fn describe_problem(&self, draft: &PlanDraft) -> Option<String> {
+    fn find_problem(&self, draft: &PlanDraft) -> Option<NodeProblem> {
         let facts = self.facts.as_ref()?;
         if let Some(status) = self.root_error(draft) {
-            return Some(format!(
-                "GET / gives {status}. Add a path, or choose your system under Protocol."
-            ));
+            return Some(NodeProblem::RootFails(status));
         }
-        Some(match self.state() {
+        match self.state() {
             NodeProbeState::Pending | NodeProbeState::Ready => return None,
-            NodeProbeState::NeedsKey if self.with_key => {
-                "The API key is refused. Enter another one.".into()
-            }
-            NodeProbeState::NeedsKey => "An API key is needed. Enter it below.".into(),
-            _ if !facts.reachable && facts.page_is_loopback && is_local_cluster(draft) => {
-                LOCAL_CLUSTER_ADVICE.into()
-            }
-            _ if !facts.readable && facts.waited_us.is_some() => {
-                "No response in time. Check that it runs, and that no firewall drops the request."
-                    .into()
-            }
-            _ if facts.reachable && !facts.readable && !facts.hidden_redirect => format!(
-                "The browser blocks the responses. Add the CORS header “Access-Control-Allow-Origin: *”{}, \
-                 or use “fwit serve --native”.",
-                if self.with_key { " and allow the key's header" } else { "" }
-            ),
-            _ => {
-                facts
-                    .findings()
-                    .into_iter()
-                    .find(|finding| finding.grade == FindingSeverity::Bad)?
-                    .advice
-            }
-        })
+            NodeProbeState::NeedsKey if self.with_key => return Some(NodeProblem::KeyRefused),
+            NodeProbeState::NeedsKey => return Some(NodeProblem::KeyNeeded),
+            NodeProbeState::Unusable => {}
+        }
+
+        if !facts.reachable && facts.page_is_loopback && is_local_cluster(draft) {
+            Some(NodeProblem::LocalClusterDown)
+        } else if !facts.readable && facts.waited_us.is_some() {
+            Some(NodeProblem::TimedOut)
+        } else if facts.reachable && !facts.readable && !facts.hidden_redirect {
+            Some(NodeProblem::BlockedByCors { with_key: self.with_key })
+        } else {
+            let mut findings = facts.findings().into_iter();
+            let worst = findings.find(|finding| finding.grade == FindingSeverity::Bad)?;
+            Some(NodeProblem::Other(worst.advice))
+        }
     }
+
+    fn status_and_tone(&self, draft: &PlanDraft) -> (String, ColorTone) {
+        let Some(facts) = &self.facts else { return ("connecting…".into(), ColorTone::Faint) };
+        if self.find_problem(draft).is_some() {
+            return ("failed".into(), ColorTone::Bad);
+        }
+        if self.asks_for_key() {
+            return ("GET / asks for a key".into(), ColorTone::Warn);
+        }
+        let role = if facts.role.as_deref() == Some("leader") { "leader, " } else { "" };
+        let round_trip = Micros(facts.round_trip_us.unwrap_or_default());
+        (format!("{role}{round_trip}"), ColorTone::Good)
+    }
+}
+
+struct ListedNode<'a> {
+    draft: &'a NodeDraft,
+    shown_name: String,
+    probe: Option<&'a NodeProbe>,
 }
 
 /// A node below the box.
@@ -140,61 +189,48 @@ impl NodeProbeResults {
         self.0.get(&(protocol.into(), url.clone())).map(NodeProbe::state)
     }
 
-    /// The valid nodes of a draft, each with the name to show. A simulated cluster has none.
-    fn nodes<'a>(
-        &'a self,
-        draft: &'a PlanDraft,
-    ) -> impl Iterator<Item = (&'a NodeDraft, String, Option<&'a NodeProbe>)> {
+    /// The valid nodes of a draft. A simulated cluster has none.
+    fn nodes<'a>(&'a self, draft: &'a PlanDraft) -> impl Iterator<Item = ListedNode<'a>> {
         draft.nodes.iter().filter(|_| !draft.is_simulated()).filter_map(|node| {
             let url = BaseUrl::parse(&node.url).ok()?;
-            let name = if draft.protocol == CUSTOM_PROTOCOL {
+            let shown_name = if draft.protocol == CUSTOM_PROTOCOL {
                 host_and_port(&url)
             } else {
                 node.name.clone()
             };
-            Some((node, name, self.0.get(&(draft.protocol.clone(), url))))
+            let probe = self.0.get(&(draft.protocol.clone(), url));
+            Some(ListedNode { draft: node, shown_name, probe })
         })
     }
 
     /// The names of a draft's nodes in this state.
     pub fn node_names_in_state(&self, draft: &PlanDraft, state: NodeProbeState) -> Vec<String> {
         let nodes =
-            self.nodes(draft).filter(|(.., probe)| probe.map(NodeProbe::state) == Some(state));
-        nodes.map(|(node, ..)| node.name.clone()).collect()
-    }
-
-    pub fn asks_for_key(&self, draft: &PlanDraft) -> bool {
-        self.nodes(draft).any(|(.., probe)| probe.is_some_and(NodeProbe::asks_for_key))
+            self.nodes(draft).filter(|node| node.probe.map(NodeProbe::state) == Some(state));
+        nodes.map(|node| node.draft.name.clone()).collect()
     }
 
     pub fn node_labels(&self, draft: &PlanDraft) -> Vec<NodeLabel> {
-        let label = |(_, name, probe): (_, String, Option<&NodeProbe>)| {
-            let facts = probe.and_then(|probe| probe.facts.clone()).unwrap_or_default();
-            let role = if facts.role.as_deref() == Some("leader") { "leader, " } else { "" };
-            let round_trip = Micros(facts.round_trip_us.unwrap_or_default());
-            let (status, tone) = match probe.map(NodeProbe::state) {
+        let label = |node: ListedNode| {
+            let (status, tone) = match node.probe {
+                Some(probe) => probe.status_and_tone(draft),
                 None => (String::new(), ColorTone::Faint),
-                Some(NodeProbeState::Pending) => ("connecting…".into(), ColorTone::Faint),
-                _ if probe.is_some_and(|probe| probe.describe_problem(draft).is_some()) => {
-                    ("failed".into(), ColorTone::Bad)
-                }
-                _ if probe.is_some_and(NodeProbe::asks_for_key) => {
-                    ("GET / asks for a key".into(), ColorTone::Warn)
-                }
-                Some(_) => (format!("{role}{round_trip}"), ColorTone::Good),
             };
-            NodeLabel { name, status, tone }
+            NodeLabel { name: node.shown_name, status, tone }
         };
         self.nodes(draft).map(label).collect()
+    }
+
+    pub fn asks_for_key(&self, draft: &PlanDraft) -> bool {
+        self.nodes(draft).any(|node| node.probe.is_some_and(NodeProbe::asks_for_key))
     }
 
     /// One line for each cause, with the nodes that it affects. `None` if all can be used.
     pub fn describe_problems(&self, draft: &PlanDraft) -> Option<String> {
         let mut causes = Vec::<(String, Vec<String>)>::new();
-        for (_, name, probe) in self.nodes(draft) {
-            let Some(cause) = probe.and_then(|probe| probe.describe_problem(draft)) else {
-                continue;
-            };
+        for ListedNode { shown_name: name, probe, .. } in self.nodes(draft) {
+            let Some(problem) = probe.and_then(|probe| probe.find_problem(draft)) else { continue };
+            let cause = problem.describe();
             match causes.iter_mut().find(|(known, _)| *known == cause) {
                 Some((_, names)) => names.push(name),
                 None => causes.push((cause, vec![name])),

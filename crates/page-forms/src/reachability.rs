@@ -127,67 +127,113 @@ pub fn predict_browser_reachability(
     addresses: &[BaseUrl],
     permission: impl Fn(IpAddressSpace) -> Option<BrowserPermissionState>,
 ) -> ReachabilityReport {
-    let page_space = IpAddressSpace::from_url(page);
     let mut report = ReachabilityReport::default();
-    let list = |some: &[&BaseUrl]| {
-        join_some_with_and(&Vec::from_iter(some.iter().map(ToString::to_string)), 4)
-    };
-    let mixed = Vec::from_iter(
-        addresses.iter().filter(|a| page.is_secure() && !a.is_secure() && !a.is_loopback()),
-    );
-    if !mixed.is_empty() {
-        report.blocked.push(format!(
-            "This page uses https, so the browser blocks its load to http addresses: {}. Run `fwit gateway \
-             --node n1={}` on your machine, and use the page that it serves. Or give the nodes https addresses.",
-            list(&mixed),
-            mixed[0]
-        ));
+    let is_mixed_content =
+        |url: &&BaseUrl| page.is_secure() && !url.is_secure() && !url.is_loopback();
+    let mixed = Vec::from_iter(addresses.iter().filter(is_mixed_content));
+    if let Some(first) = mixed.first() {
+        report.blocked.push(describe_mixed_content(&mixed, first));
         return report;
     }
+
+    let page_space = IpAddressSpace::from_url(page);
     for space in [IpAddressSpace::Loopback, IpAddressSpace::Local] {
-        let nearer: Vec<&BaseUrl> = addresses
-            .iter()
-            .filter(|a| IpAddressSpace::from_url(a) == space && space < page_space)
-            .collect();
-        let Some(first) = nearer.first() else { continue };
-        let label = space.label();
-        let all = list(&nearer);
-        match permission(space) {
-            _ if !is_secure_context && page_space == IpAddressSpace::Local => {}
-            _ if !is_secure_context => report.notes.push(format!(
-                "If this page is on the internet, Chromium blocks it from reaching {label} ({all}), \
-                 because it uses http. Then open it over https or from this machine."
-            )),
-            Some(BrowserPermissionState::Denied) => report.blocked.push(format!(
-                "This browser does not let this page reach {label} ({all}). Allow it with the \
-                 icon beside the address, then reload."
-            )),
-            Some(BrowserPermissionState::Prompt) => {
-                report.notes.push(format!(
-                    "The browser will ask whether this page may reach {label} ({all}). It asks \
-                     before the load starts, so your choice does not affect the results."
-                ));
-                report.probe_before_start.push((*first).clone());
+        let targets =
+            Vec::from_iter(addresses.iter().filter(|url| IpAddressSpace::from_url(url) == space));
+        let Some(&first) = targets.first().filter(|_| space < page_space) else { continue };
+        let Some(obstacle) = Obstacle::find(page_space, is_secure_context, permission(space))
+        else {
+            continue;
+        };
+        let sentence = obstacle.describe(space, &targets);
+        match obstacle {
+            Obstacle::InsecurePage => report.notes.push(sentence),
+            Obstacle::PermissionDenied => report.blocked.push(sentence),
+            Obstacle::PermissionPrompt => {
+                report.notes.push(sentence);
+                report.probe_before_start.push(first.clone());
             }
-            Some(BrowserPermissionState::Granted) | None => {}
         }
     }
+
     if is_secure_context
         && page_space == IpAddressSpace::Public
         && permission(IpAddressSpace::Local) == Some(BrowserPermissionState::Prompt)
     {
-        let mut hosts = vec![page.host()];
-        for named in addresses
-            .iter()
-            .filter(|a| IpAddressSpace::from_url(a) == IpAddressSpace::Public && has_host_name(a))
-        {
-            if !hosts.contains(&named.host()) {
-                hosts.push(named.host());
-                report.probe_before_start.push(named.clone());
-            }
-        }
+        report.probe_before_start.extend(other_named_hosts(page, addresses));
     }
     report
+}
+
+/// What stands between a page and a less public address space.
+#[derive(Clone, Copy)]
+enum Obstacle {
+    /// Only a secure context may ask for the permission.
+    InsecurePage,
+    PermissionDenied,
+    PermissionPrompt,
+}
+
+impl Obstacle {
+    fn find(
+        page_space: IpAddressSpace,
+        is_secure_context: bool,
+        permission: Option<BrowserPermissionState>,
+    ) -> Option<Obstacle> {
+        if !is_secure_context {
+            return (page_space != IpAddressSpace::Local).then_some(Obstacle::InsecurePage);
+        }
+        match permission? {
+            BrowserPermissionState::Denied => Some(Obstacle::PermissionDenied),
+            BrowserPermissionState::Prompt => Some(Obstacle::PermissionPrompt),
+            BrowserPermissionState::Granted => None,
+        }
+    }
+
+    fn describe(self, space: IpAddressSpace, addresses: &[&BaseUrl]) -> String {
+        let target = format!("{} ({})", space.label(), list_addresses(addresses));
+        match self {
+            Obstacle::InsecurePage => format!(
+                "If this page is on the internet, Chromium blocks it from reaching {target}, \
+                 because it uses http. Then open it over https or from this machine."
+            ),
+            Obstacle::PermissionDenied => format!(
+                "This browser does not let this page reach {target}. Allow it with the icon \
+                 beside the address, then reload."
+            ),
+            Obstacle::PermissionPrompt => format!(
+                "The browser will ask whether this page may reach {target}. It asks before the \
+                 load starts, so your choice does not affect the results."
+            ),
+        }
+    }
+}
+
+fn describe_mixed_content(addresses: &[&BaseUrl], example: &BaseUrl) -> String {
+    format!(
+        "This page uses https, so the browser blocks its load to http addresses: {}. Run `fwit \
+         gateway --node n1={example}` on your machine, and use the page that it serves. Or give \
+         the nodes https addresses.",
+        list_addresses(addresses)
+    )
+}
+
+fn list_addresses(addresses: &[&BaseUrl]) -> String {
+    const MAX_LISTED: usize = 4;
+    join_some_with_and(&Vec::from_iter(addresses.iter().map(ToString::to_string)), MAX_LISTED)
+}
+
+/// One address for each host name besides the page's. A name may resolve to the local network.
+fn other_named_hosts(page: &BaseUrl, addresses: &[BaseUrl]) -> Vec<BaseUrl> {
+    let mut found = Vec::<BaseUrl>::new();
+    for url in addresses.iter().filter(has_host_name) {
+        let is_new =
+            url.host() != page.host() && found.iter().all(|known| known.host() != url.host());
+        if is_new && IpAddressSpace::from_url(url) == IpAddressSpace::Public {
+            found.push(url.clone());
+        }
+    }
+    found
 }
 
 #[cfg(test)]

@@ -60,43 +60,89 @@ fn traffic_sentences(plan: &Plan) -> Vec<String> {
     if plan.cluster.sim.is_some() {
         return vec!["Simulated: nothing is sent.".into()];
     }
-    let hosts = describe_hosts(plan);
-    let creates = |operation: &&Operation| operation.cleanup != CleanupRule::CreatesNothing;
-    let preload = plan.cluster.protocol.preload_operation().filter(|_| plan.keys.preload);
-    let preload = preload.map(|(index, _)| &plan.cluster.protocol.operations()[index]);
-    let operations = Vec::from_iter(plan.operations_in_mix().chain(preload));
-    let writers = Vec::from_iter(operations.iter().copied().filter(creates));
-    let deleted =
-        writers.iter().filter(|writer| deleting_operation(plan, writer).is_some()).count();
-    let has_kind = |kind| operations.iter().any(|operation| operation.kind == kind);
+    let operations = sent_operations(plan);
     let mut sentences = if plan.cluster.protocol.name() == CUSTOM_PROTOCOL {
-        let mut sentences = vec![format!("Sends {} to {hosts}.", list_methods(plan, &operations))];
-        sentences.extend((!writers.is_empty()).then(|| match deleted == writers.len() {
-            true => "Then deletes the created records.".into(),
-            false => "Created records may remain.".into(),
-        }));
-        sentences
-    } else if has_kind(OperationKind::Write) {
-        let end = match deleted {
-            _ if writers.is_empty() => "",
-            0 => ", and leaves them there",
-            _ if deleted == writers.len() => ", then deletes them",
-            _ => ", then deletes those that it can",
-        };
-        vec![format!("Writes test keys to {hosts}{end}.")]
-    } else if has_kind(OperationKind::Publish) {
-        vec![format!("Publishes test events to {hosts}.")]
+        describe_own_requests(plan, &operations)
     } else {
-        vec![format!("Reads test keys from {hosts}.")]
+        vec![describe_test_keys(plan, &operations)]
     };
+
     let trusted = Vec::from_iter(plan.cluster.trusted_origins.iter().map(ToString::to_string));
-    sentences.extend(
-        (!trusted.is_empty()).then(|| format!("The leader may be at {}.", trusted.join(" or "))),
-    );
+    if !trusted.is_empty() {
+        sentences.push(format!("The leader may be at {}.", trusted.join(" or ")));
+    }
     let faults = plan.chaos.iter().filter(|step| matches!(step.action, ChaosAction::Fault { .. }));
     sentences.extend(faults.map(|fault| format!("Injects “{}”.", fault.text)));
     sentences.extend(messages::describe_unmeasured_requests(plan));
     sentences
+}
+
+/// Those of the load, and the one that preloads keys.
+fn sent_operations(plan: &Plan) -> Vec<&Operation> {
+    let protocol = &plan.cluster.protocol;
+    let mut operations = Vec::from_iter(plan.operations_in_mix());
+    if let Some((index, _)) = protocol.preload_operation().filter(|_| plan.keys.preload) {
+        operations.push(&protocol.operations()[index]);
+    }
+    operations
+}
+
+/// What becomes of the records that a load creates.
+enum CreatedRecords {
+    None,
+    Kept,
+    PartlyDeleted,
+    Deleted,
+}
+
+impl CreatedRecords {
+    fn find(plan: &Plan, operations: &[&Operation]) -> CreatedRecords {
+        let writers = Vec::from_iter(
+            operations.iter().filter(|op| op.cleanup != CleanupRule::CreatesNothing),
+        );
+        let deleted =
+            writers.iter().filter(|writer| deleting_operation(plan, writer).is_some()).count();
+        if writers.is_empty() {
+            CreatedRecords::None
+        } else if deleted == 0 {
+            CreatedRecords::Kept
+        } else if deleted < writers.len() {
+            CreatedRecords::PartlyDeleted
+        } else {
+            CreatedRecords::Deleted
+        }
+    }
+}
+
+/// For the user's own protocol.
+fn describe_own_requests(plan: &Plan, operations: &[&Operation]) -> Vec<String> {
+    let sent = format!("Sends {} to {}.", list_methods(plan, operations), describe_hosts(plan));
+    match CreatedRecords::find(plan, operations) {
+        CreatedRecords::None => vec![sent],
+        CreatedRecords::Deleted => vec![sent, "Then deletes the created records.".into()],
+        CreatedRecords::Kept | CreatedRecords::PartlyDeleted => {
+            vec![sent, "Created records may remain.".into()]
+        }
+    }
+}
+
+/// For a built-in protocol.
+fn describe_test_keys(plan: &Plan, operations: &[&Operation]) -> String {
+    let hosts = describe_hosts(plan);
+    let has_kind = |kind| operations.iter().any(|operation| operation.kind == kind);
+    if has_kind(OperationKind::Write) {
+        let end = match CreatedRecords::find(plan, operations) {
+            CreatedRecords::None => "",
+            CreatedRecords::Kept => ", and leaves them there",
+            CreatedRecords::PartlyDeleted => ", then deletes those that it can",
+            CreatedRecords::Deleted => ", then deletes them",
+        };
+        format!("Writes test keys to {hosts}{end}.")
+    } else if has_kind(OperationKind::Publish) {
+        format!("Publishes test events to {hosts}.")
+    } else {
+        format!("Reads test keys from {hosts}.")
+    }
 }
 
 /// The index of the operation with which the plan's cleanup deletes what `writer` creates.
