@@ -10,6 +10,9 @@ use crate::error::ExportError;
 use crate::format::{ExportFormat, ExportSelection, RunExportFile};
 use crate::{hgrm, hlog, html, markdown, openmetrics, seconds_csv, summary_csv};
 
+/// Of a file's name, without its suffix.
+const MAX_NAME_CHARS: usize = 120;
+
 /// Exports a run in the given format.
 ///
 /// # Errors
@@ -41,7 +44,7 @@ pub fn export_run(
     let name = name.strip_suffix(".fwit.json").unwrap_or(&name);
     // The name is made from the run's name and ID, which may contain anything in a hostile file.
     let safe = |c: char| if c.is_alphanumeric() || "-_.".contains(c) { c } else { '-' };
-    let name: String = name.chars().map(safe).take(120).collect();
+    let name: String = name.chars().map(safe).take(MAX_NAME_CHARS).collect();
     Ok(RunExportFile {
         name: name + format.file_suffix(),
         mime: format.mime_type(),

@@ -2,10 +2,12 @@
 //! dimensions.
 
 use fwit_analysis::grouping::Dimension;
-use fwit_analysis::judgement::groups::GroupTable;
+use fwit_analysis::judgement::Metric;
+use fwit_analysis::judgement::groups::{GroupChange, GroupTable, GroupValue};
 
 use crate::csv_writer::{escape_formula, rows_to_csv_text};
 use crate::error::ExportError;
+use crate::export::control_characters_to_symbols;
 
 const COLUMNS: [&str; 15] = [
     "group",
@@ -27,53 +29,59 @@ const COLUMNS: [&str; 15] = [
 
 pub fn render_groups_csv(table: &GroupTable) -> Result<String, ExportError> {
     let dimensions = Vec::from_iter(table.grouping.dimensions.iter().flat_map(Dimension::members));
-    let number = |value: Option<f64>| {
-        value.map(|value| ((value * 1e6).round() / 1e6).to_string()).unwrap_or_default()
-    };
     let mut lines = Vec::new();
     for (row, cells) in table.grouping.rows.iter().zip(&table.cells) {
         for ((runs, cell), name) in row.runs.iter().zip(cells).zip(&table.grouping.names) {
             let Some(run) = runs.first() else { continue };
+            let mut group_cells = Vec::from_iter(
+                dimensions.iter().map(|dimension| escape_formula(&dimension.values[*run])),
+            );
+            group_cells.extend([
+                escape_formula(name),
+                runs.len().to_string(),
+                cell.failed_runs.to_string(),
+                number_cell(cell.error_share),
+            ]);
             for (metric, value) in table.metrics.iter().zip(&cell.metrics) {
-                let (unit, scale) = if metric.is_latency() { ("ms", 1e-3) } else { ("1/s", 1.0) };
-                let change = value.change.as_ref().filter(|change| change.comparable);
-                let mut line = Vec::from_iter(
-                    dimensions.iter().map(|dimension| escape_formula(&dimension.values[*run])),
-                );
-                line.extend([
-                    escape_formula(name),
-                    runs.len().to_string(),
-                    cell.failed_runs.to_string(),
-                    number(cell.error_share),
-                    escape_formula(&metric.name),
-                    unit.into(),
-                ]);
-                line.extend(
-                    [value.typical.as_ref(), value.values.first(), value.values.last()]
-                        .map(|value| number(value.map(|value| value * scale))),
-                );
-                line.extend(
-                    change
-                        .map_or([None; 4], |change| {
-                            [
-                                Some(change.ratio),
-                                change.interval.map(|ends| ends[0]),
-                                change.interval.map(|ends| ends[1]),
-                                change.p,
-                            ]
-                        })
-                        .map(number),
-                );
-                line.extend([
-                    change.map(|change| change.significant.to_string()).unwrap_or_default(),
-                    value.is_lower_bound.to_string(),
-                ]);
-                lines.push(line);
+                lines.push([group_cells.clone(), metric_cells(metric, value)].concat());
             }
         }
     }
+
     let names = Vec::from_iter(dimensions.iter().map(|dimension| escape_formula(&dimension.name)));
-    let text =
-        rows_to_csv_text(&Vec::from_iter(names.iter().map(String::as_str).chain(COLUMNS)), lines)?;
-    Ok(crate::export::control_characters_to_symbols(&text))
+    let header = Vec::from_iter(names.iter().map(String::as_str).chain(COLUMNS));
+    Ok(control_characters_to_symbols(&rows_to_csv_text(&header, lines)?))
+}
+
+/// The columns from `metric` on.
+fn metric_cells(metric: &Metric, value: &GroupValue) -> Vec<String> {
+    let (unit, scale) = if metric.is_latency() { ("ms", 1e-3) } else { ("1/s", 1.0) };
+    let in_unit = |value: Option<&f64>| number_cell(value.map(|value| value * scale));
+    let mut cells = vec![
+        escape_formula(&metric.name),
+        unit.into(),
+        in_unit(value.typical.as_ref()),
+        in_unit(value.values.first()),
+        in_unit(value.values.last()),
+    ];
+    let change = value.change.as_ref().filter(|change| change.comparable);
+    cells.extend(change.map(change_cells).unwrap_or_default());
+    cells.push(value.is_lower_bound.to_string());
+    cells
+}
+
+/// The columns from `ratio` to `significant`.
+fn change_cells(change: &GroupChange) -> [String; 5] {
+    [
+        number_cell(Some(change.ratio)),
+        number_cell(change.interval.map(|[low, _]| low)),
+        number_cell(change.interval.map(|[_, high]| high)),
+        number_cell(change.p),
+        change.significant.to_string(),
+    ]
+}
+
+/// Rounded to six decimals.
+fn number_cell(value: Option<f64>) -> String {
+    value.map(|value| ((value * 1e6).round() / 1e6).to_string()).unwrap_or_default()
 }

@@ -35,6 +35,10 @@ const FULL_CHART_WIDTH_PX: f64 = 1_200.0;
 /// Left and right of a chart in the board together.
 const BOARD_PADDING_PX: f64 = 48.0;
 
+/// How many times wider a full chart is than a section beside the main content.
+const FULL_TO_ASIDE_RATIO: f64 = 3.4;
+const MAX_CHARTS_PER_ROW: usize = 3;
+
 /// Allows only the report's inline styles and embedded images.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
                       base-uri 'none'; form-action 'none'";
@@ -155,7 +159,10 @@ impl HtmlRenderer {
     }
 
     fn render_section(&mut self, Section { id, heading, layout, blocks, .. }: &Section) -> Markup {
-        self.width = FULL_CHART_WIDTH_PX / if *layout == SectionLayout::Aside { 3.4 } else { 1.0 };
+        self.width = match layout {
+            SectionLayout::Aside => FULL_CHART_WIDTH_PX / FULL_TO_ASIDE_RATIO,
+            _ => FULL_CHART_WIDTH_PX,
+        };
         let body = self.render_blocks(blocks);
         html! {
             @if body.0.is_empty() {
@@ -208,7 +215,7 @@ impl HtmlRenderer {
                 html! { (first) (render_details(&summary, &others)) }
             }
             Block::Charts(panels) => {
-                let width = self.width / panels.len().min(3) as f64;
+                let width = self.width / panels.len().min(MAX_CHARTS_PER_ROW) as f64;
                 html! {
                     div.charts { "\n"
                         @for panel in panels { (self.render_figure(panel, width)) }

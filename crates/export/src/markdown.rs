@@ -135,22 +135,22 @@ pub fn escape_markdown(text: &str) -> String {
             c => out.push(c),
         }
     }
-    // Escapes characters at the start of the text that would begin a list, a numbered list or a
-    // rule.
-    match out.trim_start().chars().next() {
-        Some('-' | '+' | '=') => format!("\\{}", out.trim_start()),
-        Some(c) if c.is_ascii_digit() => {
-            let rest = out.trim_start().trim_start_matches(|c: char| c.is_ascii_digit());
-            let digits_end = out.len() - rest.len();
-            // It begins a list only if a space follows, unlike in “1.5”.
-            if rest.starts_with(". ") || rest.starts_with(") ") {
-                format!("{}\\{rest}", &out[..digits_end])
-            } else {
-                out
-            }
-        }
-        _ => out,
+    escape_block_start(out)
+}
+
+/// Escapes characters at the start of a text that would begin a list, a numbered list or a rule.
+fn escape_block_start(text: String) -> String {
+    let trimmed = text.trim_start();
+    if trimmed.starts_with(['-', '+', '=']) {
+        return format!("\\{trimmed}");
     }
+    let rest = trimmed.trim_start_matches(|c: char| c.is_ascii_digit());
+    let has_number = rest.len() < trimmed.len();
+    // A number begins a list only if a space follows, unlike in “1.5”.
+    if has_number && (rest.starts_with(". ") || rest.starts_with(") ")) {
+        return format!("{}\\{rest}", &text[..text.len() - rest.len()]);
+    }
+    text
 }
 
 #[cfg(test)]

@@ -1,8 +1,9 @@
 //! Exports a run as OpenMetrics text (version 1.0): counters of requests and histograms of
 //! latencies, in seconds and bytes. The timestamp is the end of the run.
 
+mod writer;
+
 use std::collections::BTreeMap;
-use std::fmt::Write as _;
 
 use fwit_analysis::experiment::format::BenchmarkResults;
 use fwit_analysis::experiment::view::MetricUnit;
@@ -11,8 +12,8 @@ use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::{OutcomeCounts, RunFile};
 use hdrhistogram::Histogram;
 
-use crate::histograms;
-use crate::timestamps;
+use self::writer::{OpenMetricsWriter, SampleLabels};
+use crate::{histograms, timestamps};
 
 /// Name, type, labels and help of each metric. A name ends with its unit.
 pub const METRIC_FAMILIES: [[&str; 4]; 18] = [
@@ -70,12 +71,8 @@ const BUCKET_BOUNDS_US: [u64; 19] = [
     100_000_000,
 ];
 
-/// The labels of a sample: names and values.
-type SampleLabels<'a> = Vec<(&'a str, &'a str)>;
-
 pub(crate) fn export_openmetrics(file: &RunFile) -> String {
-    let mut w =
-        OpenMetricsWriter { timestamp_s: end_timestamp_s(file), ..OpenMetricsWriter::default() };
+    let mut w = OpenMetricsWriter::new(end_timestamp_s(file));
     write_run_metrics(&mut w, file);
     w.into_text()
 }
@@ -85,7 +82,7 @@ pub(crate) fn export_openmetrics(file: &RunFile) -> String {
 pub fn format_runs_for_scrape(runs: &[(String, RunFile)]) -> String {
     let mut w = OpenMetricsWriter::default();
     for (variant, file) in runs {
-        w.variant.clone_from(variant);
+        w.select_variant(variant);
         write_run_metrics(&mut w, file);
     }
     w.into_text()
@@ -96,14 +93,18 @@ pub fn format_benchmark_for_scrape(variants: &[String], benchmark: &BenchmarkRes
     let mut w = OpenMetricsWriter::default();
     w.select_family("fwit_benchmark");
     for (i, variant) in (0..).zip(variants) {
-        w.variant.clone_from(variant);
+        w.select_variant(variant);
         let latest = benchmark.periods.iter().rfind(|period| period.variant == i);
         for (number, value) in
             benchmark.metrics.iter().zip(latest.iter().flat_map(|period| &period.values))
         {
             let scale = if number.unit == MetricUnit::Micros { 1e6 } else { 1.0 };
             if let Some(value) = value {
-                w.write_sample("fwit_benchmark", &vec![("number", &number.name)], value / scale);
+                w.write_sample(
+                    "fwit_benchmark",
+                    &[("number", number.name.as_str())],
+                    value / scale,
+                );
             }
         }
     }
@@ -116,12 +117,12 @@ fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     w.select_family("fwit_run");
     w.write_sample(
         "fwit_run_info",
-        &vec![
-            ("id", &file.id),
-            ("name", &file.name),
-            ("started_at", &file.started_at),
-            ("dialect", &file.plan.cluster.protocol),
-            ("fwit", &fwit),
+        &[
+            ("id", file.id.as_str()),
+            ("name", file.name.as_str()),
+            ("started_at", file.started_at.as_str()),
+            ("dialect", file.plan.cluster.protocol.as_str()),
+            ("fwit", fwit.as_str()),
             ("tool", file.source.as_ref().map_or("fwit", |s| &s.tool)),
         ],
         1.0,
@@ -130,6 +131,7 @@ fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     w.write_gauge("fwit_warmup_seconds", file.window.warmup_s);
     write_request_counters(w, file);
     write_latency_metrics(w, file);
+    write_timeout_counters(w, file);
     write_latency_breakdown(w, file);
     write_flow_metrics(w, file);
     w.write_gauge("fwit_requests_in_flight", file.concurrency.effective);
@@ -137,21 +139,22 @@ fn write_run_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     if file.source.is_none() {
         write_health_state(w, file);
     }
-    if !file.thresholds.is_empty() {
-        w.select_family("fwit_threshold_passed");
-        // A plan may have the same threshold twice, but each sample must be unique.
-        let results: BTreeMap<&str, bool> =
-            file.thresholds.iter().filter_map(|t| Some((t.text.as_str(), t.pass?))).collect();
-        for (name, pass) in results {
-            w.write_sample(
-                "fwit_threshold_passed",
-                &vec![("threshold", name)],
-                f64::from(u8::from(pass)),
-            );
-        }
-    }
+    write_threshold_results(w, file);
     write_event_counters(w, file);
     write_peak_memory(w, file);
+}
+
+fn write_threshold_results(w: &mut OpenMetricsWriter, file: &RunFile) {
+    if file.thresholds.is_empty() {
+        return;
+    }
+    w.select_family("fwit_threshold_passed");
+    // A plan may have the same threshold twice, but each sample must be unique.
+    let results: BTreeMap<&str, bool> =
+        file.thresholds.iter().filter_map(|t| Some((t.text.as_str(), t.pass?))).collect();
+    for (name, pass) in results {
+        w.write_sample("fwit_threshold_passed", &[("threshold", name)], f64::from(u8::from(pass)));
+    }
 }
 
 fn write_flow_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
@@ -162,7 +165,7 @@ fn write_flow_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
         {
             w.write_sample(
                 "fwit_flow_passes_total",
-                &vec![("flow", &flow.name), ("outcome", outcome)],
+                &[("flow", flow.name.as_str()), ("outcome", outcome)],
                 count as f64,
             );
         }
@@ -174,7 +177,7 @@ fn write_flow_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
         write_histogram(
             w,
             "fwit_flow_duration_seconds",
-            &vec![("flow", &flow.name)],
+            &[("flow", flow.name.as_str())],
             &histogram,
             sum_us,
         );
@@ -202,7 +205,7 @@ fn write_request_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
     for ((op, node), sums) in &counts {
         for (outcome, n) in RequestOutcome::ALL.into_iter().zip(sums).filter(|(_, n)| **n > 0) {
-            let labels = vec![("op", *op), ("node", *node), ("outcome", outcome.name())];
+            let labels = [("op", *op), ("node", *node), ("outcome", outcome.name())];
             w.write_sample("fwit_requests_total", &labels, *n as f64);
         }
     }
@@ -210,7 +213,7 @@ fn write_request_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
     for ((op, node), n) in &redirected {
         w.write_sample(
             "fwit_requests_redirected_total",
-            &vec![("op", *op), ("node", *node)],
+            &[("op", *op), ("node", *node)],
             *n as f64,
         );
     }
@@ -224,17 +227,20 @@ fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
             Some((op.to_string(), node.to_string()))
         });
         for ((op, node), merged) in all.into_iter().filter(|(_, a)| !a.histogram.is_empty()) {
-            let labels: SampleLabels =
-                vec![("op", &op), ("node", &node), ("measure", measure.name())];
+            let labels =
+                [("op", op.as_str()), ("node", node.as_str()), ("measure", measure.name())];
             write_histogram(w, "fwit_latency_seconds", &labels, &merged.histogram, merged.sum_us);
             longest.push((op, node, measure, merged.max_us));
         }
     }
     w.select_family("fwit_latency_max_seconds");
     for (op, node, measure, max_us) in &longest {
-        let labels: SampleLabels = vec![("op", op), ("node", node), ("measure", measure.name())];
+        let labels = [("op", op.as_str()), ("node", node.as_str()), ("measure", measure.name())];
         w.write_sample("fwit_latency_max_seconds", &labels, *max_us as f64 / 1e6);
     }
+}
+
+fn write_timeout_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
     let mut given_up: BTreeMap<(&str, &str, &str), u64> = BTreeMap::new();
     for entry in &file.censored {
         let key = (entry.op.as_str(), entry.node.as_str(), entry.measure.name());
@@ -244,7 +250,7 @@ fn write_latency_metrics(w: &mut OpenMetricsWriter, file: &RunFile) {
     if !given_up.is_empty() {
         w.select_family("fwit_latency_given_up");
         for ((op, node, measure), n) in given_up {
-            let labels = vec![("op", op), ("node", node), ("measure", measure)];
+            let labels = [("op", op), ("node", node), ("measure", measure)];
             w.write_sample("fwit_latency_given_up_total", &labels, n as f64);
         }
     }
@@ -262,12 +268,11 @@ fn write_histogram(
         // Values in the same bucket as the bound are counted as below it, which is wrong by at most
         // 0.1 %.
         below = h.count_between(0, bound).max(below);
-        let le = bound as f64 / 1e6;
         // Includes bounds above the longest latency, so that all series have the same ones and can
         // be summed.
-        w.write_bucket(family, labels, &format_float(le), below);
+        w.write_bucket(family, labels, bound as f64 / 1e6, below);
     }
-    w.write_bucket(family, labels, "+Inf", h.len());
+    w.write_bucket(family, labels, f64::INFINITY, h.len());
     w.write_sample(&format!("{family}_count"), labels, h.len() as f64);
     w.write_sample(&format!("{family}_sum"), labels, sum_us / 1e6);
 }
@@ -288,7 +293,7 @@ fn write_latency_breakdown(w: &mut OpenMetricsWriter, file: &RunFile) {
     for ((op, node), parts) in &sums {
         for (part, us) in ["wait", "redirect", "browser", "service", "page"].into_iter().zip(parts)
         {
-            let labels = vec![("op", *op), ("node", *node), ("part", part)];
+            let labels = [("op", *op), ("node", *node), ("part", part)];
             w.write_sample("fwit_response_part_seconds_total", &labels, *us as f64 / 1e6);
         }
     }
@@ -303,7 +308,7 @@ fn write_health_state(w: &mut OpenMetricsWriter, file: &RunFile) {
         HealthVerdict::NotJudged,
     ] {
         let is = f64::from(u8::from(verdict == file.health.verdict));
-        w.write_sample("fwit_health", &vec![("fwit_health", verdict.name())], is);
+        w.write_sample("fwit_health", &[("fwit_health", verdict.name())], is);
     }
 }
 
@@ -321,7 +326,7 @@ fn write_event_counters(w: &mut OpenMetricsWriter, file: &RunFile) {
     }
     for (node, counts) in sums {
         for (event, n) in ["received", "lost", "duplicate", "reordered"].into_iter().zip(counts) {
-            w.write_sample("fwit_events_total", &vec![("node", node), ("event", event)], n as f64);
+            w.write_sample("fwit_events_total", &[("node", node), ("event", event)], n as f64);
         }
     }
 }
@@ -338,92 +343,6 @@ fn write_peak_memory(w: &mut OpenMetricsWriter, file: &RunFile) {
     let name = "fwit_node_memory_max_bytes";
     w.select_family(name);
     for (node, peak) in largest {
-        w.write_sample(name, &vec![("node", node)], peak);
-    }
-}
-
-/// Collects samples by family, because the samples of a family must be adjacent.
-#[derive(Default)]
-struct OpenMetricsWriter {
-    /// The name and the text of each family.
-    families: Vec<(String, String)>,
-    /// The index of the family that samples are added to.
-    current: usize,
-    variant: String,
-    /// The time of all samples, s since 1970.
-    timestamp_s: Option<f64>,
-}
-
-impl OpenMetricsWriter {
-    /// Directs further samples to the family `name`, which must be one of [`METRIC_FAMILIES`].
-    fn select_family(&mut self, name: &str) {
-        self.current = self.families.iter().take_while(|(known, _)| known != name).count();
-        if self.current == self.families.len()
-            && let Some([_, kind, _, help]) =
-                METRIC_FAMILIES.iter().find(|family| family[0] == name)
-        {
-            let unit = ["seconds", "bytes"].into_iter().find(|unit| name.ends_with(unit));
-            let unit = unit.map(|unit| format!("# UNIT {name} {unit}\n")).unwrap_or_default();
-            self.families
-                .push((name.into(), format!("# TYPE {name} {kind}\n{unit}# HELP {name} {help}\n")));
-        }
-    }
-
-    fn into_text(self) -> String {
-        self.families.into_iter().map(|(_, text)| text).collect::<String>() + "# EOF\n"
-    }
-
-    fn write_gauge(&mut self, name: &str, value: f64) {
-        self.select_family(name);
-        self.write_sample(name, &Vec::new(), value);
-    }
-
-    fn write_bucket(&mut self, family: &str, labels: &SampleLabels, le: &str, n: u64) {
-        let mut all = labels.clone();
-        all.push(("le", le));
-        self.write_sample(&format!("{family}_bucket"), &all, n as f64);
-    }
-
-    fn write_sample(&mut self, name: &str, labels: &SampleLabels, value: f64) {
-        let variant = (!self.variant.is_empty()).then_some(("variant", self.variant.as_str()));
-        let labels = labels
-            .iter()
-            .chain(&variant)
-            .map(|(label, text)| format!("{label}=\"{}\"", escape_label_value(text)));
-        let labels = labels.collect::<Vec<_>>().join(",");
-        let labels = if labels.is_empty() { labels } else { format!("{{{labels}}}") };
-        let at = self.timestamp_s.map(|at| format!(" {at:.3}")).unwrap_or_default();
-        if let Some((_, out)) = self.families.get_mut(self.current) {
-            let _ = writeln!(out, "{name}{labels} {}{at}", format_float(value));
-        }
-    }
-}
-
-/// Escapes backslash, quote and line feed in a label's value.
-fn escape_label_value(text: &str) -> String {
-    text.replace('\\', "\\\\").replace('"', "\\\"").replace('\n', "\\n").replace('\r', " ")
-}
-
-fn format_float(value: f64) -> String {
-    if value.is_nan() {
-        "NaN".into()
-    } else if value.is_infinite() {
-        if value > 0.0 { "+Inf".into() } else { "-Inf".into() }
-    } else {
-        value.to_string()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn escapes_label_values_and_formats_floats() {
-        assert_eq!(escape_label_value("a\"b\\c\nd"), "a\\\"b\\\\c\\nd");
-        assert_eq!(
-            [1e15, 0.0001, f64::NAN, f64::INFINITY].map(format_float)[1..],
-            ["0.0001", "NaN", "+Inf"]
-        );
+        w.write_sample(name, &[("node", node)], peak);
     }
 }

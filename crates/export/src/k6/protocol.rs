@@ -8,6 +8,11 @@ use serde_json::Value;
 
 const FORM_CONTENT_TYPE: &str = "application/x-www-form-urlencoded";
 
+/// From this version of the protocol format on, a text body is escaped for its content type.
+const TEXT_ESCAPING_VERSION: u32 = 2;
+/// From this version on, a text body that looks like JSON is treated as JSON.
+const JSON_DETECTION_VERSION: u32 = 3;
+
 /// The parts of the protocol's file that the script uses, with all defaults written out.
 pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
     let mut file = file.clone();
@@ -21,24 +26,15 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         operation.deleted_by = None;
         operation.cleanup = None;
         operation.local = false;
-        if file.version >= 3 && operation.request.has_untyped_json(&file.headers) {
-            operation.request.content_type = Some("application/json".into());
+        if file.version >= JSON_DETECTION_VERSION {
+            if operation.request.has_untyped_json(&file.headers) {
+                operation.request.content_type = Some("application/json".into());
+            }
+            add_json_encoders(&mut operation.request);
         }
-        if file.version >= 3
-            && let Some(Value::String(text)) = &mut operation.request.body
-            && text.trim_start().starts_with(['{', '['])
-            && operation
-                .request
-                .content_type
-                .as_ref()
-                .is_some_and(|kind| kind.contains("json") || kind == FORM_CONTENT_TYPE)
-        {
-            *text = fwit_plan::protocol::with_json_encoders(text);
-        }
-        normalize_request(
-            &mut operation.request,
-            file.version >= 2 && operation.kind != OperationKind::Publish,
-        );
+        let escapes_text =
+            file.version >= TEXT_ESCAPING_VERSION && operation.kind != OperationKind::Publish;
+        normalize_request(&mut operation.request, escapes_text);
     }
     if let Some(leader) = &mut file.leader {
         leader.redirected = None;
@@ -46,6 +42,18 @@ pub(super) fn normalize_protocol(file: &ProtocolFile) -> ProtocolFile {
         normalize_request(&mut leader.request, false);
     }
     file
+}
+
+/// Also for JSON with the content type of a form, which is curl's default.
+fn add_json_encoders(request: &mut RequestSpec) {
+    let content_type = request.content_type.as_deref().unwrap_or_default();
+    let may_be_json = content_type.contains("json") || content_type == FORM_CONTENT_TYPE;
+    if let Some(Value::String(text)) = &mut request.body
+        && may_be_json
+        && text.trim_start().starts_with(['{', '['])
+    {
+        *text = fwit_plan::protocol::with_json_encoders(text);
+    }
 }
 
 /// `escapes_text`: whether a text body is escaped according to its content type.
@@ -76,27 +84,24 @@ fn json_template(body: &Value) -> String {
             };
             format!("{{{}}}", join(members.iter().map(member).collect()))
         }
-        Value::String(text) => {
-            if let Some(digits) = json::digits_of_placeholder(text) {
-                return digits.into();
-            }
-            let only = text
-                .strip_prefix("${")
-                .and_then(|text| text.strip_suffix('}'))
-                .filter(|inner| !inner.contains('}'));
-            let is_number = |inner: &str| {
-                !inner.contains('|')
-                    && ["int(", "float(", "now_"].iter().any(|name| inner.trim().starts_with(name))
-            };
-            match only {
-                Some(inner) if is_number(inner) || inner.trim().ends_with("typed") => {
-                    add_default_encoders(text, "raw")
-                }
-                _ => json_string_template(text),
-            }
-        }
+        Value::String(text) => match json::digits_of_placeholder(text) {
+            Some(digits) => digits.into(),
+            None if is_unquoted_placeholder(text) => add_default_encoders(text, "raw"),
+            None => json_string_template(text),
+        },
         scalar => json::to_compact_string(scalar),
     }
+}
+
+/// Whether a text is a single placeholder that is a number or typed.
+fn is_unquoted_placeholder(text: &str) -> bool {
+    let inner = text.strip_prefix("${").and_then(|rest| rest.strip_suffix('}'));
+    let Some(inner) = inner.filter(|inner| !inner.contains('}')).map(str::trim) else {
+        return false;
+    };
+    let is_number = !inner.contains('|')
+        && ["int(", "float(", "now_"].iter().any(|name| inner.starts_with(name));
+    is_number || inner.ends_with("typed")
 }
 
 /// A JSON string whose text is escaped, but not its placeholders.
