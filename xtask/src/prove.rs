@@ -167,7 +167,10 @@ fn run_tests_requiring_match(command: &mut Command) -> Result<()> {
     })?;
     let name = process::format_command(command);
     ensure!(outcome.success, "`{name}` failed: {}", outcome.failure_reason());
-    ensure!(has_passed_test, "`{name}` ran no test: correct the filter in xtask/src/prove.rs");
+    ensure!(
+        has_passed_test,
+        "`{name}` ran no test: correct the filter in xtask/src/prove/catalog.rs"
+    );
     Ok(())
 }
 

@@ -369,13 +369,15 @@ impl ComparedRuns {
 }
 
 /// `ID,ID`, followed by a query for values that differ from the defaults.
-fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-    write!(f, "{}", self.ids().join(","))?;
-    let parameters = self.query_parameters();
-    if !parameters.is_empty() {
-        write!(f, "?{}", parameters.join("&"))?;
+impl fmt::Display for ComparedRuns {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}", self.ids().join(","))?;
+        let parameters = self.query_parameters();
+        if !parameters.is_empty() {
+            write!(f, "?{}", parameters.join("&"))?;
+        }
+        Ok(())
     }
-    Ok(())
 }
 
 #[cfg(test)]
