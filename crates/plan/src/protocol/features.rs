@@ -161,6 +161,7 @@ impl Protocol {
         let operations = self
             .operations
             .iter()
+            .chain(&self.cleanup_requests)
             .chain(&self.setup)
             .chain(&self.teardown)
             .chain(&self.client_steps.setup)
@@ -253,4 +254,19 @@ fn has_dynamic_placeholder(text: &str) -> bool {
     let mut names =
         text.split("${").skip(1).filter_map(|rest| rest.split(['}', '|']).next()).map(str::trim);
     names.any(|name| name == RUN_PLACEHOLDER || parse_dynamic(name).is_some())
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::protocol::compile::parse_protocol;
+
+    #[test]
+    fn a_data_file_in_a_cleanup_request_counts_as_used() {
+        let json = r#"{"version": 3, "title": "t", "key": "k${n}", "operations": [{
+            "name": "put", "kind": "write", "key": "any", "pool": "none",
+            "request": {"method": "PUT", "path": "/${key}"},
+            "cleanup": {"method": "DELETE", "path": "/${key}?by=${users.name}"}}]}"#;
+        let protocol = parse_protocol("custom", json).unwrap();
+        assert_eq!(protocol.data_file_uses().len(), 1);
+    }
 }
