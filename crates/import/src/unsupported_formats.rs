@@ -139,7 +139,7 @@ const KNOWN_FORMATS: &[KnownFormat] = &[
         &["http.response_time", "vusers.created"],
         "This is what Artillery prints. Run it with --output FILE.",
     ),
-    report(
+    result(
         &["\"aggregate\"", "\"scenariosCreated\""],
         "This is a report of Artillery 1. fwit reads those of Artillery 2.",
     ),
