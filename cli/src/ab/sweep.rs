@@ -212,6 +212,7 @@ impl AbSweep {
             let fields = json!({ "verdict": verdict, "answer": headline, "rows": rows });
             gate::print_json_result(fields, &checks, exit)?;
         }
+        context.progress.metrics.wait_for_final_scrape();
         Ok(exit)
     }
 }
