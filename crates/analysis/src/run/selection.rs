@@ -40,6 +40,18 @@ impl RunSelection {
             && (self.ops.is_empty() || self.ops.iter().any(|op| op == name))
     }
 
+    /// The same selection, with the names of those of `operations` that have the selected kind. For
+    /// data that has only the name of its operation.
+    #[must_use]
+    pub fn with_operations_named(&self, operations: &[(String, OperationKind)]) -> RunSelection {
+        if self.kind.is_none() {
+            return self.clone();
+        }
+        let selected =
+            operations.iter().filter(|(name, kind)| self.includes_operation(name, *kind));
+        RunSelection { ops: selected.map(|(name, _)| name.clone()).collect(), ..self.clone() }
+    }
+
     pub fn includes_node(&self, node: &str) -> bool {
         self.nodes.is_empty() || self.nodes.iter().any(|n| n == node)
     }

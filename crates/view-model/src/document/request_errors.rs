@@ -29,6 +29,7 @@ pub(super) fn error_blocks(run: &RunView, filters: RunFilters) -> Vec<Block> {
         return Vec::from_iter(describe_unlisted_errors(run).map(hint_block));
     }
     let selection = filters.selection.map(|part| part.selection.clone()).unwrap_or_default();
+    let selection = selection.with_operations_named(&run.ops);
     let groups = error_groups_in_selection(&run.file.errors, &selection);
     let is_timed = run.seconds.iter().any(|second| second.errors > 0);
     let chart = is_timed.then(|| run_errors_chart(run, &selection.ops));

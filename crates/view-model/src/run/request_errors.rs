@@ -167,6 +167,8 @@ fn sum_errors(t_s: u32, of_operations: &[&PerSecondView]) -> PerSecondView {
 
 #[cfg(test)]
 mod tests {
+    use fwit_plan::protocol::OperationKind;
+
     use fwit_analysis::run::sample::sample_run_view;
     use fwit_analysis::run::view::OpSeries;
 
@@ -222,6 +224,12 @@ mod tests {
         assert_eq!(count(&selection), 2);
         selection.ops = vec!["set".into()];
         assert_eq!(count(&selection), 0);
+        let operations =
+            [(groups[0].op.clone(), OperationKind::Read), ("other".into(), OperationKind::Write)];
+        for (kind, expected) in [(OperationKind::Read, 3), (OperationKind::Write, 0)] {
+            let selection = RunSelection { kind: Some(kind), ..RunSelection::default() };
+            assert_eq!(count(&selection.with_operations_named(&operations)), expected);
+        }
         assert_eq!(
             format_counts_by_name([("n1", 2), ("n2", 9), ("n1", 3)].into_iter()),
             "n2 9, n1 5"
