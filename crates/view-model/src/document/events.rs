@@ -15,8 +15,9 @@ use super::{
     note_block, number_column, text_block, text_column,
 };
 use crate::number_format::{format_count_with_noun, format_integer};
-use crate::run::verification::{self, VerificationSeverity};
-use crate::run::{browser_table, contradiction, event_descriptions, server_metrics, subscribers};
+use crate::run::{
+    browser_table, contradiction, event_descriptions, server_metrics, subscribers, verification,
+};
 use crate::tone::ColorTone;
 
 /// Of the timeline of a contradiction, CSS pixels.
@@ -64,10 +65,10 @@ pub(super) fn correctness_blocks(run: &RunView) -> Vec<Block> {
     let Some(results) = &run.file.verification else { return Vec::new() };
     let mut blocks = vec![correctness_tiles(results)];
     blocks.extend(contradiction_blocks(run, results));
-    for (severity, message) in verification::describe_verification(results) {
-        let style =
-            if severity == VerificationSeverity::Bad { TextStyle::Error } else { TextStyle::Plain };
-        blocks.push(Block::Text(style, message));
+    for sentence in verification::describe_verification(results) {
+        let is_failure = sentence.reports_failure(&run.file.checks);
+        let style = if is_failure { TextStyle::Error } else { TextStyle::Plain };
+        blocks.push(Block::Text(style, sentence.text));
     }
     if results.reads.iter().any(|r| r.stale + r.foreign + r.refused + r.unchecked > 0) {
         blocks.push(checked_reads_table(&results.reads));

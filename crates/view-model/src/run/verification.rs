@@ -1,6 +1,7 @@
 //! Describes the results of a run's correctness checks: keys and counters that were read back, and
 //! reads checked under load.
 
+use fwit_analysis::checks::{Check, CheckKind, CheckStatus};
 use fwit_analysis::run::view::{
     CounterVerification, ReadVerification, UncheckedCount, VerificationResult, ViolationKind,
 };
@@ -9,52 +10,61 @@ use fwit_run_file::verification::LinearizabilityResult;
 
 use crate::number_format::{format_count_with_noun, format_integer};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum VerificationSeverity {
-    /// Nothing is wrong.
-    Good,
-    /// Suspicious, or not checked.
-    Warning,
-    /// The cluster broke a guarantee.
-    Bad,
+/// A sentence about one part of the results.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct VerificationSentence {
+    pub text: String,
+    /// The checks that evaluate the deviations in `text`. Empty if it reports none.
+    concerned_checks: Vec<CheckKind>,
+}
+
+impl VerificationSentence {
+    /// `deviations` has the count that `text` reports for each check.
+    fn new(text: String, deviations: &[(CheckKind, u64)]) -> VerificationSentence {
+        let found = deviations.iter().filter(|(_, count)| *count > 0);
+        VerificationSentence { text, concerned_checks: found.map(|(kind, _)| *kind).collect() }
+    }
+
+    /// Whether it reports a deviation that has failed one of the run's `checks`. A deviation alone
+    /// is no failure: for example, the protocol may allow stale reads.
+    pub fn reports_failure(&self, checks: &[Check]) -> bool {
+        let mut failed = checks.iter().filter(|check| check.status == CheckStatus::Failed);
+        failed.any(|check| self.concerned_checks.contains(&check.kind))
+    }
 }
 
 /// The results, one sentence each.
-pub fn describe_verification(results: &VerificationResult) -> Vec<(VerificationSeverity, String)> {
+pub fn describe_verification(results: &VerificationResult) -> Vec<VerificationSentence> {
     let mut sentences = Vec::new();
     if let Some(histories) = &results.linearizable {
-        sentences.push((linearizability_severity(histories), describe_linearizability(histories)));
+        let deviations = [(CheckKind::Linearizable, histories.broken)];
+        sentences.push(VerificationSentence::new(describe_linearizability(histories), &deviations));
     }
-    sentences.push((read_back_severity(results), describe_key_read_back(results)));
+
+    let deviations = [
+        (CheckKind::WritesKept, results.missing + results.outdated),
+        (CheckKind::ValuesMatch, results.foreign),
+        (CheckKind::RefusedWrites, results.refused),
+        (CheckKind::NodesAgree, results.differs),
+    ];
+    sentences.push(VerificationSentence::new(describe_key_read_back(results), &deviations));
 
     let counters = &results.counters;
     if checked_counter_count(counters) + unchecked_counter_count(counters) > 0 {
-        sentences.push((counters_severity(counters), describe_counters(counters)));
+        let deviations = [(CheckKind::Counters, counters.low + counters.high)];
+        sentences.push(VerificationSentence::new(describe_counters(counters), &deviations));
     }
+
     let reads = ReadTotals::new(results);
     if reads.checked + reads.unchecked > 0 {
-        sentences.push((reads.severity(), describe_checked_reads(&reads)));
+        let deviations = [
+            (CheckKind::ReadsAreFresh, reads.stale),
+            (CheckKind::ValuesMatch, reads.foreign),
+            (CheckKind::RefusedWrites, reads.refused),
+        ];
+        sentences.push(VerificationSentence::new(describe_checked_reads(&reads), &deviations));
     }
     sentences
-}
-
-impl VerificationSeverity {
-    /// `violations` break a guarantee. `doubts` are suspicious or were not checked.
-    fn from_counts(violations: u64, doubts: u64) -> VerificationSeverity {
-        match (violations, doubts) {
-            (0, 0) => VerificationSeverity::Good,
-            (0, _) => VerificationSeverity::Warning,
-            _ => VerificationSeverity::Bad,
-        }
-    }
-}
-
-fn linearizability_severity(histories: &LinearizabilityResult) -> VerificationSeverity {
-    match histories.not_checked {
-        Some(_) => VerificationSeverity::Warning,
-        None if histories.broken > 0 => VerificationSeverity::Bad,
-        None => VerificationSeverity::Good,
-    }
 }
 
 fn describe_linearizability(histories: &LinearizabilityResult) -> String {
@@ -74,12 +84,6 @@ fn describe_linearizability(histories: &LinearizabilityResult) -> String {
             format!("Not linearizable: {count} keys have inconsistent histories ({checked}).")
         }
     }
-}
-
-fn read_back_severity(keys: &VerificationResult) -> VerificationSeverity {
-    let violations = keys.missing + keys.outdated + keys.refused + keys.differs;
-    let doubts = keys.foreign + keys.unchecked + keys.not_compared;
-    VerificationSeverity::from_counts(violations, doubts)
 }
 
 fn describe_key_read_back(keys: &VerificationResult) -> String {
@@ -137,13 +141,6 @@ fn unchecked_counter_count(counters: &CounterVerification) -> u64 {
     counters.unchecked.iter().map(|reason| reason.count).sum()
 }
 
-fn counters_severity(counters: &CounterVerification) -> VerificationSeverity {
-    VerificationSeverity::from_counts(
-        counters.low + counters.high,
-        unchecked_counter_count(counters),
-    )
-}
-
 fn describe_counters(counters: &CounterVerification) -> String {
     let mut wrong = Vec::new();
     if counters.low > 0 {
@@ -192,10 +189,6 @@ impl ReadTotals {
             unchecked: sum(|reads| reads.unchecked),
             max_staleness: Micros(all.iter().map(|reads| reads.stale_max_us).max().unwrap_or(0)),
         }
-    }
-
-    fn severity(&self) -> VerificationSeverity {
-        VerificationSeverity::from_counts(self.refused, self.stale + self.foreign + self.unchecked)
     }
 }
 
@@ -262,10 +255,43 @@ pub fn violation_label(violation: ViolationKind) -> &'static str {
 
 #[cfg(test)]
 mod tests {
+
+    use fwit_analysis::checks::evaluate_checks;
+    use fwit_analysis::run::view::RunFile;
+
     use super::*;
 
     fn verification_messages(v: &VerificationResult) -> Vec<String> {
-        describe_verification(v).into_iter().map(|(_, message)| message).collect()
+        describe_verification(v).into_iter().map(|sentence| sentence.text).collect()
+    }
+
+    /// Whether each sentence reports a failure, given the checks of a run with these results.
+    fn reported_failures(v: &VerificationResult) -> Vec<bool> {
+        let mut file = RunFile::new(Default::default());
+        file.verification = Some(v.clone());
+        let checks = evaluate_checks(&file);
+        describe_verification(v).iter().map(|sentence| sentence.reports_failure(&checks)).collect()
+    }
+
+    #[test]
+    fn a_sentence_reports_a_failure_if_its_check_fails() {
+        let failures = |foreign, reads| {
+            reported_failures(&VerificationResult {
+                present: 5,
+                foreign,
+                reads: vec![reads],
+                ..VerificationResult::default()
+            })
+        };
+        let fresh = || ReadVerification { checked: 10, ..ReadVerification::default() };
+        assert_eq!(failures(0, fresh()), [false, false]);
+        assert_eq!(failures(1, fresh()), [true, false], "a key has an unknown value");
+        let unknown = ReadVerification { foreign: 1, ..fresh() };
+        assert_eq!(failures(0, unknown), [false, true]);
+        let forbidden = ReadVerification { stale: 1, broken: 1, ..fresh() };
+        assert_eq!(failures(0, forbidden), [false, true]);
+        let allowed = ReadVerification { stale: 1, ..fresh() };
+        assert_eq!(failures(0, allowed), [false, false]);
     }
 
     #[test]
@@ -325,12 +351,7 @@ mod tests {
                  before they began, by up to 190 ms.",
             ]
         );
-        let severities: Vec<VerificationSeverity> =
-            describe_verification(&v).into_iter().map(|s| s.0).collect();
-        assert_eq!(
-            severities,
-            [VerificationSeverity::Bad, VerificationSeverity::Bad, VerificationSeverity::Warning]
-        );
+        assert_eq!(reported_failures(&v), [true, true, false]);
     }
 
     #[test]
