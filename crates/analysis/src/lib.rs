@@ -9,8 +9,10 @@
 //! scope. Tests of whole runs and experiments are in crates/runner/tests.
 
 pub mod checks;
+mod environment;
 pub mod experiment;
 pub mod full_store;
+mod generated_names;
 pub mod grouping;
 pub mod judgement;
 pub mod live_summary;

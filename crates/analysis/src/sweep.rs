@@ -1,43 +1,17 @@
 //! Plans a sweep: one run for each combination of values, in several rounds.
 
+mod product;
+mod run_name;
+
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::settings::{Setting, apply_settings, describe_settings, short_name_of_path};
-use fwit_plan::plan::spellings::saved_path;
+use fwit_plan::plan::settings::{Setting, apply_settings};
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
-pub const MAX_SWEEP_RUNS: usize = 2_000;
-/// A longer value is left out of a run's name.
-const MAX_NAMED_VALUE_BYTES: usize = 19;
-const MAX_NAME_CHARS: usize = 100;
+pub use self::product::combinations;
+use self::run_name::name_with_settings;
 
-/// Each of `varied` has a list of values.
-pub fn combinations(varied: &[Setting]) -> Result<Vec<Vec<Setting>>, String> {
-    let mut all: Vec<Vec<Setting>> = vec![Vec::new()];
-    for (index, list) in varied.iter().enumerate() {
-        let values = list.split_values();
-        if all.len() * values.len() > MAX_SWEEP_RUNS {
-            return Err(too_many_runs());
-        }
-        if varied[..index].iter().any(|other| saved_path(&other.name) == saved_path(&list.name)) {
-            return Err(format!("{} is varied twice: put its values in one list", list.name));
-        }
-        let is_invalid = |(index, value): (usize, &Setting)| {
-            value.value.is_empty() || values[..index].contains(value)
-        };
-        if values.iter().enumerate().any(is_invalid) {
-            return Err(format!("{list}: a value is empty or comes twice"));
-        }
-        let mut longer = Vec::new();
-        for settings in &all {
-            longer.extend(
-                values.iter().map(|value| [&settings[..], std::slice::from_ref(value)].concat()),
-            );
-        }
-        all = longer;
-    }
-    Ok(all)
-}
+pub const MAX_SWEEP_RUNS: usize = 2_000;
 
 fn too_many_runs() -> String {
     format!("a sweep has at most {MAX_SWEEP_RUNS} runs: use fewer values or repeats")
@@ -85,26 +59,6 @@ pub fn plan_sweep(
         round.iter_mut().for_each(|run| run.plan.seed = run.plan.seed.wrapping_add(1));
     }
     Ok(runs)
-}
-
-/// Appends the short settings that the name does not state yet.
-fn name_with_settings(name: &str, settings: &[Setting]) -> String {
-    // A generated name has the clients and the stickiness.
-    let is_in_name = |setting: &Setting| match short_name_of_path(&setting.name) {
-        "clients" => name.contains("client"),
-        "sticky" => name.contains("sticky"),
-        _ => false,
-    };
-    let is_short = |setting: &Setting| {
-        setting.value.len() <= MAX_NAMED_VALUE_BYTES && !setting.name.starts_with("cluster.custom")
-    };
-    let added = Vec::from_iter(
-        settings.iter().filter(|setting| is_short(setting) && !is_in_name(setting)).cloned(),
-    );
-    if added.is_empty() {
-        return name.into();
-    }
-    format!("{name}, {}", describe_settings(&added)).chars().take(MAX_NAME_CHARS).collect()
 }
 
 /// Without preloading, verification and cleanup.

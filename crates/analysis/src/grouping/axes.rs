@@ -1,11 +1,13 @@
 //! Decides which dimension is compared, and which makes the rows.
 
-use fwit_plan::plan::settings::short_name_of_path;
+mod lookup;
 
-use super::dimensions::{Dimension, DimensionKind, joint_levels};
-use super::labels::with_positions;
-use super::layout::{BY_ALL, BY_RUN, GroupingChoice, NO_DIMENSION, are_numbered, join_phrases};
-use super::names::{distinct_count, is_baseline_name, level_count, levels_of};
+pub(super) use self::lookup::{find_baseline, find_dimension};
+use super::dimensions::{Dimension, DimensionKind, join_phrases, joint_levels};
+use super::layout::{BY_ALL, BY_RUN, GroupingChoice, NO_DIMENSION};
+use super::levels::{distinct_count, level_count, levels_of};
+use super::names::is_baseline_name;
+use super::numbering::{are_numbered, with_positions};
 use super::run_names::distinguishing_names;
 use crate::run::view::RunView;
 
@@ -145,7 +147,7 @@ impl<'a> AxisChooser<'a> {
     fn sweep_axis(&self) -> Option<&'a Dimension> {
         let axis = self.across_for(&self.constant)?;
         let is_swept_setting =
-            axis.numbers.is_some() && axis.level_count() > 2 && axis.kind >= DimensionKind::Setting;
+            axis.numbers.is_some() && axis.level_count() > 2 && !axis.kind.is_label();
         (self.chosen_across.is_some() || is_swept_setting).then_some(axis)
     }
 
@@ -156,7 +158,7 @@ impl<'a> AxisChooser<'a> {
 
     fn drawbacks_of(&self, by: &Dimension) -> ByDrawbacks {
         let has_baseline_value = by.phrases.iter().any(|phrase| is_baseline_name(phrase));
-        let has_baseline_label = has_baseline_value && by.kind <= DimensionKind::Name;
+        let has_baseline_label = has_baseline_value && by.kind.is_label();
         ByDrawbacks {
             has_value_per_run: by.level_count() == self.runs.len(),
             lacks_baseline_label: !has_baseline_label,
@@ -218,30 +220,6 @@ impl<'a> AxisChooser<'a> {
         let value_of = |run: usize| join_phrases(parts.iter().map(|part| &part.phrases[run]));
         Dimension::new(DimensionKind::Name, BY_ALL, (0..self.runs.len()).map(value_of).collect())
     }
-}
-
-/// Imported runs are named after their files, so either word finds that dimension.
-pub(super) fn find_dimension<'a>(all: &'a [Dimension], name: &str) -> Option<&'a Dimension> {
-    let names = [
-        short_name_of_path(name),
-        &name.replacen("file", "name", 1),
-        &name.replacen("name", "file", 1),
-    ];
-    names.iter().find_map(|name| all.iter().find(|known| known.is_called(name)))
-}
-
-/// The level of the group with this name, or else of the only one that has such a file or folder.
-pub(super) fn find_baseline(by: &Dimension, paths: &[String], name: &str) -> Option<usize> {
-    let run_named = |member: &Dimension| {
-        (0..paths.len()).find(|run| member.values[*run] == name || member.phrases[*run] == name)
-    };
-    if let Some(run) = by.members().find_map(run_named) {
-        return Some(by.levels[run]);
-    }
-    let is_in_path =
-        |run: &usize| name.len() > by.phrases[*run].len() && paths[*run].contains(name);
-    let mut levels = (0..paths.len()).filter(is_in_path).map(|run| by.levels[run]);
-    levels.next().filter(|first| levels.all(|level| level == *first))
 }
 
 /// `across` and the further dimensions, except those that follow from `by` or from an earlier one.

@@ -5,14 +5,17 @@ use fwit_run_file::count_format::format_count_with_noun;
 
 use super::copies::without_copies;
 use super::dimensions::PatternMatches;
-use super::labels::{shortest_labels, with_positions};
+use super::labels::shortest_labels;
 use super::layout::{BY_RUN, GroupRow, Grouping, GroupingChoice, ListReason, RunApart, RunList};
 use super::names::natural_order;
-use super::paths::{below_given_folder, find_strays, source_path, start_day};
+use super::numbering::with_positions;
+use super::origin::start_day;
+use super::paths::{below_given_folder, source_path};
 use super::pattern::{PathMatch, PathPattern};
 use super::regularity::{
     candidate_patterns, have_different_loads, is_regular, runs_at_usual_depth, runs_in_filled_lines,
 };
+use super::strays::find_strays;
 use crate::judgement::series::order_as_series;
 use crate::run::intervals::settings_hash;
 use crate::run::view::RunView;

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use fwit_run_file::import_source::LatencyDetail;
 
-use super::paths::{RunPath, start_time_us};
+use super::origin::start_time_us;
+use super::paths::RunPath;
 use crate::run::view::RunView;
 
 /// Two formats of one run may round its latencies differently by this share.

@@ -1,18 +1,23 @@
 //! Labels runs with the shortest parts of their paths and names that tell them apart.
 
+mod history;
+
 use fwit_run_file::import_source::file_stem;
 
-use super::names::{distinct_count, without_common_words, without_timestamps_and_seeds};
+pub(super) use self::history::are_counted;
+use super::levels::distinct_count;
+use super::names::{without_common_words, without_timestamps_and_seeds};
 use super::paths::{RunPath, common_depth};
-use super::settings::tool_setting;
+use super::settings::{TEST_SETTING, tool_setting};
+use crate::generated_names::without_stickiness;
 use crate::run::view::RunView;
 
 /// What a run's name says beyond its file's name and its stickiness.
 pub(super) fn own_name(RunView { file, .. }: &RunView, path: &str) -> String {
     let Some(source) = &file.source else {
-        return file.name.replace(", not sticky", "").replace(", sticky", "");
+        return without_stickiness(&file.name);
     };
-    let test = file.environment.get("test").map(|test| format!(" ({test})"));
+    let test = file.environment.get(TEST_SETTING).map(|test| format!(" ({test})"));
     let name = file.name.trim_start_matches(&format!("{}: ", source.tool));
     let name = test.and_then(|test| name.strip_suffix(&test)).unwrap_or(name);
     if [file_stem(path), RunPath::new(path).file].contains(&name) { "" } else { name }.into()
@@ -38,7 +43,7 @@ pub(super) fn shortest_labels(runs: &[&RunView], paths: &[String]) -> Vec<String
     append_if_distinguishing(&mut labels, "/", without_common_words(&files));
     let names = runs.iter().zip(paths).map(|(run, path)| own_name(run, path));
     append_if_distinguishing(&mut labels, ": ", names);
-    let tests = runs.iter().map(|run| tool_setting(run, "test").unwrap_or_default());
+    let tests = runs.iter().map(|run| tool_setting(run, TEST_SETTING).unwrap_or_default());
     append_if_distinguishing(&mut labels, ", ", tests);
 
     without_needless_timestamps(labels)
@@ -72,46 +77,4 @@ fn without_needless_timestamps(labels: Vec<String>) -> Vec<String> {
     } else {
         labels
     }
-}
-
-/// Adds to equal labels their position among these: `README #2`.
-pub(super) fn with_positions(labels: &[String]) -> Vec<String> {
-    let label = |(index, label): (usize, &String)| {
-        let count = |labels: &[String]| labels.iter().filter(|other| *other == label).count();
-        match (label.as_str(), count(labels)) {
-            ("", _) => format!("run {}", index + 1),
-            (_, 1) => label.clone(),
-            _ => format!("{label} #{}", count(&labels[..=index])),
-        }
-    };
-    labels.iter().enumerate().map(label).collect()
-}
-
-/// Whether the labels differ only in dates, commits and one number, as those of a history do.
-pub(super) fn are_counted(labels: &[String]) -> bool {
-    let (texts, numbers): (Vec<_>, Vec<_>) =
-        labels.iter().map(|label| split_text_and_numbers(label)).unzip();
-    let count = numbers.iter().map(Vec::len).max().unwrap_or_default();
-    let varies = |position: &usize| {
-        numbers.iter().any(|own| own.get(*position) != numbers[0].get(*position))
-    };
-    distinct_count(&texts) == 1 && (0..count).filter(varies).count() <= 1
-}
-
-/// Dates and commits are in neither.
-fn split_text_and_numbers(label: &str) -> (String, Vec<String>) {
-    let undated = without_timestamps_and_seeds(label);
-    let words = undated.split(|c: char| !c.is_alphanumeric() && c != '.');
-    let text = Vec::from_iter(words.filter(|word| !is_commit(word))).join(" ");
-
-    let is_in_number = |c: char| c.is_ascii_digit() || c == '.';
-    let numbers = text.split(|c| !is_in_number(c)).filter(|number| !number.is_empty());
-    let numbers = Vec::from_iter(numbers.map(String::from));
-    (text.replace(is_in_number, "").trim().to_owned(), numbers)
-}
-
-fn is_commit(word: &str) -> bool {
-    /// The length to which git abbreviates a hash by default.
-    const MIN_HASH_DIGITS: usize = 7;
-    word.len() >= MIN_HASH_DIGITS && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }

@@ -8,12 +8,16 @@ mod copies;
 mod dimensions;
 mod labels;
 mod layout;
+mod levels;
 mod names;
+mod numbering;
+mod origin;
 mod paths;
 mod pattern;
 mod regularity;
 pub mod run_names;
 pub mod settings;
+mod strays;
 
 pub use dimensions::Dimension;
 pub use layout::{GroupRow, Grouping, GroupingChoice, ListReason, NO_DIMENSION, RunApart, RunList};

@@ -1,10 +1,8 @@
-//! The paths of compared runs: their folders, their file names, and which of them are compared.
+//! Takes the paths of compared runs apart.
 
 use fwit_run_file::import_source::{file_stem, path_of_run};
-use fwit_run_file::timestamp::parse_rfc3339_to_epoch_us;
 
-use super::names::{find_date, is_baseline_name, level_count, levels_of};
-use crate::run::view::{RunFile, RunView};
+use crate::run::view::RunFile;
 
 /// In a path, it follows the folder that the user has named.
 pub const GIVEN_FOLDER_END: &str = "/./";
@@ -72,75 +70,6 @@ pub(super) fn folder_columns(paths: &[RunPath]) -> Vec<Vec<String>> {
     vec![paths.iter().map(name).collect()]
 }
 
-/// For each run, whether it is one of a few files that lie beside the folders of the others.
-pub(super) fn find_strays(paths: &[String]) -> Vec<bool> {
-    const MAX_STRAY_SHARE: f64 = 0.2;
-    let parts = Vec::from_iter(paths.iter().map(|path| RunPath::new(path)));
-    let depth = common_depth(&parts);
-    let is_beside = |path: &RunPath| path.folders.len() == depth;
-    let folder_count =
-        level_count(&levels_of(parts.iter().filter_map(|path| path.folders.get(depth))));
-    let beside_count = parts.iter().filter(|path| is_beside(path)).count();
-    let is_one_folder = depth > 0 || paths.iter().all(|path| path.starts_with("./"));
-    let has_strays = is_one_folder
-        && folder_count > 1
-        && beside_count as f64 <= MAX_STRAY_SHARE * paths.len() as f64
-        && !parts.iter().any(|path| is_beside(path) && is_baseline_name(path.file));
-    let was_named = |path: &String| {
-        paths.iter().any(|other| other.contains(GIVEN_FOLDER_END))
-            && !path.contains(GIVEN_FOLDER_END)
-    };
-    parts
-        .iter()
-        .zip(paths)
-        .map(|(part, path)| has_strays && is_beside(part) && !was_named(path))
-        .collect()
-}
-
 pub(super) fn below_given_folder(path: &str) -> &str {
     path.rsplit(GIVEN_FOLDER_END).next().unwrap_or(path)
-}
-
-/// Unix time, µs. `None` if the file has none.
-pub(super) fn start_time_us(run: &RunView) -> Option<i64> {
-    /// Files without a start time begin in 1970.
-    const EARLIEST_START_US: i64 = 1_000_000_000 * 1_000_000;
-    parse_rfc3339_to_epoch_us(&run.file.started_at).filter(|us| *us > EARLIEST_START_US)
-}
-
-/// The date of a run's start, such as `2026-11-21`.
-pub(super) fn start_day(run: &RunView) -> Option<&str> {
-    run.file.started_at.get(.."YYYY-MM-DD".len())
-}
-
-/// Whether repeats are more than half a day apart, or else have different dates in their paths.
-pub(super) fn are_from_different_days(
-    repeats: &[usize],
-    runs: &[&RunView],
-    paths: &[String],
-) -> bool {
-    const HALF_DAY_US: i64 = 12 * 3_600 * 1_000_000;
-    let starts = Vec::from_iter(repeats.iter().filter_map(|run| start_time_us(runs[*run])));
-    match starts.iter().min().zip(starts.iter().max()) {
-        Some((first, last)) => last - first > HALF_DAY_US,
-        None => {
-            level_count(&levels_of(repeats.iter().filter_map(|run| find_date(&paths[*run])))) > 1
-        }
-    }
-}
-
-/// The repeats of one sweep are numbered files in one folder, each with its own seed.
-pub(super) fn are_from_different_sweeps(
-    repeats: &[usize],
-    runs: &[&RunView],
-    paths: &[String],
-) -> bool {
-    let of_sweep = |run: &usize| {
-        let RunPath { folders, file } = RunPath::new(&paths[*run]);
-        let is_numbered = file.split_once('-')?.0.parse::<u32>().is_ok();
-        (is_numbered && file.ends_with(&runs[*run].file.id))
-            .then_some((folders, runs[*run].file.plan.seed))
-    };
-    let (folders, seeds): (Vec<_>, Vec<_>) = repeats.iter().filter_map(of_sweep).unzip();
-    level_count(&levels_of(folders)) > 1 || level_count(&levels_of(&seeds)) < seeds.len()
 }

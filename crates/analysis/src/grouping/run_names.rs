@@ -1,16 +1,18 @@
 //! Names compared runs by what distinguishes them.
 
+mod distinct_parts;
+
 use fwit_quantities::units::capitalize;
 
+use self::distinct_parts::distinct_name_parts;
 use super::MAX_NAME_CHARS;
-use super::settings::{DifferingSetting, NOT_STICKY, STICKY, differing_settings};
+use super::numbering::{UNNAMED, with_positions};
+use super::settings::{DifferingSetting, differing_settings};
+use crate::generated_names::{NOT_STICKY, STICKY};
 use crate::run::view::{RunFile, RunView, TimelineEventKind};
 
 const WITH_FAULT: &str = "with fault";
 const NO_FAULT: &str = "no fault";
-const UNNAMED: &str = "run";
-/// Removing a shorter common beginning gains nothing, and may cut a number.
-const MIN_REMOVED_PREFIX_CHARS: usize = 4;
 
 /// One distinct name per run, such as `20 clients, sticky`. The distinct parts of the runs' own
 /// names come first, then settings and faults. Runs that differ in none of these are numbered.
@@ -50,17 +52,16 @@ pub fn distinguishing_names(runs: &[&RunView]) -> Vec<String> {
     number_equal_names(&names)
 }
 
+/// The first run is the baseline if only it has no name.
 fn number_equal_names(names: &[String]) -> Vec<String> {
-    let number = |(index, name): (usize, &String)| {
-        let count_in = |names: &[String]| names.iter().filter(|other| *other == name).count();
-        match (name.as_str(), count_in(names)) {
-            ("", 1) if index == 0 => "baseline".into(),
-            ("", _) => format!("{UNNAMED} {}", index + 1),
-            (_, 1) => name.clone(),
-            _ => format!("{name} #{}", count_in(&names[..=index])),
-        }
-    };
-    names.iter().enumerate().map(number).collect()
+    let mut numbered = with_positions(names);
+    if let [first, others @ ..] = names
+        && first.is_empty()
+        && others.iter().all(|name| !name.is_empty())
+    {
+        numbered[0] = "baseline".into();
+    }
+    numbered
 }
 
 /// The timeline also has the faults that could not be injected.
@@ -97,39 +98,6 @@ fn append_if_it_fits(name: &mut String, phrase: &str) {
     if !name.contains(phrase) && longer.chars().count() <= MAX_NAME_CHARS {
         *name = longer;
     }
-}
-
-/// The comma-separated parts of each name that not all names have. Long ones lose the beginning
-/// that all share, and then their end.
-fn distinct_name_parts(names: &[&str]) -> Vec<String> {
-    let is_common =
-        |part: &str| names.iter().all(|name| name.split(", ").any(|other| other == part));
-    let distinct = |name: &&str| {
-        name.split(", ").filter(|part| !is_common(part)).collect::<Vec<_>>().join(", ")
-    };
-    let parts: Vec<Vec<char>> = names.iter().map(|name| distinct(name).chars().collect()).collect();
-    let shared = |a: &[char], b: &[char]| a.iter().zip(b).take_while(|(a, b)| a == b).count();
-    let prefix = parts.iter().map(|part| shared(part, &parts[0])).min().unwrap_or_default();
-    let prefix = if prefix < MIN_REMOVED_PREFIX_CHARS { 0 } else { prefix };
-    parts.iter().map(|part| shorten(part, prefix)).collect()
-}
-
-/// Fits a name into [`MAX_NAME_CHARS`]. Its first `prefix` characters are removed before its end is.
-fn shorten(name: &[char], prefix: usize) -> String {
-    let mut skipped = name.len().saturating_sub(MAX_NAME_CHARS).min(prefix);
-    if skipped > 0 {
-        // The rest of a cut word would read as another word.
-        skipped = (skipped..prefix).find(|at| name[*at] == ' ').unwrap_or(skipped);
-    }
-    let mut short = name[skipped..].to_vec();
-    if (1..prefix).contains(&skipped) {
-        short[0] = '…';
-    }
-    if short.len() > MAX_NAME_CHARS {
-        short.truncate(MAX_NAME_CHARS - 1);
-        short.push('…');
-    }
-    short.into_iter().collect()
 }
 
 #[cfg(test)]

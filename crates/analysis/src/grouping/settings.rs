@@ -1,16 +1,16 @@
 //! The settings in which compared runs differ, as the user knows them from the form.
 
+mod load_generator;
+
 use fwit_plan::plan::field_labels::{field_label, format_field_value};
-use fwit_quantities::units::format_planned_duration;
-use fwit_quantities::units::{Micros, capitalize};
-use fwit_run_file::connection_settings::CONNECTION_SETTINGS;
+use fwit_quantities::units::{Micros, capitalize, format_planned_duration};
 use fwit_run_file::count_format::format_count_with_noun;
 
+pub use self::load_generator::load_generator_name;
+pub(super) use self::load_generator::{TEST_SETTING, tool_setting, tool_setting_names};
+use crate::generated_names::{NOT_STICKY, STICKY};
 use crate::run::compare::{PlanDifference, diff_run_plans};
 use crate::run::view::{RunEndReason, RunView};
-
-pub(super) const STICKY: &str = "sticky";
-pub(super) const NOT_STICKY: &str = "not sticky";
 
 const STICKINESS_PATH: &str = "disable_leader_stickiness";
 const CLIENTS_PATH: &str = "load.entities";
@@ -18,26 +18,6 @@ const CLIENTS_PATH: &str = "load.entities";
 const MAX_SHORT_VALUE_CHARS: usize = 20;
 /// Runs of one plan differ in their measured time by less than this factor.
 const MAX_SAME_DURATION_RATIO: f64 = 1.1;
-
-/// The entries of an imported run's environment that are settings of its tool.
-const IMPORTED_SETTINGS: [&str; 7] =
-    ["test", "threads", "pipelining", "workers", "scale", "query mode", "payload"];
-
-/// The settings of a load generator that no plan has.
-pub(super) fn tool_setting_names() -> impl Iterator<Item = &'static str> {
-    IMPORTED_SETTINGS.into_iter().chain(CONNECTION_SETTINGS.map(|setting| setting.label))
-}
-
-/// `None` if the run's load generator has no such setting, or does not state it.
-pub(super) fn tool_setting(run: &RunView, name: &str) -> Option<String> {
-    let stated = run.file.environment.get(name).cloned();
-    if run.file.source.is_some() {
-        return stated;
-    }
-    let setting =
-        CONNECTION_SETTINGS.iter().find(|setting| setting.label == name && run.is_native())?;
-    Some(stated.unwrap_or_else(|| setting.default.into()))
-}
 
 /// The lists have one entry per run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -162,13 +142,4 @@ fn differing_duration(runs: &[&RunView]) -> Option<DifferingSetting> {
         (text, phrase)
     });
     DifferingSetting::if_different("Duration", entries.collect())
-}
-
-pub fn load_generator_name(run: &RunView) -> String {
-    match &run.file.source {
-        Some(source) => source.tool.clone(),
-        None if run.is_simulated() => "simulation".into(),
-        None if run.is_native() => "native client".into(),
-        None => "browser".into(),
-    }
 }

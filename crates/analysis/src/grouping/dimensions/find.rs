@@ -1,9 +1,13 @@
 //! Collects the dimensions of runs from all their sources.
 
+mod imported_clients;
+
+use self::imported_clients::{are_clients_incomplete, are_clients_measured};
+use super::coupling::add_dimension;
 use super::named::{NameColumn, add_name_column, add_name_dimensions};
 use super::stated::{import_dimensions, load_dimensions, plan_dimensions, tag_dimensions};
-use super::{Dimension, DimensionKind, add_dimension, joint_levels};
-use crate::grouping::names::{level_count, levels_of};
+use super::{CLIENTS, Dimension, DimensionKind, joint_levels};
+use crate::grouping::levels::{level_count, levels_of};
 use crate::grouping::pattern::{PathMatch, REPEAT_NAME};
 use crate::run::view::RunView;
 
@@ -28,51 +32,14 @@ pub(in crate::grouping) fn find_dimensions(files: &GroupedFiles) -> Vec<Dimensio
     if runs.is_empty() {
         return Vec::new();
     }
-    if runs.iter().all(|run| run.file.source.is_some()) {
-        let others = find_dimensions_except(files, Some("clients"));
-        if are_clients_measured(runs, &others)
-            || !files.needs_clients && are_clients_incomplete(runs, &others)
-        {
+    if runs.iter().all(|run| run.is_imported()) {
+        let others = find_dimensions_except(files, Some(CLIENTS));
+        let are_clients_dispensable = !files.needs_clients && are_clients_incomplete(runs, &others);
+        if are_clients_measured(runs, &others) || are_clients_dispensable {
             return others;
         }
     }
     find_dimensions_except(files, None)
-}
-
-/// At a fixed arrival rate, a file has the peak number of users, which is a result and no setting.
-/// It is then no round number. It varies slightly between repeats, or follows no single dimension.
-fn are_clients_measured(runs: &[&RunView], others: &[Dimension]) -> bool {
-    let clients = Vec::from_iter(runs.iter().map(|run| run.file.concurrency.clients));
-    let levels = joint_levels(others, runs.len());
-    let follows = |levels: &[usize]| levels_of(levels.iter().zip(&clients)) == levels;
-    let is_round = |count: &u32| *count <= 10 || count.is_multiple_of(5) || count.is_multiple_of(4);
-    let follows_only_combination =
-        follows(&levels) && !others.iter().any(|other| follows(&other.levels));
-    vary_slightly_within_level(&clients, &levels)
-        || !clients.iter().all(is_round) && follows_only_combination
-}
-
-fn vary_slightly_within_level(clients: &[u32], levels: &[usize]) -> bool {
-    /// The steps of a sweep are usually larger, or else multiples of five.
-    const MAX_RATIO: f64 = 1.2;
-    let mut counts = Vec::from_iter(levels.iter().copied().zip(clients.iter().copied()));
-    counts.sort_unstable();
-    counts.dedup();
-    counts.array_windows().any(|&[(level, fewer), (next_level, more)]| {
-        let are_round = fewer.is_multiple_of(5) && more.is_multiple_of(5);
-        level == next_level && f64::from(more) < MAX_RATIO * f64::from(fewer) && !are_round
-    })
-}
-
-/// Whether only some files state their clients, and these tell no further runs apart.
-fn are_clients_incomplete(runs: &[&RunView], others: &[Dimension]) -> bool {
-    let levels = joint_levels(others, runs.len());
-    let clients =
-        levels.iter().zip(runs).map(|(level, run)| (*level, run.file.concurrency.clients));
-    let known = Vec::from_iter(clients.filter(|(_, count)| *count > 0));
-    !others.is_empty()
-        && known.len() < runs.len()
-        && levels_of(&known) == levels_of(known.iter().map(|(level, _)| level))
 }
 
 fn find_dimensions_except(files: &GroupedFiles, ignored_load: Option<&str>) -> Vec<Dimension> {

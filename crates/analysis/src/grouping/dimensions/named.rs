@@ -1,10 +1,12 @@
 //! The dimensions in the names of runs, of their files and of their folders.
 
-use super::{Dimension, DimensionKind, add_dimension, joint_levels};
+use super::coupling::add_dimension;
+use super::{Dimension, DimensionKind, FILE, joint_levels};
+use crate::generated_names::looks_generated;
 use crate::grouping::labels::{chosen_file_name, own_name};
+use crate::grouping::levels::{distinct_count, level_count, levels_of};
 use crate::grouping::names::{
-    distinct_count, independent_parts, level_count, levels_of, remove_job_numbers,
-    remove_repeat_numbers, without_timestamps_and_seeds,
+    independent_parts, remove_job_numbers, remove_repeat_numbers, without_timestamps_and_seeds,
 };
 use crate::grouping::paths::{RunPath, folder_columns};
 use crate::run::view::RunView;
@@ -23,6 +25,18 @@ pub(super) enum NameColumn {
     FileNames,
 }
 
+impl NameColumn {
+    fn to_dimension(self, values: Vec<String>) -> Dimension {
+        match self {
+            NameColumn::SharedFolders | NameColumn::RunFolders => {
+                Dimension::new(DimensionKind::Folder, "folder", values)
+            }
+            NameColumn::RunNames => Dimension::new(DimensionKind::Name, "name", values),
+            NameColumn::FileNames => Dimension::new(DimensionKind::Name, FILE, values),
+        }
+    }
+}
+
 /// `parts` has the part of each path that may name dimensions.
 pub(super) fn add_name_dimensions(
     found: &mut Vec<Dimension>,
@@ -36,20 +50,21 @@ pub(super) fn add_name_dimensions(
     let names = names_of_runs(runs, paths);
     let files =
         Vec::from_iter(parts.iter().zip(runs).map(|(path, run)| chosen_file_name(run, path)));
-    // Imported runs are named after their files.
-    let are_files_the_names =
-        runs.iter().all(|run| run.file.source.is_some()) && distinct_count(&names) == 1;
-    let file_column =
-        if are_files_the_names { NameColumn::RunNames } else { NameColumn::FileNames };
-    let prefers_files = runs.iter().all(|run| run.file.source.is_none())
-        && names.iter().all(|name| is_generated_name(name));
+    let are_all_imported = runs.iter().all(|run| run.is_imported());
+    let are_all_generated =
+        runs.iter().all(|run| !run.is_imported()) && names.iter().all(|name| looks_generated(name));
 
-    let mut columns = [(NameColumn::RunNames, names), (file_column, files)];
-    if prefers_files {
-        columns.reverse();
-    }
-    for (column, values) in columns {
-        add_name_column(found, column, &values);
+    // The earlier column is preferred, and a chosen file name says more than a generated name.
+    if are_all_generated {
+        add_name_column(found, NameColumn::FileNames, &files);
+        add_name_column(found, NameColumn::RunNames, &names);
+    } else {
+        // Imported runs are named after their files.
+        let are_files_the_names = are_all_imported && distinct_count(&names) == 1;
+        let file_column =
+            if are_files_the_names { NameColumn::RunNames } else { NameColumn::FileNames };
+        add_name_column(found, NameColumn::RunNames, &names);
+        add_name_column(found, file_column, &files);
     }
 }
 
@@ -66,28 +81,18 @@ fn add_folder_dimensions(found: &mut Vec<Dimension>, paths: &[RunPath]) {
 
 /// Beside runs of fwit, an imported run keeps the name of its file.
 fn names_of_runs(runs: &[&RunView], paths: &[String]) -> Vec<String> {
-    let has_own_runs = runs.iter().any(|run| run.file.source.is_none());
+    let has_own_runs = runs.iter().any(|run| !run.is_imported());
     let mut names = Vec::new();
     for (run, path) in runs.iter().zip(paths) {
         let name = own_name(run, path);
-        let needs_file_name = name.is_empty() && has_own_runs && run.file.source.is_some();
+        let needs_file_name = name.is_empty() && has_own_runs && run.is_imported();
         names.push(if needs_file_name { RunPath::new(path).file.to_owned() } else { name });
     }
     names
 }
 
-/// The names that fwit gives state the clients, a rate or a URL.
-fn is_generated_name(name: &str) -> bool {
-    [" client", "/s", "://"].iter().any(|part| name.contains(part))
-}
-
 /// Adds a dimension for each independent part of the names, after removing what numbers repeats.
 pub(super) fn add_name_column(found: &mut Vec<Dimension>, column: NameColumn, names: &[String]) {
-    let (kind, label) = match column {
-        NameColumn::SharedFolders | NameColumn::RunFolders => (DimensionKind::Folder, "folder"),
-        NameColumn::RunNames => (DimensionKind::Name, "name"),
-        NameColumn::FileNames => (DimensionKind::Name, "file"),
-    };
     let is_shared = column == NameColumn::SharedFolders;
     let mut values = Vec::new();
     for name in names {
@@ -98,6 +103,6 @@ pub(super) fn add_name_column(found: &mut Vec<Dimension>, column: NameColumn, na
     remove_job_numbers(&mut values, &context);
     remove_repeat_numbers(&mut values, &context, is_shared);
     for part in independent_parts(&values) {
-        add_dimension(found, Dimension::new(kind, label, part));
+        add_dimension(found, column.to_dimension(part));
     }
 }

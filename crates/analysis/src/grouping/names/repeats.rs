@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::timestamps::without_timestamps_and_seeds;
-use super::{Boundary, SEPARATORS, join, level_count, levels_of, tokens};
+use super::{Boundary, SEPARATORS, join, tokens};
+use crate::grouping::levels::{level_count, levels_of};
 
 /// A number after such a word, or its plural, is no repeat.
 const COUNTED_WORDS: [&str; 20] = [

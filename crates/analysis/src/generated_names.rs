@@ -1,0 +1,34 @@
+//! Recognizes what fwit itself has written into a run's name.
+//!
+//! Plans and run files store a name only as text, and don't record which parts of it were
+//! generated. A user's name with the same words is therefore treated like a generated one.
+
+use fwit_plan::plan::settings::short_name_of_path;
+
+pub(crate) const STICKY: &str = "sticky";
+pub(crate) const NOT_STICKY: &str = "not sticky";
+
+/// Whether it states the clients, a rate or a URL, as generated names do.
+pub(crate) fn looks_generated(name: &str) -> bool {
+    [" client", "/s", "://"].iter().any(|part| name.contains(part))
+}
+
+/// Whether it says [`STICKY`] or [`NOT_STICKY`].
+pub(crate) fn states_stickiness(name: &str) -> bool {
+    name.contains(STICKY)
+}
+
+/// Whether it states the setting with this path. Only the clients and the stickiness are
+/// recognized.
+pub(crate) fn states_setting(name: &str, path: &str) -> bool {
+    match short_name_of_path(path) {
+        "clients" => name.contains("client"),
+        "sticky" => states_stickiness(name),
+        _ => false,
+    }
+}
+
+/// `8 clients` for `8 clients, not sticky`.
+pub(crate) fn without_stickiness(name: &str) -> String {
+    name.replace(&format!(", {NOT_STICKY}"), "").replace(&format!(", {STICKY}"), "")
+}
