@@ -5,26 +5,27 @@
 //!
 //! cli/tests/cli/checks.rs tests every command against every kind of broken server.
 
+mod cleanup;
 mod correctness;
 mod events;
+mod faults;
 mod flows;
+mod load;
+mod login;
 mod nodes;
 mod planned;
 mod redirects;
 mod requests;
 mod revocation;
 mod rolling;
-mod workload;
 
-use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use fwit_run_file::checks::CheckStatus::{Failed, NotChecked, Passed};
 pub use fwit_run_file::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
-use fwit_run_file::count_format::format_count_with_noun;
-use fwit_run_file::faults::FaultResult;
 use fwit_run_file::format::RunFile;
 use fwit_run_file::health::ThresholdResult;
-use fwit_run_file::parts::JoinedParts;
-use fwit_run_file::timeline::RunEndReason;
 
+use self::faults::evaluate_fault_injection;
+use self::load::evaluate_load_completed;
 pub use self::planned::{check_with_default_name, planned_checks};
 pub(crate) use self::redirects::describe_common_page;
 
@@ -81,9 +82,9 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
                 file.flows.iter().find(|flow| flows::flow_check(&flow.name).name == check.name);
             flow.map(flows::evaluate_flow)
         }
-        CheckKind::Login => file.login.as_ref().map(workload::evaluate_login),
+        CheckKind::Login => file.login.as_ref().map(login::evaluate_login),
         CheckKind::Revocation => revocation::evaluate_revocations(file),
-        CheckKind::Cleanup => file.cleanup.as_ref().map(workload::evaluate_cleanup),
+        CheckKind::Cleanup => file.cleanup.as_ref().map(cleanup::evaluate_cleanup),
         CheckKind::Requests => Some(requests::evaluate_error_share(file)),
         CheckKind::Operations => Some(requests::evaluate_failing_operations(file)),
         CheckKind::Nodes => Some(nodes::evaluate_failing_nodes(file)),
@@ -106,7 +107,7 @@ fn evaluate_check(check: Check, file: &RunFile) -> Check {
 
 /// The check of an experiment's cleanup.
 pub fn cleanup_check(cleanup: &fwit_run_file::workload::CleanupResult) -> Check {
-    let (status, detail) = workload::evaluate_cleanup(cleanup);
+    let (status, detail) = cleanup::evaluate_cleanup(cleanup);
     check_with_default_name(CheckKind::Cleanup).with_result(status, detail)
 }
 
@@ -120,70 +121,4 @@ fn evaluate_threshold(result: &ThresholdResult) -> StatusAndDetail {
     let status = result.pass.map_or(NotChecked, |passed| if passed { Passed } else { Failed });
     let suffix = if result.stopped { "; it ended the run" } else { "" };
     (status, format!("{}{suffix}", result.value_text))
-}
-
-/// A fault that did not happen says nothing about the cluster, so it never counts as failed.
-fn evaluate_fault_injection(fault: &FaultResult, ended: RunEndReason) -> StatusAndDetail {
-    if let Some(result) = rolling::evaluate_rolling_fault(fault) {
-        return result;
-    }
-    let error = fault.error.as_ref().map(|error| format!(" ({error})")).unwrap_or_default();
-    match fault {
-        FaultResult { failed: 1.., injected: 0, .. } => {
-            (NotChecked, format!("the fault could not be injected{error}"))
-        }
-        FaultResult { failed: 1.., .. } => {
-            let attempts = fault.failed.saturating_add(fault.injected);
-            (NotChecked, format!("{} of {attempts} injections failed{error}", fault.failed))
-        }
-        FaultResult { not_undone: 1.., .. } if ended == RunEndReason::Recovered => {
-            (NotChecked, "the fault was active at the last checkpoint, and may still be".into())
-        }
-        FaultResult { injected: 0, .. } if ended == RunEndReason::Recovered => {
-            (NotChecked, "the last checkpoint is older than the fault, which may be active".into())
-        }
-        FaultResult { not_undone: 1.., .. } => {
-            (NotChecked, format!("the fault could not be undone, and may still be active{error}"))
-        }
-        FaultResult { injected: 1.., .. } => {
-            let overlap = fault
-                .overlapped
-                .as_ref()
-                .map(|node| format!(", while {node} still had a fault"))
-                .unwrap_or_default();
-            (
-                Passed,
-                format!(
-                    "injected {}{overlap}",
-                    format_count_with_noun(fault.injected.into(), "time")
-                ),
-            )
-        }
-        FaultResult { is_random: true, .. } => {
-            (Inconclusive, "by chance, the fault was never injected".into())
-        }
-        _ => (NotChecked, "the load ended before the fault was injected".into()),
-    }
-}
-
-fn evaluate_load_completed(file: &RunFile) -> StatusAndDetail {
-    if let Some(problems) = file.joined.as_ref().and_then(JoinedParts::describe_problems) {
-        return (NotChecked, problems);
-    }
-    let lost = file.browsers.iter().filter(|browser| !browser.is_complete()).count();
-    let is_aborted = file.thresholds.iter().any(|threshold| threshold.stopped);
-    match file.ended {
-        _ if lost > 0 => {
-            (NotChecked, format!("{lost} of {} browsers did not finish", file.browsers.len()))
-        }
-        RunEndReason::Recovered => {
-            (NotChecked, "fwit was closed, killed or crashed during the run".into())
-        }
-        RunEndReason::Stopped if is_aborted => (Inconclusive, "a threshold ended it early".into()),
-        RunEndReason::Stopped => (Inconclusive, "it was stopped early".into()),
-        RunEndReason::Completed => match file.describe_unsent_load() {
-            Some(unsent) => (Inconclusive, format!("{unsent}: {}", file.traffic.unsent_cause)),
-            None => (Passed, "it ran as planned".into()),
-        },
-    }
 }

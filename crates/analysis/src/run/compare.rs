@@ -2,13 +2,15 @@
 //!
 //! Every run is compared with the first. Confidence intervals come from `run::intervals`.
 
+mod change;
+mod header;
 mod metrics;
 pub(in crate::run) mod plans;
 
-use fwit_quantities::ratio::{describe_ratio, format_percentage_points};
-use fwit_quantities::sides::Sides;
 use serde::Serialize;
 
+pub use self::change::MetricChange;
+pub use self::header::ComparedRunHeader;
 use self::metrics::MetricBuilder;
 pub use self::plans::{PlanDifference, diff_plan_json, diff_run_plans};
 use super::columns::{BetterDirection, StatColumn, ValueUnit};
@@ -17,111 +19,14 @@ use super::view::{LatencyGroupsView, Measure, RunView, TimeSourceCounts};
 pub use crate::judgement::ChangeAssessment;
 use crate::judgement::work::WorkDifference;
 use crate::judgement::{
-    Estimate, Evidence, EvidenceBuilder, JudgedMetric, Outcome, Policy, RunProfile, Scope,
-    Statistic, judge, judge_metric,
+    Estimate, Evidence, EvidenceBuilder, Policy, RunProfile, Scope, Statistic, judge,
 };
-
-/// Identifies and describes a run in a comparison.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct ComparedRunHeader {
-    /// `A`, `B` …, or the user's name for it.
-    pub label: String,
-    pub id: String,
-    pub name: String,
-    /// RFC 3339, UTC.
-    pub started_at: String,
-    /// Length of the measured window, s.
-    pub measured_s: f64,
-    /// `wire`, `page clock`, or a mix; `simulated`.
-    pub time_source: String,
-    /// Whether it ran on a simulated cluster.
-    pub simulated: bool,
-    /// Whether it comes from another tool.
-    pub foreign: bool,
-    /// Whether the load was sent without a browser.
-    pub native: bool,
-}
-
-impl ComparedRunHeader {
-    fn new(run: &RunView, label: String) -> ComparedRunHeader {
-        ComparedRunHeader {
-            label,
-            id: run.file.id.clone(),
-            name: run.file.name.clone(),
-            started_at: run.file.started_at.clone(),
-            measured_s: run.file.window.measured_s,
-            time_source: match &run.file.source {
-                Some(source) => source.tool.clone(),
-                None if run.is_simulated() => "simulated".into(),
-                None => run.file.time_sources.label(),
-            },
-            simulated: run.is_simulated(),
-            foreign: run.file.source.is_some(),
-            native: run.is_native(),
-        }
-    }
-}
 
 /// Whether the runs were timed by different clocks.
 pub fn have_different_clocks(runs: &[&RunView]) -> bool {
     TimeSourceCounts::have_different_clocks(
         runs.iter().filter_map(|run| run.file.time_sources.page_clock_fraction()),
     )
-}
-
-/// How a value differs from the first run's.
-#[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct MetricChange {
-    /// The value minus the first run's, in the metric's unit.
-    pub difference: f64,
-    /// The value divided by the first run's; `None` if that is zero.
-    pub ratio: Option<f64>,
-    /// Whether it improved.
-    #[serde(rename = "tendency")]
-    pub assessment: ChangeAssessment,
-    /// `12 % faster`, `2.4× as high`, `+2.10 points`.
-    #[serde(rename = "words")]
-    pub description: String,
-    /// 95 % confidence interval of the ratio, which covers only the noise within the two runs;
-    /// `None` if it is not computed yet or can't be computed.
-    pub interval: Option<[f64; 2]>,
-    /// The ratio of the control to the first run. The control is another run with the first run's
-    /// settings, so this shows how much results vary without a change.
-    pub control: Option<f64>,
-    /// 95 % confidence interval of that ratio.
-    pub control_interval: Option<[f64; 2]>,
-    #[serde(skip)]
-    pub judged: JudgedMetric,
-}
-
-impl MetricChange {
-    pub(super) fn new(estimate: Estimate, work: &WorkDifference) -> MetricChange {
-        let verdict = judge_metric(&estimate, work, Policy::Report);
-        let judged = JudgedMetric { estimate, verdict };
-        let Estimate { metric, ratio, values: Sides { baseline: first, candidate: value }, .. } =
-            &judged.estimate;
-        let assessment = judged.assess(work);
-        let mut description = match metric.unit {
-            _ if assessment == ChangeAssessment::Same => "the same".into(),
-            ValueUnit::Share => format_percentage_points(value - first),
-            _ if *first == 0.0 => "up from 0".into(),
-            _ if verdict.bound().is_some() => judged.describe_size("at least "),
-            unit => describe_ratio(*ratio, unit.ratio_wording()),
-        };
-        if let Outcome::NotComparable(reason) = verdict.outcome() {
-            description += &format!(", but {}", reason.describe());
-        }
-        MetricChange {
-            difference: value - first,
-            ratio: (*first != 0.0).then_some(*ratio),
-            assessment,
-            description,
-            interval: judged.estimate.interval,
-            control: None,
-            control_interval: None,
-            judged,
-        }
-    }
 }
 
 /// One metric over all runs.

@@ -1,31 +1,24 @@
 //! Compares a run before, during and after each of its events: faults, notes, changes of the load,
 //! elections.
 
+mod events;
+mod recovery;
+
 use std::ops::Range;
 
 use fwit_run_file::format::{PerSecondRecord, RunFile};
 use fwit_run_file::histogram_codec::p50_and_p99;
-use fwit_run_file::leadership::LeadershipHistory;
 use fwit_run_file::timeline::{TimelineEvent, TimelineEventKind};
 use fwit_stats::sparse::SparseHistogram;
 use serde::{Deserialize, Serialize};
 
+use self::events::{Event, list_events};
+pub use self::recovery::ThroughputRecovery;
+use self::recovery::measure_throughput_recovery;
+use super::measured_seconds::count_successes;
+
 /// Longest time span before and after an event, s.
 const MAX_CONTEXT_S: u32 = 30;
-/// Measuring recovery needs at least this many seconds before the event, and this many successful
-/// requests in them.
-const MIN_BASELINE_S: u32 = 3;
-const MIN_BASELINE_SUCCESSES: u64 = 30;
-/// Throughput has recovered when its mean over this many seconds reaches this share of its value
-/// before.
-const RECOVERY_WINDOW_S: usize = 3;
-const RECOVERED_SHARE: f64 = 0.9;
-/// If the run ends sooner than this after an event, and the rate is above this share of its value
-/// before, it is unknown whether the throughput would have recovered.
-const MIN_OBSERVED_S: u32 = 10;
-const OUTAGE_SHARE: f64 = 0.5;
-/// Maximum number of events that are analyzed.
-const MAX_EVENTS: usize = 100;
 
 /// An event, with the statistics before, during and after it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -62,20 +55,6 @@ pub struct TimeRangeStats {
     pub cluster_us: Option<[u32; 2]>,
 }
 
-/// Whether the throughput recovered.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub enum ThroughputRecovery {
-    /// Not measured: there was too little data before the event, or the load itself was changed.
-    #[default]
-    Unknown,
-    /// No three-second mean fell below 90 % of the earlier throughput.
-    Undisturbed,
-    /// Throughput was back at 90 % of its earlier value this many seconds after the event began.
-    After(f64),
-    /// It had not recovered by the end of the measured time.
-    Never,
-}
-
 /// The events of a run, in order.
 pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
     let events = list_events(file);
@@ -90,50 +69,6 @@ pub(super) fn compute_event_impacts(file: &RunFile) -> Vec<EventImpact> {
         end,
     };
     (0..events.len()).map(|index| run.impact_of(index)).collect()
-}
-
-/// An entry of the timeline, or an election, which has no kind.
-struct Event {
-    at_s: f64,
-    until_s: f64,
-    kind: Option<TimelineEventKind>,
-    description: String,
-}
-
-impl Event {
-    fn first_second(&self) -> u32 {
-        floor_seconds(self.at_s)
-    }
-
-    fn first_second_after(&self) -> u32 {
-        self.until_s.ceil() as u32
-    }
-}
-
-/// In the order of their starts.
-fn list_events(file: &RunFile) -> Vec<Event> {
-    let mut events = Vec::new();
-    for election in file.leadership.iter().flat_map(LeadershipHistory::elections) {
-        let description = match election.to {
-            Some(to) if to == election.from => format!("{to} leads again"),
-            Some(to) => format!("leader changes from {} to {to}", election.from),
-            None => format!("{} is no longer the leader", election.from),
-        };
-        let until_s = election.at_s + election.no_leader_s;
-        events.push(Event { at_s: election.at_s, until_s, kind: None, description });
-    }
-    for TimelineEvent { at_s, until_s, kind, description, .. } in &file.timeline {
-        events.push(Event {
-            at_s: *at_s,
-            until_s: *until_s,
-            kind: Some(*kind),
-            description: description.clone(),
-        });
-    }
-    events.retain(|event| event.at_s.is_finite() && event.until_s.is_finite() && event.at_s >= 0.0);
-    events.sort_by(|a, b| a.at_s.total_cmp(&b.at_s));
-    events.truncate(MAX_EVENTS);
-    events
 }
 
 /// Whole numbers are seconds since the start of the run.
@@ -244,11 +179,9 @@ impl RunWithEvents<'_> {
 }
 
 fn floor_seconds(s: f64) -> u32 {
-    (s + 1e-6).floor().clamp(0.0, f64::from(u32::MAX)) as u32
-}
-
-fn count_successes(second: &PerSecondRecord) -> u64 {
-    second.ops.values().map(|op| u64::from(op.successes)).sum()
+    /// A whole second may be short by a rounding error.
+    const TOLERANCE_S: f64 = 1e-6;
+    (s + TOLERANCE_S).floor().clamp(0.0, f64::from(u32::MAX)) as u32
 }
 
 /// Statistics of the seconds `from..to`; `None` if there are none.
@@ -273,52 +206,6 @@ fn time_range_stats(seconds: &[&PerSecondRecord], from: u32, to: u32) -> Option<
         errors,
         cluster_us: p50_and_p99(&cluster),
     })
-}
-
-/// Time from `at_s` until the throughput recovered. Three-second means are compared with the mean
-/// before the event, because single seconds with few requests vary a lot.
-fn measure_throughput_recovery(
-    seconds: &[&PerSecondRecord],
-    before: TimeRangeStats,
-    at_s: f64,
-    from: u32,
-    until: u32,
-) -> ThroughputRecovery {
-    let enough = before.rate_per_s * f64::from(before.seconds) >= MIN_BASELINE_SUCCESSES as f64;
-    if before.seconds < MIN_BASELINE_S || !enough {
-        return ThroughputRecovery::Unknown;
-    }
-    let later: Vec<&&PerSecondRecord> = seconds.iter().filter(|s| s.t_s >= from).collect();
-    let limit = RECOVERED_SHARE * before.rate_per_s;
-    let means: Vec<(u32, bool)> = later
-        .windows(RECOVERY_WINDOW_S)
-        .map(|w| {
-            let mean =
-                w.iter().map(|s| count_successes(s)).sum::<u64>() as f64 / RECOVERY_WINDOW_S as f64;
-            (w[0].t_s, mean >= limit)
-        })
-        .collect();
-    // An event may take effect with a delay.
-    let dip = means.iter().position(|(t, recovered)| !recovered && *t <= until + MAX_CONTEXT_S / 3);
-    let Some(dip) = dip else {
-        return if means.is_empty() {
-            ThroughputRecovery::Unknown
-        } else {
-            ThroughputRecovery::Undisturbed
-        };
-    };
-    let recovered = means[dip..].iter().find(|(_, recovered)| *recovered);
-    if let Some((t, _)) = recovered {
-        return ThroughputRecovery::After((f64::from(*t) - at_s).max(0.0));
-    }
-    let is_short = later.last().is_some_and(|last| last.t_s < from + MIN_OBSERVED_S);
-    let final_rate = later
-        .iter()
-        .rev()
-        .take(RECOVERY_WINDOW_S)
-        .map(|s| count_successes(s) as f64 / RECOVERY_WINDOW_S as f64);
-    let is_outage = final_rate.sum::<f64>() < OUTAGE_SHARE * before.rate_per_s;
-    if is_short && !is_outage { ThroughputRecovery::Unknown } else { ThroughputRecovery::Never }
 }
 
 #[cfg(test)]

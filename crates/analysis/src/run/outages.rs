@@ -1,17 +1,14 @@
 //! Finds the outages of a run. Each has one duration, which all views report.
 
-use fwit_quantities::sample::RequestOutcome;
+mod idle_seconds;
+mod own_pauses;
+
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::{PerSecondRecord, RunFile};
-use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
-use fwit_run_file::leadership::WriteGap;
+use fwit_run_file::format::RunFile;
 use serde::{Deserialize, Serialize};
 
-use super::time_buckets::{end_of_complete_seconds, first_measured_second};
-
-/// Seconds without a successful request are an outage only if the run's usual throughput would have
-/// had this many requests in them. By chance, that happens once in e^15 times.
-const MIN_MISSING_REQUESTS: f64 = 15.0;
+use self::idle_seconds::idle_periods;
+pub(super) use self::own_pauses::{was_frozen_in_second, write_gaps_of_cluster};
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outage {
@@ -53,78 +50,6 @@ impl Outage {
     }
 }
 
-/// The times in which fwit itself did not run. A longer span of late timers consists of several
-/// short delays.
-fn freezes_between(
-    file: &RunFile,
-    from_s: f64,
-    until_s: f64,
-) -> impl Iterator<Item = &DisturbanceSpan> {
-    file.health.annotations.iter().filter(move |span| {
-        span.at_s < until_s
-            && from_s < span.until_s
-            && match span.kind {
-                DisturbanceKind::Frozen | DisturbanceKind::StoodStill => true,
-                DisturbanceKind::Late => span.until_s - span.at_s <= 1.0,
-                _ => false,
-            }
-    })
-}
-
-pub(super) fn was_frozen_in_second(file: &RunFile, t_s: u32) -> bool {
-    freezes_between(file, t_s.into(), f64::from(t_s) + 1.0)
-        .any(|span| span.kind != DisturbanceKind::Late)
-}
-
-/// The gaps between acknowledged writes, without fwit's own pauses.
-pub(super) fn write_gaps_of_cluster(file: &RunFile) -> Vec<WriteGap> {
-    /// The recorder ignores shorter gaps too.
-    const MIN_GAP_S: f64 = 0.5;
-    let without_pauses = |gap: &WriteGap| {
-        let length_s = gap.until_s - gap.from_s;
-        let paused_s = gap.paused_s.unwrap_or_else(|| assumed_pause_s(file, gap));
-        let rest = part_beside_freezes(file, *gap)?;
-        if paused_s <= 0.0 {
-            return Some(rest);
-        }
-        let remaining_s = length_s - paused_s;
-        let until_s = rest.until_s.min(rest.from_s + remaining_s);
-        (remaining_s >= MIN_GAP_S).then_some(WriteGap { until_s, paused_s: Some(0.0), ..rest })
-    };
-    let gaps = file.leadership.iter().flat_map(|leadership| &leadership.gaps);
-    gaps.filter_map(without_pauses).collect()
-}
-
-/// Older files have only the spans in which fwit was late repeatedly. One such delay lasts up to a
-/// second, so it may explain a shorter gap.
-fn assumed_pause_s(file: &RunFile, gap: &WriteGap) -> f64 {
-    if gap.until_s - gap.from_s > 1.0 {
-        return 0.0;
-    }
-    let late = file.health.annotations.iter().filter(|span| span.kind == DisturbanceKind::Late);
-    late.map(|span| (span.until_s.min(gap.until_s) - span.at_s.max(gap.from_s)).max(0.0)).sum()
-}
-
-/// If a freeze of fwit explains much of a gap, only the longer part beside it remains.
-fn part_beside_freezes(file: &RunFile, gap: WriteGap) -> Option<WriteGap> {
-    const MIN_FROZEN_SHARE: f64 = 0.25;
-    const MIN_REMAINING_S: f64 = 1.0;
-    let shorten = |gap: WriteGap, freeze: &DisturbanceSpan| {
-        let before_s = (freeze.at_s - gap.from_s).max(0.0);
-        let after_s = (gap.until_s - freeze.until_s).max(0.0);
-        if before_s + after_s > (1.0 - MIN_FROZEN_SHARE) * (gap.until_s - gap.from_s) {
-            return Some(gap);
-        }
-        let rest = if before_s > after_s {
-            WriteGap { until_s: freeze.at_s, ..gap }
-        } else {
-            WriteGap { from_s: freeze.until_s, ..gap }
-        };
-        (before_s.max(after_s) >= MIN_REMAINING_S).then_some(rest)
-    };
-    freezes_between(file, gap.from_s, gap.until_s).try_fold(gap, shorten)
-}
-
 /// The outages that reach into the measured window, in order. Gaps between acknowledged writes are
 /// timed exactly, so they replace the whole seconds without a success that they overlap.
 pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
@@ -149,59 +74,9 @@ pub(super) fn find_outages(file: &RunFile) -> Vec<Outage> {
     outages
 }
 
-/// Periods without a successful request, although requests were waiting or failing.
-fn idle_periods(file: &RunFile) -> Vec<Outage> {
-    let measured = first_measured_second(file)..end_of_complete_seconds(file);
-    let seconds = file.series.seconds.iter().filter(|second| measured.contains(&second.t_s));
-    let (active, idle): (Vec<&PerSecondRecord>, Vec<_>) =
-        seconds.partition(|second| count_successes(second) > 0);
-
-    let max_scattered = max_scattered_timeouts(&active);
-    let mut periods = Vec::<Outage>::new();
-    for second in idle.into_iter().filter(|second| has_demand(file, second, max_scattered)) {
-        let from_s = f64::from(second.t_s);
-        let until_s = from_s + 1.0;
-        match periods.last_mut() {
-            Some(last) if last.until_s >= from_s => last.until_s = until_s,
-            _ => periods.push(Outage { from_s, until_s, is_writes_only: false, is_exact: false }),
-        }
-    }
-
-    let successes: u64 = active.iter().map(|second| count_successes(second)).sum();
-    let usual_per_s = successes as f64 / active.len().max(1) as f64;
-    periods.retain(|period| usual_per_s * (period.until_s - period.from_s) >= MIN_MISSING_REQUESTS);
-    periods
-}
-
-/// Whether requests were pending or failing in a second. Scattered timeouts don't count, because
-/// they still expire after the load has paused.
-fn has_demand(file: &RunFile, second: &PerSecondRecord, max_scattered_timeouts: u64) -> bool {
-    let has_pending = second.in_flight + second.waiting > 0.0;
-    let errors: u64 = second.ops.values().map(|op| u64::from(op.errors)).sum();
-    has_pending && !was_frozen_in_second(file, second.t_s)
-        || errors > count_timeouts(second).min(max_scattered_timeouts)
-}
-
-/// The most timeouts in a second that are normal for this run: a multiple of their upper quartile
-/// in the seconds with successful requests.
-fn max_scattered_timeouts(active: &[&PerSecondRecord]) -> u64 {
-    const QUARTILE_FACTOR: u64 = 3;
-    let mut counts = Vec::from_iter(active.iter().map(|second| count_timeouts(second)));
-    counts.sort_unstable();
-    counts.get(counts.len() * 3 / 4).map_or(0, |quartile| QUARTILE_FACTOR * quartile)
-}
-
-fn count_successes(second: &PerSecondRecord) -> u64 {
-    second.ops.values().map(|op| u64::from(op.successes)).sum()
-}
-
-fn count_timeouts(second: &PerSecondRecord) -> u64 {
-    let counts = second.ops.values().filter_map(|op| op.kinds.get(&RequestOutcome::Timeout));
-    counts.map(|count| u64::from(*count)).sum()
-}
-
 #[cfg(test)]
 mod tests {
+    use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
     use fwit_run_file::leadership::{LeadershipHistory, WriteGap};
 
     use super::super::sample::sample_run_file;

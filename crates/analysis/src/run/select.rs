@@ -1,21 +1,19 @@
 //! Selects a part of a run: some seconds, operations or nodes. The result is a run too, so it can
 //! be used like any other.
 
+mod compared_part;
 mod time_range;
-
-use std::borrow::Cow;
 
 use fwit_run_file::format::RunFile;
 use fwit_run_file::import_source::ReportedSummary;
 use serde::{Deserialize, Serialize};
 
+pub use self::compared_part::ComparedPart;
 use self::time_range::{node_rows_for_time_range, restrict_to_time_range};
-use super::operation_aliases::{OperationAliases, applicable_aliases, rename_operations};
+use super::measured_seconds::first_measured_second;
 pub use super::selection::RunSelection;
 use super::summary;
-use super::time_buckets::{
-    CommonTimeAxis, bucket_width_s, build_time_buckets, first_measured_second,
-};
+use super::time_buckets::{bucket_width_s, build_time_buckets};
 use super::view::RunView;
 
 /// A selection with its computed view.
@@ -36,51 +34,6 @@ pub fn build_selection_view(file: &RunFile, selection: &RunSelection) -> Selecti
         summary::build_run_view,
     );
     SelectionView { selection: selection.clone(), run }
-}
-
-/// What a comparison shows of each run.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ComparedPart {
-    /// Its seconds are on `axis`, and its operations have the baseline's names.
-    pub selection: RunSelection,
-    pub axis: CommonTimeAxis,
-    pub aliases: OperationAliases,
-    /// The same for all runs.
-    pub bucket_width_s: u32,
-}
-
-impl ComparedPart {
-    pub fn new<'a>(
-        files: impl Iterator<Item = &'a RunFile> + Clone,
-        selection: RunSelection,
-        aliases: OperationAliases,
-    ) -> ComparedPart {
-        let axis = CommonTimeAxis::new(files.clone());
-        let widths = files
-            .map(|file| bucket_width_s(file, selection.shifted_by(axis.origin_s(file)).seconds));
-        ComparedPart { bucket_width_s: widths.max().unwrap_or(1), selection, axis, aliases }
-    }
-
-    /// Whether the view of a whole run already is this part of it.
-    pub fn is_whole(&self, run: &RunView) -> bool {
-        self.selection.is_whole_run()
-            && run.buckets.width_s == self.bucket_width_s
-            && applicable_aliases(&self.aliases, &run.op_names()).is_empty()
-    }
-
-    /// Returns the part as a run, and its view.
-    pub fn extract_from(&self, file: &RunFile) -> (RunFile, RunView) {
-        let mut file = Cow::Borrowed(file);
-        if !self.aliases.is_empty() {
-            rename_operations(file.to_mut(), &self.aliases);
-        }
-        extract_selection_with_view(
-            &file,
-            &self.selection.shifted_by(self.axis.origin_s(&file)),
-            self.bucket_width_s,
-            summary::build_compared_view,
-        )
-    }
 }
 
 /// Returns a part of a run with its view. The view has no seconds. Its time buckets are this wide,

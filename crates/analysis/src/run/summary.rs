@@ -1,32 +1,29 @@
 //! Computes the view of a run from its file.
 
+mod count_warnings;
+mod distributions;
 mod reported;
+mod rows;
 mod seconds;
-
-use std::collections::BTreeSet;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_run_file::leadership::LeadershipHistory;
-use fwit_run_file::measurements::{Measurements, RunPhase};
-use fwit_stats::histogram::quantile_curve;
+use fwit_run_file::measurements::Measurements;
 use fwit_stats::sparse::SparseHistogram;
 
-use self::reported::{
-    apply_reported_figures, curve_from_reported_summary, find_reported_summary,
-    with_last_hops_of_older_file,
-};
+use self::count_warnings::list_count_warnings;
+use self::distributions::{build_log_histograms, percentile_curves};
+use self::reported::with_last_hops_of_older_file;
+pub use self::rows::build_stats_row;
+use self::rows::{measured_row, summarize_operation_kind};
 use self::seconds::series_by_operation;
 pub use self::seconds::{build_live_second_view, build_second_view};
-use super::log_bins::build_log_histogram;
 pub(super) use super::row_figures::rate_per_second;
 pub use super::row_figures::{summarize_histogram, summarize_with_censored};
 use super::selection::RunSelection;
 use super::time_buckets::{bucket_width_s, build_time_buckets};
-use super::view::{
-    ClientOpStats, LatencyBreakdown, LatencyPercentileCurve, LatencySummary, LogHistogram, Measure,
-    RunView, StatsRow, VirtualClientView,
-};
+use super::view::{ClientOpStats, Measure, RunView, VirtualClientView};
 use super::{headline_warnings, time_series};
 
 /// Computes the view of a run.
@@ -78,18 +75,6 @@ pub(super) fn build_compared_view(file: &RunFile) -> RunView {
 
 fn node_names(file: &RunFile) -> Vec<&str> {
     file.nodes.iter().map(|node| node.name.as_str()).collect()
-}
-
-fn measured_row(
-    file: &RunFile,
-    measured: &Measurements,
-    measures: &[Measure],
-    op: Option<&str>,
-    node: Option<&str>,
-) -> StatsRow {
-    let length_s = file.window.measured_s;
-    let row = build_stats_row(measured, RunPhase::Measured, measures, op, node, length_s);
-    apply_reported_figures(file, row)
 }
 
 fn add_percentile_curves(file: &RunFile, measured: &Measurements, view: &mut RunView) {
@@ -155,25 +140,6 @@ fn used_operations(file: &RunFile) -> Vec<(String, OperationKind)> {
     used.map(|op| (op.name.clone(), op.kind)).collect()
 }
 
-/// One sentence for each contradiction in the totals.
-fn list_count_warnings(file: &RunFile) -> Vec<String> {
-    let known = BTreeSet::from_iter(file.operations.iter().map(|op| &op.name));
-    let mut warnings = Vec::new();
-    for (op, counts) in file.totals.iter().chain(&file.warmup_totals) {
-        if !counts.outcomes_sum_to_issued() {
-            warnings.push(format!(
-                "The counts of “{op}” do not add up: {} issued, {} ended.",
-                counts.issued,
-                counts.counts_by_outcome().iter().sum::<u64>()
-            ));
-        }
-        if !known.contains(op) {
-            warnings.push(format!("“{op}” has counts, but this run has no such operation."));
-        }
-    }
-    warnings
-}
-
 /// The run without its measurements, but with the checks and write gaps that follow from them.
 fn file_for_view(file: &RunFile) -> RunFile {
     RunFile {
@@ -184,100 +150,6 @@ fn file_for_view(file: &RunFile) -> RunFile {
         }),
         ..file.without_measurements()
     }
-}
-
-/// Builds a table row: the sums of an operation, a node, both, or all, over a window of this
-/// length. Only the latencies of `measures` are filled in.
-pub fn build_stats_row(
-    measured: &Measurements,
-    window: RunPhase,
-    measures: &[Measure],
-    op: Option<&str>,
-    node: Option<&str>,
-    length_s: f64,
-) -> StatsRow {
-    let is_selected =
-        |o: &str, n: &str| op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n);
-    let counts = measured.total_counts(window, &is_selected);
-    let mut row = StatsRow {
-        op: op.map(Into::into),
-        node: node.map(Into::into),
-        issued: counts.issued,
-        outcomes: counts.outcomes,
-        last_hop_outcomes: Some(counts.last_hop_outcomes).filter(|last| *last != counts.outcomes),
-        redirected: counts.redirected,
-        preflights: counts.preflights,
-        completed: counts.completed,
-        rate_per_s: rate_per_second(counts.completed, length_s),
-        bytes: Some(counts.bytes).filter(|_| !counts.lacks_bytes && counts.completed > 0),
-        parts: LatencyBreakdown::from_sums(&measured.total_latency_breakdown(&is_selected)),
-        ..StatsRow::default()
-    };
-    for measure in measures {
-        *row.latency_mut(*measure) = summarize_with_censored(
-            &measured.success_latency_histogram(*measure, &is_selected),
-            &measured.censored_histogram(*measure, &is_selected),
-        );
-    }
-    row
-}
-
-/// Latencies at the cluster for all reads, or for all writes.
-fn summarize_operation_kind(
-    measured: &Measurements,
-    ops: &[(String, OperationKind)],
-    kind: OperationKind,
-) -> LatencySummary {
-    let is_selected = |op: &str, _: &str| ops.contains(&(op.to_string(), kind));
-    summarize_with_censored(
-        &measured.success_latency_histogram(Measure::Cluster, &is_selected),
-        &measured.censored_histogram(Measure::Cluster, &is_selected),
-    )
-}
-
-fn percentile_curves(
-    file: &RunFile,
-    measured: &Measurements,
-    measure: Measure,
-    ops: &[(String, OperationKind)],
-    nodes: &[&str],
-) -> Vec<LatencyPercentileCurve> {
-    let curve = |op: Option<&str>, node: Option<&str>| {
-        let h = measured.success_latency_histogram(measure, &|o, n| {
-            op.is_none_or(|op| op == o) && node.is_none_or(|node| node == n)
-        });
-        if let Some(reported) = find_reported_summary(file, op, node)
-            .filter(|_| h.is_empty() && measure == Measure::Cluster)
-        {
-            return curve_from_reported_summary(reported);
-        }
-        LatencyPercentileCurve {
-            op: op.map(Into::into),
-            node: node.map(Into::into),
-            count: h.len(),
-            points: quantile_curve(&h),
-        }
-    };
-    std::iter::once(curve(None, None))
-        .chain(ops.iter().map(|(op, _)| curve(Some(op), None)))
-        .chain(nodes.iter().map(|node| curve(None, Some(node))))
-        .filter(|c| c.count > 0)
-        .collect()
-}
-
-fn build_log_histograms(
-    measured: &Measurements,
-    ops: &[(String, OperationKind)],
-) -> Vec<LogHistogram> {
-    let histogram = |op: Option<&str>| {
-        let h = measured
-            .success_latency_histogram(Measure::Cluster, &|o, _| op.is_none_or(|op| op == o));
-        build_log_histogram(op, &h)
-    };
-    std::iter::once(histogram(None))
-        .chain(ops.iter().map(|(op, _)| histogram(Some(op))))
-        .filter(|h| !h.counts.is_empty())
-        .collect()
 }
 
 fn build_client_views(file: &RunFile, ops: &[(String, OperationKind)]) -> Vec<VirtualClientView> {

@@ -1,10 +1,14 @@
 //! Tests of the confidence intervals for separate runs, and of the findings about them.
 
+use std::rc::Rc;
+
 use fwit_stats::random::RandomStream;
+use fwit_stats::sparse::SparseHistogram;
 
 use super::*;
 use crate::run::compare::{ControlRun, build_run_comparison};
 use crate::run::sample::sample_run_view;
+use crate::run::view::Measure;
 
 /// A run of `n` seconds with `rate` requests per second, whose latencies are lognormal with this
 /// median.
@@ -18,14 +22,7 @@ fn lognormal_seconds(seed: u64, n: usize, median: f64, rate: u32) -> PerSecondLa
             cell
         })
         .collect();
-    PerSecondLatencies {
-        flows: Vec::new(),
-        shared: Vec::new(),
-        kinds: Vec::new(),
-        ops: vec![("get".into(), cells)],
-        count: n,
-        bucket_step: 1,
-    }
+    PerSecondLatencies::from_histograms("get", cells)
 }
 
 fn compute_intervals(runs: Vec<PerSecondLatencies>) -> ComparisonIntervals {
@@ -105,14 +102,7 @@ fn autocorrelated_seconds_get_a_message_instead_of_an_interval() {
         (0..200).for_each(|_| cell.record(s.lognormal(median, 0.2) as u64));
         cell
     });
-    let drifting = PerSecondLatencies {
-        flows: Vec::new(),
-        shared: Vec::new(),
-        kinds: Vec::new(),
-        ops: vec![("get".into(), cells.collect())],
-        count: 60,
-        bucket_step: 1,
-    };
+    let drifting = PerSecondLatencies::from_histograms("get", cells.collect());
     let c = compute_intervals(vec![lognormal_seconds(1, 60, 4e3, 200), drifting]);
     let [steady, drifting] = [0, 1].map(|i| c.scopes[0].runs[i].as_ref().unwrap());
     assert!(steady.rate.is_some() && steady.at[4].is_some());

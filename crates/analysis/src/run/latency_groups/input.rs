@@ -14,6 +14,7 @@ use fwit_stats::latency_groups::clients::{
 use fwit_stats::latency_groups::labels::LatenciesByLabel;
 use hdrhistogram::Histogram;
 
+use super::view::{NODE_LABEL, REDIRECT_LABEL, ROLE_LABEL};
 use super::{LatencyGroupInput, OperationLatencies};
 
 /// What is known of a request besides its operation.
@@ -107,9 +108,9 @@ fn operation_latencies(
     }
     // If several labels explain the same amount, the first is used.
     let labels = vec![
-        LatenciesByLabel { label: "redirect".into(), groups: by_redirect },
-        LatenciesByLabel { label: "role".into(), groups: by_role },
-        LatenciesByLabel { label: "node".into(), groups: by_node },
+        LatenciesByLabel { label: REDIRECT_LABEL.into(), groups: by_redirect },
+        LatenciesByLabel { label: ROLE_LABEL.into(), groups: by_role },
+        LatenciesByLabel { label: NODE_LABEL.into(), groups: by_node },
     ];
     Some(OperationLatencies { op: op.into(), sample, labels })
 }

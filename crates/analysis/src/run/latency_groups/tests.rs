@@ -1,6 +1,6 @@
 //! Tests of latency groups from data and from a run file, and of the sentences about them.
 
-use fwit_stats::latency_groups::clients::OperationMeanLatency;
+use fwit_stats::latency_groups::clients::{DataAccessKind, OperationMeanLatency};
 use fwit_stats::random::RandomStream;
 
 use super::input::parse_clock_resolution_us;

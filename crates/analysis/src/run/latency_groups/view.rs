@@ -3,6 +3,15 @@
 
 use serde::{Deserialize, Serialize};
 
+// The values of `LatencyByRequestLabel::name`.
+pub(super) const NODE_LABEL: &str = "node";
+pub(super) const REDIRECT_LABEL: &str = "redirect";
+pub(super) const ROLE_LABEL: &str = "role";
+
+// The values of `LatencyGroup::role`.
+pub(super) const FOLLOWER_ROLE: &str = "follower";
+pub(super) const LEADER_ROLE: &str = "leader";
+
 /// The latency groups of one run, ready to be displayed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct LatencyGroupsView {
@@ -142,16 +151,22 @@ pub struct LatencyByRequestLabel {
 }
 
 impl LatencyByRequestLabel {
-    /// Whether the label explains the latency groups. It must explain at least half of the
-    /// variation, and have two groups, each with at least 5 % of the samples, whose medians differ
-    /// by a factor of 1.25 or more.
+    /// Whether the label explains the latency groups: it explains enough of the variation, and has
+    /// two large groups whose medians are clearly apart.
     pub fn explains_latency_groups(&self) -> bool {
+        /// A large group has at least one in this many samples.
+        const MAX_SAMPLES_PER_MEMBER: u64 = 20;
+        const MIN_MEDIAN_RATIO: f64 = 1.25;
         let all: u64 = self.groups.iter().map(|g| g.count).sum();
-        let large =
-            || self.groups.iter().filter(|g| g.count.saturating_mul(20) >= all).map(|g| g.p50_us);
+        let large = || {
+            self.groups
+                .iter()
+                .filter(|g| g.count.saturating_mul(MAX_SAMPLES_PER_MEMBER) >= all)
+                .map(|g| g.p50_us)
+        };
         let (low, high) = large().fold((f64::INFINITY, 0.0_f64), |(a, b), v| (a.min(v), b.max(v)));
         self.eta_squared >= fwit_stats::latency_groups::labels::MIN_ETA_SQUARED
-            && high >= 1.25 * low
+            && high >= MIN_MEDIAN_RATIO * low
             && low > 0.0
     }
 }

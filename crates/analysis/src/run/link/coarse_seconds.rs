@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile, SeriesResolution};
 use fwit_stats::sparse::SparseHistogram;
 
+use super::super::measured_seconds::first_measured_second;
 use super::super::select::RunSelection;
-use super::super::time_buckets::first_measured_second;
 
 /// Lower buckets are 1 µs wide, so merging them would change a latency by much more.
 const FIRST_MERGED_BUCKET: u16 = 128;

@@ -17,7 +17,7 @@ use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 use self::errors::MergedErrors;
 use self::verification::MergedVerification;
 use super::clients::{ClientRange, merged_client_number};
-use super::fixed_point::micros_since;
+use super::run_time::micros_since;
 
 /// A value whose times and client numbers are still those of its part.
 #[derive(Debug)]

@@ -1,5 +1,4 @@
-//! Represents means as whole numbers, so that their sums do not depend on the order, and converts
-//! times to times since the start.
+//! Represents means as whole numbers, so that their sums do not depend on the order.
 
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 
@@ -15,14 +14,4 @@ pub(super) fn time_weighted_mean(sum_millionths: u64, measured_s: f64) -> f64 {
     } else {
         0.0
     }
-}
-
-/// Converts a time to µs since the run's start.
-pub(super) fn micros_since(run_start_us: i64, at_us: i64) -> u64 {
-    u64::try_from(at_us.saturating_sub(run_start_us)).unwrap_or_default()
-}
-
-/// Converts a time to s since the run's start.
-pub(super) fn seconds_since(run_start_us: i64, at_us: i64) -> f64 {
-    round_to_three_decimals(micros_since(run_start_us, at_us) as f64 / 1e6)
 }

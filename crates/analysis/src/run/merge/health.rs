@@ -3,18 +3,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use fwit_plan::plan::Plan;
 use fwit_plan::plan::split::PartKind;
-use fwit_plan::plan::threshold::ThresholdMetric;
-use fwit_quantities::units::capitalize;
 use fwit_run_file::browsers::BrowserResult;
-use fwit_run_file::format::{NodeRecord, RunFile};
 use fwit_run_file::health::{GeneratorHealth, HealthVerdict};
 use fwit_run_file::warning::{WarningKind, WarningLevel};
-
-use crate::checks;
-use crate::run::view::RunEndReason;
-use crate::run::{summary, threshold, warmup_check};
 
 /// If the browsers with a warning sent at most this share of the requests, they do not affect
 /// percentiles up to the p99. The warning becomes a hint then.
@@ -33,27 +25,6 @@ pub(super) fn merge_browser_health(browsers: &[BrowserResult], kind: PartKind) -
     health.verdict =
         if has_requests { health.verdict_from_warnings() } else { HealthVerdict::NotJudged };
     health
-}
-
-/// How the merged run ended: like the browser that got furthest.
-pub(super) fn merged_end_reason(browsers: &[BrowserResult]) -> RunEndReason {
-    let any = |ended| browsers.iter().any(|b| b.ended == Some(ended));
-    [RunEndReason::Completed, RunEndReason::Stopped]
-        .into_iter()
-        .find(|ended| any(*ended))
-        .unwrap_or(RunEndReason::Recovered)
-}
-
-/// The environment that all browsers have in common. Each browser's own is saved with that browser.
-pub(super) fn common_environment(
-    browsers: &[BrowserResult],
-    kind: PartKind,
-) -> BTreeMap<String, String> {
-    let mut environments = browsers.iter().filter(|b| b.ended.is_some()).map(|b| &b.environment);
-    let mut common = environments.next().cloned().unwrap_or_default();
-    environments.for_each(|other| common.retain(|label, text| other.get(label) == Some(text)));
-    common.insert(format!("{}s", capitalize(kind.noun())), browsers.len().to_string());
-    common
 }
 
 /// Hints on the browsers' starts and clocks, and on browsers whose writes were not checked.
@@ -95,40 +66,6 @@ pub(super) fn add_sync_and_verification_hints(
             WarningKind::NotReadBack,
             format!("What {first}{more} wrote was not read back."),
         );
-    }
-}
-
-/// Evaluates what depends on the merged data: thresholds, checks, and whether the warm-up was long
-/// enough.
-pub(super) fn evaluate_merged_run(plan: &Plan, file: &mut RunFile) {
-    let view = summary::build_run_view(file);
-    file.thresholds =
-        plan.thresholds.iter().map(|t| threshold::evaluate_threshold(t, (&view).into())).collect();
-    if file.joined.as_ref().is_some_and(|joined| !joined.problems.is_empty()) {
-        for (result, threshold) in file.thresholds.iter_mut().zip(&plan.thresholds) {
-            // Another load than the planned one proves no pass, and may explain a rate.
-            if result.pass == Some(true) || threshold.metric == ThresholdMetric::Rate {
-                result.pass = None;
-                result.value_text += ", but the parts are not the planned load";
-            }
-        }
-    }
-    file.checks = checks::planned_checks(plan);
-    file.checks = checks::evaluate_checks(file);
-    let sum =
-        |count_of: fn(&NodeRecord) -> u64| file.nodes.iter().map(count_of).sum::<u64>().to_string();
-    file.health.facts = vec![
-        ("new connections in the measured window".into(), sum(|node| node.new_connections)),
-        ("redirected requests".into(), view.total.redirected.to_string()),
-    ];
-    if plan.load.stages.is_empty() {
-        let end_s = file.window.warmup_s + file.window.measured_s;
-        let whole = view.seconds.iter().filter(|s| f64::from(s.t_s) + 1.0 <= end_s + 1e-6).cloned();
-        if let Some(hint) =
-            warmup_check::short_warmup_hint(&Vec::from_iter(whole), file.window.warmup_s)
-        {
-            file.health.add_hint(WarningKind::NotSettled, hint);
-        }
     }
 }
 

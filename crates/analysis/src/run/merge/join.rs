@@ -13,8 +13,9 @@ use fwit_run_file::parts::{JoinedParts, PartOfRun};
 use fwit_run_file::timeline::RunEndReason;
 use fwit_run_file::warning::WarningKind;
 
+use super::error::MergeError;
 use super::merger::RunMerger;
-use super::part::{ClockOffset, MergeError, RunPart};
+use super::part::{ClockOffset, RunPart};
 use crate::run::compare::plans::first_plan_difference;
 
 /// The starts of the parts may differ by this share of the measured time.

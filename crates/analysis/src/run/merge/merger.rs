@@ -7,7 +7,6 @@ use fwit_plan::plan::split::{
 };
 use fwit_quantities::sample::Measure;
 use fwit_quantities::units::Micros;
-use fwit_run_file::RunFileError;
 use fwit_run_file::browsers::BrowserResult;
 use fwit_run_file::format::{
     NodeCountsRecord, OperationRecord, RunFile, TimeSeriesRecord, WindowDurations,
@@ -15,16 +14,17 @@ use fwit_run_file::format::{
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::latencies::EncodedHistogram;
 use fwit_run_file::parts::JoinedParts;
-use fwit_run_file::timestamp;
 use fwit_run_file::workload::CleanupSkipReason;
+use fwit_run_file::{RunFileError, timestamp};
 
 use super::arrangement::Arrangement;
 use super::clients::MergedClients;
+use super::error::MergeError;
 use super::events::TimeRange;
-use super::fixed_point::seconds_since;
-use super::part::{MergeError, RunPart};
+use super::part::RunPart;
+use super::run_time::seconds_since;
 use super::sums::RunSums;
-use super::{events, health, seconds, validate};
+use super::{evaluation, events, health, metadata, seconds, validate};
 use crate::run::summary;
 use crate::run::view::{LatencySummary, SubscriberResults, SubscriberStats};
 
@@ -257,7 +257,7 @@ impl RunMerger {
         self.subscribers.sort_by_key(|(part, _)| *part);
         let names: Vec<String> = browsers.iter().map(|b| b.name.clone()).collect();
         let mut health = health::merge_browser_health(&browsers, self.kind);
-        health.annotations = self.events.take_disturbance_spans(run_start_us, &names);
+        health.annotations = self.events.disturbances.take_disturbance_spans(run_start_us, &names);
         health::add_sync_and_verification_hints(
             &mut health,
             &browsers,
@@ -270,8 +270,8 @@ impl RunMerger {
             id: id.into(),
             started_at: timestamp::format_rfc3339(run_start_us),
             finished_at: timestamp::format_rfc3339(self.ended_us),
-            ended: health::merged_end_reason(&browsers),
-            environment: health::common_environment(&browsers, self.kind),
+            ended: metadata::merged_end_reason(&browsers),
+            environment: metadata::common_environment(&browsers, self.kind),
             operations: operations
                 .map(|o| OperationRecord { name: o.name.clone(), kind: o.kind })
                 .collect(),
@@ -286,15 +286,15 @@ impl RunMerger {
                 ..SubscriberResults::default()
             },
             health,
-            leadership: self.events.take_leadership(whole_run),
-            timeline: self.events.take_timeline(run_start_us),
-            vitals: self.events.take_server_metrics(run_start_us),
+            leadership: self.events.leadership.take_leadership(whole_run),
+            timeline: self.events.timeline.take_timeline(run_start_us),
+            vitals: self.events.server_metrics.take_server_metrics(run_start_us),
             browsers,
             joined,
             ..RunFile::new(to_plan_file(&self.plan))
         };
         self.sums.write_to_run(&mut file, run_start_us, &ranges);
-        health::evaluate_merged_run(&self.plan, &mut file);
+        evaluation::evaluate_merged_run(&self.plan, &mut file);
         Ok(file)
     }
 }

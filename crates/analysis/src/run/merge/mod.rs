@@ -17,20 +17,25 @@
 mod arrangement;
 mod clients;
 mod concurrency;
+mod error;
+mod evaluation;
 mod events;
 mod findings;
 mod fixed_point;
 mod health;
 mod join;
 mod merger;
+mod metadata;
 mod nodes;
 mod part;
+mod run_time;
 mod seconds;
 mod sums;
 mod validate;
 
 pub(crate) use arrangement::Arrangement;
+pub use error::MergeError;
 pub use join::PartJoiner;
 pub use merger::RunMerger;
-pub use part::{ClockOffset, MergeError, RunPart};
+pub use part::{ClockOffset, RunPart};
 pub(crate) use sums::RunSums;

@@ -2,11 +2,11 @@
 //! add up.
 
 use fwit_plan::plan::serialization::PlanFile;
-use fwit_run_file::RunFileError;
 use fwit_run_file::format::{OutcomeCounts, RunFile};
-use fwit_run_file::validation;
+use fwit_run_file::{RunFileError, validation};
 
-use super::part::{MergeError, RunPart};
+use super::error::MergeError;
+use super::part::RunPart;
 use crate::run::compare::plans::first_plan_difference;
 
 /// The label of fwit's version in a run's environment.

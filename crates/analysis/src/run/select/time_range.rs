@@ -12,9 +12,9 @@ use fwit_run_file::measurements::{ALL_NODES, Measurements, RunPhase};
 use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use hdrhistogram::Histogram;
 
+use crate::run::measured_seconds::first_measured_second;
 use crate::run::selection::RunSelection;
 use crate::run::summary;
-use crate::run::time_buckets::first_measured_second;
 use crate::run::view::{LatencySummary, Measure, StatsRow};
 
 /// Sums over an operation's seconds.

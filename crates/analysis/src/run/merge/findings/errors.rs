@@ -10,7 +10,7 @@ use fwit_stats::error_groups::{
 
 use super::FromPart;
 use crate::run::merge::clients::{ClientRange, merged_client_number};
-use crate::run::merge::fixed_point::micros_since;
+use crate::run::merge::run_time::micros_since;
 
 /// Its order is that of equally frequent groups.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]

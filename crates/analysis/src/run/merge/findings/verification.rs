@@ -10,7 +10,8 @@ use fwit_run_file::verification::{
 
 use super::FromPart;
 use crate::run::merge::clients::{ClientRange, merged_client_number};
-use crate::run::merge::fixed_point::{micros_since, to_thousandths};
+use crate::run::merge::fixed_point::to_thousandths;
+use crate::run::merge::run_time::micros_since;
 
 /// The reads of one operation at one node.
 #[derive(Debug, Default)]

@@ -1,29 +1,13 @@
-//! The checks of logins and of the cleanup.
+//! The check of the cleanup.
 
-use fwit_run_file::checks::CheckStatus::{Failed, Inconclusive, NotChecked, Passed};
+use fwit_run_file::checks::CheckStatus::{Inconclusive, NotChecked, Passed};
 use fwit_run_file::count_format::{format_count_with_noun, format_integer};
-use fwit_run_file::workload::{
-    CleanupResult, CleanupSkipReason, LoginResult, RemainingData, RemainingReason,
-};
+use fwit_run_file::workload::{CleanupResult, CleanupSkipReason, RemainingData, RemainingReason};
 
 use super::{CheckStatus, StatusAndDetail};
 
 /// Maximum number of errors, and of kinds of remaining data, in a check's detail.
 const MAX_LISTED: usize = 5;
-
-pub(super) fn evaluate_login(login: &LoginResult) -> StatusAndDetail {
-    let logins = format_count_with_noun(login.succeeded.into(), "login");
-    match login {
-        LoginResult { error: Some(error), .. } => (Failed, format!("the run was stopped: {error}")),
-        LoginResult { succeeded: 0, .. } => {
-            (NotChecked, "the run ended before a login succeeded".into())
-        }
-        LoginResult { retried: 0, .. } => (Passed, logins),
-        LoginResult { retried, .. } => {
-            (Passed, format!("{logins}; {retried} more failed temporarily"))
-        }
-    }
-}
 
 /// Data that is left behind says nothing about the cluster, so this check never fails.
 pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
@@ -32,13 +16,14 @@ pub(super) fn evaluate_cleanup(cleanup: &CleanupResult) -> StatusAndDetail {
 
 fn cleanup_status(cleanup: &CleanupResult) -> CheckStatus {
     let has = |reason| cleanup.remaining.iter().any(|remaining| remaining.reason == reason);
+    let has_found_nothing = cleanup.deleted == 0 && cleanup.not_found > 0;
     let is_uncertain = has(RemainingReason::NoResponse)
         || has(RemainingReason::KeyLimit)
         || has(RemainingReason::NotProvenNew)
         || has(RemainingReason::OldVersions)
         || has(RemainingReason::NotFound)
         || has(RemainingReason::DeleteUnconfirmed)
-        || cleanup.deleted == 0 && cleanup.not_found > 0;
+        || has_found_nothing;
     match cleanup.skipped {
         Some(CleanupSkipReason::VerificationFailed) => Inconclusive,
         Some(CleanupSkipReason::Interrupted) => NotChecked,
