@@ -1,26 +1,23 @@
 //! Computes the view of an experiment from its file.
 
-use fwit_run_file::RunFileError;
-use fwit_stats::drift::mann_kendall_test;
-use fwit_stats::paired::{hodges_lehmann_estimate, hodges_lehmann_interval};
+mod curves;
+mod drift;
 
+use fwit_run_file::RunFileError;
+
+use self::curves::variant_percentile_curves;
+use self::drift::detect_drift_in_first_variant;
 use super::benchmark::fill_benchmark_view;
 use super::caveats::exclusion_reason;
 use super::compare::{Analysis, VariantComparisons, compare_variants};
 use super::format::{ExperimentFile, PeriodRecord};
 use super::merge::merge_periods;
-use super::metrics::{LatencyDistribution, OperationGroup, PeriodMetricSelector, primary_metrics};
+use super::metrics::{PeriodMetricSelector, primary_metrics};
 use super::model::min_pairs_for_significance;
-use super::view::{DriftView, ExperimentView, PercentileCurveView, PeriodView, VariantView};
+use super::view::{ExperimentView, PeriodView, VariantView};
 use crate::judgement::Conclusion;
 use crate::judgement::sentence::{Headline, describe_open_figures, describe_variants};
 use crate::run::summary;
-
-/// The percentiles at which the curves have points.
-const CURVE_QUANTILES: [f64; 23] = [
-    0.0, 0.05, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.75, 0.8, 0.85, 0.9, 0.93, 0.95, 0.97, 0.98,
-    0.985, 0.99, 0.995, 0.998, 0.999, 0.9999,
-];
 
 /// Computes the view of an experiment.
 ///
@@ -141,76 +138,9 @@ fn describe_experiment(file: &ExperimentFile, compared: &VariantComparisons) -> 
     }
 }
 
-fn detect_drift_in_first_variant(
-    file: &ExperimentFile,
-    compared: &VariantComparisons,
-) -> Vec<DriftView> {
-    let period_indexes: Vec<usize> =
-        compared.pairs.iter().filter_map(|p| p.first().copied()).collect();
-    let start_times_s: Vec<f64> =
-        period_indexes.iter().filter_map(|i| Some(file.periods.get(*i)?.started_s)).collect();
-    // One step of the series is the mean time between two periods.
-    let span = start_times_s.last().copied().unwrap_or_default()
-        - start_times_s.first().copied().unwrap_or_default();
-    let minutes = span / start_times_s.len().saturating_sub(1).max(1) as f64 / 60.0;
-    let drift_view = |metric: PeriodMetricSelector| {
-        let values: Option<Vec<f64>> = period_indexes
-            .iter()
-            .map(|i| metric.value_in_period(compared.period_metrics.get(*i)?))
-            .collect();
-        let d = mann_kendall_test(&values?).ok()?;
-        let name = metric.to_metric(&file.margins).name;
-        Some(DriftView {
-            name,
-            p: d.p,
-            drifts: d.is_significant(),
-            per_minute: d.relative_slope / minutes,
-        })
-    };
-    primary_metrics().into_iter().filter_map(drift_view).collect()
-}
-
-/// The percentile curves of a variant, as described at [`PercentileCurveView`].
-fn variant_percentile_curves(
-    variant: usize,
-    compared: &VariantComparisons,
-) -> Vec<PercentileCurveView> {
-    let group_curve = |group: OperationGroup| {
-        let period = |pair: &Vec<usize>| {
-            Some(compared.period_metrics.get(*pair.get(variant)?)?.group_latencies(group))
-        };
-        let periods: Vec<&LatencyDistribution> = compared.pairs.iter().filter_map(period).collect();
-        let count: u64 = periods.iter().map(|l| l.successes.sample_count()).sum();
-        let points = percentile_curve_points(&periods);
-        let view = PercentileCurveView {
-            variant: variant as u32,
-            group: group.label().to_string(),
-            count,
-            points,
-        };
-        (!view.points.is_empty()).then_some(view)
-    };
-    OperationGroup::IN_ORDER.into_iter().filter_map(group_curve).collect()
-}
-
-/// The points of [`PercentileCurveView`], up to the highest percentile for which every period has
-/// enough successful requests.
-fn percentile_curve_points(periods: &[&LatencyDistribution]) -> Vec<[f64; 4]> {
-    let point = |&p: &f64| {
-        let log = |l: &&LatencyDistribution| l.quantile(p).filter(|q| *q > 0.0).map(libm::log);
-        let logs: Vec<f64> = periods.iter().map(log).collect::<Option<_>>()?;
-        let value = libm::exp(hodges_lehmann_estimate(&logs).ok()?);
-        let band = hodges_lehmann_interval(&logs, 0.95).ok().flatten();
-        let [low, high] = band.map_or([f64::NAN; 2], |i| [libm::exp(i.low), libm::exp(i.high)]);
-        Some([p, value, low, high])
-    };
-    CURVE_QUANTILES.iter().filter_map(point).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_quantities::sample::{Measure, TimeSourceCounts};
-    use fwit_stats::histogram::new_latency_histogram;
 
     use super::super::compare::tests::experiment_with_slowdown;
     use super::super::merge::tests::sample_period;
@@ -292,27 +222,5 @@ mod tests {
             "{throughput:?}"
         );
         assert!(!view.drift[1].drifts);
-    }
-
-    #[test]
-    fn percentile_curve_lies_within_its_confidence_band() {
-        // In one of ten periods, a fifth of the requests take 100 ms. The p99 of all requests
-        // together is 100 ms then, but the centre of the periods' p99 is not.
-        let period = |slow: u64| {
-            let mut h = new_latency_histogram();
-            (0..1_000).for_each(|i| h.record(if i < slow { 100_000 } else { 9_000 + i }).unwrap());
-            LatencyDistribution::from_histograms(&h, &new_latency_histogram())
-        };
-        let list: Vec<LatencyDistribution> =
-            (0..10).map(|i| period(if i == 3 { 200 } else { 0 })).collect();
-        let points = percentile_curve_points(&list.iter().collect::<Vec<_>>());
-        assert!(points.iter().all(|[_, value, low, high]| low <= value && value <= high));
-        let p99 = points.iter().find(|p| p[0] == 0.99).unwrap();
-        assert!((p99[1] - 9_990.0).abs() < 20.0, "{p99:?}");
-        // With 1,000 samples per period, fewer than three are above the p99.9, so it is not shown.
-        assert_eq!(points.last().unwrap()[0], 0.995);
-        assert!(points.windows(2).all(|w| w[0][1] <= w[1][1]));
-        let five = percentile_curve_points(&list.iter().take(5).collect::<Vec<_>>());
-        assert!(five.iter().all(|[_, value, low, _]| *value > 0.0 && low.is_nan()));
     }
 }

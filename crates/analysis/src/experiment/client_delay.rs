@@ -3,7 +3,8 @@
 use fwit_quantities::sides::Sides;
 use fwit_quantities::units::Micros;
 
-use super::metrics::{ClientDelay, PeriodMetrics, median};
+use super::median::median;
+use super::metrics::{ClientDelay, PeriodMetrics};
 
 /// A delay is reported if its mean or its p99 exceeds this, µs.
 const MIN_REPORTED_MEAN_US: f64 = 5_000.0;

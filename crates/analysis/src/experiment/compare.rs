@@ -1,34 +1,35 @@
-//! Compares the variants pair by pair: estimates, intervals, tests, verdicts, the A-A control and
-//! the shift function.
+//! Compares each variant with the first, pair by pair.
 
 mod control;
+mod listing;
+mod periods;
 mod shift;
+mod warnings;
 
 use fwit_quantities::sample::{Measure, TimeSourceCounts};
 use fwit_quantities::sides::Sides;
 use fwit_run_file::RunFileError;
-use fwit_run_file::format::RunFile;
-use fwit_run_file::traffic_notes::describe_redirects;
 use fwit_stats::design::PairOrder;
 use fwit_stats::error::StatsError;
 use fwit_stats::metric_family::InferenceDesign;
 use fwit_stats::randomization::RandomizationTest;
 
+use self::listing::{MetricReports, report_metrics};
+use self::periods::{count_periods, period_indexes_of_included_pairs};
+use self::warnings::list_warnings;
 use super::evidence::{PairEstimator, TestedEvidence};
-use super::format::{ExperimentFile, PeriodCounts, PeriodRecord};
+use super::format::{ExperimentFile, PeriodRecord};
 use super::metric_text::VariantNames;
 use super::metrics::{PeriodMetrics, exploratory_metrics, extract_period_metrics};
 use super::model::{min_pairs_for_period_order, min_pairs_for_significance};
-use super::paired::{PairTests, TestedMetric};
+use super::paired::PairTests;
 use super::pooled_tails::VariantPeriods;
-use super::view::{MetricComparison, VariantComparison};
-use super::{client_delay, responses};
+use super::responses;
+use super::view::VariantComparison;
 use crate::checks::Check;
-use crate::judgement::caveat::{Cause, Caveats};
+use crate::judgement::caveat::Caveats;
 use crate::judgement::sentence::describe_conclusion;
-use crate::judgement::{
-    Basis, Conclusion, JudgedMetric, Judgement, Outcome, Policy, Role, Verdict, judge,
-};
+use crate::judgement::{Conclusion, Judgement, Policy, judge};
 
 /// The comparisons of an experiment, with the metrics of its periods and the included pairs.
 #[derive(Clone, Debug, Default)]
@@ -224,40 +225,6 @@ impl VariantComparisons {
     }
 }
 
-#[derive(Default)]
-struct MetricReports {
-    /// See [`is_listed`].
-    listed: Vec<(MetricComparison, Verdict)>,
-    /// The other tails of all periods together. They are shown among the exploratory metrics.
-    unlisted_tails: Vec<MetricComparison>,
-}
-
-fn report_metrics(
-    tests: &PairTests,
-    tested: &[TestedMetric],
-    judgement: &Judgement,
-) -> MetricReports {
-    let conclusion = Conclusion::new(&[judgement]);
-    let mut reports = MetricReports::default();
-    for (tested, judged) in tested.iter().zip(&judgement.metrics) {
-        if is_listed(judged, conclusion) {
-            reports.listed.push((tests.report(tested, judged.verdict), judged.verdict));
-        } else if matches!(judged.estimate.basis, Basis::PooledPairs { .. }) {
-            reports.unlisted_tails.push(tests.report(tested, judged.verdict));
-        }
-    }
-    reports
-}
-
-/// Whether a metric is among the primary ones, and so has a check. A supplementary one is not,
-/// unless it has changed or may be a regression.
-fn is_listed(judged: &JudgedMetric, conclusion: Conclusion) -> bool {
-    judged.estimate.role == Role::Main
-        || matches!(judged.verdict.outcome(), Outcome::Better | Outcome::Worse)
-        || judged.looks_like_regression()
-        || conclusion.findings().any(|finding| finding == judged)
-}
-
 /// The sentence that the file stores.
 pub(super) fn describe_comparison(
     file: &ExperimentFile,
@@ -275,24 +242,6 @@ pub(super) fn describe_comparison(
     }
 }
 
-fn list_warnings(
-    names: Sides<&str>,
-    runs: Sides<&[&RunFile]>,
-    periods: Sides<&[&PeriodMetrics]>,
-) -> Caveats {
-    let mut warnings = Caveats::default();
-    warnings.add(Cause::Timing, client_delay::generator_overload_warning(names, periods));
-    for (name, runs) in names.into_iter().zip(runs) {
-        warnings.add(Cause::Redirects, describe_redirects(name, runs));
-        let unsent = runs.iter().find_map(|run| run.describe_unsent_load());
-        warnings.add(
-            Cause::UnsentLoad,
-            unsent.map(|unsent| format!("In a period of “{name}”, {unsent}.")),
-        );
-    }
-    warnings
-}
-
 /// The basis of this experiment's verdicts.
 pub(super) fn inference_design_for(file: &ExperimentFile) -> InferenceDesign {
     InferenceDesign {
@@ -306,37 +255,8 @@ pub(super) fn inference_design_for(file: &ExperimentFile) -> InferenceDesign {
     }
 }
 
-fn count_periods(file: &ExperimentFile, variant: usize) -> PeriodCounts {
-    let periods = || file.periods.iter().filter(|p| p.variant as usize == variant);
-    PeriodCounts {
-        excluded: periods().filter(|p| p.invalid.is_some()).count() as u32,
-        total: periods().count() as u32,
-    }
-}
-
 pub(super) fn stats_error_to_file_error(error: &StatsError) -> RunFileError {
     RunFileError::Corrupt { location: "the comparison".into(), message: error.to_string() }
-}
-
-/// The pairs without an excluded period, in time order.
-fn period_indexes_of_included_pairs(file: &ExperimentFile) -> Vec<Vec<usize>> {
-    let mut attempts: Vec<(u32, u32)> = Vec::new();
-    for period in &file.periods {
-        if !attempts.contains(&(period.pair, period.attempt)) {
-            attempts.push((period.pair, period.attempt));
-        }
-    }
-    let period_index = |attempt: (u32, u32), variant: usize| {
-        file.periods.iter().position(|p| {
-            (p.pair, p.attempt) == attempt && p.variant as usize == variant && p.invalid.is_none()
-        })
-    };
-    attempts
-        .into_iter()
-        .filter_map(|attempt| {
-            (0..file.variants.len()).map(|variant| period_index(attempt, variant)).collect()
-        })
-        .collect()
 }
 
 #[cfg(test)]

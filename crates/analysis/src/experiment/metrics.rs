@@ -1,20 +1,20 @@
 //! Extracts the metrics that are compared from a period's run.
 
+mod distribution;
+mod operation_group;
+mod selector;
+
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_run_file::format::RunFile;
-use fwit_stats::buckets::{BucketedSample, PercentileVisibility, percentile_visibility};
 use fwit_stats::histogram::new_latency_histogram;
-use fwit_stats::survival;
-use hdrhistogram::Histogram;
 
-use super::format::MetricMargins;
-use super::model::PRIMARY_METRIC_COUNT;
-use super::view::MetricUnit;
-use crate::judgement::{Metric, Scope, Statistic};
-use crate::run::columns::percentile_name;
+pub(super) use self::distribution::LatencyDistribution;
+pub(super) use self::operation_group::OperationGroup;
+pub use self::selector::PRIMARY_METRIC_NAMES;
+pub(super) use self::selector::{PeriodMetricSelector, exploratory_metrics, primary_metrics};
 
 /// One period's metrics. Latencies are in microseconds. They are cluster latencies (redirects and
 /// service), or response times if the variants' clocks differ.
@@ -38,258 +38,9 @@ pub(super) struct ClientDelay {
     pub p99_us: f64,
 }
 
-/// Latencies of some operations, µs.
-#[derive(Clone, Debug)]
-pub(super) struct LatencyDistribution {
-    /// Latencies of successful requests.
-    pub successes: BucketedSample,
-    censored: Option<Box<CensoredHistograms>>,
-    /// The timeout, µs, if more requests failed than succeeded.
-    timeout_if_mostly_failed: Option<f64>,
-}
-
-/// Exact latencies and lower bounds, if some latencies are censored (only a lower bound is known).
-#[derive(Clone, Debug)]
-struct CensoredHistograms {
-    successes: Histogram<u64>,
-    lower_bounds: Histogram<u64>,
-}
-
-impl LatencyDistribution {
-    pub(super) fn from_histograms(
-        successes: &Histogram<u64>,
-        bounds: &Histogram<u64>,
-    ) -> LatencyDistribution {
-        let censored = || {
-            Box::new(CensoredHistograms {
-                successes: successes.clone(),
-                lower_bounds: bounds.clone(),
-            })
-        };
-        let censored = (!bounds.is_empty()).then(censored);
-        LatencyDistribution {
-            successes: BucketedSample::from_histogram(successes),
-            censored,
-            timeout_if_mostly_failed: None,
-        }
-    }
-
-    /// A percentile, interpolated so that periods with different counts are comparable. With too
-    /// few samples, it is the timeout if most requests failed, otherwise `None`.
-    pub(super) fn quantile(&self, p: f64) -> Option<f64> {
-        if percentile_visibility(p, self.sample_count()) == PercentileVisibility::Hidden {
-            return self.timeout_if_mostly_failed;
-        }
-        let Some(censored) = &self.censored else { return self.successes.interpolated_quantile(p) };
-        // If the percentile falls among latencies with only a lower bound, the largest known time
-        // is used. Excluding the period instead would exclude the worst failures.
-        let found = survival::interpolated_censored_quantile(
-            &censored.successes,
-            &censored.lower_bounds,
-            p,
-        );
-        Some(
-            found.unwrap_or_else(|| {
-                censored.successes.max().max(censored.lower_bounds.max()) as f64
-            }),
-        )
-    }
-
-    /// Includes those with only a lower bound.
-    pub(super) fn sample_count(&self) -> u64 {
-        let bounds = self.censored.as_ref().map_or(0, |censored| censored.lower_bounds.len());
-        self.successes.sample_count().saturating_add(bounds)
-    }
-
-    /// The share of requests that took longer, or got no response.
-    pub(super) fn share_above(&self, us: f64) -> f64 {
-        let successes = self.successes.sample_count() as f64;
-        let faster = if successes > 0.0 { successes * self.successes.cdf(us) } else { 0.0 };
-        ((self.sample_count() as f64 - faster) / self.sample_count().max(1) as f64).max(0.0)
-    }
-
-    /// Whether the percentile is only a lower bound.
-    fn is_lower_bound(&self, p: f64) -> bool {
-        let bound = |censored: &CensoredHistograms| {
-            survival::interpolated_censored_quantile(&censored.successes, &censored.lower_bounds, p)
-                .is_none()
-        };
-        self.censored.as_deref().is_some_and(bound)
-            || self.timeout_if_mostly_failed.is_some()
-                && self.quantile(p) == self.timeout_if_mostly_failed
-    }
-}
-
-/// The operations whose latencies a metric combines.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum OperationGroup {
-    Reads,
-    Writes,
-    All,
-}
-
-impl OperationGroup {
-    pub(super) const IN_ORDER: [OperationGroup; 3] = [Self::Reads, Self::Writes, Self::All];
-
-    /// Its name in charts.
-    pub(super) fn label(self) -> &'static str {
-        match self {
-            Self::Reads => "reads",
-            Self::Writes => "writes",
-            Self::All => "all operations",
-        }
-    }
-
-    /// `kind` is `None` for an operation that the run does not list.
-    fn includes(self, kind: Option<OperationKind>) -> bool {
-        match self {
-            Self::Reads => kind == Some(OperationKind::Read),
-            Self::Writes => kind == Some(OperationKind::Write),
-            Self::All => true,
-        }
-    }
-
-    fn scope(self) -> Scope {
-        match self {
-            Self::Reads => Scope::Kind(OperationKind::Read),
-            Self::Writes => Scope::Kind(OperationKind::Write),
-            Self::All => Scope::All,
-        }
-    }
-
-    /// The first part of its metrics' names and identifiers, which never changes.
-    fn metric_prefix(self) -> &'static str {
-        match self {
-            Self::Reads => "read",
-            Self::Writes => "write",
-            Self::All => "all",
-        }
-    }
-}
-
 impl PeriodMetrics {
     pub(super) fn group_latencies(&self, group: OperationGroup) -> &LatencyDistribution {
         &self.groups[group as usize]
-    }
-}
-
-#[derive(Clone, Debug, PartialEq)]
-pub(super) enum PeriodMetricSelector {
-    /// Successful requests per second.
-    Throughput,
-    /// A percentile of a group of operations.
-    Group(OperationGroup, f64),
-    /// A percentile of one operation.
-    Op(String, f64),
-}
-
-/// The names of the primary metrics, in the order of tables.
-pub const PRIMARY_METRIC_NAMES: [&str; PRIMARY_METRIC_COUNT] =
-    ["throughput", "read p50", "read p99", "write p50", "write p99"];
-
-/// The primary metrics, in the order of tables.
-pub(super) fn primary_metrics() -> [PeriodMetricSelector; PRIMARY_METRIC_COUNT] {
-    use PeriodMetricSelector::{Group, Throughput};
-    [
-        Throughput,
-        Group(OperationGroup::Reads, 0.5),
-        Group(OperationGroup::Reads, 0.99),
-        Group(OperationGroup::Writes, 0.5),
-        Group(OperationGroup::Writes, 0.99),
-    ]
-}
-
-/// Further, exploratory metrics. Their p-values are not corrected.
-pub(super) fn exploratory_metrics(periods: &[PeriodMetrics]) -> Vec<PeriodMetricSelector> {
-    let mut list = vec![
-        PeriodMetricSelector::Group(OperationGroup::Reads, 0.9),
-        PeriodMetricSelector::Group(OperationGroup::Writes, 0.9),
-        PeriodMetricSelector::Group(OperationGroup::All, 0.5),
-        PeriodMetricSelector::Group(OperationGroup::All, 0.99),
-    ];
-    let mut names: Vec<&String> = Vec::new();
-    for name in periods.iter().flat_map(|p| p.by_op.keys()) {
-        if !names.contains(&name) {
-            names.push(name);
-        }
-    }
-    for name in names {
-        list.extend([0.5, 0.99].map(|p| PeriodMetricSelector::Op(name.clone(), p)));
-    }
-    list
-}
-
-impl PeriodMetricSelector {
-    /// The metric's value in a period; `None` if the period has too few successful requests.
-    pub(super) fn value_in_period(&self, period: &PeriodMetrics) -> Option<f64> {
-        let value = match self {
-            PeriodMetricSelector::Throughput => Some(period.throughput),
-            PeriodMetricSelector::Group(group, p) => period.group_latencies(*group).quantile(*p),
-            PeriodMetricSelector::Op(op, p) => period.by_op.get(op)?.quantile(*p),
-        };
-        // A clock with coarse steps can measure a latency of 0, which has no ratio.
-        let smallest = if *self == PeriodMetricSelector::Throughput { 0.0 } else { 1.0 };
-        value.map(|value| value.max(smallest)).filter(|value| value.is_finite() && *value > 0.0)
-    }
-
-    /// Whether a period has any request that the metric is about.
-    pub(super) fn applies_to(&self, period: &PeriodMetrics) -> bool {
-        let PeriodMetricSelector::Group(group, _) = self else { return true };
-        let latencies = period.group_latencies(*group);
-        latencies.successes.sample_count() > 0
-            || latencies.censored.is_some()
-            || latencies.timeout_if_mostly_failed.is_some()
-    }
-
-    /// Whether its value in a period is only a lower bound.
-    pub(super) fn is_lower_bound(&self, period: &PeriodMetrics) -> bool {
-        match self {
-            PeriodMetricSelector::Throughput => false,
-            PeriodMetricSelector::Group(group, p) => {
-                period.group_latencies(*group).is_lower_bound(*p)
-            }
-            PeriodMetricSelector::Op(op, p) => {
-                period.by_op.get(op).is_some_and(|o| o.is_lower_bound(*p))
-            }
-        }
-    }
-
-    pub(super) fn to_metric(&self, margins: &MetricMargins) -> Metric {
-        let name = match self {
-            PeriodMetricSelector::Throughput => "throughput".into(),
-            PeriodMetricSelector::Group(group, p) => {
-                format!("{} {}", group.metric_prefix(), percentile_name(*p))
-            }
-            PeriodMetricSelector::Op(op, p) => format!("{op} {}", percentile_name(*p)),
-        };
-        let (statistic, scope) = match self {
-            PeriodMetricSelector::Throughput => (Statistic::Throughput, Scope::All),
-            PeriodMetricSelector::Group(group, p) => (Statistic::Percentile(*p), group.scope()),
-            PeriodMetricSelector::Op(op, p) => {
-                (Statistic::Percentile(*p), Scope::Operation(op.clone()))
-            }
-        };
-        Metric { name, margin: margins.margin_of(statistic), ..Metric::new(statistic, scope) }
-    }
-
-    /// Its identifier in JSON, which never changes.
-    pub(super) fn id(&self) -> String {
-        match self {
-            PeriodMetricSelector::Throughput => "throughput".into(),
-            PeriodMetricSelector::Group(group, p) => {
-                let name = group.metric_prefix();
-                format!("{name}.{}", percentile_name(*p))
-            }
-            PeriodMetricSelector::Op(op, p) => format!("op.{op}.{}", percentile_name(*p)),
-        }
-    }
-
-    pub(super) fn unit(&self) -> MetricUnit {
-        if *self == PeriodMetricSelector::Throughput {
-            MetricUnit::PerSecond
-        } else {
-            MetricUnit::Micros
-        }
     }
 }
 
@@ -352,10 +103,10 @@ fn latencies_of_group(
     measure: Measure,
     group: OperationGroup,
 ) -> LatencyDistribution {
-    let mut latencies = sum_latencies(run, measure, |op| group.includes(kind_of(run, op)));
+    let latencies = sum_latencies(run, measure, |op| group.includes(kind_of(run, op)));
     let ended = EndedRequests::count(run, group);
     if ended.errors > ended.successes {
-        latencies.timeout_if_mostly_failed = Some(run.plan.load.timeout_ms * 1e3);
+        return latencies.with_timeout_as_fallback(run.plan.load.timeout_ms * 1e3);
     }
     latencies
 }
@@ -402,10 +153,4 @@ fn sum_latencies(
         entry.hist.add_to(&mut lower_bounds);
     }
     LatencyDistribution::from_histograms(&successes, &lower_bounds)
-}
-
-/// The median (the upper middle value for an even count), or 0 if there are no values.
-pub(super) fn median(mut values: Vec<f64>) -> f64 {
-    values.sort_unstable_by(f64::total_cmp);
-    values.get(values.len() / 2).copied().unwrap_or_default()
 }

@@ -15,11 +15,13 @@ pub mod benchmark;
 mod caveats;
 mod checks;
 mod client_delay;
+mod combine;
 mod compare;
 mod evidence;
 mod extend;
 pub mod format;
 mod from_runs;
+mod median;
 pub(crate) mod merge;
 mod metric_text;
 mod metrics;
@@ -34,6 +36,7 @@ mod responses;
 #[cfg(any(test, feature = "sample"))]
 pub mod sample;
 mod sequence;
+mod together;
 mod validate;
 pub mod view;
 
@@ -41,8 +44,9 @@ pub use self::assemble::ExperimentOutcome;
 pub use crate::judgement::OverallVerdict;
 pub use analyze::analyze_experiment;
 pub use assemble::{ExperimentMetadata, PeriodId, assemble_experiment_result, period_from_run};
+pub use combine::combine_experiments;
 pub use compare::{VariantComparisons, compare_variants_with_first};
-pub use extend::{combine_experiments, extend_experiment};
+pub use extend::extend_experiment;
 pub use from_runs::experiment_from_plans;
 pub use metric_text::{displayed_effect, more_pairs_label};
 pub use metrics::PRIMARY_METRIC_NAMES;
@@ -51,6 +55,6 @@ pub use model::{
     default_experiment_file, min_pairs_for_period_order, min_pairs_for_significance,
     stickiness_experiment,
 };
-pub use overall::analyze_experiments_together;
 pub use read::{ExperimentReadError, read_and_analyze_experiment, read_experiment};
 pub use sequence::{ExperimentEvent, ExperimentStartingPoint, run_periods_in_order};
+pub use together::analyze_experiments_together;

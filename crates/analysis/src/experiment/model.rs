@@ -1,19 +1,20 @@
-//! An experiment that can be run: the plans of its variants, the order of its periods, its
-//! defaults.
+//! An experiment that can be run.
 
-use std::collections::BTreeMap;
+mod defaults;
+mod min_pairs;
+mod stickiness;
 
 use fwit_plan::data::{RunInputs, SuppliedInputs};
 use fwit_plan::plan::Plan;
-use fwit_plan::plan::serialization::to_plan_file;
 use fwit_quantities::units::Micros;
 use fwit_stats::design::draw_variant_order_for_pair;
-use fwit_stats::metric_family::SIGNIFICANCE_LEVEL;
 use fwit_stats::random::RandomStream;
-use fwit_stats::randomization::smallest_attainable_p;
-use serde_json::Value;
 
-use super::format::{ExperimentDesign, ExperimentFile, MetricMargins, VariantSpec};
+pub use self::defaults::default_experiment_file;
+pub(super) use self::defaults::template_design;
+pub use self::min_pairs::{min_pairs_for_period_order, min_pairs_for_significance};
+pub use self::stickiness::{STICKINESS_PATHS, stickiness_experiment};
+use super::format::{ExperimentFile, MetricMargins};
 use crate::judgement::Statistic;
 
 /// The smallest number of pairs of an experiment: a pilot, which shows how many are needed.
@@ -110,7 +111,7 @@ impl Experiment {
 impl ExperimentFile {
     /// Whether the load was sent without a browser.
     pub(super) fn is_native(&self) -> bool {
-        self.environment.get("client").is_some_and(|client| client == "native")
+        crate::environment::is_native(&self.environment)
     }
 }
 
@@ -122,131 +123,5 @@ impl MetricMargins {
             Statistic::Percentile(_) => self.p99,
             _ => self.throughput,
         }
-    }
-}
-
-/// The smallest number of pairs that can show a significant difference with this number of
-/// variants: the smallest possible p-value, times the number of comparisons, must be at most 0.05.
-pub fn min_pairs_for_significance(variant_count: usize) -> u32 {
-    /// More than any number of variants needs.
-    const SEARCH_LIMIT: u32 = 30;
-    let comparisons = variant_count.saturating_sub(1).max(1) as f64;
-    let fails = |n: &u32| {
-        comparisons * smallest_attainable_p(*n as usize, *n as usize / 2) > SIGNIFICANCE_LEVEL
-    };
-    (MIN_PAIRS..SEARCH_LIMIT).rev().find(fails).map_or(MIN_PAIRS, |n| n + 1)
-}
-
-/// The number of pairs that is enough to show a difference. With balanced order, it is
-/// [`min_pairs_for_significance`]. With random order, it is the number at which the orders are
-/// balanced enough in 95 % of experiments.
-pub fn min_pairs_for_period_order(variants: usize, random_order: bool) -> u32 {
-    /// Required share of random orders that can show a difference.
-    const MIN_USABLE_ORDER_SHARE: f64 = 0.95;
-    /// More than any number of variants needs.
-    const SEARCH_LIMIT: u32 = 60;
-    let fewest = min_pairs_for_significance(variants);
-    if !random_order {
-        return fewest;
-    }
-    let comparisons = variants.saturating_sub(1).max(1) as f64;
-    (fewest..SEARCH_LIMIT)
-        .find(|pairs| usable_order_share(*pairs as usize, comparisons) >= MIN_USABLE_ORDER_SHARE)
-        .unwrap_or(SEARCH_LIMIT)
-}
-
-/// The probability that a random order of this many pairs can show a significant difference. The
-/// number of pairs in which A runs first is binomial.
-fn usable_order_share(pairs: usize, comparisons: f64) -> f64 {
-    let mut combinations = 1.0;
-    let mut share = 0.0;
-    for a_first in 0..=pairs {
-        if comparisons * smallest_attainable_p(pairs, a_first) <= SIGNIFICANCE_LEVEL {
-            share += combinations / libm::exp2(pairs as f64);
-        }
-        combinations *= (pairs - a_first) as f64 / (a_first + 1) as f64;
-    }
-    share
-}
-
-/// An experiment with the default design and this base plan.
-pub fn default_experiment_file(
-    plan: &Plan,
-    name: &str,
-    variants: Vec<VariantSpec>,
-) -> ExperimentFile {
-    let mut file = ExperimentFile {
-        cleanup: None,
-        format: "fwit-experiment".into(),
-        version: super::format::EXPERIMENT_FORMAT_VERSION,
-        id: String::new(),
-        name: name.into(),
-        labels: fwit_run_file::labels::UserLabels::default(),
-        seed: plan.seed,
-        base: to_plan_file(plan),
-        variants,
-        design: ExperimentDesign { extendable: true, ..ExperimentDesign::default() },
-        margins: MetricMargins::default(),
-        started_at: String::new(),
-        finished_at: String::new(),
-        ended: None,
-        problem: None,
-        environment: BTreeMap::new(),
-        calibration: BTreeMap::new(),
-        extended: Vec::new(),
-        comparisons: Vec::new(),
-        periods: Vec::new(),
-        benchmark: None,
-    };
-    file.set_required_version();
-    file
-}
-
-/// The fields in which the variants of “Sticky or not?” differ.
-pub const STICKINESS_PATHS: [&str; 2] = ["disable_leader_stickiness", "send_to_leader"];
-
-/// The experiment “Sticky or not?”: one plan, run with clients that send everything to the leader
-/// and with clients that stay on their chosen node. Many systems never redirect, so sticky clients
-/// use the leader that the nodes report.
-pub fn stickiness_experiment(plan: &Plan) -> ExperimentFile {
-    let [disable_stickiness, send_to_leader] = STICKINESS_PATHS;
-    let not_sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(true))]);
-    let mut sticky = BTreeMap::from([(disable_stickiness.to_owned(), Value::Bool(false))]);
-    if plan.cluster.protocol.supports_leader_discovery() {
-        sticky.insert(send_to_leader.to_owned(), Value::Bool(true));
-    }
-    let variants = vec![
-        VariantSpec { name: "not sticky".into(), changes: not_sticky },
-        VariantSpec { name: "sticky".into(), changes: sticky },
-    ];
-    let mut file = default_experiment_file(plan, "Sticky or not?", variants);
-    file.design = template_design();
-    file
-}
-
-/// The design of a template experiment, which takes about three minutes. Files without a design
-/// have longer periods.
-pub(super) fn template_design() -> ExperimentDesign {
-    ExperimentDesign {
-        period_s: 8.0,
-        settle_s: 2.0,
-        extendable: true,
-        ..ExperimentDesign::default()
-    }
-}
-
-impl Experiment {
-    /// Whether the variants differ only in whether clients stick to the leader.
-    pub fn compares_only_stickiness(&self) -> bool {
-        let neutral = |variant: &ExperimentVariant| {
-            let mut plan = variant.plan.clone();
-            plan.disable_leader_stickiness = false;
-            plan.send_to_leader = false;
-            plan
-        };
-        let sticky = |variant: &ExperimentVariant| !variant.plan.disable_leader_stickiness;
-        let Some((first, others)) = self.variants.split_first() else { return false };
-        let same = neutral(first);
-        others.iter().all(|variant| sticky(variant) != sticky(first) && neutral(variant) == same)
     }
 }

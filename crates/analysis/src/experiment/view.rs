@@ -1,61 +1,24 @@
-//! The view of an experiment, computed in a worker: verdicts, table rows, confidence intervals, and
-//! periods in time order.
+//! The view of an experiment, computed in a worker.
 //!
 //! These types are plain data that is sent between worker and page; the `analyze` module computes
 //! and tests them. Latencies are in microseconds, and ratios are B over A.
 
-use fwit_plan::plan::serialization::PlanFile;
-use serde::{Deserialize, Serialize};
+mod progress;
 
-use crate::judgement::caveat::{Cause, Caveats};
-use crate::judgement::sentence::Headline;
-use crate::run::view::{RunEndReason, RunView};
+use fwit_plan::plan::serialization::PlanFile;
 use fwit_run_file::checks::Check;
 use fwit_run_file::labels::UserLabels;
+use serde::{Deserialize, Serialize};
 
+pub use self::progress::{ExperimentProgress, InterimVerdict};
 pub use super::format::{
     AbsoluteDifference, MetricComparison, MetricUnit, ReportedVerdict, VariantComparison,
     VariantPercentileRatio,
 };
-
-/// The verdict on a metric while the experiment is in progress, from its e-value.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InterimVerdict {
-    pub metric: String,
-    /// Index of the variant that is compared with the first.
-    #[serde(rename = "arm")]
-    pub variant: u32,
-    /// The verdict, from e-values.
-    pub verdict: ReportedVerdict,
-    /// The verdict as a sentence, without a full stop.
-    #[serde(rename = "words")]
-    pub description: String,
-}
-
-/// The progress of an experiment.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ExperimentProgress {
-    /// Index of the current pair, from 0.
-    pub pair: u32,
-    /// Pairs planned.
-    pub pairs: u32,
-    /// Index of the current variant, from 0.
-    #[serde(rename = "arm")]
-    pub variant: u32,
-    /// Finished periods.
-    pub done: u32,
-    /// Total number of periods.
-    pub planned: u32,
-    /// Finished pairs.
-    #[serde(rename = "good")]
-    pub finished_pairs: u32,
-    /// Verdicts on the pairs so far, for each metric; empty with balanced order.
-    pub claims: Vec<InterimVerdict>,
-    /// Time from the experiment's start to the beginning of this period, µs.
-    pub elapsed_us: u64,
-    /// Estimated time from there to the end, µs.
-    pub left_us: u64,
-}
+use crate::environment::marks_simulation;
+use crate::judgement::caveat::{Cause, Caveats};
+use crate::judgement::sentence::Headline;
+use crate::run::view::{RunEndReason, RunView};
 
 /// Drift over the first variant's periods.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -64,7 +27,7 @@ pub struct DriftView {
     pub name: String,
     /// p of the Mann-Kendall test.
     pub p: f64,
-    /// Whether it drifts (|z| > 1.96).
+    /// Whether that test is significant.
     pub drifts: bool,
     /// Theil-Sen slope per minute, divided by the median.
     pub per_minute: f64,
@@ -187,8 +150,8 @@ impl ExperimentView {
 
     /// Whether it ran on simulated clusters, without sending requests.
     pub fn is_simulated(&self) -> bool {
-        let simulated_entry = ("cluster".to_string(), "simulated".to_string());
-        let runs = || self.variants.iter().filter_map(|variant| variant.run.as_ref());
-        runs().any(|run| run.is_simulated()) || self.environment.contains(&simulated_entry)
+        let mut runs = self.variants.iter().filter_map(|variant| variant.run.as_ref());
+        runs.any(RunView::is_simulated)
+            || self.environment.iter().any(|(label, text)| marks_simulation(label, text))
     }
 }
