@@ -2,7 +2,8 @@
 
 use fwit_plan::protocol::file::AuthSpec;
 
-use crate::{ImportedCredentials, ImportedRequest};
+use crate::credentials::ImportedCredentials;
+use crate::imported_request::ImportedRequest;
 
 const COOKIE: &str = "Cookie";
 

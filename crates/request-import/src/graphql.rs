@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::notes::Notes;
 
-pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
+pub(crate) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
     let request = &spec.request;
     let has_graphql_path = strip_query(&request.path).to_ascii_lowercase().contains("graphql");
     let document = match &request.body {
@@ -21,12 +21,13 @@ pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
     };
     let first_word =
         document.and_then(|text| text.trim_start().split(|c: char| !c.is_alphabetic()).next());
-    let is_graphql = document.is_some_and(|text| text.contains('{'))
-        && matches!(first_word, Some("query" | "mutation" | "fragment"))
-        || document.is_some_and(|text| {
-            text.trim_start().starts_with('{') && !text.trim_start().starts_with("{\"")
-        })
-        || has_graphql_path;
+    let has_keyword = document.is_some_and(|text| text.contains('{'))
+        && matches!(first_word, Some("query" | "mutation" | "fragment"));
+    // A query may leave out its keyword. Unlike JSON, it has no quote after the brace.
+    let is_shorthand = document
+        .map(str::trim_start)
+        .is_some_and(|text| text.starts_with('{') && !text.starts_with("{\""));
+    let is_graphql = has_keyword || is_shorthand || has_graphql_path;
     if !is_graphql {
         return;
     }
@@ -48,7 +49,7 @@ pub(super) fn adapt_operation(spec: &mut OperationSpec, notes: &mut Notes) {
 }
 
 /// The name that a request gives its query or mutation.
-pub(super) fn operation_name(request: &RequestSpec) -> Option<String> {
+pub(crate) fn operation_name(request: &RequestSpec) -> Option<String> {
     let body = request.body.as_ref()?;
     let mut words = body.get("query")?.as_str()?.split(|c: char| c.is_whitespace() || c == '(');
     let declared =

@@ -1,58 +1,31 @@
 //! Imports HAR files (HTTP Archive 1.2), which a browser's developer tools save.
 
-use std::collections::BTreeSet;
-use std::rc::Rc;
+mod body;
+mod browser_traffic;
+mod entry;
+mod links;
+mod login;
+mod redirects;
+mod request;
+mod response_values;
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use fwit_plan::protocol::HttpMethod;
-use fwit_plan::protocol::encode_query_value;
 use serde_json::Value;
 
-use super::har_responses::{ResponseValues, connect_responses, find_login, list_response_values};
-use super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
-use super::urls::split_origin_and_path;
-use super::{
-    ImportedRequest, RequestOrder, RequestsAndNotes, VALUE_MARKER, VALUE_PLACEHOLDER,
-    escape_unintended_placeholders, service_filter,
-};
-use crate::flow::recording::{RecordedResponse, TimeSpan, merge_redirects};
+use self::browser_traffic::is_browser_traffic;
+use self::entry::{is_page, request_header, response_body, response_headers, text_at};
+use self::links::connect_responses;
+use self::login::find_login;
+use self::redirects::merge_redirects;
+use self::request::read_request;
+use self::response_values::{ResponseValues, list_response_values};
+use crate::imported_request::RequestsAndNotes;
 use crate::notes::Notes;
-
-/// Resource types that are not API calls, as browsers name them. Some of their responses never end.
-const NON_API_RESOURCE_TYPES: [&str; 5] =
-    ["preflight", "ping", "eventsource", "websocket", "csp-violation-report"];
-/// File extensions of page assets.
-const ASSET_EXTENSIONS: [&str; 25] = [
-    "avif",
-    "css",
-    "eot",
-    "gif",
-    "htm",
-    "html",
-    "ico",
-    "jpeg",
-    "jpg",
-    "js",
-    "map",
-    "mjs",
-    "mp3",
-    "mp4",
-    "otf",
-    "png",
-    "svg",
-    "ttf",
-    "vtt",
-    "wasm",
-    "webm",
-    "webmanifest",
-    "webp",
-    "woff",
-    "woff2",
-];
+use crate::urls::split_origin_and_path;
+use crate::{RequestOrder, service_filter};
 
 /// Reads all requests of an archive, except those for page assets.
-pub(super) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAndNotes, String> {
+pub(crate) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAndNotes, String> {
     let entries = json.pointer("/log/entries").and_then(Value::as_array);
     let entries = entries.ok_or("The HAR file's log.entries is not a list.")?;
     let mut requests = Vec::new();
@@ -74,7 +47,7 @@ pub(super) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
         match read_request(entry, method, url, order) {
             Ok(request) => {
                 let is_post = request.method == Some(HttpMethod::Post);
-                responses.push(if is_post { response_values(entry) } else { Vec::new() });
+                responses.push(if is_post { values_in_response(entry) } else { Vec::new() });
                 requests.push(request);
             }
             Err(note) => notes.push(note),
@@ -94,243 +67,12 @@ pub(super) fn import_har(json: &Value, order: RequestOrder) -> Result<RequestsAn
     Ok((login.into_iter().chain(requests).collect(), notes))
 }
 
-fn text_at<'a>(entry: &'a Value, pointer: &str) -> Option<&'a str> {
-    entry.pointer(pointer).and_then(Value::as_str)
-}
-
-fn response_mime_type(entry: &Value) -> &str {
-    text_at(entry, "/response/content/mimeType").unwrap_or_default()
-}
-
-fn is_page(entry: &Value) -> bool {
-    text_at(entry, "/_resourceType") == Some("document")
-        || response_mime_type(entry).starts_with("text/html")
-}
-
-/// Whether the browser sent a request for itself, such as one for a page asset, and not to an API.
-fn is_browser_traffic(entry: &Value, method: &str, url: &str, order: RequestOrder) -> bool {
-    let is_preflight =
-        method == "OPTIONS" && request_header(entry, "access-control-request-method").is_some();
-    let is_local = ["data:", "blob:", "about:"].iter().any(|scheme| url.starts_with(scheme));
-    if is_preflight || is_local {
-        return true;
-    }
-    // Only a GET can load a page asset. Only some browsers record the resource type.
-    match text_at(entry, "/_resourceType").unwrap_or_default() {
-        "xhr" | "fetch" => false,
-        kind if NON_API_RESOURCE_TYPES.contains(&kind) => true,
-        "document" | "" | "other" if is_page(entry) && order == RequestOrder::Kept => false,
-        "" | "other" => method == "GET" && is_page_asset(response_mime_type(entry), url),
-        _ => method == "GET",
-    }
-}
-
-/// # Errors
-/// fwit can't send the request. The error is a note.
-fn read_request(
-    entry: &Value,
-    method: &str,
-    url: &str,
-    order: RequestOrder,
-) -> Result<ImportedRequest, String> {
-    let Some(method) = HttpMethod::ALL.into_iter().find(|m| m.name() == method) else {
-        return Err(format!("{method} {url} was left out: fwit does not send {method}."));
-    };
-    let Some((origin, path)) = split_origin_and_path(url) else {
-        return Err(format!("“{url}” is not an HTTP URL: it was left out."));
-    };
-
-    let (type_headers, mut headers): (Vec<_>, Vec<_>) = request_headers(entry)
-        .into_iter()
-        .partition(|(name, _)| name.eq_ignore_ascii_case("content-type"));
-    let recorded_type = match type_headers.into_iter().next() {
-        Some((_, value)) => value,
-        None => escape_unintended_placeholders(
-            text_at(entry, "/request/postData/mimeType").unwrap_or_default(),
-        ),
-    };
-    let (body, content_type) = if method.has_body() {
-        body_and_content_type(entry, recorded_type)
-    } else {
-        (None, String::new())
-    };
-    headers.push(("Content-Type".into(), content_type));
-
-    Ok(ImportedRequest {
-        method: Some(method),
-        origin,
-        path: escape_unintended_placeholders(&path),
-        headers,
-        body,
-        is_recorded: true,
-        response: Some(Rc::new(recorded_response(entry, order))),
-        ..ImportedRequest::default()
-    })
-}
-
-/// Without the pseudo-headers of HTTP/2.
-fn request_headers(entry: &Value) -> Vec<(String, String)> {
-    let mut headers = Vec::new();
-    for header in entry.pointer("/request/headers").and_then(Value::as_array).into_iter().flatten()
-    {
-        if let (Some(name), Some(value)) = (header["name"].as_str(), header["value"].as_str())
-            && !name.starts_with(':')
-        {
-            headers.push((name.to_string(), escape_unintended_placeholders(value)));
-        }
-    }
-    headers
-}
-
-/// Notes the requests that never succeeded in the recording.
-pub(super) fn note_failed_requests(requests: &[ImportedRequest], notes: &mut Notes) {
-    let failure = |request: &ImportedRequest| {
-        Some(request.response.as_ref().filter(|response| response.has_failed())?.status)
-    };
-    let succeeded = requests.iter().filter(|request| failure(request).is_none());
-    let succeeded = BTreeSet::from_iter(succeeded.map(|request| (request.label(), &request.body)));
-    for request in
-        requests.iter().filter(|request| !succeeded.contains(&(request.label(), &request.body)))
-    {
-        notes.extend(failure(request).map(|status| {
-            format!(
-                "{} got the status {status} in the recording, so it will probably fail.",
-                request.label()
-            )
-        }));
-    }
-}
-
-fn recorded_response(entry: &Value, order: RequestOrder) -> RecordedResponse {
-    // Some recorders write numbers as text, or with a decimal point.
-    let number =
-        |value: &Value| value.as_f64().or_else(|| value.as_str()?.parse().ok()).unwrap_or_default();
-    let status = number(&entry["response"]["status"]) as u64;
-    if order == RequestOrder::Ignored {
-        return RecordedResponse { status, ..RecordedResponse::default() };
-    }
-    let start =
-        entry["startedDateTime"].as_str().and_then(|text| text.parse::<jiff::Timestamp>().ok());
-    let start_ms = start.map(|start| start.as_millisecond() as f64);
-    let duration_ms = number(&entry["time"]).max(0.0);
-    let redirect = entry.pointer("/response/redirectURL").and_then(Value::as_str);
-    let redirect = redirect.filter(|url| !url.is_empty()).map(|url| ("Location", url));
-    let headers = response_headers(entry).into_iter().chain(redirect);
-    let response = RecordedResponse {
-        status,
-        is_page: is_page(entry),
-        headers: headers.map(|(name, value)| (name.into(), value.into())).collect(),
-        span: start_ms.map(|start_ms| TimeSpan { start_ms, end_ms: start_ms + duration_ms }),
-        ..RecordedResponse::default()
-    };
-    response.with_body(response_body(entry))
-}
-
-fn response_values(entry: &Value) -> ResponseValues {
+fn values_in_response(entry: &Value) -> ResponseValues {
     list_response_values(&response_body(entry), &response_headers(entry))
 }
 
-fn response_body(entry: &Value) -> String {
-    let get_str = |at: &str| entry.pointer(at).and_then(Value::as_str).unwrap_or_default();
-    let text = get_str("/response/content/text");
-    let decoded =
-        STANDARD.decode(text).ok().filter(|_| get_str("/response/content/encoding") == "base64");
-    String::from_utf8_lossy(decoded.as_deref().unwrap_or(text.as_bytes())).into()
-}
-
-fn response_headers(entry: &Value) -> Vec<(&str, &str)> {
-    let headers =
-        entry.pointer("/response/headers").and_then(Value::as_array).into_iter().flatten();
-    headers
-        .filter_map(|header| Some((header["name"].as_str()?, header["value"].as_str()?)))
-        .collect()
-}
-
-/// The value of a request's header. `name` is in lower case.
-fn request_header<'a>(entry: &'a Value, name: &str) -> Option<&'a str> {
-    let headers = entry.pointer("/request/headers").and_then(Value::as_array)?;
-    let named = |header: &&Value| {
-        header.get("name").and_then(Value::as_str).is_some_and(|n| n.eq_ignore_ascii_case(name))
-    };
-    headers.iter().find(named)?.get("value")?.as_str()
-}
-
-/// Whether a response is probably a page asset: by its MIME type, or else by the URL's extension.
-fn is_page_asset(mime: &str, url: &str) -> bool {
-    let mime = mime.split(';').next().unwrap_or_default().trim();
-    let types =
-        ["image/", "font/", "audio/", "video/", "text/css", "text/html", "text/event-stream"];
-    if types.iter().any(|start| mime.starts_with(start))
-        || ["javascript", "wasm", "manifest+json"].iter().any(|end| mime.ends_with(end))
-        || mime.contains("font")
-    {
-        return true;
-    }
-    let path = url.split(['?', '#']).next().unwrap_or_default();
-    let name = path.rsplit('/').next().unwrap_or_default();
-    let end = name.rsplit_once('.').map(|(_, end)| end.to_ascii_lowercase());
-    !mime.ends_with("json") && end.is_some_and(|end| ASSET_EXTENSIONS.contains(&end.as_str()))
-}
-
-/// The body's text and its content type. Some recorders write only the fields of a form.
-fn body_and_content_type(entry: &Value, content_type: String) -> (Option<String>, String) {
-    let Some(data) = entry.pointer("/request/postData") else { return (None, content_type) };
-    let get_str = |value: &Value, at: &str| value.get(at).and_then(Value::as_str).map(String::from);
-    if let Some(text) = get_str(data, "text").filter(|text| !text.is_empty()) {
-        let is_encoded = get_str(data, "encoding").is_some_and(|encoding| encoding == "base64");
-        let bytes = is_encoded.then(|| STANDARD.decode(&text).ok()).flatten();
-        let plain = bytes.and_then(|bytes| String::from_utf8(bytes).ok());
-        return (Some(escape_unintended_placeholders(&plain.unwrap_or(text))), content_type);
-    }
-    let fields = data.get("params").and_then(Value::as_array).into_iter().flatten();
-    let parts = fields.filter_map(|field| {
-        let file = get_str(field, "fileName");
-        let text = get_str(field, "value");
-        Some(MultipartField {
-            name: get_str(field, "name")?,
-            // The content of files is rarely recorded.
-            text: match text {
-                None if file.is_some() => VALUE_MARKER.into(),
-                text => text.unwrap_or_default(),
-            },
-            file_name: file,
-            content_type: get_str(field, "contentType"),
-        })
-    });
-    let parts: Vec<MultipartField> = parts.collect();
-    if parts.is_empty() {
-        return (None, content_type);
-    }
-    if !content_type.starts_with("multipart/form-data") {
-        let pairs = parts.iter().map(|part| {
-            format!(
-                "{}={}",
-                encode_form_field_if_needed(&part.name),
-                encode_form_field_if_needed(&part.text)
-            )
-        });
-        return (Some(pairs.collect::<Vec<_>>().join("&")), content_type);
-    }
-    let recorded = content_type
-        .split_once("boundary=")
-        .map(|(_, boundary)| boundary.trim_matches('"').to_string());
-    let boundary = recorded.as_deref().unwrap_or(MULTIPART_BOUNDARY);
-    let body = escape_unintended_placeholders(&multipart::build_multipart_body(&parts, boundary))
-        .replace(VALUE_MARKER, VALUE_PLACEHOLDER);
-    (
-        Some(body),
-        if recorded.is_some() { content_type } else { multipart::multipart_content_type() },
-    )
-}
-
-/// Encodes a field of a form. Some recorders write it encoded already.
-fn encode_form_field_if_needed(text: &str) -> String {
-    let is_code = |code: &str| code.bytes().take_while(u8::is_ascii_hexdigit).count() > 1;
-    let is_encoded = text.contains('%')
-        && text.split('%').skip(1).all(is_code)
-        && text.chars().all(|c| c.is_ascii_alphanumeric() || "-._~%+*".contains(c));
-    if is_encoded { text.into() } else { encode_query_value(text) }
-}
+/// Bounds the time for a long recording: the requests that are searched after each response.
+const MAX_LATER_REQUESTS: usize = 500;
 
 #[cfg(test)]
 mod tests {

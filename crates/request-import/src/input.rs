@@ -3,19 +3,16 @@
 use fwit_plan::yaml;
 use serde_json::Value;
 
-use crate::shell;
+use crate::json_size::check_json_size;
+use crate::shell::curl_program::is_curl_program;
 
-/// Limits of a JSON document. A parsed object needs about 650 bytes, another value up to 100.
-pub(super) const MAX_JSON_OBJECTS: usize = 1_000_000;
-pub(super) const MAX_JSON_VALUES: usize = 4_000_000;
-
-pub(super) enum ImportInput<'a> {
+pub(crate) enum ImportInput<'a> {
     Commands(&'a str),
     Har(Value),
     OpenApi(Value),
 }
 
-pub(super) fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
+pub(crate) fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
     let text = text.trim_start_matches('\u{feff}').trim();
     if text.is_empty() {
         return Err(
@@ -57,30 +54,6 @@ pub(super) fn detect_input(text: &str) -> Result<ImportInput<'_>, String> {
     Ok(ImportInput::Commands(text))
 }
 
-/// Rejects a document before parsing if its values would need more than about 1 GB.
-pub(super) fn check_json_size(text: &str) -> Result<(), String> {
-    let mut objects = 0;
-    let mut values = 0;
-    let mut in_string = false;
-    let mut bytes = text.bytes();
-    while let Some(byte) = bytes.next() {
-        match byte {
-            b'\\' => drop(bytes.next()),
-            b'"' => in_string = !in_string,
-            b'{' if !in_string => objects += 1,
-            b'[' | b',' if !in_string => values += 1,
-            _ => {}
-        }
-        if objects > MAX_JSON_OBJECTS || values > MAX_JSON_VALUES {
-            return Err(format!(
-                "This JSON document is too large: it has more than {MAX_JSON_OBJECTS} objects or \
-                 {MAX_JSON_VALUES} values. Remove the paths or entries that the test does not need."
-            ));
-        }
-    }
-    Ok(())
-}
-
 fn is_openapi_document(document: &Value) -> bool {
     document.get("openapi").is_some() || document.get("swagger").is_some()
 }
@@ -92,7 +65,7 @@ fn is_openapi_yaml(text: &str) -> bool {
     let first = lines.find(|line| {
         let key = line.split(':').next().map(|key| key.trim_matches(['"', '\'']));
         let is_key = line.contains(':') && matches!(key, Some("openapi" | "swagger"));
-        is_key || line.split_whitespace().any(shell::is_curl_program)
+        is_key || line.split_whitespace().any(is_curl_program)
     });
-    first.is_some_and(|line| !line.split_whitespace().any(shell::is_curl_program))
+    first.is_some_and(|line| !line.split_whitespace().any(is_curl_program))
 }

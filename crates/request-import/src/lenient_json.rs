@@ -3,8 +3,10 @@
 use fwit_plan::json::keep_digits_of_body;
 use serde_json::Value;
 
+use crate::placeholders::Placeholders;
+
 /// Parses strictly. `None` for a scalar, and for an object with duplicate member names.
-pub(super) fn parse_json_object_or_array(text: &str) -> Option<Value> {
+pub(crate) fn parse_json_object_or_array(text: &str) -> Option<Value> {
     let json = fwit_plan::json::parse_json(keep_digits_of_body(text).as_bytes()).ok();
     json.filter(|json: &Value| {
         (json.is_object() || json.is_array())
@@ -15,14 +17,14 @@ pub(super) fn parse_json_object_or_array(text: &str) -> Option<Value> {
 /// Parses a text as a JSON array or object. Typographic quotes are read as plain ones, and unquoted
 /// placeholders get quotes. An object with duplicate member names gives `None`, because a `Value`
 /// can't represent it.
-pub(super) fn parse_lenient_json(text: &str) -> Option<Value> {
+pub(crate) fn parse_lenient_json(text: &str) -> Option<Value> {
     if !text.trim_start().starts_with(['{', '[']) {
         return None;
     }
     let read = parse_json_object_or_array;
     let plain = |text: &str| text.replace(['“', '”', '„'], "\"");
     read(text)
-        .or_else(|| read(&quote_bare_placeholders(text)).filter(|_| text.contains("${")))
+        .or_else(|| read(&quote_bare_placeholders(text)).filter(|_| text.has_placeholder()))
         .or_else(|| read(&quote_bare_placeholders(&plain(text))).filter(|_| text.contains('“')))
 }
 

@@ -2,15 +2,16 @@
 
 use fwit_plan::protocol::with_json_encoders;
 
-use crate::{VALUE_MARKER, escape_unknown_placeholders};
+use crate::escaping::escape_unknown_placeholders;
+use crate::variable_markers::VALUE_MARKER;
 
 const UNKNOWN_TYPE: &str = "application/octet-stream";
 /// The boundary between parts.
-pub(super) const MULTIPART_BOUNDARY: &str = "fwit-form-part";
+pub(crate) const MULTIPART_BOUNDARY: &str = "fwit-form-part";
 
 /// A part of a form.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct MultipartField {
+pub(crate) struct MultipartField {
     pub name: String,
     pub text: String,
     pub file_name: Option<String>,
@@ -18,11 +19,11 @@ pub(super) struct MultipartField {
     pub content_type: Option<String>,
 }
 
-pub(super) fn build_multipart_body(parts: &[MultipartField], boundary: &str) -> String {
+pub(crate) fn build_multipart_body(parts: &[MultipartField], boundary: &str) -> String {
     build_parts(parts, boundary, "form-data")
 }
 
-pub(super) fn build_parts(parts: &[MultipartField], boundary: &str, disposition: &str) -> String {
+pub(crate) fn build_parts(parts: &[MultipartField], boundary: &str, disposition: &str) -> String {
     let escape = |name: &str| name.replace('"', "%22").replace('\r', "%0D").replace('\n', "%0A");
     let mut out = String::new();
     for MultipartField { name, text, file_name: file, content_type: kind } in parts {
@@ -50,7 +51,7 @@ pub(super) fn build_parts(parts: &[MultipartField], boundary: &str, disposition:
     out + &format!("--{boundary}--\r\n")
 }
 
-pub(super) fn multipart_content_type() -> String {
+pub(crate) fn multipart_content_type() -> String {
     format!("multipart/form-data; boundary={MULTIPART_BOUNDARY}")
 }
 

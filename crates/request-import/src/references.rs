@@ -1,5 +1,4 @@
-//! Fills in the IDs by which a request refers to other records. None is invented: it comes from a
-//! create, or the operation is off.
+//! Creates, before the load, the records that other requests refer to. No ID is invented.
 
 use std::collections::BTreeMap;
 
@@ -8,35 +7,38 @@ use fwit_plan::protocol::file::{
     CaptureSpec, KeySelectionSpec, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };
 
-use crate::VALUE_PLACEHOLDER;
 use crate::notes::Notes;
-use crate::response_variables::{
-    RESPONSE_VARIABLE_PREFIX, ResponseVariable, reference_marker, replace_in_request,
+use crate::placeholders::{
+    KEY_PLACEHOLDER_START, Placeholders, UUID_PLACEHOLDER, VALUE_PLACEHOLDER,
 };
+use crate::reference_markers::{reference_marker, replace_in_request};
 
 /// A setup request has no `${value}`.
 const SETUP_VALUE: &str = "fwit-${run}";
 
-fn has_marker(request: &RequestSpec) -> bool {
-    request.contains(&format!("${{{RESPONSE_VARIABLE_PREFIX}"))
+/// The ID that a create returns, and that other requests refer to.
+pub(crate) struct CreatedReference {
+    pub name: String,
+    /// Where the response has the ID.
+    pub place: CaptureSpec,
 }
 
-/// Creates one record before the load for each reference that a create can supply. `creates` has
-/// the name of the reference by the name of its create.
-pub(super) fn create_referenced_records(
+/// Creates one record before the load for each reference that a create can supply. The keys of
+/// `creates` are names of operations.
+pub(crate) fn create_referenced_records(
     file: &mut ProtocolFile,
-    creates: &BTreeMap<String, (String, CaptureSpec)>,
+    creates: &BTreeMap<String, CreatedReference>,
     notes: &mut Notes,
 ) {
     let is_on = |spec: &&OperationSpec| spec.off_by_default.is_none();
     loop {
         // A create may itself wait for a reference.
         let ready = file.operations.iter().filter(is_on).find_map(|create| {
-            let (name, place) = creates.get(&create.name)?;
+            let CreatedReference { name, place } = creates.get(&create.name)?;
             let marker = reference_marker(name);
             let is_needed =
                 file.operations.iter().filter(is_on).any(|spec| spec.request.contains(&marker));
-            let is_complete = !has_marker(&create.request) && !create.request.contains("${key");
+            let is_complete = !create.request.has_marker() && !create.request.uses_key();
             (is_needed && is_complete).then(|| (create.clone(), name, place, marker))
         });
         let Some((create, name, place, marker)) = ready else { return };
@@ -48,11 +50,11 @@ pub(super) fn create_referenced_records(
             spec.key == KeySelectionSpec::Forget
                 && create.fills_named_pool()
                 && spec.pool == create.pool
-                && !has_marker(&spec.request)
+                && !spec.request.has_marker()
         });
         let teardown = delete.filter(|_| has_only_unique_texts(&create.request)).map(|delete| {
             let mut step = step_for(&delete.request);
-            replace_in_request(&mut step.request, "${key", &placeholder);
+            replace_in_request(&mut step.request, KEY_PLACEHOLDER_START, &placeholder);
             step
         });
         notes.push(format!(
@@ -76,70 +78,8 @@ fn step_for(request: &RequestSpec) -> StepSpec {
 fn has_only_unique_texts(create: &RequestSpec) -> bool {
     let mut texts = Vec::new();
     edit_body_fields(&mut create.clone(), &mut |_, text| texts.push(text.clone()));
-    texts.iter().any(|text| [VALUE_PLACEHOLDER, "${uuid}"].contains(&text.as_str()))
-        && texts.iter().all(|text| text.contains("${"))
-}
-
-/// Turns off the operations of an API description whose keys nothing writes.
-pub(super) fn turn_off_unwritten_keys(file: &mut ProtocolFile) {
-    let collection = |spec: &OperationSpec| {
-        let (before, after) = spec.request.path.split_once("${key")?;
-        let is_item =
-            !after.split('?').next().unwrap_or_default().trim_end_matches('/').contains('/');
-        (!spec.has_named_pool()).then(|| (before.to_string(), is_item))
-    };
-    let writes = file.operations.iter().filter(|spec| {
-        spec.key == KeySelectionSpec::Any
-            && spec.off_by_default.is_none()
-            && spec.request.method != fwit_plan::protocol::HttpMethod::Patch
-    });
-    let written = Vec::from_iter(writes.filter_map(collection));
-    for spec in &mut file.operations {
-        if collection(spec).is_some_and(|(path, _)| !written.contains(&(path, true))) {
-            spec.off_by_default.get_or_insert_with(|| "needs an ID that no create returns".into());
-        }
-    }
-}
-
-/// Replaces the markers that remain by their names, and turns off their operations.
-pub(super) fn turn_off_unresolved_references(
-    file: &mut ProtocolFile,
-    variables: &[ResponseVariable],
-    notes: &mut Notes,
-) {
-    for spec in &mut file.operations {
-        if let Some(name) = replace_markers_by_names(&mut spec.request, variables).first() {
-            spec.off_by_default
-                .get_or_insert_with(|| format!("needs a value of yours in place of “{name}”"));
-        }
-    }
-    let steps = file.setup.iter_mut().chain(&mut file.teardown).map(|step| &mut step.request);
-    for request in steps.chain(file.login.iter_mut().map(|login| &mut login.request)) {
-        for name in replace_markers_by_names(request, variables) {
-            notes.push(format!("Type the value of {name} into {}.", request.label()));
-        }
-    }
-}
-
-fn replace_markers_by_names(
-    request: &mut RequestSpec,
-    variables: &[ResponseVariable],
-) -> Vec<String> {
-    let start = format!("${{{RESPONSE_VARIABLE_PREFIX}");
-    let mut json = fwit_plan::json::to_compact_string(request);
-    let mut names = Vec::new();
-    while let Some((before, rest)) = json.split_once(&start) {
-        let (inside, after) = rest.split_once('}').unwrap_or((rest, ""));
-        let id = inside.split(RESPONSE_VARIABLE_PREFIX).next().unwrap_or_default();
-        let variable = variables.iter().find(|variable| variable.marker == reference_marker(id));
-        let name = variable.map_or(id, |variable| &variable.name).to_string();
-        json = format!("{before}{name}{after}");
-        names.push(name);
-    }
-    if let Ok(replaced) = fwit_plan::json::parse_json(json.as_bytes()) {
-        *request = replaced;
-    }
-    names
+    texts.iter().any(|text| [VALUE_PLACEHOLDER, UUID_PLACEHOLDER].contains(&text.as_str()))
+        && texts.iter().all(|text| text.has_placeholder())
 }
 
 #[cfg(test)]

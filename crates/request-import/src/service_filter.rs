@@ -1,17 +1,23 @@
 //! Finds the requests that belong to the cluster. The text may have requests to other services,
 //! which must not be loaded.
 
-use super::ImportedRequest;
+mod similarity;
+
+use fwit_plan::protocol::edit::strip_query;
+
+use self::similarity::{are_paths_in_same_folder, have_adjacent_ports, looks_like_same_cluster};
+use crate::imported_request::ImportedRequest;
 use crate::notes::Notes;
+use crate::origins::{
+    is_local_or_private_origin, origin_host, registrable_domain, scheme_and_port,
+};
+use crate::urls::last_path_segment;
 
 /// Final path segments of login endpoints, which usually belong to another service.
-pub(super) const LOGIN_ENDPOINTS: [&str; 6] =
+pub(crate) const LOGIN_ENDPOINTS: [&str; 6] =
     ["login", "signin", "token", "oauth", "auth", "session"];
 
 const DOWNLOAD_EXTENSIONS: [&str; 7] = [".sh", ".gz", ".tgz", ".xz", ".zip", ".deb", ".rpm"];
-/// Ports that many unrelated services use.
-const COMMON_WEB_PORTS: [&str; 7] = ["", "3000", "5000", "8000", "8080", "8443", "8888"];
-
 /// Parts of the host names of analytics and monitoring services.
 const TRACKER_HOST_KEYWORDS: [&str; 14] = [
     "amplitude",
@@ -48,7 +54,7 @@ struct OriginCounts {
 
 /// Keeps a recorded page's requests to its own service: the one on the page's site, if any;
 /// otherwise the one that received the most. `pages` are the origins of the recorded pages.
-pub(super) fn keep_page_service_requests(
+pub(crate) fn keep_page_service_requests(
     requests: Vec<ImportedRequest>,
     pages: &[String],
     notes: &mut Notes,
@@ -72,24 +78,9 @@ pub(super) fn keep_page_service_requests(
     })
 }
 
-/// The name without subdomains: `shop.test` for `api.shop.test`.
-fn registrable_domain(host: &str) -> &str {
-    if host.parse::<std::net::IpAddr>().is_ok() {
-        return host;
-    }
-    let dots: Vec<usize> = host.rmatch_indices('.').map(|(at, _)| at).collect();
-    // Some countries have two-level suffixes such as `co.uk`.
-    let is_short = |from: usize, to: usize| to - from <= 4;
-    let last = match dots.as_slice() {
-        [end, name, ..] if host.len() - end == 3 && is_short(*name, *end) => dots.get(2),
-        _ => dots.get(1),
-    };
-    last.and_then(|at| host.get(at + 1..)).unwrap_or(host)
-}
-
 /// Keeps the requests to the service that received the most. Its nodes share an uncommon port, have
 /// similar names, or receive requests for paths in the same directories.
-pub(super) fn keep_main_service_requests(
+pub(crate) fn keep_main_service_requests(
     requests: Vec<ImportedRequest>,
     notes: &mut Notes,
 ) -> Vec<ImportedRequest> {
@@ -157,7 +148,7 @@ fn unify_origin_aliases(requests: &mut [ImportedRequest]) {
 fn count_by_origin(requests: &[ImportedRequest]) -> Vec<OriginCounts> {
     let mut all: Vec<OriginCounts> = Vec::new();
     for raw in requests.iter().filter(|raw| !raw.origin.is_empty()) {
-        let last = super::last_path_segment(&raw.path);
+        let last = last_path_segment(&raw.path);
         let is_download = DOWNLOAD_EXTENSIONS.iter().any(|end| last.ends_with(end));
         let relevant = usize::from(!LOGIN_ENDPOINTS.contains(&last) && !is_download);
         match all.iter_mut().find(|counts| counts.origin == raw.origin) {
@@ -169,78 +160,4 @@ fn count_by_origin(requests: &[ImportedRequest]) -> Vec<OriginCounts> {
         }
     }
     all
-}
-
-/// Whether an address is of this machine or of a private network.
-fn is_local_or_private_origin(origin: &str) -> bool {
-    let host = origin_host(origin);
-    match host.parse::<std::net::Ipv4Addr>() {
-        Ok(address) => address.is_loopback() || address.is_private(),
-        Err(_) => !host.contains('.'),
-    }
-}
-
-/// Whether two origins look like nodes of a cluster: they have the same port. If many services have
-/// that port, their names may differ in numbers and single letters only.
-fn looks_like_same_cluster(a: &str, b: &str) -> bool {
-    let port_a = scheme_and_port(a);
-    let port_b = scheme_and_port(b);
-    port_a == port_b
-        && (!COMMON_WEB_PORTS.contains(&port_a.1)
-            || host_name_pattern(origin_host(a)) == host_name_pattern(origin_host(b)))
-}
-
-/// Nodes on one machine usually count their ports up.
-fn have_adjacent_ports(a: &str, b: &str) -> bool {
-    const MAX_DISTANCE: u16 = 9;
-    let port = |origin| scheme_and_port(origin).1.parse::<u16>().ok();
-    origin_host(a) == origin_host(b)
-        && port(a).zip(port(b)).is_some_and(|(a, b)| a.abs_diff(b) <= MAX_DISTANCE)
-}
-
-/// A host's name without numbers and single letters: `node-.test` for `node-a.test`.
-fn host_name_pattern(host: &str) -> String {
-    let mut name = String::new();
-    for part in host.split_inclusive(['-', '.', '_']) {
-        let word = part.trim_end_matches(['-', '.', '_']);
-        let word = word.trim_matches(|c: char| c.is_ascii_digit());
-        name += if word.len() == 1 { "" } else { word };
-        name += part.get(part.trim_end_matches(['-', '.', '_']).len()..).unwrap_or_default();
-    }
-    name
-}
-
-/// Whether two paths are the same, or in the same folder. Many services have folders such as
-/// `/api/v1`, so these are compared on the same host only.
-fn are_paths_in_same_folder(a: &str, b: &str, same_host: bool) -> bool {
-    let a = strip_query(a);
-    let b = strip_query(b);
-    let [folder_a, folder_b] =
-        [a, b].map(|path| path.rsplit_once('/').map_or("", |(folder, _)| folder));
-    let is_version =
-        |part: &str| part.strip_prefix('v').is_some_and(|n| n.bytes().all(|b| b.is_ascii_digit()));
-    let is_common = |part: &str| part.is_empty() || part == "api" || is_version(part);
-    let is_distinctive = folder_a.matches('/').count() > 1 && !folder_a.split('/').all(is_common);
-    a == b && a != "/"
-        || folder_a == folder_b && !folder_a.is_empty() && (same_host || is_distinctive)
-}
-
-fn strip_query(text: &str) -> &str {
-    text.split('?').next().unwrap_or_default()
-}
-
-fn origin_host(origin: &str) -> &str {
-    let rest = origin.split_once("://").map_or(origin, |(_, rest)| rest);
-    match rest.rsplit_once(':') {
-        Some((host, port)) if !port.ends_with(']') => host,
-        _ => rest,
-    }
-}
-
-/// Scheme and port: `http` and 8080 for `http://a:8080`. The scheme's default port is empty.
-fn scheme_and_port(origin: &str) -> (&str, &str) {
-    let (scheme, host) = origin.split_once("://").unwrap_or(("", origin));
-    let port = host.rsplit_once(':').map(|(_, port)| port).filter(|port| !port.ends_with(']'));
-    let default_port = if scheme == "https" { "443" } else { "80" };
-    (scheme, port.filter(|port| *port != default_port).unwrap_or_default())
 }

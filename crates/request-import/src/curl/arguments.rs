@@ -1,12 +1,14 @@
 //! Parses the values of curl's options for data and forms.
 
-use fwit_plan::protocol::{encode_query_value, is_request_placeholder};
+use fwit_plan::protocol::encode_query_value;
 
-use super::variables::restore_variable_syntax;
+use crate::escaping::is_known_placeholder;
 use crate::multipart::MultipartField;
 use crate::notes::Notes;
-use crate::response_variables::RESPONSE_VARIABLE_PREFIX;
-use crate::{VALUE_MARKER, VALUE_PLACEHOLDER, VARIABLE_END, VARIABLE_START};
+use crate::placeholders::VALUE_PLACEHOLDER;
+use crate::variable_markers::{
+    VALUE_MARKER, VARIABLE_END, VARIABLE_START, restore_variable_syntax,
+};
 
 fn unreadable_file_note(file: &str) -> String {
     if file == "-" {
@@ -54,9 +56,7 @@ fn encode_except_placeholders(mut text: &str) -> String {
     let mut out = String::new();
     while let Some(c) = text.chars().next() {
         let placeholder = text.strip_prefix("${").and_then(|rest| Some(rest.split_once('}')?.0));
-        let placeholder = placeholder.filter(|name| {
-            name.starts_with(RESPONSE_VARIABLE_PREFIX) || is_request_placeholder(name)
-        });
+        let placeholder = placeholder.filter(|name| is_known_placeholder(name));
         let variable = text.strip_prefix(VARIABLE_START).and_then(|_| text.find(VARIABLE_END));
         let kept = placeholder.map(|name| name.len() + "${}".len());
         let kept = kept.or(variable.map(|end| end + VARIABLE_END.len_utf8()));

@@ -6,9 +6,10 @@ use fwit_plan::protocol::file::RequestSpec;
 use fwit_plan::protocol::{HttpMethod, is_forbidden_header, percent_decode};
 use serde_json::Value;
 
-use crate::ImportedRequest;
 use crate::auth::auth_spec_from_header;
+use crate::imported_request::ImportedRequest;
 use crate::lenient_json::parse_lenient_json;
+use crate::placeholders::Placeholders;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FieldPlace {
@@ -29,7 +30,7 @@ pub(super) type Replace<'a> = &'a mut dyn FnMut(&Field<'_>) -> Option<String>;
 
 pub(super) fn replace_fields(request: &mut ImportedRequest, replace: Replace<'_>) {
     let mut replace_literal =
-        |field: &Field<'_>| if field.value.contains("${") { None } else { replace(field) };
+        |field: &Field<'_>| if field.value.has_placeholder() { None } else { replace(field) };
     replace_in_query(&mut request.path, &mut replace_literal);
     for (name, value) in &mut request.headers {
         replace_in_header(name, value, &mut replace_literal);

@@ -6,20 +6,21 @@ use fwit_plan::protocol::edit::strip_query;
 use fwit_plan::secret::{is_csrf_name, is_literal_secret, is_secret_name};
 
 use super::fields::{FieldPlace, list_fields, replace_fields};
-use crate::ImportedRequest;
-use crate::auth::auth_spec_from_header;
-use crate::existing_records::LOGIN_WORDS;
-use crate::urls::letters_in_lower_case;
+use crate::auth::{api_key_template, auth_spec_from_header};
+use crate::id_names::letters_in_lower_case;
+use crate::imported_protocol::USERS_FILE;
+use crate::imported_request::ImportedRequest;
+use crate::placeholders::{KEY_PLACEHOLDER, Placeholders, VALUE_PLACEHOLDER};
+use crate::risks::LOGIN_WORDS;
 
-/// The data file with a name and a password for each client.
-pub const USERS_FILE: &str = "users";
 /// Endings of the fields that name the user, the most specific first.
 const USER_FIELD_ENDINGS: [&str; 6] = ["username", "email", "login", "user", "userid", "name"];
 
 pub(super) struct Login {
     index: usize,
     label: String,
-    yields_token: bool,
+    /// Whether later requests send a value of its response as their secret.
+    pub yields_token: bool,
     has_user: bool,
     has_api_key: bool,
 }
@@ -81,7 +82,7 @@ pub(super) fn prepare_login(requests: &mut [ImportedRequest]) -> Option<Login> {
         request.body = request
             .body
             .take()
-            .map(|body| body.replace(crate::VALUE_PLACEHOLDER, "-").replace("${key}", "-"));
+            .map(|body| body.replace(VALUE_PLACEHOLDER, "-").replace(KEY_PLACEHOLDER, "-"));
         replace_fields(request, &mut |field| match field.name {
             name if name == user => Some(format!("${{{USERS_FILE}.name")),
             name if name == password => Some(format!("${{{USERS_FILE}.password")),
@@ -107,13 +108,12 @@ fn replace_first_secret(request: &mut ImportedRequest) -> bool {
             && !is_csrf_name(field.name);
         (is_secret && !std::mem::replace(&mut is_found, true)).then(|| "${api_key".into())
     });
-    let header = request
-        .headers
-        .iter_mut()
-        .find(|(name, value)| name.eq_ignore_ascii_case("authorization") && !value.contains("${"));
+    let header = request.headers.iter_mut().find(|(name, value)| {
+        name.eq_ignore_ascii_case("authorization") && !value.has_placeholder()
+    });
     let Some((name, value)) = header.filter(|_| !is_found) else { return is_found };
     let auth = auth_spec_from_header(name, value);
-    *value = if auth.basic { "Basic ${api_key|base64}".into() } else { auth.prefix + "${api_key}" };
+    *value = api_key_template(&auth);
     true
 }
 
@@ -150,24 +150,4 @@ impl Login {
         }
         text
     }
-}
-
-/// Whether the steps need cookies, and get them from their own responses.
-pub(super) fn needs_cookie_jar(requests: &[ImportedRequest], login: Option<&Login>) -> bool {
-    // Browsers may leave the cookies out of a recording.
-    if login.is_some_and(|login| !login.yields_token)
-        || requests.iter().any(|request| request.uses_cookie_jar)
-    {
-        return true;
-    }
-    let responses = requests.iter().filter_map(|request| request.response.as_deref());
-    let received = BTreeSet::from_iter(
-        responses.flat_map(|response| response.cookies()).map(|cookie| cookie.0),
-    );
-    let pairs = requests
-        .iter()
-        .filter_map(|request| request.header("cookie"))
-        .flat_map(|header| header.split(';'));
-    let sent = BTreeSet::from_iter(pairs.filter_map(|pair| Some(pair.split_once('=')?.0.trim())));
-    !sent.is_disjoint(&received) && (login.is_some() || sent.is_subset(&received))
 }

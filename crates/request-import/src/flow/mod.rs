@@ -2,32 +2,44 @@
 //!
 //! Until the protocol is written, each value of a pass is a marker that no other value shares.
 
+mod common_headers;
+mod cookie_jar;
+mod draft;
 mod fields;
-mod json_values;
 mod links;
 mod login;
+mod names;
+mod operation;
 mod places;
 mod protocol;
-pub(crate) mod recording;
 #[cfg(test)]
 mod tests;
 mod unique_values;
+mod unsafe_steps;
+mod variable_places;
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::file::{KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile};
-use fwit_plan::protocol::{MAX_FLOW_STEPS, OperationKind};
+use fwit_plan::protocol::MAX_FLOW_STEPS;
 
-pub use self::login::USERS_FILE;
-use self::protocol::{FlowDraft, Step};
-use crate::auth::{AuthHeaderCounts, ImportedCredentials, remove_header_secrets_elsewhere};
-use crate::notes::Notes;
-use crate::response_variables::{FixedValue, reference_marker};
-use crate::source_comparison::note_different_credentials;
-use crate::{
-    ImportedProtocol, ImportedRequest, PastedCookies, RequestsAndNotes, VALUE_PLACEHOLDER, cookies,
-    graphql, is_read, request, urls,
-};
+use self::common_headers::share_common_headers;
+use self::cookie_jar::needs_cookie_jar;
+use self::draft::{FlowDraft, Step};
+use self::operation::to_operation;
+use crate::auth::AuthHeaderCounts;
+use crate::cookies::{self, PastedCookies};
+use crate::credentials::ImportedCredentials;
+use crate::failed_requests::leave_out_failed_requests;
+use crate::header_secrets::remove_header_secrets_elsewhere;
+use crate::imported_protocol::{ImportedProtocol, no_request_error};
+use crate::imported_request::{ImportedRequest, RequestsAndNotes, distinct_origins};
+use crate::login::add_login;
+use crate::login_credentials::find_credentials;
+use crate::notes::{NoteKind, Notes};
+use crate::placeholders::{KEY_PLACEHOLDER_START, VALUE_PLACEHOLDER};
+use crate::reference_markers::reference_marker;
+use crate::response_variables::FixedValue;
+use crate::source_comparison;
 
 pub(crate) fn build_flow(
     title: &str,
@@ -37,14 +49,14 @@ pub(crate) fn build_flow(
     // Only `login` can go to another service.
     let foreign_login =
         requests.iter().position(|raw| raw.token.is_some()).map(|index| requests.remove(index));
-    recording::leave_out_failed_requests(&mut requests, &mut notes);
+    leave_out_failed_requests(&mut requests, &mut notes);
     if requests.len() > MAX_FLOW_STEPS {
         requests.truncate(MAX_FLOW_STEPS);
         notes.push(format!("Only the first {MAX_FLOW_STEPS} requests were taken."));
     }
     links::link_values(&mut requests, &mut notes);
     let login = foreign_login.is_none().then(|| login::prepare_login(&mut requests)).flatten();
-    let has_jar = login::needs_cookie_jar(&requests, login.as_ref());
+    let has_jar = needs_cookie_jar(&requests, login.as_ref());
     let cookies = (has_jar || pasted_cookies == PastedCookies::Kept)
         .then(|| cookies::take_cookies(&mut requests))
         .flatten();
@@ -57,34 +69,34 @@ pub(crate) fn build_flow(
     let mut draft = build_draft(&mut requests, &setup, has_jar, &mut keys, &mut notes);
     draft.leave_out_unsafe_steps(&mut notes);
     if draft.steps.is_empty() {
-        return Err(crate::no_request_error(notes));
+        return Err(no_request_error(&notes));
     }
 
     let mut file = draft.to_protocol(title, &mut notes);
     share_common_headers(&mut file);
     file.auth = keys.into_most_common(&mut notes);
     file.cookies = has_jar;
-    let nodes = crate::distinct_origins(&requests);
+    let nodes = distinct_origins(&requests);
     let credentials = match &foreign_login {
         Some(raw @ ImportedRequest { token: Some(token), .. }) => {
-            crate::login::add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
-            crate::login::find_credentials(&file, raw)
+            add_login(&mut file, raw, token.clone(), &nodes, &mut notes);
+            find_credentials(&file, raw)
         }
         _ if file.auth == Some(cookies::cookie_auth()) => cookies,
         _ => file.auth.as_ref().and_then(|auth| {
             requests.iter().find_map(|raw| ImportedCredentials::from_headers(&raw.headers, auth))
         }),
     };
-    note_different_credentials(&requests, &file, &mut notes);
+    source_comparison::note_different_credentials(&requests, &file, &mut notes);
     if has_jar {
         notes.push("Each client keeps its own cookies, which needs the native engine.".into());
     }
     if let Some(login) = login {
         // Its variables have become credentials instead.
         if requests.iter().all(|raw| !raw.contains(VALUE_PLACEHOLDER)) {
-            notes.remove_about_placeholder(VALUE_PLACEHOLDER);
+            notes.withdraw(NoteKind::NewPlaceholder(VALUE_PLACEHOLDER));
         }
-        notes.push_front(login.describe());
+        notes.push_front(NoteKind::Other, login.describe());
     }
     Ok(ImportedProtocol::new(file, nodes, notes, credentials))
 }
@@ -116,44 +128,11 @@ fn build_draft(
     draft
 }
 
-/// The operation has no name yet.
-fn to_operation(
-    raw: &ImportedRequest,
-    keys: &mut AuthHeaderCounts,
-    notes: &mut Notes,
-) -> OperationSpec {
-    let method = crate::method_to_send(raw, notes);
-    let path = urls::encode_and_redact_path(&raw.path, notes);
-    let step = ImportedRequest { path, is_step: true, ..raw.clone() };
-    let request = request::to_redacted_request_spec(method, &step, keys, notes);
-    let kind = if is_read(method, &raw.path) { OperationKind::Read } else { OperationKind::Write };
-    let mut operation =
-        OperationSpec::new(String::new(), kind, KeySelectionSpec::Any, NO_POOL, request);
-    graphql::adapt_operation(&mut operation, notes);
-    operation
-}
-
-/// Writes the literal headers that all requests have only once.
-fn share_common_headers(file: &mut ProtocolFile) {
-    let operations = file.operations.iter_mut().map(|operation| &mut operation.request.headers);
-    let setup = file.client_setup.iter_mut().map(|step| &mut step.request.headers);
-    let all = Vec::from_iter(operations.chain(setup));
-    let [first, others @ ..] = &all[..] else { return };
-    let is_common = |(name, value): &(&String, &String)| {
-        !value.contains("${") && others.iter().all(|headers| headers.get(*name) == Some(value))
-    };
-    file.headers =
-        first.iter().filter(is_common).map(|(name, value)| (name.clone(), value.clone())).collect();
-    for headers in all {
-        headers.retain(|name, _| !file.headers.contains_key(name));
-    }
-}
-
 /// Each step would choose its own `${key}`, but commands in order mean the same record.
 fn share_one_key(requests: &mut [ImportedRequest]) {
     let marker = reference_marker("key");
     for text in requests.iter_mut().flat_map(ImportedRequest::texts_mut) {
-        *text = text.replace("${key", &marker);
+        *text = text.replace(KEY_PLACEHOLDER_START, &marker);
     }
     let value = FixedValue { name: "id".into(), marker, template: "fwit-${uuid}".into() };
     if let Some(first) = requests.first_mut() {

@@ -3,7 +3,7 @@
 use fwit_plan::protocol::file::{CapturePattern, CaptureSpec};
 use fwit_plan::protocol::percent_decode;
 
-use super::recording::RecordedResponse;
+use crate::recorded_response::RecordedResponse;
 
 const MAX_OCCURRENCES: usize = 10;
 /// The characters before a value that its pattern repeats. With fewer, a page that lacks the value

@@ -3,14 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use fwit_plan::protocol::HttpMethod;
 use fwit_plan::protocol::edit::{is_literal_id, strip_query};
-use fwit_plan::protocol::percent_decode;
+use fwit_plan::protocol::{HttpMethod, percent_decode};
 
 use super::fields::{FieldPlace, list_fields, replace_fields};
-use crate::existing_records::IDENTIFYING_FIELDS;
-use crate::response_variables::{FixedValue, reference_marker};
-use crate::{ImportedRequest, is_read};
+use crate::body_records::IDENTIFYING_FIELDS;
+use crate::imported_request::ImportedRequest;
+use crate::placeholders::{Placeholders, UUID_PLACEHOLDER};
+use crate::reference_markers::reference_marker;
+use crate::response_variables::FixedValue;
+use crate::search_endpoints::is_read;
 
 /// Other identifying fields, such as `sku`, more often refer to an existing record.
 const NAME_FIELDS: [&str; 5] = ["email", "name", "slug", "title", "username"];
@@ -42,7 +44,7 @@ pub(super) fn make_names_unique(requests: &mut [ImportedRequest], setup: &BTreeS
             }
             let create = &mut later[0];
             // Only literal fields are replaced above.
-            if value.contains("${")
+            if value.has_placeholder()
                 && let Some(body) = &mut create.body
             {
                 *body = body.replacen(&value, &format!("{marker}}}"), 1);
@@ -94,7 +96,7 @@ fn names_new_record(name: &str, value: &str, requests: &[ImportedRequest]) -> bo
 
 fn unique_template(value: &str) -> String {
     match value.split_once('@') {
-        _ if is_literal_id(value) => "${uuid}".into(),
+        _ if is_literal_id(value) => UUID_PLACEHOLDER.into(),
         Some((user, domain)) => format!("{user}-${{uuid}}@{domain}"),
         None => format!("{value}-${{uuid}}"),
     }

@@ -3,13 +3,15 @@
 use fwit_plan::protocol::encode_form_value;
 use serde_json::{Map, Value};
 
-use super::super::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
-use super::super::{VALUE_MARKER, VARIABLE_START};
-use super::collections::properties;
-use super::parameter::{has_location, is_required, json_to_text, parameter_name};
+use super::parameter::{has_location, is_required, parameter_name};
+use super::parameter_example::json_to_text;
 use super::refs::resolve_ref;
+use super::sample::generate_sample;
 use super::schema::{self, is_file_schema};
+use crate::json_values::escape_json_pointer_segment;
+use crate::multipart::{self, MULTIPART_BOUNDARY, MultipartField};
 use crate::notes::Notes;
+use crate::variable_markers::{VALUE_MARKER, VARIABLE_START};
 
 const JSON_TYPE: &str = "application/json";
 const FORM_TYPE: &str = "application/x-www-form-urlencoded";
@@ -52,24 +54,6 @@ pub(super) fn body_and_content_type(
     Some(render_body(document, kind, schema, None, notes))
 }
 
-/// The names of an operation's parameters and of its body's top-level fields, also optional ones.
-pub(super) fn field_names(
-    document: &Value,
-    operation: &Value,
-    parameters: &[&Value],
-) -> Vec<String> {
-    let content = operation
-        .get("requestBody")
-        .and_then(|body| resolve_ref(document, body).get("content")?.as_object());
-    let in_body = parameters.iter().copied().filter(|p| has_location(p, "body"));
-    let bodies = content.into_iter().flat_map(Map::values).chain(in_body);
-    let fields = bodies
-        .filter_map(|body| body.get("schema"))
-        .flat_map(|schema| properties(document, schema));
-    let named = parameters.iter().filter_map(|p| parameter_name(p));
-    fields.map(|(name, _)| name.as_str()).chain(named).map(Into::into).collect()
-}
-
 /// In the order of preference: JSON first, then forms, then types whose body the user has to write.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum BodyFormat {
@@ -108,7 +92,7 @@ fn render_body(
     notes: &mut Notes,
 ) -> (String, String) {
     let has_example = example.is_some();
-    let value = example.unwrap_or_else(|| schema::generate_sample(document, schema));
+    let value = example.unwrap_or_else(|| generate_sample(document, schema));
     let whole = resolve_ref(document, schema);
     match body_format(content_type) {
         BodyFormat::Json | BodyFormat::OtherJson => {
@@ -168,10 +152,6 @@ fn multipart_fields(document: &Value, schema: &Value, body: &Value) -> Vec<Multi
         }));
     }
     parts
-}
-
-fn escape_json_pointer_segment(name: &str) -> String {
-    name.replace('~', "~0").replace('/', "~1")
 }
 
 /// The items of an array, each of which becomes its own field; otherwise the value itself.

@@ -3,17 +3,12 @@
 use fwit_plan::protocol::HttpMethod;
 use serde_json::Value;
 
-use super::refs::resolve_ref;
-use super::selection::DocumentedOperation;
-use crate::urls::{is_id_or_key_name, is_path_of, letters_in_lower_case, referenced_noun};
+use super::operations::DocumentedOperation;
+use super::response_fields::{last_name_in_lower_case, response_pointers};
+use crate::id_names::{is_id_or_key_name, is_path_of, referenced_noun};
 
 /// Members in which a response may wrap its item.
 const WRAPPERS: [&str; 3] = ["data", "result", "item"];
-
-/// Maximum depth of the ID in a response.
-const MAX_FIELD_DEPTH: usize = 3;
-/// Bounds the time for a response with many nested objects.
-const MAX_FIELDS: usize = 2_000;
 
 /// A path with a POST that returns the ID of a new record.
 pub(super) struct Collection<'a> {
@@ -29,8 +24,9 @@ pub(super) struct Collection<'a> {
 impl Collection<'_> {
     /// Whether a field with this name, such as `shelf_id`, has the ID of one of its items.
     pub fn is_referenced_by(&self, field: &str) -> bool {
-        self.parameter.is_some_and(|parameter| normalize(parameter) == normalize(field))
-            || referenced_noun(field).is_some_and(|noun| is_path_of(&noun, self.path))
+        self.parameter.is_some_and(|parameter| {
+            last_name_in_lower_case(parameter) == last_name_in_lower_case(field)
+        }) || referenced_noun(field).is_some_and(|noun| is_path_of(&noun, self.path))
     }
 }
 
@@ -51,7 +47,7 @@ pub(super) fn find_collections<'a>(
     let mut collections: Vec<Collection> = Vec::new();
     for create in creates {
         let parameter = operations.iter().find_map(|other| item_parameter(create.path, other.path));
-        let fields = response_fields(document, create.operation);
+        let fields = response_pointers(document, create.operation);
         // Without paths for its items, only a documented ID shows that it creates one.
         if parameter.is_none() && (fields.is_empty() || create.path.contains('{')) {
             continue;
@@ -60,7 +56,7 @@ pub(super) fn find_collections<'a>(
         else {
             continue;
         };
-        let mut noun = normalize(create.path.trim_end_matches('/'));
+        let mut noun = last_name_in_lower_case(create.path.trim_end_matches('/'));
         noun.retain(|c| c.is_ascii_lowercase());
         noun.truncate(30);
         let is_taken = noun.is_empty()
@@ -74,46 +70,12 @@ pub(super) fn find_collections<'a>(
     collections
 }
 
-/// The pointers of the fields in an operation's successful response, the outer ones first.
-fn response_fields(document: &Value, create: &Value) -> Vec<String> {
-    let responses = ["201", "200", "202", "2XX"]
-        .iter()
-        .filter_map(|status| create.get("responses")?.get(status));
-    let schema = responses.map(|response| resolve_ref(document, response)).find_map(|response| {
-        response.get("schema").or_else(|| {
-            response.get("content")?.as_object()?.values().find_map(|media| media.get("schema"))
-        })
-    });
-    let mut pointers = Vec::new();
-    let mut level = Vec::from_iter(schema.map(|schema| (String::new(), schema)));
-    for _ in 0..MAX_FIELD_DEPTH {
-        let children = level.iter().flat_map(|(parent, schema)| {
-            let items = resolve_ref(document, schema).get("items");
-            let parent = if items.is_some() { format!("{parent}/0") } else { parent.clone() };
-            properties(document, items.unwrap_or(schema))
-                .map(move |(name, field)| (format!("{parent}/{name}"), field))
-        });
-        level = children.take(MAX_FIELDS).collect();
-        pointers.extend(level.iter().map(|(pointer, _)| pointer.clone()));
-    }
-    pointers
-}
-
 /// Whether a field belongs to the response's own item, and not to one that the item contains.
 fn is_of_own_item(pointer: &str, path: &str) -> bool {
     let parents = pointer.rsplit('/').skip(1).filter(|name| !["", "0"].contains(name));
-    parents.into_iter().all(|name| WRAPPERS.contains(&name) || is_path_of(&normalize(name), path))
-}
-
-fn normalize(pointer: &str) -> String {
-    letters_in_lower_case(pointer.rsplit('/').next().unwrap_or_default())
-}
-
-pub(super) fn find_token_pointer(document: &Value, login: &Value) -> Option<String> {
-    let pointers = response_fields(document, login);
-    ["accesstoken", "token", "jwt", "authtoken", "idtoken"]
-        .iter()
-        .find_map(|name| pointers.iter().find(|pointer| normalize(pointer) == *name).cloned())
+    parents
+        .into_iter()
+        .all(|name| WRAPPERS.contains(&name) || is_path_of(&last_name_in_lower_case(name), path))
 }
 
 /// The field that fits the name of the items' parameter. `id` is not assumed for a parameter such
@@ -122,9 +84,9 @@ fn find_id_pointer(fields: &[String], path: &str, parameter: &str) -> Option<Str
     if fields.is_empty() {
         return (is_id_or_key_name(parameter) || parameter.ends_with("ID")).then(|| "/id".into());
     }
-    let wanted = normalize(parameter);
+    let wanted = last_name_in_lower_case(parameter);
     let fits = |pointer: &&String| {
-        let field = normalize(pointer);
+        let field = last_name_in_lower_case(pointer);
         if !is_of_own_item(pointer, path) {
             return field == wanted && referenced_noun(parameter).is_some();
         }
@@ -133,17 +95,8 @@ fn find_id_pointer(fields: &[String], path: &str, parameter: &str) -> Option<Str
             || wanted == "id" && field.strip_suffix("id").is_some_and(|noun| is_path_of(noun, path))
     };
     let rank = |pointer: &&String| {
-        let field = normalize(pointer);
+        let field = last_name_in_lower_case(pointer);
         (!is_of_own_item(pointer, path), field != wanted, std::cmp::Reverse(field.len()))
     };
     fields.iter().filter(fits).min_by_key(rank).cloned()
-}
-
-pub(super) fn properties<'a>(
-    document: &'a Value,
-    schema: &'a Value,
-) -> impl Iterator<Item = (&'a String, &'a Value)> {
-    let schema = resolve_ref(document, schema);
-    let parts = schema.get("allOf").and_then(Value::as_array).into_iter().flatten().chain([schema]);
-    parts.filter_map(|part| resolve_ref(document, part).get("properties")?.as_object()).flatten()
 }

@@ -2,18 +2,27 @@
 
 use serde_json::Value;
 
-use super::super::urls::split_origin_and_path;
 use crate::notes::Notes;
+use crate::urls::split_origin_and_path;
 
+/// A note names this many of the servers that are not used.
+const MAX_OTHER_SERVERS: usize = 5;
 const NO_SERVER_NOTE: &str = "The description does not name the cluster's address: type it.";
 
-/// Origin and base path of the first server. `servers`: those of the operation, of its path and of
-/// the document.
-pub(super) fn origin_and_base_path(
+#[derive(Default)]
+pub(super) struct Server {
+    /// Empty if the user has to type it.
+    pub origin: String,
+    /// Begins with `/` and ends without one, unless it is empty.
+    pub base_path: String,
+}
+
+/// `servers`: those of the operation, of its path and of the document.
+pub(super) fn first_server(
     document: &Value,
     servers: [Option<&Value>; 3],
     notes: &mut Notes,
-) -> (String, String) {
+) -> Server {
     let list = servers.into_iter().flatten().find_map(Value::as_array);
     let server = list.and_then(|list| list.first());
     let get_str = |at: &str| document.pointer(at).and_then(Value::as_str);
@@ -23,7 +32,10 @@ pub(super) fn origin_and_base_path(
         if origin.is_empty() {
             notes.push(NO_SERVER_NOTE.into());
         }
-        return (origin, normalize_base_path(get_str("/basePath").unwrap_or_default()));
+        return Server {
+            origin,
+            base_path: normalize_base_path(get_str("/basePath").unwrap_or_default()),
+        };
     };
     let variables = server.and_then(|server| server.get("variables")).and_then(Value::as_object);
     let mut url = url.trim().to_string();
@@ -45,11 +57,14 @@ pub(super) fn origin_and_base_path(
     }
     if !url.contains("://") {
         notes.push(NO_SERVER_NOTE.into());
-        return (String::new(), normalize_base_path(url.trim_start_matches('.')));
+        return Server {
+            origin: String::new(),
+            base_path: normalize_base_path(url.trim_start_matches('.')),
+        };
     }
     let others = list.into_iter().flatten().skip(1);
     let others: Vec<&str> =
-        others.filter_map(|server| server.get("url")?.as_str()).take(5).collect();
+        others.filter_map(|server| server.get("url")?.as_str()).take(MAX_OTHER_SERVERS).collect();
     if !others.is_empty() {
         notes.push(format!(
             "The description has several servers. {url} is used, and not {}.",
@@ -59,10 +74,10 @@ pub(super) fn origin_and_base_path(
     match split_origin_and_path(&url) {
         Some((origin, path)) if origin.contains(['{', '}']) => {
             notes.push(format!("{origin} has a part to fill in: type the cluster's address."));
-            (String::new(), normalize_base_path(&path))
+            Server { origin: String::new(), base_path: normalize_base_path(&path) }
         }
-        Some((origin, path)) => (origin, normalize_base_path(&path)),
-        None => Default::default(),
+        Some((origin, path)) => Server { origin, base_path: normalize_base_path(&path) },
+        None => Server::default(),
     }
 }
 

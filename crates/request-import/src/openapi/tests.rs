@@ -3,7 +3,8 @@
 use fwit_plan::protocol::{OperationArgs, compile_protocol};
 use serde_json::{Map, Value, json};
 
-use super::super::{VALUE_PLACEHOLDER, import_protocol};
+use crate::import_protocol;
+use crate::placeholders::VALUE_PLACEHOLDER;
 
 #[test]
 fn operations_of_a_document_become_requests() {

@@ -2,115 +2,88 @@
 
 use fwit_plan::protocol::file::CaptureSpec;
 
-use super::{OutputAssignment, ShellCommand, is_curl_program};
-use crate::{VARIABLE_END, VARIABLE_START};
+use super::ShellCommand;
+use super::curl_program::is_curl_program;
+use super::jq::{find_jq, jq_filter, jq_filter_to_pointer};
+use super::text_filters::{
+    find_cookie_in_jar, find_filtered_cookie, find_filtered_header, find_grep_pattern,
+};
+use crate::variable_markers::{VARIABLE_END, VARIABLE_START};
 
-/// Marks the first command of a substitution that follows `NAME=`, if it has a response.
+/// `TOKEN=$(curl … | jq -r .token)`, or `TOKEN=$(echo "$RESPONSE" | jq -r .token)`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct OutputAssignment {
+    pub variable: String,
+    /// The variable that has the response, if the command is not curl.
+    pub source: Option<String>,
+    /// Where the response has the value. `None` if the filter is not understood.
+    pub place: Option<CaptureSpec>,
+    /// Whether the filter reads the header `Location`.
+    pub is_from_location: bool,
+    /// A place that only a flow can use: a pattern, or a cookie in curl's file of cookies.
+    pub flow_place: Option<CaptureSpec>,
+}
+
+/// Marks the command that has the response, in a substitution that follows `NAME=`. Each command
+/// of the pipeline has at least one word.
 pub(super) fn mark_assignment(word_before: Option<&str>, pipeline: &mut [ShellCommand]) {
     let Some(variable) = word_before.and_then(|word| word.strip_suffix('=')) else { return };
-    let is_jq =
-        |command: &&ShellCommand| command.args.first().is_some_and(|program| program == "jq");
-    let jq = pipeline.iter().find(is_jq);
-    let filter = jq.and_then(|jq| jq.args.iter().find(|arg| arg.starts_with('.')));
     let curl =
         pipeline.iter().position(|command| command.args.iter().any(|word| is_curl_program(word)));
-    let pointer = match filter {
-        Some(filter) => jq_filter_to_pointer(filter),
-        None => (curl == Some(pipeline.len().saturating_sub(1))).then(String::new),
-    };
-    let header =
-        curl.filter(|_| jq.is_none()).and_then(|curl| find_filtered_header(&pipeline[curl..]));
-    let cookie = header.as_ref().and_then(|_| find_filtered_cookie(&pipeline[curl? + 1..]));
-    let source = pipeline.first().filter(|_| curl.is_none() && jq.is_some()).and_then(|first| {
-        let input = first.stdin.as_ref().or(first.args.last())?.trim();
-        Some(input.strip_prefix(VARIABLE_START)?.strip_suffix(VARIABLE_END)?.to_string())
-    });
-    let for_flow = match curl {
-        Some(curl) => find_grep_pattern(&pipeline[curl + 1..]),
-        None => find_cookie_in_jar(pipeline),
-    };
-    let has_response = curl.is_some() || source.is_some() || for_flow.is_some();
-    if let Some(command) = pipeline.get_mut(curl.unwrap_or(0)).filter(|_| has_response) {
-        let variable = variable.into();
-        command.assignment =
-            Some(OutputAssignment { variable, pointer, header, cookie, source, for_flow });
+    if let Some(curl) = curl {
+        pipeline[curl].assignment = Some(from_curl(variable, pipeline, curl));
+    } else if let Some(assignment) = from_earlier_response(variable, pipeline)
+        && let Some(first) = pipeline.first_mut()
+    {
+        first.assignment = Some(assignment);
     }
 }
 
-/// `id=([0-9]+)` for `grep -oP 'id=\K[0-9]+'`, or for the same with a look-behind.
-fn find_grep_pattern(filters: &[ShellCommand]) -> Option<CaptureSpec> {
-    let grep = filters.first().filter(|filter| filter.args[0] == "grep")?;
-    let (before, value) = grep.args.iter().find_map(|arg| {
-        arg.split_once(r"\K").or_else(|| arg.strip_prefix("(?<=")?.split_once(')'))
-    })?;
-    let has_other_group = before.contains('(') || value.contains("(?");
-    (!has_other_group).then(|| CaptureSpec::Regex(format!("{before}({value})").into()))
-}
-
-/// `csrftoken` for `awk '/csrftoken/ {print $7}' jar`. In curl's file, the value is the last of
-/// seven columns.
-fn find_cookie_in_jar(pipeline: &[ShellCommand]) -> Option<CaptureSpec> {
-    let args = || pipeline.iter().flat_map(|command| &command.args);
-    let prints_value = args()
-        .any(|arg| ["$7", "$NF", "-f7"].iter().any(|column| arg.contains(column)) || arg == "7");
-    let filter =
-        pipeline.iter().find(|command| ["awk", "grep"].contains(&command.args[0].as_str()))?;
-    let pattern = filter.args.iter().skip(1).find(|arg| !arg.starts_with('-'))?;
-    let mut words = pattern.split(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c));
-    let name = words.find(|word| word.len() > 2 && *word != "print")?;
-    prints_value.then(|| CaptureSpec::Cookie(name.into()))
-}
-
-/// `location` for `curl -i … | grep -i '^location:'`, or for `curl -w '%header{location}'`.
-fn find_filtered_header(pipeline: &[ShellCommand]) -> Option<String> {
-    let (curl, filters) = pipeline.split_first()?;
-    let written = curl.args.iter().find_map(|arg| match arg.as_str() {
-        "%{redirect_url}" => Some("location"),
-        _ => arg.strip_prefix("%header{")?.strip_suffix('}'),
-    });
-    let prints_headers = curl.args.iter().any(|arg| match arg.strip_prefix("--") {
-        Some(name) => ["include", "head", "dump-header", "show-headers"].contains(&name),
-        None => arg.starts_with('-') && arg.len() < 7 && arg.contains(['i', 'I', 'D']),
-    });
-    let searched = || {
-        let filter = filters
-            .iter()
-            .find(|filter| ["grep", "awk", "sed"].contains(&filter.args[0].as_str()))?;
-        let pattern =
-            filter.args.iter().skip(1).find(|arg| !arg.starts_with('-') && arg.len() > 3)?;
-        let mut words = pattern.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
-        let name = words.find(|word| word.len() > 3 && *word != "tolower")?;
-        // `[Ll]ocation`
-        Some(if name == "ocation" { "location" } else { name })
+/// `curl` is the index of the command that sends the request.
+fn from_curl(variable: &str, pipeline: &[ShellCommand], curl: usize) -> OutputAssignment {
+    let filters = &pipeline[curl + 1..];
+    let jq = find_jq(pipeline);
+    let pointer = match jq.and_then(jq_filter) {
+        Some(filter) => jq_filter_to_pointer(filter),
+        // The empty pointer is the whole body.
+        None => filters.is_empty().then(String::new),
     };
-    written.or_else(|| searched().filter(|_| prints_headers)).map(str::to_ascii_lowercase)
+    let header = if jq.is_none() { find_filtered_header(&pipeline[curl..]) } else { None };
+    let cookie = header.as_ref().and_then(|_| find_filtered_cookie(filters));
+    let is_from_location = header.as_deref() == Some("location");
+    let place = cookie
+        .map(CaptureSpec::Cookie)
+        .or(header.map(CaptureSpec::Header))
+        .or(pointer.map(CaptureSpec::Pointer));
+    OutputAssignment {
+        variable: variable.into(),
+        source: None,
+        place,
+        is_from_location,
+        flow_place: find_grep_pattern(filters),
+    }
 }
 
-/// `jwtToken` for `grep -o 'jwtToken=[^;]*'`. Only a cookie's value ends at a semicolon.
-fn find_filtered_cookie(filters: &[ShellCommand]) -> Option<String> {
-    let words = || filters.iter().flat_map(|filter| filter.args.iter().skip(1));
-    if !words().any(|word| word.contains(';') || word.to_ascii_lowercase().contains("cookie")) {
+/// `None` unless the pipeline passes a variable to jq, or reads curl's file of cookies.
+fn from_earlier_response(variable: &str, pipeline: &[ShellCommand]) -> Option<OutputAssignment> {
+    let jq = find_jq(pipeline);
+    let source = jq.and(pipeline.first()).and_then(input_variable);
+    let flow_place = find_cookie_in_jar(pipeline);
+    if source.is_none() && flow_place.is_none() {
         return None;
     }
-    words().filter(|word| !word.starts_with('-')).find_map(|word| {
-        let before =
-            word.split('=').find(|part| !part.ends_with("(?<")).filter(|_| word.contains('='))?;
-        let name =
-            before.rsplit(|c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c)).next()?;
-        (!name.is_empty()).then(|| name.to_owned())
+    let place = jq.and_then(jq_filter).and_then(jq_filter_to_pointer).map(CaptureSpec::Pointer);
+    Some(OutputAssignment {
+        variable: variable.into(),
+        source,
+        place,
+        is_from_location: false,
+        flow_place,
     })
 }
 
-/// `/items/0/id` for `.items[0].id`. `None` for a filter that computes something.
-fn jq_filter_to_pointer(filter: &str) -> Option<String> {
-    let path = filter.split("//").next()?.trim().replace("[]", ".*").replace(['[', ']'], ".");
-    let steps = path
-        .split(['.', '|'])
-        .map(|step| step.trim().trim_matches(['"', '?']))
-        .filter(|step| !step.is_empty());
-    // A pointer can't count from the end, as `.[-1]` does.
-    let is_name = |step: &str| {
-        !step.starts_with('-') && step.chars().all(|c| c.is_alphanumeric() || "_-*@".contains(c))
-    };
-    steps.map(|step| is_name(step).then(|| format!("/{step}"))).collect()
+/// `RESPONSE` for `echo "$RESPONSE"`, or for `jq .id <<< "$RESPONSE"`.
+fn input_variable(command: &ShellCommand) -> Option<String> {
+    let input = command.stdin.as_ref().or(command.args.last())?.trim();
+    Some(input.strip_prefix(VARIABLE_START)?.strip_suffix(VARIABLE_END)?.to_string())
 }

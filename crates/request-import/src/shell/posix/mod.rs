@@ -1,18 +1,19 @@
 //! Commands of a POSIX shell, including bash's `$'…'`, `<<<` and `<(…)`.
 
 mod ansi_c;
+mod expansion;
 mod heredoc;
+mod output;
+mod prose;
+mod quotes;
 
 use std::iter::Peekable;
 use std::str::Chars;
 
 use self::heredoc::PendingHeredoc;
-use super::generators::{RANDOM_PLACEHOLDER, generator_for_command};
-use super::{
-    COMMAND_OUTPUT_NAME, MAX_NESTING_DEPTH, ShellCommand, is_curl_program, push_variable_marker,
-    unclosed_quote_message,
-};
-use crate::VARIABLE_START;
+use self::output::predict_command_output;
+use super::ShellCommand;
+use super::curl_program::is_curl_program;
 
 struct PosixParser<'t> {
     chars: Peekable<Chars<'t>>,
@@ -34,21 +35,6 @@ pub(super) fn parse_posix_commands(text: &str, depth: u32) -> Result<Vec<ShellCo
     let mut shell = PosixParser::new(text.chars().peekable(), depth);
     shell.read_commands(false)?;
     Ok(shell.into_commands())
-}
-
-/// A command's output, if its arguments determine it.
-fn predict_command_output(command: &ShellCommand) -> Option<String> {
-    let args: Vec<&str> = command.args.iter().map(String::as_str).collect();
-    match args.as_slice() {
-        _ if let Some(placeholder) = generator_for_command(&args) => Some(placeholder.into()),
-        ["cat"] | ["cat", "-"] => command.stdin.clone(),
-        ["echo", "-n", rest @ ..] => Some(rest.join(" ")),
-        ["echo", "-e", rest @ ..] | ["echo", rest @ ..] => Some(rest.join(" ") + "\n"),
-        ["printf", "%s", text] => Some((*text).to_string()),
-        ["printf", "%s\\n", text] => Some(format!("{text}\n")),
-        ["printf", text] if !text.contains(['%', '\\']) => Some((*text).to_string()),
-        _ => None,
-    }
 }
 
 impl<'t> PosixParser<'t> {
@@ -81,13 +67,6 @@ impl<'t> PosixParser<'t> {
 
     fn push_char(&mut self, c: char) {
         self.word.get_or_insert_default().push(c);
-    }
-
-    fn push_variable(&mut self, name: &str) {
-        match name {
-            "RANDOM" => self.word.get_or_insert_default().push_str(RANDOM_PLACEHOLDER),
-            _ => push_variable_marker(&mut self.word, name),
-        }
     }
 
     fn end_word(&mut self) {
@@ -172,19 +151,6 @@ impl<'t> PosixParser<'t> {
         Ok(())
     }
 
-    /// Reads the rest of `<(…)`.
-    fn read_process_substitution(&mut self) -> Result<(), String> {
-        // The command reads this as a file.
-        let text = self.read_command_substitution()?;
-        if let (Some(text), Some(command)) = (text, self.commands.last_mut()) {
-            command.stdin = Some(text);
-            self.push_char('-');
-        } else {
-            push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME);
-        }
-        Ok(())
-    }
-
     /// Reads the rest of `|`, `|&` or `||`.
     fn read_pipe(&mut self) {
         let piped = self.chars.next_if_eq(&'|').is_none();
@@ -193,69 +159,6 @@ impl<'t> PosixParser<'t> {
         if let Some(command) = self.commands.last_mut() {
             command.piped = piped;
         }
-    }
-
-    /// Whether the last words are a curl command, or the beginning of one.
-    fn is_in_curl_command(&self) -> bool {
-        let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
-        self.curl_index.is_some_and(|at| {
-            let next = args.get(at + 1).or(self.word.as_ref());
-            next.is_none_or(|next| {
-                next.starts_with(['-', VARIABLE_START]) || next.contains(['.', ':', '/'])
-            })
-        })
-    }
-
-    /// Whether a quote character opens a quoted string. In the prose around commands it may be an
-    /// apostrophe.
-    fn is_opening_quote(&self, quote: char) -> bool {
-        let word = self.word.as_deref().unwrap_or_default();
-        let next = self.chars.clone().next().is_some_and(char::is_alphabetic);
-        let args = self.commands.last().map(|command| command.args.as_slice()).unwrap_or_default();
-        let is_value =
-            self.curl_index.is_some() && args.last().is_some_and(|word| word.starts_with('-'));
-        let may_be_apostrophe = quote == '\''
-            && !self.word_has_quotes
-            && !is_value
-            && !word.contains('=')
-            && (word.is_empty() || !"https".starts_with(word));
-        if may_be_apostrophe && next && !word.is_empty() && word.chars().all(char::is_alphabetic) {
-            return false;
-        }
-        if self.is_in_curl_command() {
-            return true;
-        }
-        if may_be_apostrophe && word.ends_with(char::is_alphanumeric) {
-            return false;
-        }
-        let mut text = String::new();
-        let mut chars = self.chars.clone();
-        let closed = loop {
-            match chars.next() {
-                Some(c) if c == quote => break true,
-                Some(c) => text.push(c),
-                None => break false,
-            }
-        };
-        // `sh -c '…'` has commands of several lines in quotes.
-        let is_script =
-            args.last().is_some_and(|word| word.starts_with('-') && word.ends_with('c'));
-        closed && (is_script || !text.contains('\n') || !text.contains("curl"))
-    }
-
-    /// Whether a typographic quote here stands for a plain one.
-    fn accepts_typographic_quote(&self) -> bool {
-        self.word
-            .as_deref()
-            .is_none_or(|word| word.starts_with('-') && (word.len() == 2 || word.ends_with('=')))
-    }
-
-    fn read_typographic_dash(&mut self) {
-        let mut ahead = self.chars.clone();
-        let letter = ahead.next().is_some_and(char::is_alphabetic);
-        let is_short = letter && ahead.next().is_none_or(char::is_whitespace);
-        self.chars.next_if(|c| matches!(c, '-' | '–'));
-        self.word = Some(if is_short { "-" } else { "--" }.into());
     }
 
     /// Reads what follows a backslash outside of quotes.
@@ -271,14 +174,6 @@ impl<'t> PosixParser<'t> {
                 }
             }
         }
-    }
-
-    /// Whether `<` begins a placeholder such as `<id>`.
-    fn is_angle_placeholder(&self) -> bool {
-        let mut ahead = self.chars.clone();
-        let is_name = |c: &char| c.is_alphanumeric() || "-_ ".contains(*c);
-        let name: String = std::iter::from_fn(|| ahead.next_if(is_name)).collect();
-        !name.is_empty() && name.trim() == name && ahead.next() == Some('>')
     }
 
     /// Skips a redirection to or from a file, also `2>` and `>>`. It does not affect the request.
@@ -297,169 +192,5 @@ impl<'t> PosixParser<'t> {
         if let Some(quote) = quote {
             self.chars.next_if_eq(&quote);
         }
-    }
-
-    /// Whether the word has a `(` that is still open.
-    fn word_has_open_parenthesis(&self) -> bool {
-        let word = self.word.as_deref().unwrap_or_default();
-        word.rfind(['(', ')']).is_some_and(|at| word[at..].starts_with('('))
-    }
-
-    /// Whether `&` ends a command. In an unquoted URL it probably separates query parameters.
-    fn ampersand_ends_command(&mut self) -> bool {
-        self.chars.next_if_eq(&'&').is_some()
-            || self.chars.peek().is_none_or(|c| c.is_whitespace())
-            || !self.word.as_ref().is_some_and(|word| word.contains('?'))
-    }
-
-    fn read_quoted(
-        &mut self,
-        is_closing_quote: impl Fn(char) -> bool,
-        quote: &str,
-    ) -> Result<(), String> {
-        self.word.get_or_insert_default();
-        loop {
-            match self.chars.next() {
-                Some(c) if is_closing_quote(c) => return Ok(()),
-                Some(c) => self.push_char(c),
-                None => return Err(unclosed_quote_message(quote)),
-            }
-        }
-    }
-
-    /// Reads `‘…’`, in which an apostrophe may look like the closing quote.
-    fn read_typographic_quoted(&mut self) -> Result<(), String> {
-        self.word.get_or_insert_default();
-        loop {
-            match self.chars.next() {
-                Some('’' | '‘')
-                    if self.chars.peek().is_none_or(|c| c.is_whitespace() || *c == ';') =>
-                {
-                    return Ok(());
-                }
-                Some(c) => self.push_char(c),
-                None => return Err(unclosed_quote_message("’")),
-            }
-        }
-    }
-
-    fn read_double_quoted(&mut self) -> Result<(), String> {
-        self.word.get_or_insert_default();
-        loop {
-            match self.chars.next() {
-                Some('"') => return Ok(()),
-                Some('\\') => match self.chars.next() {
-                    Some('\n') | None => {}
-                    Some(c) => {
-                        if !['"', '\\', '$', '`'].contains(&c) {
-                            self.push_char('\\');
-                        }
-                        self.push_char(c);
-                    }
-                },
-                Some('$') if self.chars.peek() != Some(&'\'') => self.read_dollar_expansion()?,
-                Some('`') => self.read_backtick_substitution(),
-                Some(c) => self.push_char(c),
-                None => return Err(unclosed_quote_message("\"")),
-            }
-        }
-    }
-
-    /// Reads what follows a `$`.
-    fn read_dollar_expansion(&mut self) -> Result<(), String> {
-        match self.chars.peek().copied() {
-            Some('\'') => {
-                self.chars.next();
-                return self.read_ansi_c_quoted();
-            }
-            Some('{') => {
-                let name: String =
-                    std::iter::from_fn(|| self.chars.next_if(|c| *c != '}')).skip(1).collect();
-                self.chars.next();
-                let end = name.find(|c: char| !c.is_alphanumeric() && c != '_');
-                let (variable, rest) = name.split_at(end.unwrap_or(name.len()));
-                // `${NAME:-default}`
-                let default = rest.strip_prefix(':').unwrap_or(rest).strip_prefix(['-', '=']);
-                match default.filter(|text| !text.is_empty() && !text.contains('$')) {
-                    // No shell accepts `${int(1,9)}` or `${users.name}`, so it is one of fwit's
-                    // placeholders.
-                    None if rest.starts_with(['(', '.', '|']) => {
-                        self.word.get_or_insert_default().push_str(&format!("${{{name}}}"));
-                    }
-                    Some(text) => self.word.get_or_insert_default().push_str(text),
-                    None => self.push_variable(variable),
-                }
-            }
-            Some('(') => {
-                self.chars.next();
-                match self.read_command_substitution()? {
-                    Some(text) => {
-                        let word = self.word.get_or_insert_default();
-                        word.push_str(text.trim_end_matches('\n'));
-                    }
-                    None => push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME),
-                }
-            }
-            Some(c) if c.is_ascii_alphabetic() || c == '_' => {
-                let is_name = |c: &char| c.is_ascii_alphanumeric() || *c == '_';
-                let name: String = std::iter::from_fn(|| self.chars.next_if(is_name)).collect();
-                self.push_variable(&name);
-            }
-            Some(c) if c.is_ascii_digit() || c == '@' || c == '*' => {
-                self.chars.next();
-                push_variable_marker(&mut self.word, &c.to_string());
-            }
-            _ => self.push_char('$'),
-        }
-        Ok(())
-    }
-
-    /// Reads the commands up to `)`. Returns their output, if it is known.
-    fn read_command_substitution(&mut self) -> Result<Option<String>, String> {
-        let mut inner = PosixParser::new(self.chars.clone(), self.depth + 1);
-        if self.depth < MAX_NESTING_DEPTH {
-            inner.read_commands(true)?;
-        } else {
-            while inner.chars.next().is_some_and(|c| c != ')') {}
-        }
-        self.chars = inner.chars.clone();
-        Ok(self.record_substitution(inner.into_commands()))
-    }
-
-    /// Reads `` `…` ``.
-    fn read_backtick_substitution(&mut self) {
-        let text: String = std::iter::from_fn(|| self.chars.next_if(|c| *c != '`')).collect();
-        self.chars.next();
-        if text.trim_start().starts_with('#') {
-            return;
-        }
-        let inner = if self.depth < MAX_NESTING_DEPTH {
-            parse_posix_commands(&text, self.depth + 1)
-        } else {
-            Ok(Vec::new())
-        };
-        match self.record_substitution(inner.unwrap_or_default()) {
-            Some(text) => self.word.get_or_insert_default().push_str(text.trim_end_matches('\n')),
-            None => push_variable_marker(&mut self.word, COMMAND_OUTPUT_NAME),
-        }
-    }
-
-    /// Records the commands of a substitution. Returns their output, if it is known.
-    fn record_substitution(&mut self, mut inner: Vec<ShellCommand>) -> Option<String> {
-        inner.retain(|command| !command.args.is_empty());
-        // `uuidgen | tr A-Z a-z` only changes the case.
-        let is_simple = inner.len() == 1
-            || matches!(&inner[..], [a, b] if a.args[0] == "uuidgen" && b.args[0] == "tr");
-        let text = inner.first().and_then(predict_command_output).filter(|_| is_simple);
-        super::assignment::mark_assignment(self.word.as_deref(), &mut inner);
-        inner.retain(|command| {
-            command.assignment.is_some()
-                || !command.substitutions.is_empty()
-                || command.args.iter().any(|word| word.contains("curl"))
-        });
-        if let Some(command) = self.commands.last_mut() {
-            command.substitutions.append(&mut inner);
-        }
-        text
     }
 }

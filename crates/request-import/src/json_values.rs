@@ -3,9 +3,8 @@
 use fwit_plan::json::{parse_keeping_digits, text_of_value};
 use serde_json::Value;
 
-/// These bound the time and the memory for one response.
+/// This and the next limit bound the time and the memory for one response.
 const MAX_JSON_DEPTH: usize = 8;
-
 const MAX_JSON_VALUES: usize = 20_000;
 
 /// A string or a number in a JSON document.
@@ -16,7 +15,7 @@ pub(crate) struct JsonValue {
 }
 
 /// The outer values come first.
-pub(super) fn list_json_values(body: &str) -> Vec<JsonValue> {
+pub(crate) fn list_json_values(body: &str) -> Vec<JsonValue> {
     let json = parse_keeping_digits(body).unwrap_or_default();
     let mut values = Vec::new();
     let mut level = vec![(String::new(), &json)];
@@ -37,14 +36,17 @@ pub(super) fn list_json_values(body: &str) -> Vec<JsonValue> {
 }
 
 fn children_of(json: &Value) -> Vec<(String, &Value)> {
-    let escape = |name: &str| name.replace('~', "~0").replace('/', "~1");
     match json {
         Value::Array(items) => {
             items.iter().enumerate().map(|(i, item)| (i.to_string(), item)).collect()
         }
         Value::Object(members) => {
-            members.iter().map(|(name, value)| (escape(name), value)).collect()
+            members.iter().map(|(name, value)| (escape_json_pointer_segment(name), value)).collect()
         }
         _ => Vec::new(),
     }
+}
+
+pub(crate) fn escape_json_pointer_segment(name: &str) -> String {
+    name.replace('~', "~0").replace('/', "~1")
 }

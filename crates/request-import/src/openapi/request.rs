@@ -1,0 +1,116 @@
+//! Builds the request for one documented operation.
+
+use fwit_plan::protocol::file::CaptureSpec;
+use fwit_plan::protocol::{HttpMethod, changes_selected_records};
+use fwit_plan::secret::is_secret_name;
+use serde_json::{Map, Value};
+
+use super::collections::Collection;
+use super::operations::DocumentedOperation;
+use super::parameter::{self, has_location, is_required, parameter_name};
+use super::parameter_example::example_text;
+use super::path::fill_path_and_query;
+use super::refs::resolve_ref;
+use super::relations::{PathRelations, resolve_references};
+use super::response_fields::find_token_pointer;
+use super::schema::properties;
+use super::server::{Server, first_server};
+use super::{body, security};
+use crate::escaping::escape_unintended_placeholders;
+use crate::imported_request::ImportedRequest;
+use crate::notes::Notes;
+use crate::risks::CHANGES_SELECTED_RECORDS;
+use crate::service_filter::LOGIN_ENDPOINTS;
+use crate::urls::last_path_segment;
+
+/// Adds the example values that the request's path has to `examples`.
+pub(super) fn build_request(
+    document: &Value,
+    documented: &DocumentedOperation<'_>,
+    collections: &[Collection<'_>],
+    examples: &mut Vec<String>,
+    notes: &mut Notes,
+) -> ImportedRequest {
+    let DocumentedOperation { method, path, item, operation, .. } = *documented;
+    let PathRelations { own, keyed, key, parent_ids } = PathRelations::new(path, collections);
+    let resolve = |text: &str| resolve_references(text, path, keyed, collections);
+    let parameters =
+        parameter::merge_path_and_operation_parameters(document, item.get("parameters"), operation);
+
+    let servers = [operation.get("servers"), item.get("servers"), document.get("servers")];
+    let Server { origin, base_path } = first_server(document, servers, notes);
+    let filled_path = fill_path_and_query(document, path, &parameters, key, &parent_ids, examples);
+
+    let mut headers = Vec::new();
+    let mut body = None;
+    if method.has_body()
+        && let Some((text, content_type)) =
+            body::body_and_content_type(document, operation, &parameters, notes)
+    {
+        headers.push(("Content-Type".to_string(), content_type));
+        body = Some(resolve(&escape_unintended_placeholders(&text)));
+    }
+    headers.extend(required_headers(document, &parameters));
+
+    let is_post = method == HttpMethod::Post;
+    let is_login = is_post
+        && LOGIN_ENDPOINTS.contains(&last_path_segment(path))
+        && body.as_deref().is_some_and(has_credentials);
+    let token_pointer = if is_login { find_token_pointer(document, operation) } else { None };
+    // Without its optional filter, it may change all records.
+    let changes_selection = is_post
+        && keyed.is_none()
+        && changes_selected_records(path, &field_names(document, operation, &parameters));
+    let created = own.filter(|_| is_post);
+    ImportedRequest {
+        method: Some(method),
+        origin,
+        path: format!("{base_path}{}", resolve(&filled_path)),
+        risk: changes_selection.then_some(CHANGES_SELECTED_RECORDS),
+        reference_name: created.map(|collection| collection.reference_name.clone()),
+        headers,
+        auth: security::operation_auth(document, operation, notes),
+        name: operation.get("operationId").and_then(Value::as_str).unwrap_or_default().to_string(),
+        id_place: created.map(|collection| CaptureSpec::Pointer(collection.id_pointer.clone())),
+        token: token_pointer.map(CaptureSpec::Pointer),
+        body,
+        is_generated: true,
+        ..ImportedRequest::default()
+    }
+}
+
+/// The required header parameters, with example values.
+fn required_headers(document: &Value, parameters: &[&Value]) -> Vec<(String, String)> {
+    let mut headers = Vec::new();
+    for header in parameters.iter().filter(|p| has_location(p, "header") && is_required(p)) {
+        let Some(name) = parameter_name(header) else { continue };
+        // The specification says to ignore parameters with these names.
+        if !["accept", "content-type"].iter().any(|ignored| name.eq_ignore_ascii_case(ignored)) {
+            let example = example_text(document, header);
+            headers.push((name.to_string(), escape_unintended_placeholders(&example)));
+        }
+    }
+    headers
+}
+
+fn has_credentials(body: &str) -> bool {
+    body.split(|c: char| !c.is_alphanumeric() && c != '_').any(is_secret_name)
+}
+
+/// The names of an operation's parameters and of its body's top-level fields, also optional ones.
+pub(super) fn field_names(
+    document: &Value,
+    operation: &Value,
+    parameters: &[&Value],
+) -> Vec<String> {
+    let content = operation
+        .get("requestBody")
+        .and_then(|body| resolve_ref(document, body).get("content")?.as_object());
+    let in_body = parameters.iter().copied().filter(|p| has_location(p, "body"));
+    let bodies = content.into_iter().flat_map(Map::values).chain(in_body);
+    let fields = bodies
+        .filter_map(|body| body.get("schema"))
+        .flat_map(|schema| properties(document, schema));
+    let named = parameters.iter().filter_map(|p| parameter_name(p));
+    fields.map(|(name, _)| name.as_str()).chain(named).map(Into::into).collect()
+}
