@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use fwit_plan::plan::{BaseUrl, PlanDraft};
 use fwit_plan::protocol::{CUSTOM_PROTOCOL, LoginCredentials};
 
+use crate::hosts::node_addresses;
+
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Credentials {
     key: String,
@@ -56,22 +58,6 @@ pub fn expects_key(draft: &PlanDraft) -> bool {
         Some(login) => login.credentials() != LoginCredentials::None,
         None => protocol.source_file().auth.is_some() && protocol.sends_status_requests(),
     }
-}
-
-/// The nodes, and those of their extra addresses that are more than another name for a port of this
-/// machine.
-pub fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
-    let mut addresses = Vec::new();
-    for node in draft.nodes.iter().filter(|_| !draft.is_simulated()) {
-        let Ok(url) = BaseUrl::parse(&node.url) else { continue };
-        let is_alias = |other: &BaseUrl| {
-            url.is_loopback() && other.is_loopback() && other.port() == url.port()
-        };
-        let extra = node.extra_addresses.split_whitespace().flat_map(BaseUrl::parse);
-        addresses.push(url.clone());
-        addresses.extend(extra.filter(|other| !is_alias(other)));
-    }
-    addresses
 }
 
 fn receiving_origins(draft: &PlanDraft) -> impl Iterator<Item = String> {

@@ -7,6 +7,8 @@
 //! The page sends the probe requests, `fwit_engine::cluster::addresses` computes how many addresses
 //! are needed, and [`address_messages`](super::address_messages) has the messages.
 
+mod loopback;
+
 use std::collections::BTreeMap;
 
 use fwit_engine::cluster::addresses::{
@@ -14,10 +16,12 @@ use fwit_engine::cluster::addresses::{
     addresses_needed_per_node, candidate_addresses,
 };
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_plan::plan::{BaseUrl, NodeConfig, NodeDraft, Plan, PlanDraft};
+use fwit_plan::plan::{BaseUrl, NodeConfig, Plan, PlanDraft};
 
-/// Number of extra addresses that one click adds while the form is not a valid plan.
-pub const DEFAULT_LOOPBACK_ADDRESS_COUNT: usize = 9;
+pub use self::loopback::{
+    DEFAULT_LOOPBACK_ADDRESS_COUNT, LoopbackAliasKind, add_loopback_addresses,
+    address_count_to_add, can_add_loopback_addresses,
+};
 
 /// What is known about a node's extra addresses, in addition to the form.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -154,46 +158,8 @@ fn real_cluster_plan(draft: &PlanDraft) -> Option<Plan> {
 }
 
 /// Addresses in the form's notation, one per line.
-pub(super) fn urls_to_lines(urls: &[BaseUrl]) -> String {
+pub(crate) fn urls_to_lines(urls: &[BaseUrl]) -> String {
     urls.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
-}
-
-/// How extra addresses of a node on this machine are made.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LoopbackAliasKind {
-    /// `l1.localhost`, `l2.localhost`, …
-    Names,
-    /// `127.0.0.2`, `127.0.0.3`, …
-    Addresses,
-}
-
-/// Whether extra addresses on this machine can be made for a node: it must have no others yet.
-pub fn can_add_loopback_addresses(node: &NodeDraft) -> bool {
-    BaseUrl::parse(&node.url).is_ok_and(|url| {
-        let mut extra_addresses = node.extra_addresses.split_whitespace().map(BaseUrl::parse);
-        url.is_loopback() && extra_addresses.all(|extra_address| extra_address.as_ref() == Ok(&url))
-    })
-}
-
-/// Gives a node on this machine `count` extra addresses, including its own, if it has no others.
-/// Does not check whether they reach the node.
-pub fn add_loopback_addresses(node: &mut NodeDraft, kind: LoopbackAliasKind, count: usize) {
-    if let (true, Ok(url)) = (can_add_loopback_addresses(node), BaseUrl::parse(&node.url)) {
-        let host = |i: usize| match kind {
-            LoopbackAliasKind::Names => format!("l{i}.localhost"),
-            LoopbackAliasKind::Addresses => format!("127.0.0.{}", i + 1),
-        };
-        let more = (1..count).map(|i| url.with_host(&host(i)));
-        node.extra_addresses =
-            urls_to_lines(&std::iter::once(url.clone()).chain(more).collect::<Vec<_>>());
-    }
-}
-
-/// Number of extra addresses that a click adds to a node: what the plan needs, at least two.
-pub fn address_count_to_add(draft: &PlanDraft) -> usize {
-    draft
-        .to_plan()
-        .map_or(DEFAULT_LOOPBACK_ADDRESS_COUNT, |plan| addresses_needed_per_node(&plan).max(2))
 }
 
 #[cfg(test)]
@@ -202,6 +168,7 @@ mod tests {
     use fwit_plan::plan::preset_plan;
 
     use super::*;
+    use fwit_plan::plan::NodeDraft;
 
     fn quick_preset_draft() -> PlanDraft {
         PlanDraft::from_plan(&preset_plan("quick").unwrap())

@@ -6,6 +6,7 @@
 pub mod address_messages;
 pub mod credentials;
 pub mod extra_addresses;
+mod hosts;
 pub mod load;
 pub mod node_list;
 pub mod protocol;

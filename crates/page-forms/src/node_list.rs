@@ -1,158 +1,27 @@
-//! The plan form's node list as a single text, and the results of probing those nodes.
+//! The results of probing the nodes of the plan form.
+
+mod label;
+mod probe;
+mod problem;
+mod text;
 
 use std::collections::BTreeMap;
 
-use fwit_engine::diagnostics::connection_check::{AddressProbeResult, FindingSeverity};
+use fwit_engine::diagnostics::connection_check::AddressProbeResult;
 use fwit_plan::plan::{BaseUrl, NodeDraft, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
-use fwit_quantities::units::Micros;
 use fwit_view_model::number_format::join_with_and;
-use fwit_view_model::tone::ColorTone;
 
-use crate::request_rows::parse_draft_protocol;
-use crate::sentence::host_and_port;
-use crate::target::is_local_cluster;
-
-/// Why a node can't be used.
-enum NodeProblem {
-    /// The status of `GET /`, which is all that the draft would send.
-    RootFails(u16),
-    KeyRefused,
-    KeyNeeded,
-    LocalClusterDown,
-    TimedOut,
-    BlockedByCors {
-        with_key: bool,
-    },
-    /// The advice of the connection check.
-    Other(String),
-}
-
-impl NodeProblem {
-    /// What follows the names of the nodes: the cause, and the next step.
-    fn describe(self) -> String {
-        match self {
-            NodeProblem::RootFails(status) => {
-                format!("GET / gives {status}. Add a path, or choose your system under Protocol.")
-            }
-            NodeProblem::KeyRefused => "The API key is refused. Enter another one.".into(),
-            NodeProblem::KeyNeeded => "An API key is needed. Enter it below.".into(),
-            NodeProblem::LocalClusterDown => {
-                "No response. Start the local cluster with “cargo run -p fwit-cluster -- up \
-                 --client-ms 400,5,5”, or enter your own URLs."
-                    .into()
-            }
-            NodeProblem::TimedOut => {
-                "No response in time. Check that it runs, and that no firewall drops the request."
-                    .into()
-            }
-            NodeProblem::BlockedByCors { with_key } => format!(
-                "The browser blocks the responses. Add the CORS header \
-                 “Access-Control-Allow-Origin: *”{}, or use “fwit serve --native”.",
-                if with_key { " and allow the key's header" } else { "" }
-            ),
-            NodeProblem::Other(advice) => advice,
-        }
-    }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NodeProbeState {
-    Pending,
-    Ready,
-    NeedsKey,
-    Unusable,
-}
-
-/// The latest probe of a node.
-#[derive(Clone, Debug, Default, PartialEq)]
-struct NodeProbe {
-    sequence: u32,
-    with_key: bool,
-    facts: Option<AddressProbeResult>,
-}
-
-impl NodeProbe {
-    fn state(&self) -> NodeProbeState {
-        match &self.facts {
-            None => NodeProbeState::Pending,
-            // The root of an API is none of its requests, so any response will do.
-            Some(facts) if facts.readable && facts.path == "/" => NodeProbeState::Ready,
-            Some(facts) if matches!(facts.status, Some(401 | 403)) && facts.has_login => {
-                NodeProbeState::Ready
-            }
-            Some(facts) if matches!(facts.status, Some(401 | 403)) => NodeProbeState::NeedsKey,
-            Some(facts) if facts.readable && facts.protocol_fits => NodeProbeState::Ready,
-            Some(_) => NodeProbeState::Unusable,
-        }
-    }
-
-    /// Also if only the root of an API does so, which does not prevent a start.
-    fn asks_for_key(&self) -> bool {
-        let is_unauthorized =
-            self.facts.as_ref().is_some_and(|facts| facts.status == Some(401) && !facts.has_login);
-        self.state() == NodeProbeState::NeedsKey || is_unauthorized && !self.with_key
-    }
-
-    /// The error status of `GET /`, if that is all that the draft would send.
-    fn root_error(&self, draft: &PlanDraft) -> Option<u16> {
-        let status = self.facts.as_ref()?.status.filter(|status| *status > 401)?;
-        let file = parse_draft_protocol(draft).filter(|_| draft.protocol == CUSTOM_PROTOCOL)?;
-        file.operations.iter().all(|spec| spec.request.label() == "GET /").then_some(status)
-    }
-
-    fn find_problem(&self, draft: &PlanDraft) -> Option<NodeProblem> {
-        let facts = self.facts.as_ref()?;
-        if let Some(status) = self.root_error(draft) {
-            return Some(NodeProblem::RootFails(status));
-        }
-        match self.state() {
-            NodeProbeState::Pending | NodeProbeState::Ready => return None,
-            NodeProbeState::NeedsKey if self.with_key => return Some(NodeProblem::KeyRefused),
-            NodeProbeState::NeedsKey => return Some(NodeProblem::KeyNeeded),
-            NodeProbeState::Unusable => {}
-        }
-
-        if !facts.reachable && facts.page_is_loopback && is_local_cluster(draft) {
-            Some(NodeProblem::LocalClusterDown)
-        } else if !facts.readable && facts.waited_us.is_some() {
-            Some(NodeProblem::TimedOut)
-        } else if facts.reachable && !facts.readable && !facts.hidden_redirect {
-            Some(NodeProblem::BlockedByCors { with_key: self.with_key })
-        } else {
-            let mut findings = facts.findings().into_iter();
-            let worst = findings.find(|finding| finding.grade == FindingSeverity::Bad)?;
-            Some(NodeProblem::Other(worst.advice))
-        }
-    }
-
-    fn status_and_tone(&self, draft: &PlanDraft) -> (String, ColorTone) {
-        let Some(facts) = &self.facts else { return ("connecting…".into(), ColorTone::Faint) };
-        if self.find_problem(draft).is_some() {
-            return ("failed".into(), ColorTone::Bad);
-        }
-        if self.asks_for_key() {
-            return ("GET / asks for a key".into(), ColorTone::Warn);
-        }
-        let role = if facts.role.as_deref() == Some("leader") { "leader, " } else { "" };
-        let round_trip = Micros(facts.round_trip_us.unwrap_or_default());
-        (format!("{role}{round_trip}"), ColorTone::Good)
-    }
-}
+pub use self::label::NodeLabel;
+use self::probe::NodeProbe;
+pub use self::probe::NodeProbeState;
+pub use self::text::format_node_list;
+use crate::hosts::host_and_port;
 
 struct ListedNode<'a> {
     draft: &'a NodeDraft,
     shown_name: String,
     probe: Option<&'a NodeProbe>,
-}
-
-/// A node below the box.
-#[derive(Clone, Debug, PartialEq)]
-pub struct NodeLabel {
-    pub name: String,
-    /// Its role and round-trip time; empty before it is probed.
-    pub status: String,
-    pub tone: ColorTone,
 }
 
 /// The latest probe of each node, by the protocol's name and the node's own address.
@@ -162,10 +31,7 @@ pub struct NodeProbeResults(BTreeMap<(String, BaseUrl), NodeProbe>);
 impl NodeProbeResults {
     /// Records that a node is being probed. Returns the probe's sequence number.
     pub fn begin_probe(&mut self, protocol: &str, url: &BaseUrl) -> u32 {
-        let probe = self.0.entry((protocol.into(), url.clone())).or_default();
-        // The previous result stays visible, so that the form does not jump.
-        probe.sequence += 1;
-        probe.sequence
+        self.0.entry((protocol.into(), url.clone())).or_default().begin()
     }
 
     /// Records a result, unless the node was probed again in the meantime.
@@ -177,10 +43,8 @@ impl NodeProbeResults {
         with_key: bool,
         facts: AddressProbeResult,
     ) {
-        let probe = self.0.get_mut(&(protocol.into(), url.clone()));
-        if let Some(probe) = probe.filter(|probe| probe.sequence == sequence) {
-            probe.with_key = with_key;
-            probe.facts = Some(facts);
+        if let Some(probe) = self.0.get_mut(&(protocol.into(), url.clone())) {
+            probe.record(sequence, with_key, facts);
         }
     }
 
@@ -211,14 +75,7 @@ impl NodeProbeResults {
     }
 
     pub fn node_labels(&self, draft: &PlanDraft) -> Vec<NodeLabel> {
-        let label = |node: ListedNode| {
-            let (status, tone) = match node.probe {
-                Some(probe) => probe.status_and_tone(draft),
-                None => (String::new(), ColorTone::Faint),
-            };
-            NodeLabel { name: node.shown_name, status, tone }
-        };
-        self.nodes(draft).map(label).collect()
+        self.nodes(draft).map(|node| NodeLabel::new(node.shown_name, node.probe, draft)).collect()
     }
 
     pub fn asks_for_key(&self, draft: &PlanDraft) -> bool {
@@ -240,16 +97,6 @@ impl NodeProbeResults {
             causes.into_iter().map(|(cause, names)| format!("{}: {cause}", join_with_and(&names)));
         lines.reduce(|text, line| text + "\n" + &line)
     }
-}
-
-/// The nodes in one text. Names are included only if the user chose them.
-pub fn format_node_list(nodes: &[NodeDraft]) -> String {
-    let entry = |(i, node): (usize, &NodeDraft)| {
-        let has_default_name = node.name.is_empty() || node.name == format!("n{}", i + 1);
-        if has_default_name { node.url.clone() } else { format!("{}={}", node.name, node.url) }
-    };
-    let filled = nodes.iter().enumerate().filter(|(_, node)| !node.url.trim().is_empty());
-    filled.map(entry).collect::<Vec<_>>().join(", ")
 }
 
 #[cfg(test)]

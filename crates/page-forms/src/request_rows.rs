@@ -1,14 +1,21 @@
 //! A custom protocol as editable rows, one per request. The draft's JSON stays the only state: each
 //! edit parses it, changes it and writes it again.
 
+mod capture_text;
 mod edit;
+mod fields;
+mod picking;
+mod request_edit;
+mod usage;
 
-use fwit_plan::json::{parse_object, to_compact_string};
+use fwit_plan::json::parse_object;
 use fwit_plan::plan::PlanDraft;
-use fwit_plan::protocol::OperationKind;
-use fwit_plan::protocol::file::{CaptureSpec, OperationSpec, ProtocolFile};
+use fwit_plan::protocol::file::ProtocolFile;
 
-pub use self::edit::{add_row, edit_row, is_picked_as_token, pick_response_field};
+pub use self::edit::{add_row, edit_row};
+pub use self::fields::{RequestRow, request_row};
+pub use self::picking::{is_picked_as_token, pick_response_field};
+pub use self::usage::{describe_row_use, describe_steps};
 
 /// How a row shows `${key}` in a path.
 const ID_IN_PATH: &str = "{id}";
@@ -48,23 +55,6 @@ impl RequestRole {
 
 /// A row's role, and its index among the requests with that role.
 pub type RowId = (RequestRole, usize);
-
-/// The texts of a row's fields.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RequestRow {
-    pub method: String,
-    pub path: String,
-    pub body: String,
-    /// `Name: value`, one per line.
-    pub headers: String,
-    /// The operation's name; empty for other roles.
-    pub name: String,
-    pub is_read: bool,
-    /// The pointer or the header with the ID or the token.
-    pub capture: String,
-    /// Where its ID comes from, or what it provides.
-    pub summary: String,
-}
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RowEdit {
@@ -112,130 +102,6 @@ pub fn row_field_prefix((role, index): RowId) -> String {
     }
 }
 
-pub fn request_row(file: &ProtocolFile, (role, index): RowId) -> Option<RequestRow> {
-    let operation = file.operations.get(index).filter(|_| role == RequestRole::Operation);
-    let (request, capture) = match role {
-        RequestRole::Login => {
-            file.login.as_ref().map(|login| (&login.request, login.token.as_ref()))?
-        }
-        RequestRole::Setup => (&file.setup.get(index)?.request, None),
-        RequestRole::Operation => (&operation?.request, operation?.key_from.as_ref()),
-        RequestRole::ClientSetup => (&file.client_setup.get(index)?.request, None),
-        RequestRole::ClientTeardown => (&file.client_teardown.get(index)?.request, None),
-        RequestRole::Teardown => (&file.teardown.get(index)?.request, None),
-    };
-    let provider = operation.and_then(|spec| {
-        file.operations.iter().find(|other| other.fills_named_pool() && other.pool == spec.pool)
-    });
-    let summary = match (role, capture, provider) {
-        (RequestRole::Login, Some(place), _) => format!("token from {place}"),
-        (_, Some(place), _) => format!("returns the ID at {place}"),
-        (_, _, Some(provider)) if Some(provider) != operation => {
-            format!("ID from {}", provider.request.label())
-        }
-        _ if request.path.contains("${key") => "fwit generates the ID".into(),
-        _ => operation.map(describe_captures).unwrap_or_default(),
-    };
-    let content_type = request.content_type.iter().map(|kind| format!("Content-Type: {kind}"));
-    let headers: Vec<String> = content_type
-        .chain(request.headers.iter().map(|(name, value)| format!("{name}: {value}")))
-        .collect();
-    Some(RequestRow {
-        method: request.method.name().into(),
-        path: request.path.replace("${key}", ID_IN_PATH),
-        body: request
-            .body
-            .as_ref()
-            .map(|body| body.as_str().map_or_else(|| to_compact_string(body), Into::into))
-            .unwrap_or_default(),
-        headers: headers.join("\n"),
-        name: operation.map(|spec| spec.name.clone()).unwrap_or_default(),
-        is_read: operation.is_some_and(|spec| spec.kind == OperationKind::Read),
-        capture: capture.map(format_capture).unwrap_or_default(),
-        summary,
-    })
-}
-
-fn describe_captures(spec: &OperationSpec) -> String {
-    let names = spec.capture.keys().map(|name| format!("${{{name}}}"));
-    names
-        .reduce(|all, name| all + ", " + &name)
-        .map(|names| format!("captures {names}"))
-        .unwrap_or_default()
-}
-
-/// `Step 2 of “buy”`, if the operation is a step of a flow with a weight.
-pub fn describe_steps(draft: &PlanDraft, file: &ProtocolFile, operation: &str) -> Option<String> {
-    let has_weight =
-        |flow: &str| draft.mix.iter().any(|(name, weight)| name == flow && weight.trim() != "0");
-    let flows = file.flows.iter().filter(|(name, _)| has_weight(name));
-    let descriptions = flows.filter_map(|(name, steps)| {
-        let own = (1..).zip(steps).filter(|(_, step)| step.operation() == operation);
-        let numbers = Vec::from_iter(own.map(|(number, _): (usize, _)| number.to_string()));
-        let noun = if numbers.len() == 1 { "Step" } else { "Steps" };
-        (!numbers.is_empty()).then(|| format!("{noun} {} of “{name}”", numbers.join(", ")))
-    });
-    descriptions.reduce(|all, text| all + ". " + &text)
-}
-
-/// A row's part in the load, or why it is off.
-pub fn describe_row_use(draft: &PlanDraft, file: &ProtocolFile, (role, index): RowId) -> String {
-    let spec = match (role, file.operations.get(index)) {
-        (RequestRole::Operation, Some(spec)) => spec,
-        (RequestRole::Teardown, _) => return "After the load".into(),
-        (RequestRole::ClientSetup, _) => return "Each client, before the load".into(),
-        (RequestRole::ClientTeardown, _) => return "Each client, after the load".into(),
-        _ => return "Before the load".into(),
-    };
-    let steps = describe_steps(draft, file, &spec.name);
-    let weight_of =
-        |(_, weight): &(String, String)| weight.trim().parse::<f64>().unwrap_or_default();
-    let weight = draft.mix.iter().find(|(name, _)| *name == spec.name).map_or(0.0, weight_of);
-    if weight > 0.0 {
-        let share = 100.0 * weight / draft.mix.iter().map(weight_of).sum::<f64>();
-        let steps = steps.map(|steps| format!(". {steps}")).unwrap_or_default();
-        return format!("{:.0} % of the load{steps}", share.max(1.0));
-    }
-    if let Some(steps) = steps {
-        return steps;
-    }
-    match (draft.to_plan(), &spec.off_by_default) {
-        (Ok(plan), _) if plan.operations_in_mix().any(|sent| sent.name == spec.name) => {
-            "Still sent when another request needs an ID.".into()
-        }
-        (_, Some(risk)) => format!("Off: it {risk}."),
-        _ => "Off".into(),
-    }
-}
-
-/// No header's name has a colon.
-const REGEX_PREFIX: &str = "regex:";
-const LOCATION_PREFIX: &str = "location:";
-const COOKIE_PREFIX: &str = "cookie:";
-
-fn format_capture(place: &CaptureSpec) -> String {
-    match place {
-        CaptureSpec::Pointer(text) | CaptureSpec::Header(text) => text.clone(),
-        CaptureSpec::Regex(pattern) => format!("{REGEX_PREFIX}{}", pattern.as_str()),
-        CaptureSpec::Location(pattern) => format!("{LOCATION_PREFIX}{}", pattern.as_str()),
-        CaptureSpec::Cookie(name) => format!("{COOKIE_PREFIX}{name}"),
-    }
-}
-
-fn parse_capture(text: &str) -> CaptureSpec {
-    if let Some(pattern) = text.strip_prefix(REGEX_PREFIX) {
-        return CaptureSpec::Regex(pattern.to_owned().into());
-    }
-    if let Some(pattern) = text.strip_prefix(LOCATION_PREFIX) {
-        return CaptureSpec::Location(pattern.to_owned().into());
-    }
-    match text.strip_prefix(COOKIE_PREFIX) {
-        Some(name) => CaptureSpec::Cookie(name.into()),
-        None if text.is_empty() || text.starts_with('/') => CaptureSpec::Pointer(text.into()),
-        None => CaptureSpec::Header(text.into()),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use fwit_engine::diagnostics::response_fields::ResponseField;
@@ -244,6 +110,7 @@ mod tests {
 
     use super::*;
     use crate::target::tests::target_with;
+    use fwit_plan::protocol::file::CaptureSpec;
 
     fn draft_from_curl(text: &str) -> PlanDraft {
         target_with(text).draft

@@ -1,14 +1,17 @@
 //! The sentence beside Start: what will be sent, and to which hosts.
 
+mod traffic;
+
 use fwit_analysis::sweep::total_duration;
+use fwit_plan::plan::Plan;
 use fwit_plan::plan::chaos::ChaosAction;
-use fwit_plan::plan::{BaseUrl, Plan, PlanDraft};
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, CleanupRule, HttpMethod, Operation, OperationKind};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, Operation, OperationKind};
 use fwit_quantities::units::{Micros, format_planned_duration, format_three_significant_digits};
 use fwit_view_model::number_format::{format_count_with_noun, join_with_and};
 use fwit_view_model::run::messages;
 
-use crate::credentials::node_addresses;
+use self::traffic::{CreatedRecords, sent_methods, sent_operations};
+use crate::hosts::describe_hosts;
 use crate::load::PlannedLoad;
 
 impl PlannedLoad {
@@ -77,46 +80,11 @@ fn traffic_sentences(plan: &Plan) -> Vec<String> {
     sentences
 }
 
-/// Those of the load, and the one that preloads keys.
-fn sent_operations(plan: &Plan) -> Vec<&Operation> {
-    let protocol = &plan.cluster.protocol;
-    let mut operations = Vec::from_iter(plan.operations_in_mix());
-    if let Some((index, _)) = protocol.preload_operation().filter(|_| plan.keys.preload) {
-        operations.push(&protocol.operations()[index]);
-    }
-    operations
-}
-
-/// What becomes of the records that a load creates.
-enum CreatedRecords {
-    None,
-    Kept,
-    PartlyDeleted,
-    Deleted,
-}
-
-impl CreatedRecords {
-    fn find(plan: &Plan, operations: &[&Operation]) -> CreatedRecords {
-        let writers = Vec::from_iter(
-            operations.iter().filter(|op| op.cleanup != CleanupRule::CreatesNothing),
-        );
-        let deleted =
-            writers.iter().filter(|writer| deleting_operation(plan, writer).is_some()).count();
-        if writers.is_empty() {
-            CreatedRecords::None
-        } else if deleted == 0 {
-            CreatedRecords::Kept
-        } else if deleted < writers.len() {
-            CreatedRecords::PartlyDeleted
-        } else {
-            CreatedRecords::Deleted
-        }
-    }
-}
-
 /// For the user's own protocol.
 fn describe_own_requests(plan: &Plan, operations: &[&Operation]) -> Vec<String> {
-    let sent = format!("Sends {} to {}.", list_methods(plan, operations), describe_hosts(plan));
+    let methods =
+        Vec::from_iter(sent_methods(plan, operations).into_iter().map(|method| method.name()));
+    let sent = format!("Sends {} to {}.", join_with_and(&methods), describe_hosts(plan));
     match CreatedRecords::find(plan, operations) {
         CreatedRecords::None => vec![sent],
         CreatedRecords::Deleted => vec![sent, "Then deletes the created records.".into()],
@@ -143,59 +111,6 @@ fn describe_test_keys(plan: &Plan, operations: &[&Operation]) -> String {
     } else {
         format!("Reads test keys from {hosts}.")
     }
-}
-
-/// The index of the operation with which the plan's cleanup deletes what `writer` creates.
-fn deleting_operation(plan: &Plan, writer: &Operation) -> Option<usize> {
-    match writer.cleanup {
-        CleanupRule::DeleteWith(index) if plan.cleanup => Some(index),
-        _ => None,
-    }
-}
-
-/// Those of the load, of the cleanup, and of reading keys back.
-fn list_methods(plan: &Plan, operations: &[&Operation]) -> String {
-    let protocol = &plan.cluster.protocol;
-    let mut indexes = Vec::new();
-    for operation in operations {
-        indexes.extend(protocol.operations().iter().position(|known| known.name == operation.name));
-        indexes.extend(deleting_operation(plan, operation));
-        let pool = operation.written_key_pool().filter(|_| plan.verify);
-        indexes.extend(pool.and_then(|pool| protocol.read_back_operation_index(pool)));
-    }
-    let specs = &protocol.source_file().operations;
-    let is_sent =
-        |method: &HttpMethod| indexes.iter().any(|index| specs[*index].request.method == *method);
-    join_with_and(&Vec::from_iter(
-        HttpMethod::ALL.into_iter().filter(is_sent).map(|method| method.name()),
-    ))
-}
-
-/// `api.example`, `10.0.0.1:8080`, `127.0.0.1 (ports 7101, 7102)`.
-fn describe_hosts(plan: &Plan) -> String {
-    let nodes = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.url.clone()));
-    let mut hosts = Vec::<(String, Vec<BaseUrl>)>::new();
-    for url in node_addresses(&PlanDraft::from_plan(plan)) {
-        match hosts.iter_mut().find(|(host, _)| host == url.host()) {
-            // Extra ports lead to the same node.
-            Some((_, urls)) => urls.extend(nodes.contains(&url).then_some(url)),
-            None => hosts.push((url.host().into(), vec![url])),
-        }
-    }
-    let describe = |(host, urls): (String, Vec<BaseUrl>)| {
-        let mut ports = Vec::from_iter(urls.iter().map(|url| url.port().to_string()));
-        ports.dedup();
-        match ports.len() {
-            1 => host_and_port(&urls[0]),
-            _ => format!("{host} (ports {})", ports.join(", ")),
-        }
-    };
-    join_with_and(&Vec::from_iter(hosts.into_iter().map(describe)))
-}
-
-/// Without the scheme's default port.
-pub(crate) fn host_and_port(url: &BaseUrl) -> String {
-    url.origin().split_once("://").unwrap_or_default().1.into()
 }
 
 #[cfg(test)]

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use fwit_engine::diagnostics::response_fields::ResponseField;
-use fwit_engine::diagnostics::trial::TrialRole;
-use fwit_plan::json::{parse_json, to_pretty_string};
+use fwit_plan::json::to_pretty_string;
 use fwit_plan::plan::PlanDraft;
 use fwit_plan::protocol::edit::{
     take_key_from_response, unique_operation_name, update_key_selection, use_operation_as_login,
@@ -13,11 +11,12 @@ use fwit_plan::protocol::file::{
     CaptureSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile, RequestSpec, StepSpec,
 };
 use fwit_plan::protocol::{HttpMethod, OperationKind};
-use serde_json::Value;
 
-use super::{ID_IN_PATH, RequestRole, RowEdit, RowId, parse_capture, parse_draft_protocol};
+use super::capture_text::parse_capture;
+use super::request_edit::edit_request;
+use super::{RequestRole, RowEdit, RowId, parse_draft_protocol};
 
-fn edit_protocol(draft: &mut PlanDraft, edit: impl FnOnce(&mut ProtocolFile)) {
+pub(super) fn edit_protocol(draft: &mut PlanDraft, edit: impl FnOnce(&mut ProtocolFile)) {
     if let Some(mut file) = parse_draft_protocol(draft) {
         edit(&mut file);
         draft.custom = to_pretty_string(&file);
@@ -52,24 +51,6 @@ pub fn edit_row(draft: &mut PlanDraft, row: RowId, edit: RowEdit) {
                 }
             }
         }
-    });
-}
-
-/// Whether a click on a value in a trial's response makes it the token, and not an ID.
-pub fn is_picked_as_token(role: TrialRole, field: &ResponseField) -> bool {
-    role == TrialRole::Login || field.is_secret
-}
-
-/// Uses a value of a trial's response as the token, or as the ID of the items.
-pub fn pick_response_field(draft: &mut PlanDraft, role: TrialRole, field: &ResponseField) {
-    let place = field.place.clone();
-    edit_protocol(draft, |file| match (role, &mut file.login) {
-        (TrialRole::Login, Some(login)) => login.token = Some(place),
-        (TrialRole::Operation(index), _) if is_picked_as_token(role, field) => {
-            use_operation_as_login(file, index, place);
-        }
-        (TrialRole::Operation(index), _) => take_key_from_response(file, index, place),
-        _ => {}
     });
 }
 
@@ -191,50 +172,4 @@ fn edit_operation_request(file: &mut ProtocolFile, index: usize, edit: RowEdit) 
     if request.label() != before.label() || request.contains("${key") != before.contains("${key") {
         update_key_selection(file, index);
     }
-}
-
-fn edit_request(request: &mut RequestSpec, edit: RowEdit) {
-    match edit {
-        RowEdit::Method(name) => {
-            if let Some(method) = HttpMethod::ALL.into_iter().find(|method| method.name() == name) {
-                request.method = method;
-            }
-        }
-        RowEdit::Path(path) => {
-            request.path = path.trim().replace("${id}", ID_IN_PATH).replace(ID_IN_PATH, "${key}");
-        }
-        RowEdit::Body(text) => set_body(request, text),
-        RowEdit::Headers(text) => set_headers(request, &text),
-        _ => {}
-    }
-}
-
-/// Only a request with a body has a content type. JSON gets one by default.
-fn set_body(request: &mut RequestSpec, text: String) {
-    match parse_json::<Value>(text.as_bytes()) {
-        Ok(json) if json.is_object() || json.is_array() => {
-            request.body = Some(json);
-            request.content_type.get_or_insert_with(|| "application/json".to_string());
-        }
-        _ if text.is_empty() => {
-            request.body = None;
-            request.content_type = None;
-        }
-        _ => request.body = Some(Value::String(text)),
-    }
-}
-
-/// `text` has one `Name: value` per line. The content type of a body is kept apart from the others.
-fn set_headers(request: &mut RequestSpec, text: &str) {
-    let lines = text.lines().filter(|line| !line.trim().is_empty());
-    let pairs = lines.map(|line| line.split_once(':').unwrap_or((line, "")));
-    request.headers =
-        pairs.map(|(name, value)| (name.trim().into(), value.trim().into())).collect();
-
-    let type_name =
-        request.headers.keys().find(|name| name.eq_ignore_ascii_case("content-type")).cloned();
-    request.content_type = match type_name {
-        Some(name) if request.body.is_some() => request.headers.remove(&name),
-        _ => None,
-    };
 }

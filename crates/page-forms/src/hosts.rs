@@ -1,0 +1,47 @@
+//! The hosts that a plan's load goes to.
+
+use fwit_plan::plan::{BaseUrl, Plan, PlanDraft};
+use fwit_view_model::number_format::join_with_and;
+
+/// The nodes, and those of their extra addresses that are more than another name for a port of this
+/// machine.
+pub(crate) fn node_addresses(draft: &PlanDraft) -> Vec<BaseUrl> {
+    let mut addresses = Vec::new();
+    for node in draft.nodes.iter().filter(|_| !draft.is_simulated()) {
+        let Ok(url) = BaseUrl::parse(&node.url) else { continue };
+        let is_alias = |other: &BaseUrl| {
+            url.is_loopback() && other.is_loopback() && other.port() == url.port()
+        };
+        let extra = node.extra_addresses.split_whitespace().flat_map(BaseUrl::parse);
+        addresses.push(url.clone());
+        addresses.extend(extra.filter(|other| !is_alias(other)));
+    }
+    addresses
+}
+
+/// `api.example`, `10.0.0.1:8080`, `127.0.0.1 (ports 7101, 7102)`.
+pub(crate) fn describe_hosts(plan: &Plan) -> String {
+    let nodes = Vec::from_iter(plan.cluster.nodes.iter().map(|node| node.url.clone()));
+    let mut hosts = Vec::<(String, Vec<BaseUrl>)>::new();
+    for url in node_addresses(&PlanDraft::from_plan(plan)) {
+        match hosts.iter_mut().find(|(host, _)| host == url.host()) {
+            // Extra ports lead to the same node.
+            Some((_, urls)) => urls.extend(nodes.contains(&url).then_some(url)),
+            None => hosts.push((url.host().into(), vec![url])),
+        }
+    }
+    let describe = |(host, urls): (String, Vec<BaseUrl>)| {
+        let mut ports = Vec::from_iter(urls.iter().map(|url| url.port().to_string()));
+        ports.dedup();
+        match ports.len() {
+            1 => host_and_port(&urls[0]),
+            _ => format!("{host} (ports {})", ports.join(", ")),
+        }
+    };
+    join_with_and(&Vec::from_iter(hosts.into_iter().map(describe)))
+}
+
+/// Without the scheme's default port.
+pub(crate) fn host_and_port(url: &BaseUrl) -> String {
+    url.origin().split_once("://").unwrap_or_default().1.into()
+}
