@@ -38,6 +38,16 @@ pub(crate) fn rows_to_csv_text(
     String::from_utf8(bytes).map_err(|e| to_error(&e))
 }
 
+/// A machine-readable number, rounded to six decimals. Empty if the value is not finite.
+pub(crate) fn format_csv_number(value: f64) -> String {
+    if !value.is_finite() {
+        return String::new();
+    }
+    let text = format!("{value:.6}");
+    let text = text.trim_end_matches('0').trim_end_matches('.');
+    if text == "-0" { "0".into() } else { text.into() }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -70,6 +80,14 @@ mod tests {
         assert!(
             rows_to_csv_text(&["x", "y"], [vec!["1".to_string()]]).is_err(),
             "a row that is too short"
+        );
+    }
+
+    #[test]
+    fn formats_numbers_without_exponent_or_trailing_zeros() {
+        assert_eq!(
+            [1.0, 0.5, 1e-9, -0.0, 1_234_567.25, f64::NAN].map(format_csv_number),
+            ["1", "0.5", "0", "0", "1234567.25", ""]
         );
     }
 }

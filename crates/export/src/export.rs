@@ -2,10 +2,11 @@
 
 use fwit_analysis::run::view::RunView;
 use fwit_run_file::format::RunFile;
-use fwit_view_model::document;
-use fwit_view_model::document::run;
+use fwit_view_model::document::{self, run};
 use fwit_view_model::library::run_file_name;
 
+use crate::control_characters::control_characters_to_symbols;
+use crate::embedding::{embed_files_in_report, pack_file_for_report};
 use crate::error::ExportError;
 use crate::format::{ExportFormat, ExportSelection, RunExportFile};
 use crate::{hgrm, hlog, html, markdown, openmetrics, seconds_csv, summary_csv};
@@ -30,8 +31,8 @@ pub fn export_run(
     let document = || run::run_document(view, document::RunFilters::default());
     let text = match format {
         ExportFormat::HtmlReport => {
-            let packed = html::pack_file_for_report(&fwit_plan::json::to_compact_string(file));
-            html::embed_files_in_report(&html::render_html_report(&document()), &[packed])
+            let packed = pack_file_for_report(&fwit_plan::json::to_compact_string(file));
+            embed_files_in_report(&html::render_html_report(&document()), &[packed])
         }
         ExportFormat::Markdown => markdown::render_markdown_summary(&document()),
         ExportFormat::SecondsCsv => seconds_csv::export_seconds_csv(file, view)?,
@@ -50,16 +51,4 @@ pub fn export_run(
         mime: format.mime_type(),
         text: control_characters_to_symbols(&text),
     })
-}
-
-/// Replaces control characters, which a terminal would execute, with their symbols: `␛` for ESC.
-pub(crate) fn control_characters_to_symbols(text: &str) -> String {
-    const CONTROL_PICTURES: u32 = 0x2400;
-    let symbol = |c: char| match c {
-        '\t' | '\n' | '\r' => c,
-        '\0'..='\u{1f}' => char::from_u32(CONTROL_PICTURES + u32::from(c)).unwrap_or(c),
-        _ if c.is_control() => char::REPLACEMENT_CHARACTER,
-        _ => c,
-    };
-    text.chars().map(symbol).collect()
 }

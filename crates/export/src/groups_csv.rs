@@ -5,9 +5,9 @@ use fwit_analysis::grouping::Dimension;
 use fwit_analysis::judgement::Metric;
 use fwit_analysis::judgement::groups::{GroupChange, GroupTable, GroupValue};
 
+use crate::control_characters::control_characters_to_symbols;
 use crate::csv_writer::{escape_formula, rows_to_csv_text};
 use crate::error::ExportError;
-use crate::export::control_characters_to_symbols;
 
 const COLUMNS: [&str; 15] = [
     "group",

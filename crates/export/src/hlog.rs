@@ -14,7 +14,7 @@ use fwit_stats::sparse::{SparseHistogram, bucket_start_and_width};
 use hdrhistogram::Histogram;
 
 use crate::error::ExportError;
-use crate::seconds_csv::{RunPhase, phase_of_second};
+use crate::run_phase::{RunPhase, phase_of_second};
 use crate::{histograms, timestamps};
 
 /// One line of the log.

@@ -1,26 +1,18 @@
 //! Writes a document as one HTML file: the page without its buttons. It has no scripts and loads
 //! nothing; its Content Security Policy forbids both.
 
-use std::io::Write as _;
-
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use flate2::Compression;
-use flate2::write::GzEncoder;
 use fwit_chart::scene::{ChartSize, estimate_text_width};
 use fwit_chart::viewport::Viewport;
 use fwit_chart::{legend_symbol, svg};
-use fwit_plan::secret::redact_secrets_in_json_text;
 use fwit_view_model::document::html::{self as block_html, UntrustedText, render_paragraph};
 use fwit_view_model::document::{
     Block, BoardColumn, ChartPanel, ChartSync, Document, DocumentTable, Legend, Section,
     SectionLayout, frame_html,
 };
-use fwit_view_model::page::view_state::{ResultTab, ResultViewState};
+use fwit_view_model::page::view_state::ResultTab;
 use maud::{Markup, PreEscaped, html};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
-
 const REPORT_CSS: &str = concat!(
     include_str!("../../../style/tokens.css"),
     include_str!("../../../style/base.css"),
@@ -34,53 +26,12 @@ const REPORT_CSS: &str = concat!(
 const FULL_CHART_WIDTH_PX: f64 = 1_200.0;
 /// Left and right of a chart in the board together.
 const BOARD_PADDING_PX: f64 = 48.0;
-
 /// How many times wider a full chart is than a section beside the main content.
 const FULL_TO_ASIDE_RATIO: f64 = 3.4;
 const MAX_CHARTS_PER_ROW: usize = 3;
-
 /// Allows only the report's inline styles and embedded images.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
                       base-uri 'none'; form-action 'none'";
-
-/// Packs a run or experiment file for [`embed_files_in_report`]. Secrets in the plan's headers are
-/// removed.
-pub fn pack_file_for_report(json: &str) -> String {
-    let mut packed = GzEncoder::new(Vec::new(), Compression::best());
-    // Writing to memory does not fail.
-    let packed = packed
-        .write_all(redact_secrets_in_json_text(json).as_bytes())
-        .and_then(|()| packed.finish());
-    BASE64.encode(packed.unwrap_or_default())
-}
-
-const VIEW_TAG_START: &str = "<meta name=\"fwit-view\" content=\"";
-
-/// Stores the filter of a report's view near its beginning, for [`view_state_of_report`].
-pub fn embed_view_state_in_report(report: &str, state: &ResultViewState) -> String {
-    // A query is percent-encoded, so `&` is the only character to escape.
-    let tag = format!(
-        "{VIEW_TAG_START}{}\">\n<title>",
-        state.apply_to_fragment("").replace('&', "&amp;")
-    );
-    report.replacen("<title>", &tag, 1)
-}
-
-/// Reads the filter from the beginning of a report.
-pub fn view_state_of_report(head: &str) -> Option<ResultViewState> {
-    let (query, _) = head.split_once(VIEW_TAG_START)?.1.split_once('"')?;
-    Some(ResultViewState::from_fragment(&query.replace("&amp;", "&")))
-}
-
-/// Embeds packed files in a report, so that fwit can import the report.
-pub fn embed_files_in_report(report: &str, packed_files: &[String]) -> String {
-    let templates = html! {
-        @for (index, data) in packed_files.iter().enumerate() {
-            template id={ "fwit-run" @if index > 0 { "-" (index + 1) } } { (data) } "\n"
-        }
-    };
-    report.replacen("</body>", &format!("{}</body>", templates.into_string()), 1)
-}
 
 pub fn render_html_report(document: &Document) -> String {
     let mut renderer = HtmlRenderer { time_range: document.time_range, ..HtmlRenderer::default() };

@@ -13,7 +13,9 @@
 //! The tests in `tests/` cover golden files, round trips through fwit's importers, and hostile and
 //! empty runs.
 
+mod control_characters;
 mod csv_writer;
+mod embedding;
 mod error;
 mod export;
 mod format;
@@ -25,17 +27,18 @@ mod html;
 pub mod k6;
 mod markdown;
 pub mod openmetrics;
+mod run_phase;
 mod seconds_csv;
 mod summary_csv;
 mod timestamps;
 
 pub use csv_writer::text_cell;
+pub use embedding::{
+    embed_files_in_report, embed_view_state_in_report, pack_file_for_report, view_state_of_report,
+};
 pub use error::ExportError;
 pub use export::export_run;
 pub use format::{ExportFormat, ExportSelection, RunExportFile};
 pub use groups_csv::render_groups_csv;
-pub use html::{
-    embed_files_in_report, embed_view_state_in_report, pack_file_for_report, render_html_report,
-    view_state_of_report,
-};
+pub use html::render_html_report;
 pub use markdown::{escape_markdown, render_markdown_summary};

@@ -5,121 +5,135 @@ use fwit_analysis::run::view::RunView;
 use fwit_run_file::format::{OperationSecondStats, PerSecondRecord, RunFile};
 use fwit_stats::sparse::SparseHistogram;
 
-use crate::csv_writer;
+use crate::csv_writer::{escape_formula, format_csv_number, rows_to_csv_text};
 use crate::error::ExportError;
-use crate::summary_csv::format_csv_number;
-use crate::timestamps;
+use crate::run_phase::phase_of_second;
+use crate::timestamps::format_time_after_start;
 
 /// The percentiles for each latency, and their names.
 const PERCENTILE_COLUMNS: [(&str, f64); 3] = [("p50", 0.5), ("p90", 0.9), ("p99", 0.99)];
 
 pub(crate) fn export_seconds_csv(file: &RunFile, view: &RunView) -> Result<String, ExportError> {
-    let mut header: Vec<String> =
+    let mut rows = Vec::new();
+    for second in &file.series.seconds {
+        rows.push(Row::for_run(second).into_cells(file, second.t_s));
+        for (op, _) in &view.ops {
+            rows.push(Row::for_operation(second, op).into_cells(file, second.t_s));
+        }
+    }
+    let header = column_names();
+    rows_to_csv_text(&Vec::from_iter(header.iter().map(String::as_str)), rows)
+}
+
+/// In the order of [`Row::into_cells`].
+fn column_names() -> Vec<String> {
+    let mut names: Vec<String> =
         ["second", "time_utc", "phase", "scope", "operation", "answers", "errors", "aborted"]
             .map(String::from)
             .into();
     for measure in ["cluster", "response"] {
-        header.extend(PERCENTILE_COLUMNS.map(|(name, _)| format!("{measure}_{name}_us")));
-        header.push(format!("{measure}_max_us"));
+        names.extend(PERCENTILE_COLUMNS.map(|(name, _)| format!("{measure}_{name}_us")));
+        names.push(format!("{measure}_max_us"));
     }
-    header.extend(["in_flight", "waiting", "target"].map(String::from));
-    let header: Vec<&str> = header.iter().map(String::as_str).collect();
-    let ops: Vec<&str> = view.ops.iter().map(|(op, _)| op.as_str()).collect();
-    let mut rows = Vec::new();
-    for second in &file.series.seconds {
-        rows.extend(rows_for_second(file, second, &ops));
-    }
-    csv_writer::rows_to_csv_text(&header, rows)
+    names.extend(["in_flight", "waiting", "target"].map(String::from));
+    names
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RunPhase {
-    /// Before the measured window.
-    WarmUp,
-    /// In the measured window. The last such second may be only partly inside it.
-    Measured,
-    /// After the measured window, waiting for the last responses.
-    Drain,
-}
-
-impl RunPhase {
-    fn name(self) -> &'static str {
-        match self {
-            RunPhase::WarmUp => "warm-up",
-            RunPhase::Measured => "measured",
-            RunPhase::Drain => "drain",
-        }
-    }
-}
-
-/// The phase in which a second begins.
-pub(crate) fn phase_of_second(file: &RunFile, t_s: u32) -> RunPhase {
-    let at = f64::from(t_s);
-    let window = file.window;
-    if at < window.warmup_s {
-        RunPhase::WarmUp
-    } else if at < window.warmup_s + window.measured_s {
-        RunPhase::Measured
-    } else {
-        RunPhase::Drain
-    }
-}
-
-/// The sums over all operations in one second.
+/// One second of the run or of an operation. `None` is an empty cell.
 #[derive(Default)]
-struct SecondTotals {
+struct Row<'a> {
+    /// `None` for all operations together.
+    operation: Option<&'a str>,
     successes: u64,
     errors: u64,
     aborted: u64,
-    cluster: SparseHistogram,
-    response: SparseHistogram,
+    cluster: Latencies,
+    response: Latencies,
+    in_flight: Option<f64>,
+    waiting: Option<f64>,
+    target: Option<f64>,
 }
 
-/// The rows of one second: the run's row, then one per operation, including operations without
-/// successful requests.
-fn rows_for_second(file: &RunFile, second: &PerSecondRecord, ops: &[&str]) -> Vec<Vec<String>> {
-    let leading_cells = |scope: &str, op: &str| {
-        vec![
-            second.t_s.to_string(),
-            timestamps::format_time_after_start(&file.started_at, second.t_s),
-            phase_of_second(file, second.t_s).name().to_string(),
+impl<'a> Row<'a> {
+    fn for_run(second: &PerSecondRecord) -> Row<'a> {
+        let mut row = Row {
+            in_flight: Some(f64::from(second.in_flight)),
+            waiting: Some(f64::from(second.waiting)),
+            target: second.target.map(f64::from),
+            ..Row::default()
+        };
+        let mut cluster = SparseHistogram::default();
+        let mut response = SparseHistogram::default();
+        for stats in second.ops.values() {
+            row.add_counts(stats);
+            cluster.merge(&stats.cluster);
+            response.merge(&stats.response);
+        }
+        row.cluster = match second.reported_us {
+            // Other tools may have only percentiles by second, not a distribution.
+            Some([p50, p99]) if cluster.is_empty() => Latencies {
+                percentiles: [p50.to_string(), String::new(), p99.to_string()],
+                max: String::new(),
+            },
+            _ => Latencies::from_histogram(&cluster),
+        };
+        row.response = Latencies::from_histogram(&response);
+        row
+    }
+
+    /// An operation has a row also in a second without requests.
+    fn for_operation(second: &PerSecondRecord, operation: &'a str) -> Row<'a> {
+        let mut row = Row { operation: Some(operation), ..Row::default() };
+        if let Some(stats) = second.ops.get(operation) {
+            row.add_counts(stats);
+            row.cluster = Latencies::from_histogram(&stats.cluster);
+            row.response = Latencies::from_histogram(&stats.response);
+        }
+        row
+    }
+
+    fn add_counts(&mut self, stats: &OperationSecondStats) {
+        self.successes += u64::from(stats.successes);
+        self.errors += u64::from(stats.errors);
+        self.aborted += u64::from(stats.aborted);
+    }
+
+    fn into_cells(self, file: &RunFile, t_s: u32) -> Vec<String> {
+        let scope = if self.operation.is_some() { "operation" } else { "run" };
+        let mut cells = vec![
+            t_s.to_string(),
+            format_time_after_start(&file.started_at, t_s),
+            phase_of_second(file, t_s).name().to_string(),
             scope.to_string(),
-            csv_writer::escape_formula(op),
-        ]
-    };
-    let mut totals = SecondTotals::default();
-    let mut op_rows = Vec::new();
-    let none = OperationSecondStats::default();
-    for cell in second.ops.values() {
-        totals.successes += u64::from(cell.successes);
-        totals.errors += u64::from(cell.errors);
-        totals.aborted += u64::from(cell.aborted);
-        totals.cluster.merge(&cell.cluster);
-        totals.response.merge(&cell.response);
+            escape_formula(self.operation.unwrap_or_default()),
+        ];
+        cells.extend([self.successes, self.errors, self.aborted].map(|count| count.to_string()));
+        for latencies in [self.cluster, self.response] {
+            cells.extend(latencies.percentiles);
+            cells.push(latencies.max);
+        }
+        let load = [self.in_flight, self.waiting, self.target];
+        cells.extend(load.map(|value| value.map(format_csv_number).unwrap_or_default()));
+        cells
     }
-    for op in ops {
-        let cell = second.ops.get(*op).unwrap_or(&none);
-        let mut row = leading_cells("operation", op);
-        row.extend([cell.successes, cell.errors, cell.aborted].map(|n| n.to_string()));
-        row.extend(latency_cells(&cell.cluster).into_iter().chain(latency_cells(&cell.response)));
-        row.extend([String::new(), String::new(), String::new()]);
-        op_rows.push(row);
-    }
-    let mut row = leading_cells("run", "");
-    row.extend([totals.successes, totals.errors, totals.aborted].map(|n| n.to_string()));
-    let mut cluster = latency_cells(&totals.cluster);
-    if let (true, Some([p50, p99])) = (totals.cluster.is_empty(), second.reported_us) {
-        // Other tools may have only percentiles by second, not a distribution.
-        cluster = vec![p50.to_string(), String::new(), p99.to_string(), String::new()];
-    }
-    row.extend(cluster.into_iter().chain(latency_cells(&totals.response)));
-    row.extend([second.in_flight, second.waiting].map(|n| format_csv_number(f64::from(n))));
-    row.push(second.target.map_or_else(String::new, |n| format_csv_number(f64::from(n))));
-    std::iter::once(row).chain(op_rows).collect()
 }
 
-/// The percentiles and maximum of a second, µs. The cells are empty if there are no latencies.
-fn latency_cells(sparse: &SparseHistogram) -> Vec<String> {
-    let at = |p| sparse.value_at_quantile(p).map_or_else(String::new, |us| us.to_string());
-    PERCENTILE_COLUMNS.map(|(_, p)| at(p)).into_iter().chain([at(1.0)]).collect()
+/// The cells of one latency, µs. They are empty if no request succeeded.
+#[derive(Default)]
+struct Latencies {
+    /// Those of [`PERCENTILE_COLUMNS`].
+    percentiles: [String; 3],
+    max: String,
+}
+
+impl Latencies {
+    fn from_histogram(histogram: &SparseHistogram) -> Latencies {
+        let at = |quantile| {
+            histogram.value_at_quantile(quantile).map_or_else(String::new, |us| us.to_string())
+        };
+        Latencies {
+            percentiles: PERCENTILE_COLUMNS.map(|(_, quantile)| at(quantile)),
+            max: at(1.0),
+        }
+    }
 }

@@ -9,7 +9,7 @@ use fwit_analysis::run::view::{
 use fwit_quantities::sample::{Measure, RequestOutcome};
 use fwit_view_model::run::import_source::has_start_time;
 
-use crate::csv_writer::{escape_formula, rows_to_csv_text};
+use crate::csv_writer::{escape_formula, format_csv_number, rows_to_csv_text};
 use crate::error::ExportError;
 
 /// Outcomes from this index on were added later. Their columns come last, so that the others keep
@@ -134,26 +134,12 @@ fn latency_cells(summary: &LatencySummary) -> Vec<String> {
     cells
 }
 
-/// A machine-readable number, rounded to six decimals. Empty if the value is not finite.
-pub(crate) fn format_csv_number(value: f64) -> String {
-    if !value.is_finite() {
-        return String::new();
-    }
-    let text = format!("{value:.6}");
-    let text = text.trim_end_matches('0').trim_end_matches('.');
-    if text == "-0" { "0".into() } else { text.into() }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn formats_numbers_without_exponent_or_trailing_zeros() {
-        assert_eq!(
-            [1.0, 0.5, 1e-9, -0.0, 1_234_567.25, f64::NAN].map(format_csv_number),
-            ["1", "0.5", "0", "0", "1234567.25", ""]
-        );
+    fn percentile_columns_have_no_dots() {
         assert_eq!(PERCENTILES.map(percentile_column_name), ["p50", "p90", "p95", "p99", "p99_9"]);
     }
 }

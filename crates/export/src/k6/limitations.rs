@@ -2,7 +2,8 @@
 
 use fwit_plan::plan::{ArrivalDistribution, LoadConfig, LoadModel, Plan, Threshold};
 
-use super::options;
+use super::scenario::max_virtual_users;
+use super::thresholds::convert_threshold;
 
 const LIMITATIONS_OF_EVERY_SCRIPT: [&str; 3] = [
     "An operation that always fails also fails the script if it has fewer than 20 requests.",
@@ -54,7 +55,7 @@ fn omitted_features(plan: &Plan) -> Vec<String> {
 
 fn threshold_limitation(threshold: &Threshold, load: &LoadConfig) -> Option<String> {
     let text = &threshold.text;
-    match options::convert_threshold(threshold, load) {
+    match convert_threshold(threshold, load) {
         Err(reason) => Some(format!("The threshold “{text}”: {reason}.")),
         Ok(_) if threshold.abort => Some(format!(
             "“{text}” ends the run as soon as the figure is past its limit, not only where that \
@@ -74,7 +75,7 @@ fn load_limitations(plan: &Plan) -> Vec<String> {
                     .into(),
             );
         }
-        let (_, max_users) = options::preallocated_and_max_vus(&plan.load);
+        let max_users = max_virtual_users(&plan.load);
         list.push(format!(
             "The queue: a request that is due takes a virtual user at once, {max_users} at most. \
              What is due beyond is dropped (dropped_iterations)."

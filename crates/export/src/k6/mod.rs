@@ -11,14 +11,21 @@
 //! Tests: tests/k6.rs runs the script against a mock of k6, and `cargo xtask prove k6` runs it with
 //! k6 itself.
 
+mod header;
+mod implied_checks;
 mod limitations;
 mod options;
 mod protocol;
+mod scenario;
+mod templates;
+mod thresholds;
 
 use fwit_plan::json;
 use fwit_plan::plan::{Plan, serialization};
 use fwit_plan::protocol::ProtocolFeature;
 
+use self::header::header_comment;
+use self::implied_checks::operations_with_error_threshold;
 pub use limitations::describe_limitations;
 
 /// The parts of the script that are the same for all plans: one for users and nodes, one that
@@ -80,7 +87,7 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
          export const options = {};\n",
         json::to_pretty_string(&file),
         json::to_pretty_string(&protocol::normalize_protocol(plan.cluster.protocol.source_file())),
-        json::to_compact_string(&options::operations_with_error_threshold(plan)),
+        json::to_compact_string(&operations_with_error_threshold(plan)),
         json::to_pretty_string(&options::build_k6_options(plan)),
     );
     let name = script_file_name(&plan.name);
@@ -88,35 +95,6 @@ pub fn export_k6_script(plan: &Plan) -> Result<K6Script, K6ExportError> {
     let text =
         format!("{}\n{script}\n{PROTOCOL_INTERPRETER}", header_comment(plan, &name, &limitations));
     Ok(K6Script { name, text, limitations })
-}
-
-/// The comment at the top of the script.
-fn header_comment(plan: &Plan, file: &str, limitations: &[String]) -> String {
-    let mut lines = vec![
-        format!("“{}”: a plan of fwit as a k6 script.", plan.name),
-        String::new(),
-        format!("    k6 run --out json=results.json.gz {file}"),
-        String::new(),
-        "Open results.json.gz in fwit, or fwit-k6-summary.json, which it writes at its end.".into(),
-    ];
-    if plan.cluster.protocol.source_file().auth.is_some() {
-        lines.push("An API key is taken from the environment: k6 run -e FWIT_API_KEY=…".into());
-    }
-    lines.push(String::new());
-    lines.push("k6 does not do all that fwit does:".into());
-    lines.extend(limitations.iter().map(|text| format!("- {text}")));
-    // A plan's name must not end the comment.
-    let comment = |line: String| {
-        let line: String =
-            line.chars().map(|c| if is_js_line_terminator(c) { ' ' } else { c }).collect();
-        format!("// {line}").trim_end().to_string() + "\n"
-    };
-    lines.into_iter().map(comment).collect()
-}
-
-/// Whether a character ends a line in JavaScript, or might do so.
-fn is_js_line_terminator(c: char) -> bool {
-    c.is_control() || matches!(c, '\u{2028}' | '\u{2029}')
 }
 
 fn script_file_name(plan_name: &str) -> String {

@@ -2,16 +2,23 @@
 
 use std::fmt::Write as _;
 
-use super::METRIC_FAMILIES;
+use hdrhistogram::Histogram;
+
+use super::families::{MetricFamily, MetricKind};
 
 /// The labels of a sample: names and values.
 pub(super) type SampleLabels<'a> = [(&'a str, &'a str)];
 
+struct FamilyText {
+    family: &'static MetricFamily,
+    text: String,
+}
+
 /// Collects samples by family, because the samples of a family must be adjacent.
 #[derive(Default)]
 pub(super) struct OpenMetricsWriter {
-    /// The name and the text of each family.
-    families: Vec<(String, String)>,
+    /// In the order in which they were first selected.
+    families: Vec<FamilyText>,
     /// The index of the family that samples are added to.
     current: usize,
     variant: String,
@@ -29,37 +36,59 @@ impl OpenMetricsWriter {
         self.variant = name.into();
     }
 
-    /// Directs further samples to the family `name`, which must be one of [`METRIC_FAMILIES`].
-    pub(super) fn select_family(&mut self, name: &str) {
-        if let Some(index) = self.families.iter().position(|(known, _)| known == name) {
-            self.current = index;
-            return;
-        }
-        self.current = self.families.len();
-        if let Some(header) = family_header(name) {
-            self.families.push((name.into(), header));
+    /// Directs further samples to a family. Its header is written even if it gets none.
+    pub(super) fn select_family(&mut self, family: &'static MetricFamily) {
+        let known = self.families.iter().position(|known| known.family.name == family.name);
+        self.current = known.unwrap_or(self.families.len());
+        if known.is_none() {
+            self.families.push(FamilyText { family, text: family_header(family) });
         }
     }
 
-    pub(super) fn write_gauge(&mut self, name: &str, value: f64) {
-        self.select_family(name);
-        self.write_sample(name, &[], value);
+    pub(super) fn write_gauge(&mut self, family: &'static MetricFamily, value: f64) {
+        self.select_family(family);
+        self.write_sample(&[], value);
     }
 
-    pub(super) fn write_bucket(
+    /// Adds a sample to the selected family, which is no histogram.
+    pub(super) fn write_sample(&mut self, labels: &SampleLabels, value: f64) {
+        let suffix = match self.families.get(self.current).map(|current| current.family.kind) {
+            Some(MetricKind::Counter) => "_total",
+            Some(MetricKind::Info) => "_info",
+            _ => "",
+        };
+        self.write_line(suffix, labels, value);
+    }
+
+    /// Adds a histogram of µs to the selected family, in seconds.
+    pub(super) fn write_histogram(
         &mut self,
-        family: &str,
         labels: &SampleLabels,
-        upper_bound: f64,
-        count: u64,
+        histogram: &Histogram<u64>,
+        sum_us: f64,
     ) {
+        let mut below = 0;
+        for bound in BUCKET_BOUNDS_US {
+            // Values in the same bucket as the bound are counted as below it, which is wrong by at
+            // most 0.1 %.
+            below = histogram.count_between(0, bound).max(below);
+            // Includes bounds above the longest latency, so that all series have the same ones and
+            // can be summed.
+            self.write_bucket(labels, bound as f64 / 1e6, below);
+        }
+        self.write_bucket(labels, f64::INFINITY, histogram.len());
+        self.write_line("_count", labels, histogram.len() as f64);
+        self.write_line("_sum", labels, sum_us / 1e6);
+    }
+
+    fn write_bucket(&mut self, labels: &SampleLabels, upper_bound: f64, count: u64) {
         let bound = format_float(upper_bound);
         let mut all = labels.to_vec();
         all.push(("le", bound.as_str()));
-        self.write_sample(&format!("{family}_bucket"), &all, count as f64);
+        self.write_line("_bucket", &all, count as f64);
     }
 
-    pub(super) fn write_sample(&mut self, name: &str, labels: &SampleLabels, value: f64) {
+    fn write_line(&mut self, suffix: &str, labels: &SampleLabels, value: f64) {
         let mut pairs =
             Vec::from_iter(labels.iter().map(|(label, text)| format_label(label, text)));
         if !self.variant.is_empty() {
@@ -68,22 +97,22 @@ impl OpenMetricsWriter {
         let labels =
             if pairs.is_empty() { String::new() } else { format!("{{{}}}", pairs.join(",")) };
         let at = self.timestamp_s.map(|at| format!(" {at:.3}")).unwrap_or_default();
-        if let Some((_, out)) = self.families.get_mut(self.current) {
+        if let Some(FamilyText { family, text }) = self.families.get_mut(self.current) {
             // `write!` to a String never fails.
-            let _ = writeln!(out, "{name}{labels} {}{at}", format_float(value));
+            let _ = writeln!(text, "{}{suffix}{labels} {}{at}", family.name, format_float(value));
         }
     }
 
     pub(super) fn into_text(self) -> String {
-        self.families.into_iter().map(|(_, text)| text).collect::<String>() + "# EOF\n"
+        self.families.into_iter().map(|family| family.text).collect::<String>() + "# EOF\n"
     }
 }
 
-fn family_header(name: &str) -> Option<String> {
-    let [_, kind, _, help] = METRIC_FAMILIES.iter().find(|[known, ..]| *known == name)?;
+fn family_header(family: &MetricFamily) -> String {
+    let MetricFamily { name, kind, help, .. } = *family;
     let unit = ["seconds", "bytes"].into_iter().find(|unit| name.ends_with(unit));
     let unit = unit.map(|unit| format!("# UNIT {name} {unit}\n")).unwrap_or_default();
-    Some(format!("# TYPE {name} {kind}\n{unit}# HELP {name} {help}\n"))
+    format!("# TYPE {name} {}\n{unit}# HELP {name} {help}\n", kind.name())
 }
 
 fn format_label(name: &str, value: &str) -> String {
@@ -104,6 +133,30 @@ fn format_float(value: f64) -> String {
         value.to_string()
     }
 }
+
+/// Upper bounds of the buckets, µs: 1, 2 and 5 in each decade. Prometheus interpolates between
+/// them.
+const BUCKET_BOUNDS_US: [u64; 19] = [
+    100,
+    200,
+    500,
+    1_000,
+    2_000,
+    5_000,
+    10_000,
+    20_000,
+    50_000,
+    100_000,
+    200_000,
+    500_000,
+    1_000_000,
+    2_000_000,
+    5_000_000,
+    10_000_000,
+    20_000_000,
+    50_000_000,
+    100_000_000,
+];
 
 #[cfg(test)]
 mod tests {
