@@ -1,9 +1,10 @@
 //! Takes keys, tokens and other values from responses.
 
-use super::edit::is_literal_id;
 use super::encoding::{is_unsafe_path_segment, percent_decode};
 use super::file::CaptureSpec;
-use super::response_rules::{JsonPointer, ResponseBody};
+use super::id_syntax::is_literal_id;
+use super::json_pointer::JsonPointer;
+use super::response_body::ResponseBody;
 use crate::json::{parse_keeping_digits, text_of_value};
 
 pub const SET_COOKIE: &str = "Set-Cookie";

@@ -2,9 +2,10 @@
 
 use fwit_quantities::sample::RequestOutcome;
 
+use super::exchange::ProtocolResponse;
 use super::operation::Operation;
-use super::response_rules::ResponseBody;
-use super::types::{OperationKind, ProtocolResponse};
+use super::operation_kind::OperationKind;
+use super::response_body::ResponseBody;
 use super::{CUSTOM_PROTOCOL, Protocol};
 
 impl Protocol {

@@ -1,10 +1,10 @@
 //! The requests that each client sends once, before and after the load.
 
+use super::http_method::HttpMethod;
 use super::login::Login;
 use super::operation::Operation;
 use super::placeholder::{Placeholder, RUN_PLACEHOLDER};
 use super::request::RequestTemplate;
-use super::types::HttpMethod;
 
 #[derive(Debug, Default)]
 pub struct ClientSteps {

@@ -1,36 +1,17 @@
 //! Compiles a protocol from its file, or lists all problems of the file.
 
-use std::collections::BTreeMap;
-
+use super::Protocol;
 use super::client_steps::ClientSteps;
-use super::features::{needs_version_2, needs_version_4};
-use super::file::{
-    MAX_TITLE_CHARS, PROTOCOL_FORMAT_VERSION, ProtocolFile, ResponseRuleSpec, protocol_format_name,
-};
+use super::compiler::ProtocolCompiler;
+use super::create_traits::assign_create_traits;
+use super::file::{MAX_TITLE_CHARS, PROTOCOL_FORMAT_VERSION, ProtocolFile, protocol_format_name};
 use super::flow_records::FlowRecords;
-use super::headers::header_problems;
+use super::format_version::required_version;
 use super::operation::Operation;
-use super::placeholder::{CLIENT_PLACEHOLDER, PlaceholderScope};
-use super::record_ids::assign_create_traits;
-use super::response_rules::{ResponseRule, ValueExtractor};
-use super::types::{OperationKind, RequestHeaders};
-use super::{CUSTOM_PROTOCOL, Protocol};
-
-/// A pool of keys that the protocol names.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct NamedPool {
-    pub name: String,
-    /// The values that every key of the pool has, because all operations that fill it capture them.
-    pub captures: Vec<String>,
-    /// Whether a read returns the `${value}` of the last write. It does not if a write has none, or
-    /// has it in another field.
-    pub has_comparable_values: bool,
-}
+use super::operation_kind::OperationKind;
 
 /// An operation's index must fit into a byte.
 pub const MAX_OPERATIONS: usize = 255;
-/// Maximum number of rules in one list.
-const MAX_RULES: usize = 64;
 
 /// Compiles a protocol from its JSON text.
 ///
@@ -48,66 +29,18 @@ pub fn parse_protocol(name: &str, json: &str) -> Result<Protocol, Vec<(String, S
 /// # Errors
 /// All problems, each as a field path and a message.
 pub fn compile_protocol(name: &str, file: ProtocolFile) -> Result<Protocol, Vec<(String, String)>> {
-    let mut compiler = ProtocolCompiler::default();
-    let protocol = compiler.compile_protocol_file(name, file);
-    match protocol {
-        Some(protocol) if compiler.problems.is_empty() => Ok(protocol),
-        _ => Err(compiler.problems),
-    }
-}
-
-/// The problems so far, and what the compiled parts of a file imply for the later ones. The modules
-/// of those parts add methods to it.
-#[derive(Default)]
-pub(super) struct ProtocolCompiler {
-    problems: Vec<(String, String)>,
-    browser_problems: Vec<(String, String)>,
-    /// Distinct sets of headers.
-    pub(super) headers: Vec<RequestHeaders>,
-    /// Headers that every request has.
-    pub(super) common: BTreeMap<String, String>,
-    pub(super) version: u32,
-    pub(super) named_pools: Vec<NamedPool>,
-    /// The names of the values that the setup captures.
-    pub(super) setup_names: Vec<String>,
-    /// The names that only a client's own requests can fill.
-    pub(super) client_names: Vec<String>,
-    /// The names that the steps of flows supply, while the operations are compiled.
-    pub(super) pass_names: Vec<String>,
-    pub(super) keeps_cookies: bool,
-    /// The placeholders that the current request may have.
-    pub(super) scope: PlaceholderScope,
-    /// Whether the current request's text body is escaped according to its content type.
-    pub(super) escapes_text_bodies: bool,
+    let version = required_version(name, &file);
+    let mut compiler = ProtocolCompiler::new(&file, version);
+    compiler.check_format_and_title(&file);
+    let protocol = compiler.compile_protocol_file(name, ProtocolFile { version, ..file });
+    compiler.finish(protocol)
 }
 
 impl ProtocolCompiler {
-    pub(super) fn add_problem(&mut self, field: &str, message: impl Into<String>) {
-        self.problems.push((field.to_string(), message.into()));
-    }
-
-    /// Records something that only a native run can send.
-    pub(super) fn add_browser_problem(&mut self, field: &str, message: &str) {
-        self.browser_problems
-            .push((field.into(), format!("{message}. The CLI sends it with --native")));
-    }
-
-    pub(super) fn add_cookie_problem(&mut self, field: &str) {
-        let message = "a page can't read cookies, or keep them apart for its clients. Send the load with the native engine: `fwit serve --native`, or `fwit run --native`";
-        self.browser_problems.push((field.into(), message.into()));
-    }
-
-    /// Returns the value, or adds the error to the problems.
-    pub(super) fn ok_or_report<T>(&mut self, field: &str, result: Result<T, String>) -> Option<T> {
-        result.map_err(|message| self.add_problem(field, message)).ok()
-    }
-
     /// The order of the steps is that of the problems, and decides which captured values each
     /// request may use.
-    fn compile_protocol_file(&mut self, name: &str, mut file: ProtocolFile) -> Option<Protocol> {
-        self.check_format_and_title(&file);
-        file.version = required_version(name, &file);
-        self.adopt_shared_settings(&file);
+    fn compile_protocol_file(&mut self, name: &str, file: ProtocolFile) -> Option<Protocol> {
+        self.check_shared_settings(&file);
 
         let mut shared = self.compile_response_rules("answers", &file.response_rules);
         if file.operations.is_empty() || file.operations.len() > MAX_OPERATIONS {
@@ -117,7 +50,7 @@ impl ProtocolCompiler {
         shared.extend(login.iter().flat_map(|login| login.token_rejections.clone()));
 
         let setup = self.compile_steps("setup", &file.setup, &shared);
-        let run_name_count = self.setup_names.len();
+        let values_of_run = self.setup_values.clone();
         let client_setup = self.compile_client_setup(&file, &shared);
 
         let flow_records = FlowRecords::new(&file);
@@ -128,10 +61,11 @@ impl ProtocolCompiler {
         assign_create_traits(specs, &mut operations);
         let flows = self.compile_flows(&file, &flow_records, &mut operations);
 
-        let client_teardown = self.compile_steps("client_teardown", &file.client_teardown, &shared);
+        let client_teardown =
+            self.compile_client_steps("client_teardown", &file.client_teardown, &shared);
         let client_steps = ClientSteps::new(client_setup, client_teardown, login.as_ref());
         // The run's teardown has no client's values.
-        self.setup_names.truncate(run_name_count);
+        self.setup_values = values_of_run;
         let teardown = self.compile_steps("teardown", &file.teardown, &shared);
 
         let leader_hint = file.hint.as_ref().and_then(|hint| self.compile_leader_hint(hint));
@@ -162,7 +96,7 @@ impl ProtocolCompiler {
             events,
             faults,
             metrics_request,
-            browser_problems: std::mem::take(&mut self.browser_problems),
+            browser_problems: self.take_browser_problems(),
         })
     }
 
@@ -183,19 +117,13 @@ impl ProtocolCompiler {
         }
     }
 
-    /// Checks and remembers what applies to all requests.
-    fn adopt_shared_settings(&mut self, file: &ProtocolFile) {
-        self.version = file.version;
-        self.client_names = client_value_names(file);
-        self.keeps_cookies = file.cookies;
+    /// Checks what applies to all requests.
+    fn check_shared_settings(&mut self, file: &ProtocolFile) {
         if file.cookies {
             self.add_cookie_problem("cookies");
         }
 
-        // The empty set must have the index 0.
-        self.intern_header_set(Vec::new(), Vec::new());
         self.check_headers("headers", &file.headers);
-        self.common.clone_from(&file.headers);
 
         if let Some(auth) = &file.auth {
             self.check_header("auth.header", &auth.header, &auth.prefix);
@@ -217,63 +145,6 @@ impl ProtocolCompiler {
             );
         }
     }
-
-    pub(super) fn compile_response_rules(
-        &mut self,
-        field_path: &str,
-        specs: &[ResponseRuleSpec],
-    ) -> Vec<ResponseRule> {
-        if specs.len() > MAX_RULES {
-            self.add_problem(
-                field_path,
-                format!("{} rules are too many: up to {MAX_RULES}", specs.len()),
-            );
-        }
-        let mut rules = Vec::new();
-        for (i, spec) in specs.iter().enumerate().take(MAX_RULES) {
-            if let Some(header) = spec.when.as_ref().and_then(|when| when.header.as_ref()) {
-                for problem in header_problems(header, "") {
-                    self.add_problem(&format!("{field_path}.{i}.when.header"), problem);
-                }
-            }
-            match ResponseRule::compile(spec) {
-                Ok(rule) => rules.push(rule),
-                Err((field, message)) => {
-                    self.add_problem(&format!("{field_path}.{i}.{field}"), message);
-                }
-            }
-        }
-        rules
-    }
-
-    pub(super) fn compile_pointer_extractor(
-        &mut self,
-        field_path: &str,
-        pointer: Option<&String>,
-    ) -> Option<ValueExtractor> {
-        pointer.and_then(|pointer| {
-            self.ok_or_report(field_path, ValueExtractor::from_pointer(pointer))
-        })
-    }
-}
-
-/// The file's version, raised to the one that its features need.
-fn required_version(name: &str, file: &ProtocolFile) -> u32 {
-    // No plan contains a built-in protocol, and another version would change its requests.
-    if needs_version_4(file) && name == CUSTOM_PROTOCOL {
-        file.version.max(4)
-    } else if needs_version_2(file) {
-        file.version.max(2)
-    } else {
-        file.version
-    }
-}
-
-/// The names that only a client's own requests can fill.
-fn client_value_names(file: &ProtocolFile) -> Vec<String> {
-    let captured = file.client_setup.iter().flat_map(|step| step.capture.keys().cloned());
-    let number = file.has_client_state().then(|| CLIENT_PLACEHOLDER.to_owned());
-    number.into_iter().chain(captured).collect()
 }
 
 #[cfg(test)]
@@ -341,6 +212,83 @@ mod tests {
             f["operations"] = json!([operation.clone(), operation]);
         });
         assert_eq!(twice, ["operations.1.name: “get” appears twice"]);
+    }
+
+    #[test]
+    fn problems_name_the_place_and_the_remedy() {
+        let body = "/operations/0/request/body";
+        for (pointer, value, field, message) in [
+            (body, json!({ "a": "${lease}" }), "operations.0.request.body", "“lease” is not known"),
+            (
+                body,
+                json!({ "a": "${password}" }),
+                "operations.0.request.body",
+                "“password” is not known",
+            ),
+            (body, json!("${int(9,1)}"), "operations.0.request.body", "${int(1,100)}"),
+            (body, json!("${file(/etc/passwd)}"), "operations.0.request.body", "contains no paths"),
+            (body, json!({ "$repeat": 2 }), "operations.0.request.body", "needs a count"),
+            (
+                body,
+                json!({ "$repeat": 99999, "item": "${text(99999)}" }),
+                "operations.0.request.body",
+                "64 MiB",
+            ),
+            (
+                body,
+                json!({ "a": "x${uuid|typed}" }),
+                "operations.0.request.body",
+                "the whole value",
+            ),
+            (
+                "/operations/0/request/headers",
+                json!({ "X-Key": "${api_key}" }),
+                "operations.0.request.headers.X-Key",
+                "not allowed",
+            ),
+            (
+                "/operations/0/key_from/pointer",
+                json!("id"),
+                "operations.0.key_from",
+                "not a JSON pointer",
+            ),
+            ("/operations/0/key", json!("known"), "operations.0.key", "“fresh”"),
+            ("/operations/1/pool", json!("item"), "operations.1.pool", "nothing fills"),
+            (
+                "/login/request/body",
+                json!({ "password": "hunter2" }),
+                "login.request",
+                "would be saved",
+            ),
+            (
+                "/login/request/path",
+                json!("/login?p=${password}"),
+                "login.request.path",
+                "not allowed in a URL",
+            ),
+            ("/setup/0/request/path", json!("/${key}"), "setup.0", "${run}"),
+            ("/auth", json!(null), "auth", "needs the token's header"),
+        ] {
+            let mut file = json!({
+                "title": "T", "auth": { "header": "Authorization" },
+                "login": { "request": { "method": "POST", "path": "/login", "body": "${password}" }, "token": { "pointer": "/t" } },
+                "setup": [{ "request": { "method": "PUT", "path": "/" } }],
+                "operations": [
+                    { "name": "create", "kind": "write", "key": "fresh", "pool": "items", "key_from": { "pointer": "/id" },
+                      "capture": { "lease": { "header": "Lease" } }, "request": { "method": "POST", "path": "/", "body": "", "headers": {} } },
+                    { "name": "get", "kind": "read", "key": "known", "pool": "items", "request": { "method": "GET", "path": "/${key}" } },
+                ],
+            });
+            parse_protocol("custom", &file.to_string()).unwrap();
+            *file.pointer_mut(pointer).unwrap() = value;
+            let problems = parse_protocol("custom", &file.to_string()).unwrap_err();
+            assert!(
+                problems[0].0 == field
+                    && problems[0].1.contains(message)
+                    && !problems[0].1.contains("hunter2"),
+                "{problems:?}"
+            );
+        }
     }
 
     #[test]

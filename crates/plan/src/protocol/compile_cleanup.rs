@@ -1,11 +1,13 @@
 //! Decides how cleanup deletes what each operation creates.
 
-use super::compile::ProtocolCompiler;
+use super::compiler::ProtocolCompiler;
 use super::file::{KeySelectionSpec, NO_POOL, OperationSpec};
+use super::http_method::HttpMethod;
+use super::key_selection::{KeyPool, KeySelection};
 use super::operation::{CleanupRule, Operation};
+use super::operation_kind::OperationKind;
 use super::placeholder::{Placeholder, TemplateVariable};
 use super::response_rules::ResponseRule;
-use super::types::{HttpMethod, KeyPool, KeySelection, OperationKind};
 
 impl ProtocolCompiler {
     /// Decides for each operation which other operation deletes its keys.
@@ -46,7 +48,7 @@ impl ProtocolCompiler {
             return CleanupRule::UnknownKeys;
         }
 
-        let pool = writer.named_pool().and_then(|pool| self.named_pools.get(usize::from(pool)));
+        let pool = writer.named_pool().and_then(|pool| self.named_pools.get(pool));
         let pool_captures = pool.map(|pool| pool.captures.as_slice()).unwrap_or_default();
         match deletes.iter().find(|(_, delete)| deletes_only_keys_of(writer, delete, pool_captures))
         {
@@ -84,7 +86,7 @@ impl ProtocolCompiler {
             };
 
             let is_write_without_pool = spec.kind == OperationKind::Write && spec.pool == NO_POOL;
-            let both_have_key = request.contains("${key") && spec.request.contains("${key");
+            let both_have_key = request.mentions_key() && spec.request.mentions_key();
             let has_numbered_key = delete.uses_key_number() || writer.uses_key_number();
             if !is_write_without_pool || !both_have_key || has_numbered_key {
                 let text = "is for a write with the pool “none”. Both requests must contain \

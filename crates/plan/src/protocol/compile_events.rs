@@ -1,13 +1,14 @@
 //! Compiles the event stream section of a protocol file.
 
-use super::compile::ProtocolCompiler;
+use super::compiler::ProtocolCompiler;
 use super::encoding::PlaceholderEncoding;
 use super::events::{EventStreamConfig, StreamResumeConfig};
 use super::file::{EventStreamSpec, StreamResumeSpec, ValueEncoding, ValueExtractorSpec};
+use super::json_pointer::JsonPointer;
 use super::placeholder::TemplateVariable;
-use super::response_rules::{JsonPointer, ValueExtractor};
+use super::subscription::EventStreamKind;
 use super::template::TextTemplate;
-use super::types::EventStreamKind;
+use super::value_extractor::ValueExtractor;
 
 impl ProtocolCompiler {
     pub(super) fn compile_event_stream(
@@ -27,7 +28,11 @@ impl ProtocolCompiler {
         let pointer =
             self.ok_or_report("events.event.pointer", JsonPointer::parse(&spec.event.pointer));
         let headers = self.common_headers();
-        let resume = spec.resume.as_ref().map(|resume| self.compile_stream_resume(spec, resume));
+        let resume = spec.resume.as_ref().map(|resume| {
+            self.with_variable(TemplateVariable::Position, |compiler| {
+                compiler.compile_stream_resume(spec, resume)
+            })
+        });
         Some(EventStreamConfig {
             resume,
             kind: spec.stream,
@@ -39,11 +44,8 @@ impl ProtocolCompiler {
         })
     }
 
-    fn compile_stream_resume(
-        &mut self,
-        stream_spec: &EventStreamSpec,
-        resume: &StreamResumeSpec,
-    ) -> StreamResumeConfig {
+    /// Checks that the fields of `resume` fit each other and the kind of stream.
+    fn check_stream_resume(&mut self, stream_spec: &EventStreamSpec, resume: &StreamResumeSpec) {
         let kind = stream_spec.stream;
         let poll = kind == EventStreamKind::Poll;
         if resume.send.is_some() && stream_spec.send.is_none() {
@@ -72,10 +74,18 @@ impl ProtocolCompiler {
             }
             _ => {}
         }
-        let header = resume.position_header.clone().unwrap_or_default();
-        if resume.position_header.is_some() {
-            self.check_header("events.resume.position_header", &header, "");
+        if let Some(header) = &resume.position_header {
+            self.check_header("events.resume.position_header", header, "");
         }
+    }
+
+    fn compile_stream_resume(
+        &mut self,
+        stream_spec: &EventStreamSpec,
+        resume: &StreamResumeSpec,
+    ) -> StreamResumeConfig {
+        self.check_stream_resume(stream_spec, resume);
+        let header = resume.position_header.clone();
         // As with events, `*` matches all items of a list.
         let position = resume.position_at.as_ref().and_then(|at| {
             let extract = ValueExtractorSpec { pointer: at.clone(), decode: ValueEncoding::Plain };
@@ -90,19 +100,6 @@ impl ProtocolCompiler {
         let path = resume.path.as_ref();
         let path = path.and_then(|path| self.compile_path("events.resume.path", path));
         StreamResumeConfig { position, header, initial_position: begins, send, path }
-    }
-
-    /// Only `events.resume` may use `${position}`.
-    pub(super) fn reject_misplaced_position_placeholder(
-        &mut self,
-        field_path: &str,
-        template: &TextTemplate,
-    ) {
-        if template.uses_variable(TemplateVariable::Position)
-            && !field_path.starts_with("events.resume.")
-        {
-            self.add_problem(field_path, "${position} is for “resume” of events only");
-        }
     }
 }
 

@@ -1,21 +1,18 @@
-//! Compiles the login of a protocol, and keeps secrets out of its URL and its file.
+//! Compiles the login of a protocol.
 
 use fwit_quantities::sample::RequestOutcome;
-use serde_json::Value;
 
-use super::compile::ProtocolCompiler;
-use super::file::{CaptureSpec, LoginSpec, ProtocolFile, RequestSpec, ResponseRuleSpec};
+use super::compiler::{ProtocolCompiler, RequestContext};
+use super::file::{CaptureSpec, LoginSpec, ProtocolFile, ResponseRuleSpec};
+use super::format_version::DYNAMIC_VALUES_VERSION;
 use super::login::Login;
 use super::placeholder::{
     CLIENT_SECRET_PLACEHOLDER, PASSWORD_PLACEHOLDER, PlaceholderScope, RUN_PLACEHOLDER,
-    USER_PLACEHOLDER,
+    TemplateVariable, USER_PLACEHOLDER,
 };
 use super::request::RequestTemplate;
 use super::response_rules::ResponseRule;
-use crate::secret::is_credential_name;
-
-/// Existing plans have literal values in fields whose names end like this. They get a warning.
-const TOLERATED_SECRET_SUFFIXES: [&str; 2] = ["jwt", "assertion"];
+use super::template_text::mentions_any_placeholder;
 
 impl ProtocolCompiler {
     pub(super) fn compile_login(&mut self, spec: &LoginSpec, file: &ProtocolFile) -> Option<Login> {
@@ -58,78 +55,21 @@ impl ProtocolCompiler {
             [USER_PLACEHOLDER, PASSWORD_PLACEHOLDER, CLIENT_SECRET_PLACEHOLDER, RUN_PLACEHOLDER]
                 .map(String::from)
                 .to_vec();
-        names.extend_from_slice(&self.client_names);
-        self.scope =
-            PlaceholderScope { is_dynamic: true, has_repetitions: self.version >= 2, names };
-        self.escapes_text_bodies = true;
+        names.extend_from_slice(self.setup_values.of_clients());
+        let has_repetitions = self.version() >= DYNAMIC_VALUES_VERSION;
+        let mut context = RequestContext {
+            placeholders: PlaceholderScope { is_dynamic: true, has_repetitions, names },
+            special_variable: Some(TemplateVariable::ApiKey),
+            escapes_text_bodies: true,
+            ..self.context().clone()
+        };
         // Shared headers with placeholders may need values that exist only after the setup.
-        let common = self.common.clone();
-        self.common.retain(|_, value| !value.contains("${"));
+        context.shared_headers.retain(|_, value| !mentions_any_placeholder(value));
 
         let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
-        let request = self.compile_capturing_request(
-            "login.request",
-            &spec.request,
-            &Vec::from_iter(spec.token.iter().chain(&tested_headers)),
-        );
-
-        self.common = common;
-        self.leave_scope();
-        request
+        let places = Vec::from_iter(spec.token.iter().chain(&tested_headers));
+        self.with_context(context, |compiler| {
+            compiler.compile_capturing_request("login.request", &spec.request, &places)
+        })
     }
-
-    fn reject_exposed_secrets(&mut self, spec: &RequestSpec, request: &RequestTemplate) {
-        let has_password_in_url = request.path.placeholders().iter().any(|(found, _)| {
-            found.has_name(PASSWORD_PLACEHOLDER) || found.has_name(CLIENT_SECRET_PLACEHOLDER)
-        });
-        if has_password_in_url {
-            let text = "a password is not allowed in a URL, because servers log it: send it in the \
-                        body or a header";
-            self.add_problem("login.request.path", text);
-        }
-        if let Some(name) = find_literal_secret(spec) {
-            let text = format!(
-                "“{name}” would be saved with the plan: write ${{password}}, ${{client_secret}} or \
-                 ${{api_key}} in its place, and pass the secret in the Credentials field or with \
-                 --key-env"
-            );
-            self.add_problem("login.request", text);
-        }
-    }
-}
-
-/// The name of a header or field that has a secret instead of a placeholder.
-fn find_literal_secret(request: &RequestSpec) -> Option<&str> {
-    let (name, _) = named_values(request).into_iter().find(|(name, value)| {
-        let lower = name.to_ascii_lowercase();
-        let is_tolerated = TOLERATED_SECRET_SUFFIXES.iter().any(|end| lower.ends_with(end));
-        !is_tolerated && is_credential_name(name) && !value.is_empty() && !value.contains("${")
-    })?;
-    Some(name)
-}
-
-/// The names and values of a request's headers, parts, query parameters and body fields.
-fn named_values(request: &RequestSpec) -> Vec<(&str, &str)> {
-    let mut fields: Vec<(&str, &str)> = Vec::new();
-    fields.extend(request.headers.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-    fields.extend(request.multipart.iter().map(|part| (part.name.as_str(), part.value.as_str())));
-    fields.extend(form_fields(&request.path));
-
-    let mut pending: Vec<(&str, &Value)> = request.body.iter().map(|body| ("", body)).collect();
-    while let Some((name, value)) = pending.pop() {
-        match value {
-            Value::String(text) if name.is_empty() => fields.extend(form_fields(text)),
-            Value::String(text) => fields.push((name, text.as_str())),
-            Value::Array(items) => pending.extend(items.iter().map(|item| (name, item))),
-            Value::Object(members) => {
-                pending.extend(members.iter().map(|(name, value)| (name.as_str(), value)));
-            }
-            _ => {}
-        }
-    }
-    fields
-}
-
-fn form_fields(text: &str) -> impl Iterator<Item = (&str, &str)> {
-    text.split(['?', '&']).filter_map(|field| field.split_once('='))
 }

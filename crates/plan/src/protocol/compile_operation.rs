@@ -2,14 +2,24 @@
 
 use std::collections::BTreeSet;
 
-use super::compile::{MAX_OPERATIONS, ProtocolCompiler};
+use super::compile::MAX_OPERATIONS;
+use super::compiler::{ProtocolCompiler, RequestContext};
 use super::file::{
     BLOBS_POOL, CaptureSpec, FlowStepSpec, KeySelectionSpec, NO_POOL, OperationSpec, ProtocolFile,
 };
+use super::format_version::DYNAMIC_VALUES_VERSION;
+use super::http_method::HttpMethod;
+use super::key_selection::{KeyPool, KeySelection};
+use super::named_pools::NamedPools;
 use super::operation::{CleanupRule, CreateTraits, Operation};
-use super::placeholder::{MAX_IDENTIFIER_CHARS, TemplateVariable, is_identifier};
-use super::response_rules::{ResponseRule, ValueExtractor};
-use super::types::{HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationKind};
+use super::operation_kind::OperationKind;
+use super::placeholder::{
+    MAX_IDENTIFIER_CHARS, PlaceholderScope, RUN_PLACEHOLDER, TemplateVariable, is_identifier,
+};
+use super::response_rules::ResponseRule;
+use super::status_set::HttpStatusSet;
+use super::template_text::mentions_key;
+use super::value_extractor::ValueExtractor;
 
 impl ProtocolCompiler {
     /// `specs` are the file's operations, with the pools that its flows imply. One whose request is
@@ -21,9 +31,30 @@ impl ProtocolCompiler {
         shared_rules: &[ResponseRule],
     ) -> Vec<Operation> {
         let specs = specs.get(..MAX_OPERATIONS).unwrap_or(specs);
-        self.collect_named_pools(specs);
-        self.pass_names = pass_value_names(file);
+        self.named_pools = NamedPools::of_operations(specs);
+        self.reject_unfilled_pools();
 
+        let context =
+            RequestContext { pass_names: pass_value_names(file), ..self.context().clone() };
+        self.with_context(context, |compiler| compiler.compile_each_operation(specs, shared_rules))
+    }
+
+    fn reject_unfilled_pools(&mut self) {
+        for pool in Vec::from_iter(self.named_pools.unfilled().cloned()) {
+            let text = format!(
+                "nothing fills the pool “{}”: write values, blobs or none, or add an operation \
+                 with this pool and “key_from”",
+                pool.name
+            );
+            self.add_problem(&format!("operations.{}.pool", pool.first_user), text);
+        }
+    }
+
+    fn compile_each_operation(
+        &mut self,
+        specs: &[OperationSpec],
+        shared_rules: &[ResponseRule],
+    ) -> Vec<Operation> {
         let mut names = BTreeSet::new();
         let mut operations = Vec::new();
         for (i, spec) in specs.iter().enumerate() {
@@ -34,7 +65,7 @@ impl ProtocolCompiler {
             }
             operations.extend(self.compile_operation(&field_path, spec, shared_rules));
         }
-        self.pass_names.clear();
+
         operations
     }
 
@@ -57,17 +88,17 @@ impl ProtocolCompiler {
         let mut operation = self.compile_request_and_rules(field_path, spec, key, shared_rules)?;
 
         // In version 1, `${key}` in a header is no placeholder, but a 404 to it is “not found”.
-        let mut headers = spec.request.headers.values().chain(self.common.values());
-        let selects_record =
-            operation.selects_record() || headers.any(|text| text.contains("${key"));
-        operation.is_404_an_error = operation.may_create_key()
-            || spec.request.method != HttpMethod::Delete && !selects_record;
+        let mut headers =
+            spec.request.headers.values().chain(self.context().shared_headers.values());
+        let selects_record = operation.selects_record() || headers.any(|text| mentions_key(text));
+        let may_miss_record = selects_record || spec.request.method == HttpMethod::Delete;
+        operation.is_404_an_error = operation.may_create_key() || !may_miss_record;
         Some(operation)
     }
 
     fn compile_key_selection(&mut self, field_path: &str, spec: &OperationSpec) -> KeySelection {
-        let pool = match self.named_pools.iter().position(|pool| pool.name == spec.pool) {
-            Some(index) => KeyPool::Named(index as u8),
+        let pool = match self.named_pools.key_pool_named(&spec.pool) {
+            Some(named) => named,
             None if spec.pool == BLOBS_POOL => KeyPool::Blobs,
             None if spec.pool == NO_POOL => KeyPool::None,
             None => KeyPool::Values,
@@ -97,6 +128,23 @@ impl ProtocolCompiler {
         key
     }
 
+    fn operation_context(&self, spec: &OperationSpec) -> RequestContext {
+        let of_setup = self.setup_values.available().iter();
+        let names =
+            of_setup.chain(self.named_pools.captures_for(spec)).chain(&self.context().pass_names);
+        let has_dynamic_values = self.version() >= DYNAMIC_VALUES_VERSION;
+        RequestContext {
+            placeholders: PlaceholderScope {
+                is_dynamic: true,
+                has_repetitions: has_dynamic_values,
+                names: names.cloned().chain([RUN_PLACEHOLDER.into()]).collect(),
+            },
+            // The value of an event is JSON, which must not be escaped.
+            escapes_text_bodies: has_dynamic_values && spec.kind != OperationKind::Publish,
+            ..self.context().clone()
+        }
+    }
+
     /// The part of compiling that operations share with the requests of setup, teardown and cleanup.
     pub(super) fn compile_request_and_rules(
         &mut self,
@@ -111,13 +159,14 @@ impl ProtocolCompiler {
         let captures: Vec<&CaptureSpec> =
             spec.key_from.iter().chain(spec.capture.values()).collect();
         let tested_headers = Vec::from_iter(rules.iter().filter_map(ResponseRule::tested_header));
-        self.enter_operation_scope(spec);
-        let request = self.compile_capturing_request(
-            &format!("{field_path}.request"),
-            &spec.request,
-            &Vec::from_iter(captures.iter().copied().chain(&tested_headers)),
-        );
-        self.leave_scope();
+        let places = Vec::from_iter(captures.iter().copied().chain(&tested_headers));
+        let request = self.with_context(self.operation_context(spec), |compiler| {
+            compiler.compile_capturing_request(
+                &format!("{field_path}.request"),
+                &spec.request,
+                &places,
+            )
+        });
 
         let value = spec.value.as_ref().and_then(|value| {
             self.ok_or_report(

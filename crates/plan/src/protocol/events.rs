@@ -1,8 +1,13 @@
 //! Event subscriptions of a protocol: how to subscribe, and how to resume after an interruption.
 
-use super::response_rules::{ResponseBody, ValueExtractor};
+use serde::Deserialize;
+
+use super::Protocol;
+use super::request_headers::RequestHeaders;
+use super::response_body::ResponseBody;
+use super::subscription::{EventStreamKind, EventSubscription};
 use super::template::{TemplateValues, TextTemplate};
-use super::types::{EventStreamKind, EventSubscription, PublishedEvent, RequestHeaders};
+use super::value_extractor::ValueExtractor;
 
 /// The compiled definition of a protocol's event stream.
 #[derive(Clone, Debug)]
@@ -21,7 +26,8 @@ pub(super) struct EventStreamConfig {
 pub(super) struct StreamResumeConfig {
     /// Where messages have the position. `None` if the stream has it outside its messages.
     pub(super) position: Option<ValueExtractor>,
-    pub(super) header: String,
+    /// The response header that has the position.
+    pub(super) header: Option<String>,
     pub(super) initial_position: Option<ValueExtractor>,
     pub(super) send: Option<TextTemplate>,
     pub(super) path: Option<TextTemplate>,
@@ -129,7 +135,11 @@ impl EventStreamConfig {
             path: self.render_path_with_api_key(&self.path, &values, api_key),
             headers: self.headers.clone(),
             send: self.send.render(&values).into_owned(),
-            position_header: self.resume.as_ref().map(|r| r.header.clone()).unwrap_or_default(),
+            position_header: self
+                .resume
+                .as_ref()
+                .and_then(|resume| resume.header.clone())
+                .unwrap_or_default(),
             last_event_id: String::new(),
         }
     }
@@ -152,5 +162,84 @@ impl EventStreamConfig {
             path.push_str(&self.path_with_key.render(values));
         }
         path
+    }
+}
+
+/// The content of an event: `{"run": …, "publisher": …, "seq": …, "sent_us": …}`.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct PublishedEvent {
+    /// The run's id.
+    pub run: String,
+    /// The client that sent it.
+    pub publisher: u32,
+    /// Its number among that client's events, starting at 1.
+    pub seq: u64,
+    /// When it was sent, on the run's clock.
+    pub sent_us: u64,
+}
+
+impl Protocol {
+    /// Whether the protocol supports event subscriptions.
+    pub fn supports_event_subscriptions(&self) -> bool {
+        self.events.is_some()
+    }
+
+    /// Whether a run with a key receives events as a JSON stream instead of over a WebSocket.
+    pub fn stream_uses_http_with_key(&self) -> bool {
+        self.file.events.as_ref().is_some_and(|events| events.http_with_key)
+    }
+
+    /// Whether a subscription that has the key in a header needs it nowhere else.
+    pub fn stream_accepts_key_header(&self) -> bool {
+        self.file.events.as_ref().is_some_and(|events| events.accepts_key_header)
+    }
+
+    /// Whether a subscriber occupies one of the browser's few connections to an origin. WebSockets
+    /// do not.
+    pub fn stream_occupies_connection(&self) -> bool {
+        self.events.as_ref().is_some_and(|events| events.kind != EventStreamKind::Websocket)
+    }
+
+    /// The position from which to resume after this message, if the protocol has positions. If
+    /// positions are whole numbers, the highest one seen is used. With long polling the last one is
+    /// used, because a node may start counting again.
+    pub fn next_resume_position(
+        &self,
+        previous: Option<StreamPosition>,
+        message: &str,
+    ) -> Option<StreamPosition> {
+        match &self.events {
+            Some(events) => events.next_resume_position(previous, message),
+            None => previous,
+        }
+    }
+
+    /// Whether an event stream has positions only outside its messages.
+    pub fn has_out_of_band_position(&self) -> bool {
+        self.events.as_ref().is_some_and(EventStreamConfig::has_out_of_band_position)
+    }
+
+    /// The subscription to a topic that resumes from a position.
+    pub fn resumed_subscription(
+        &self,
+        topic: &str,
+        key: Option<&str>,
+        position: &StreamPosition,
+    ) -> Option<EventSubscription> {
+        Some(self.events.as_ref()?.resumed_subscription(topic, key, position))
+    }
+
+    /// The subscription to a topic.
+    pub fn subscription(&self, topic: &str, key: Option<&str>) -> Option<EventSubscription> {
+        Some(self.events.as_ref()?.subscription(topic, key))
+    }
+
+    /// The events published by fwit that a stream message contains.
+    pub fn extract_published_events(&self, message: &str) -> Vec<PublishedEvent> {
+        self.events
+            .as_ref()
+            .map(|events| events.extract_published_events(message))
+            .unwrap_or_default()
     }
 }

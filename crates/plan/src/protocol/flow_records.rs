@@ -1,27 +1,25 @@
-//! Finds the record that each step of a flow changes, and where its ID comes from.
+//! Links each step of a flow to the earlier write whose record it changes.
 //!
-//! If a step deletes or overwrites what an earlier write has returned, the two get a pool. So the same evidence
-//! protects existing records as without a flow, and cleanup knows what an unfinished pass created.
+//! If a step deletes or overwrites what an earlier write has returned, the two get a pool. So the
+//! same evidence protects existing records as without a flow, and cleanup knows what an unfinished
+//! pass created.
 
 use std::collections::BTreeMap;
 
-use super::edit::{REMOVING_ENDPOINTS, strip_query};
+use super::existing_records::ExistingRecords;
 use super::file::{FlowStepSpec, KeySelectionSpec, OperationSpec, ProtocolFile, RequestSpec};
+use super::http_method::HttpMethod;
+use super::operation_kind::OperationKind;
+use super::pass_values::{KnownValues, Origin};
+use super::path_parts::strip_query;
 use super::placeholder::{Placeholder, parse_dynamic};
-use super::record_ids::{
-    ExistingRecords, existing_records_addressed_by, is_changing_call, is_delete_request,
-};
-use super::types::{HttpMethod, OperationKind};
-use crate::json::{parse_json, to_compact_string};
-use crate::secret::{is_csrf_name, is_secret_name, split_into_lowercase_words};
+use super::request_verbs::{REMOVING_ENDPOINTS, is_delete_request};
+use super::step_existing_records::existing_records_of;
+use super::step_target::Target;
+use super::template_text::placeholder_names;
 
-/// Words in the names of values that accompany an ID without selecting a record.
-const VERSION_WORDS: [&str; 5] = ["etag", "nonce", "rev", "revision", "version"];
-/// Any placeholder that may be the ID of an existing record.
-const FOREIGN_ID: &str = "${int(1,9)}";
-
-/// The name of the write follows.
-pub(super) const IMPLIED_POOL_PREFIX: &str = "the records of ";
+/// Begins the name of a pool that a flow implies. The name of the write follows.
+const IMPLIED_POOL_PREFIX: &str = "the records of ";
 
 /// What a step does to records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -54,20 +52,6 @@ pub(super) struct FlowRecords {
     pub steps: Vec<Vec<StepRecords>>,
 }
 
-#[derive(Clone, Debug)]
-enum Origin {
-    Read,
-    Write(usize),
-    /// From `set`. `writer` is the first write that sends it.
-    Fixed {
-        template: String,
-        writer: Option<usize>,
-    },
-}
-
-/// The values of a pass, the latest last.
-type KnownValues = Vec<(String, Origin)>;
-
 /// What the steps of a flow have done so far.
 #[derive(Default)]
 struct Pass {
@@ -79,95 +63,16 @@ struct Pass {
 }
 
 impl Pass {
-    fn learn(&mut self, name: &str, origin: Origin) {
-        self.known.retain(|(other, _)| other != name);
-        self.known.push((name.to_string(), origin));
-    }
-
-    /// Notes the values that an operation captures, and the fixed values that it writes first.
-    fn learn_from_operation(&mut self, op: usize, spec: &OperationSpec) {
-        let is_write = spec.kind == OperationKind::Write;
-        if is_write && !is_delete_request(spec) {
-            let text = to_compact_string(&spec.request);
-            for (name, origin) in &mut self.known {
-                if let Origin::Fixed { writer, .. } = origin
-                    && placeholder_names(&text).any(|used| used == name.as_str())
-                {
-                    writer.get_or_insert(op);
-                }
-            }
-        }
-        for name in spec.capture.keys() {
-            self.learn(name, if is_write { Origin::Write(op) } else { Origin::Read });
-        }
-    }
-
     /// The first read that has exactly these values in its path.
     fn find_read_by(&self, names: &[String]) -> Option<usize> {
         self.reads.iter().find(|(_, in_path)| in_path.as_slice() == names).map(|(op, _)| *op)
     }
 }
 
-/// The names of a text's placeholders, without their encoders.
-fn placeholder_names(text: &str) -> impl Iterator<Item = &str> {
-    text.split("${").skip(1).filter_map(|rest| rest.split(['}', '|']).next()).map(str::trim)
-}
-
 fn is_unique(template: &str) -> bool {
     placeholder_names(template).any(|name| {
         matches!(parse_dynamic(name), Some(Ok(Placeholder::Generated(value))) if value.is_unique())
     })
-}
-
-fn origin_of<'a>(known: &'a KnownValues, name: &str) -> Option<&'a Origin> {
-    known.iter().find(|(other, _)| other == name).map(|(_, origin)| origin)
-}
-
-/// The values of the pass that a request has in these two places.
-struct Target {
-    /// Before the query, in their order.
-    in_path: Vec<String>,
-    /// The latest last, and without CSRF tokens.
-    elsewhere: Vec<String>,
-}
-
-impl Target {
-    fn of(request: &RequestSpec, known: &KnownValues) -> Target {
-        let path = strip_query(&request.path);
-        let in_path = placeholder_names(path)
-            .filter(|name| *name == "key" || origin_of(known, name).is_some());
-        let rest = to_compact_string(&RequestSpec {
-            path: request.path[path.len()..].into(),
-            ..request.clone()
-        });
-        let is_in_rest = |name: &&String| {
-            !is_csrf_name(name) && placeholder_names(&rest).any(|used| used == *name)
-        };
-        Target {
-            in_path: in_path.map(String::from).collect(),
-            elsewhere: known.iter().map(|(name, _)| name).filter(is_in_rest).cloned().collect(),
-        }
-    }
-
-    /// The last one is the record's ID.
-    fn identifying_names(&self) -> &[String] {
-        if self.in_path.is_empty() { &self.elsewhere } else { &self.in_path }
-    }
-
-    fn has_listed_id(&self, known: &KnownValues) -> bool {
-        let accompanies_id = |name: &String| {
-            let is_version = split_into_lowercase_words(name)
-                .iter()
-                .any(|word| VERSION_WORDS.contains(&word.as_str()));
-            !self.in_path.is_empty() && (is_version || is_secret_name(name))
-        };
-        let others = self.elsewhere.iter().filter(|name| !accompanies_id(name));
-        self.in_path
-            .last()
-            .into_iter()
-            .chain(others)
-            .any(|name| matches!(origin_of(known, name), Some(Origin::Read)))
-    }
 }
 
 /// Whether the request deletes the record of its last value, and not only a part of it.
@@ -180,57 +85,8 @@ fn deletes_whole_record(request: &RequestSpec) -> bool {
     }
 }
 
-/// What the request addresses if the placeholders that `replace` returns a text for are replaced.
-fn existing_records_with(
-    spec: &OperationSpec,
-    known: &KnownValues,
-    replace: fn(&Origin) -> Option<&str>,
-) -> Option<ExistingRecords> {
-    let text = to_compact_string(&spec.request);
-    let mut parts = text.split("${");
-    let mut replaced = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let (placeholder, rest) = part.split_once('}').unwrap_or((part, ""));
-        let name = placeholder.split('|').next().unwrap_or_default().trim();
-        match origin_of(known, name).filter(|_| !is_csrf_name(name)).and_then(replace) {
-            Some(text) => replaced.extend([to_compact_string(&text).trim_matches('"'), rest]),
-            None => replaced.extend(["${", part]),
-        }
-    }
-    let request = parse_json(replaced.as_bytes()).unwrap_or_else(|_| spec.request.clone());
-    existing_records_addressed_by(&OperationSpec { request, ..spec.clone() })
-}
-
-fn fixed_template(origin: &Origin) -> Option<&str> {
-    if let Origin::Fixed { template, .. } = origin { Some(template) } else { None }
-}
-
-fn existing_records_of(spec: &OperationSpec, known: &KnownValues) -> Option<ExistingRecords> {
-    let removes = is_delete_request(spec) || is_changing_call(&spec.request);
-    if removes && Target::of(&spec.request, known).has_listed_id(known) {
-        return Some(ExistingRecords::Listed);
-    }
-    let with_listed_ids = || {
-        existing_records_with(spec, known, |origin| match origin {
-            Origin::Read => Some(FOREIGN_ID),
-            other => fixed_template(other),
-        })
-    };
-    existing_records_with(spec, known, fixed_template)
-        .or_else(|| with_listed_ids().map(|_| ExistingRecords::Listed))
-}
-
-/// The values that the reads of a setup capture, except tokens.
-fn values_read_in_setup(file: &ProtocolFile) -> KnownValues {
-    let reads =
-        file.setup.iter().chain(&file.client_setup).filter(|step| !step.request.method.has_body());
-    let names = reads.flat_map(|step| step.capture.keys());
-    let names = names.filter(|name| !is_csrf_name(name) && !is_secret_name(name));
-    names.map(|name| (name.clone(), Origin::Read)).collect()
-}
-
 fn has_own_key(spec: &OperationSpec) -> bool {
-    spec.has_named_pool() || spec.request.contains("${key") || is_delete_request(spec)
+    spec.has_named_pool() || spec.request.mentions_key() || is_delete_request(spec)
 }
 
 impl FlowRecords {
@@ -249,7 +105,7 @@ impl FlowRecords {
 
     fn follow_flow(&mut self, file: &ProtocolFile, steps: &[FlowStepSpec]) -> Vec<StepRecords> {
         let written = &file.operations[..];
-        let mut pass = Pass { known: values_read_in_setup(file), ..Pass::default() };
+        let mut pass = Pass { known: KnownValues::read_in_setup(file), ..Pass::default() };
         let mut found = Vec::new();
         for step in steps {
             let Some(op) = written.iter().position(|spec| spec.name == step.operation()) else {
@@ -257,10 +113,10 @@ impl FlowRecords {
                 continue;
             };
             for (name, template) in step.fixed_values() {
-                pass.learn(name, Origin::Fixed { template: template.clone(), writer: None });
+                pass.known.learn(name, Origin::Fixed { template: template.clone(), writer: None });
             }
             found.push(self.follow_step(written, op, &mut pass));
-            pass.learn_from_operation(op, &written[op]);
+            pass.known.learn_from_operation(op, &written[op]);
         }
         found
     }
@@ -282,7 +138,7 @@ impl FlowRecords {
             if spec.key == KeySelectionSpec::Forget {
                 pass.pool_fillers.remove(&spec.pool);
             }
-        } else if is_delete_request(spec) && !spec.request.contains("${key") {
+        } else if is_delete_request(spec) && !spec.request.mentions_key() {
             self.link_delete(written, op, &pass.known, &mut records);
             if let Some(created) = records.item_of.and_then(|op| self.creates.get_mut(&op)) {
                 created.read = created.read.or(pass.find_read_by(&created.identifying_names));
@@ -307,7 +163,7 @@ impl FlowRecords {
     ) {
         let target = Target::of(&written[delete].request, known);
         let Some(id_name) = target.identifying_names().last() else { return };
-        let (create, is_generated) = match origin_of(known, id_name) {
+        let (create, is_generated) = match known.origin_of(id_name) {
             Some(Origin::Write(create)) => (*create, false),
             Some(Origin::Fixed { template, writer: Some(create) }) if is_unique(template) => {
                 (*create, true)
@@ -344,7 +200,7 @@ impl FlowRecords {
     ) -> Option<usize> {
         let target = Target::of(&written[update].request, known);
         let id_name = target.in_path.last()?;
-        let &Origin::Write(create) = origin_of(known, id_name)? else { return None };
+        let &Origin::Write(create) = known.origin_of(id_name)? else { return None };
         let is_plain = |op: usize| !has_own_key(&written[op]);
         let provides_ids =
             self.creates.contains_key(&update) || !written[update].capture.is_empty();
@@ -390,4 +246,9 @@ pub fn existing_records_of_steps(
     let mut records =
         FlowRecords { specs: file.operations.clone(), creates: BTreeMap::new(), steps: Vec::new() };
     records.follow_flow(file, steps).iter().map(|step| step.existing).collect()
+}
+
+/// Whether a flow implies this pool, which a file does not name.
+pub(super) fn is_implied_pool(name: &str) -> bool {
+    name.starts_with(IMPLIED_POOL_PREFIX)
 }

@@ -1,35 +1,57 @@
-//! How nodes report their status and their leader: compiles those requests, and reads the responses.
+//! Asks a node for its status, which includes what it knows about the leader.
 
-use super::compile::ProtocolCompiler;
-use super::file::{
-    BodyConditionSpec, LeaderDiscoverySpec, LeaderHintSpec, ProtocolFile, RequestSpec,
-};
+use super::body_condition::BodyCondition;
+use super::exchange::ProtocolRequest;
 use super::request::RequestTemplate;
-use super::response_rules::{BodyCondition, ResponseBody, ValueExtractor};
-use super::template::TextTemplate;
-use super::types::{HttpMethod, NodeStatus, ProtocolRequest};
+use super::response_body::ResponseBody;
+use super::value_extractor::ValueExtractor;
 use super::{CUSTOM_PROTOCOL, Protocol};
 
-/// A compiled [`LeaderDiscoverySpec`], which describes the fields.
+/// What a node reports about itself and its leader.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NodeStatus {
+    /// Its own name.
+    pub name: Option<String>,
+    /// Whether it leads; `None` if it does not report this.
+    pub is_leader: Option<bool>,
+    /// Whether it reports a connection to a leader, without naming it.
+    pub is_following: bool,
+    /// Whether the node does not offer the protocol's faults.
+    pub lacks_faults: bool,
+    /// Whether it has no role and no term, although the members of its protocol report them.
+    pub is_non_member: bool,
+    /// A name of the leader that can only be compared with those from other nodes.
+    pub leader_id: Option<String>,
+    /// The leader's URL, if reported.
+    pub leader_url: Option<String>,
+    /// An address of the leader with another port, if reported. Only its host is used.
+    pub leader_host: Option<String>,
+    /// Its term, if reported.
+    pub term: Option<u64>,
+    /// Its ID, as the requests of faults need it, if reported.
+    pub id: Option<String>,
+}
+
+/// A compiled [`LeaderDiscoverySpec`](super::file::LeaderDiscoverySpec), which describes the fields.
 #[derive(Clone, Debug)]
 pub(super) struct LeaderDiscovery {
-    request: RequestTemplate,
-    recognized: Option<BodyCondition>,
-    name: Option<ValueExtractor>,
-    is_leader: Option<BodyCondition>,
-    is_following: Option<BodyCondition>,
-    offers_faults: Option<BodyCondition>,
-    leader_id: Option<ValueExtractor>,
-    url: Option<ValueExtractor>,
-    host: Option<ValueExtractor>,
-    term: Option<ValueExtractor>,
-    id: Option<ValueExtractor>,
-    redirect_probe: Option<RequestTemplate>,
+    pub request: RequestTemplate,
+    pub recognized: Option<BodyCondition>,
+    pub name: Option<ValueExtractor>,
+    pub is_leader: Option<BodyCondition>,
+    pub is_following: Option<BodyCondition>,
+    pub offers_faults: Option<BodyCondition>,
+    pub leader_id: Option<ValueExtractor>,
+    pub url: Option<ValueExtractor>,
+    pub host: Option<ValueExtractor>,
+    pub term: Option<ValueExtractor>,
+    pub id: Option<ValueExtractor>,
+    pub redirect_probe: Option<RequestTemplate>,
 }
 
 impl LeaderDiscovery {
     /// Only shows whether a node responds.
-    fn without_leader(request: RequestTemplate) -> LeaderDiscovery {
+    pub(super) fn without_leader(request: RequestTemplate) -> LeaderDiscovery {
         LeaderDiscovery {
             request,
             recognized: None,
@@ -51,96 +73,7 @@ impl LeaderDiscovery {
     }
 }
 
-impl ProtocolCompiler {
-    /// `None` for a hint in a header, which needs no extractor.
-    pub(super) fn compile_leader_hint(&mut self, hint: &LeaderHintSpec) -> Option<ValueExtractor> {
-        match (&hint.pointer, &hint.header) {
-            (Some(pointer), None) => {
-                return self.compile_pointer_extractor("hint.pointer", Some(pointer));
-            }
-            (None, Some(header)) => self.check_header("hint.header", header, ""),
-            _ => self.add_problem("hint", "needs a pointer or a header"),
-        }
-        None
-    }
-
-    /// For a protocol without a leader, a request for `/` shows whether a node responds.
-    pub(super) fn compile_status_requests(
-        &mut self,
-        file: &ProtocolFile,
-    ) -> Option<LeaderDiscovery> {
-        let Some(spec) = &file.leader else {
-            let root = RequestSpec::new(HttpMethod::Get, "/");
-            return self
-                .compile_request("leader.request", &root)
-                .map(LeaderDiscovery::without_leader);
-        };
-        if file.no_status_requests {
-            self.add_problem(
-                "no_status_requests",
-                "“leader” needs status requests: remove one of them",
-            );
-        }
-        self.compile_leader_discovery(spec)
-    }
-
-    fn compile_leader_discovery(&mut self, spec: &LeaderDiscoverySpec) -> Option<LeaderDiscovery> {
-        let request = self.compile_request("leader.request", &spec.request);
-        let redirected = spec.redirected.as_ref();
-        let redirected = redirected.map(|r| self.compile_request("leader.redirected", r));
-        let leader_at = leader_id_pointer(spec);
-        let leader = LeaderDiscovery {
-            request: request?,
-            is_following: self.compile_body_condition("leader.follows", spec.follows.as_ref()),
-            offers_faults: self
-                .compile_body_condition("leader.faults_when", spec.faults_when.as_ref()),
-            leader_id: self.compile_pointer_extractor("leader.leader_at", leader_at),
-            recognized: self.compile_body_condition("leader.recognized", spec.recognized.as_ref()),
-            name: self.compile_pointer_extractor("leader.name_at", spec.name_at.as_ref()),
-            is_leader: self.compile_body_condition("leader.leads", spec.leads.as_ref()),
-            url: self.compile_pointer_extractor("leader.url_at", spec.url_at.as_ref()),
-            host: self.compile_pointer_extractor("leader.host_at", spec.host_at.as_ref()),
-            term: self.compile_pointer_extractor("leader.term_at", spec.term_at.as_ref()),
-            id: self.compile_pointer_extractor("leader.id_at", spec.id_at.as_ref()),
-            redirect_probe: redirected.flatten(),
-        };
-        let requests = [&leader.request].into_iter().chain(&leader.redirect_probe);
-        if requests.flat_map(|r| [&r.path, &r.body]).any(TextTemplate::has_placeholders) {
-            self.add_problem("leader", "its requests have no key and no value: write them out");
-        }
-        Some(leader)
-    }
-
-    fn compile_body_condition(
-        &mut self,
-        field_path: &str,
-        spec: Option<&BodyConditionSpec>,
-    ) -> Option<BodyCondition> {
-        spec.and_then(|spec| self.ok_or_report(field_path, BodyCondition::compile(spec)))
-    }
-}
-
-/// A pointer to a name of the leader. A condition that compares two values has one at either side.
-fn leader_id_pointer(spec: &LeaderDiscoverySpec) -> Option<&String> {
-    if let Some(pointer) = &spec.leader_at {
-        return Some(pointer);
-    }
-    let comparison = spec.leads.as_ref().filter(|leads| leads.same_as.is_some())?;
-    let mut sides = comparison.pointer.iter().chain(&comparison.same_as);
-    sides.find(|pointer| pointer.to_ascii_lowercase().contains("leader"))
-}
-
 impl Protocol {
-    /// The leader named in the body of a `not_leader` response: a URL, or host and port.
-    pub fn extract_leader_hint(&self, text: Option<&str>) -> Option<String> {
-        self.leader_hint.as_ref()?.extract(&mut ResponseBody::new(0, Some(text?)))
-    }
-
-    /// The header that names the leader in a `not_leader` response.
-    pub fn leader_hint_header(&self) -> Option<&str> {
-        self.file.hint.as_ref()?.header.as_deref()
-    }
-
     /// Whether nodes report the leader. If not, fwit does not search for it.
     pub fn supports_leader_discovery(&self) -> bool {
         self.file.has_leader()
@@ -161,10 +94,7 @@ impl Protocol {
     /// Whether a response to the protocol's own status request must be from another system: the
     /// path does not exist there, or it is a web page.
     pub fn is_foreign_status_response(&self, status: u16, text: Option<&str>) -> bool {
-        let start =
-            text.unwrap_or_default().trim_start().get(..5).unwrap_or_default().to_ascii_lowercase();
-        let is_web_page =
-            self.name != CUSTOM_PROTOCOL && ["<!doc", "<html"].contains(&start.as_str());
+        let is_web_page = self.name != CUSTOM_PROTOCOL && text.is_some_and(is_html);
         self.file.leader.is_some() && (matches!(status, 404 | 405 | 501) || is_web_page)
     }
 
@@ -206,4 +136,11 @@ impl Protocol {
             id,
         })
     }
+}
+
+fn is_html(text: &str) -> bool {
+    let text = text.trim_start();
+    let begins_with =
+        |tag: &str| text.get(..tag.len()).is_some_and(|start| start.eq_ignore_ascii_case(tag));
+    begins_with("<!doc") || begins_with("<html")
 }

@@ -7,15 +7,16 @@ use fwit_quantities::units::{Micros, parse_decimal};
 use serde_json::Value;
 
 use super::capture::CaptureSource;
+use super::exchange::{ProtocolRequest, ProtocolResponse};
 use super::file::{CaptureSpec, LoginSpec};
 use super::placeholder::{
     CLIENT_SECRET_PLACEHOLDER, DynamicValues, PASSWORD_PLACEHOLDER, Placeholder, RUN_PLACEHOLDER,
     TemplateVariable, USER_PLACEHOLDER,
 };
 use super::request::RequestTemplate;
-use super::response_rules::{ResponseBody, ResponseRule};
+use super::response_body::ResponseBody;
+use super::response_rules::ResponseRule;
 use super::template::TemplateValues;
-use super::types::{ProtocolRequest, ProtocolResponse};
 
 /// Where OAuth 2, Vault and Nacos have a token's lifetime in seconds.
 const LIFETIME_POINTERS: [&str; 4] =

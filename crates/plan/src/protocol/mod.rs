@@ -6,90 +6,137 @@
 //!
 //! tests/e2e runs each built-in protocol against its real system.
 
+mod authentication;
+mod body_condition;
 mod built_in;
+mod bulk_writes;
 mod capture;
 mod capture_pattern;
 mod classification;
 mod client_steps;
 mod compile;
+mod compile_body;
+mod compile_captures;
 mod compile_cleanup;
-mod compile_client_steps;
 mod compile_events;
+mod compile_faults;
+mod compile_flow;
+mod compile_headers;
+mod compile_leader;
 mod compile_login;
+mod compile_multipart;
 mod compile_operation;
+mod compile_path;
 mod compile_request;
-mod compile_workflow;
+mod compile_rules;
+mod compile_steps;
+mod compile_template;
+mod compiler;
+mod create_traits;
+mod data_file_use;
 pub mod edit;
 mod encoding;
 mod events;
+mod exchange;
+mod existing_records;
 mod faults;
 mod features;
 pub mod file;
 mod flow;
 mod flow_file;
 mod flow_records;
+mod format_version;
 mod generated;
+mod header_sets;
 mod headers;
+mod http_method;
+mod id_syntax;
 mod json_lookup;
+mod json_pointer;
 mod json_text;
+mod key_selection;
 mod leader;
+mod leader_hint;
 mod login;
+mod login_secrets;
+mod named_pools;
 mod operation;
+mod operation_kind;
+mod pass_values;
+mod path_parts;
 mod placeholder;
-mod record_ids;
+mod pool_operations;
 mod request;
+mod request_fields;
+mod request_headers;
+mod request_size;
+mod request_verbs;
+mod response_body;
 mod response_rules;
 mod server_metrics;
+mod setup_values;
 mod shared_records;
+mod status_ranges;
+mod status_set;
+mod step_existing_records;
+mod step_target;
 pub mod stream_splitter;
+mod subscription;
 mod template;
-mod types;
+mod template_text;
+mod value_extractor;
+mod value_source;
+mod vault;
 
 use std::fmt;
 
+use self::events::EventStreamConfig;
+use self::file::ProtocolFile;
+use self::leader::LeaderDiscovery;
+use self::named_pools::NamedPools;
+use self::request::RequestTemplate;
+use self::request_headers::is_connection_close;
+use self::response_body::ResponseBody;
 pub use built_in::{
     BUILT_IN_PROTOCOLS, LEADERLESS_PROTOCOLS, built_in_protocol, with_key_per_client,
 };
+pub use bulk_writes::changes_selected_records;
 pub use capture::{CapturedValues, SET_COOKIE};
 pub use classification::outcome_for_http_status;
 pub use client_steps::{ClientSteps, ClientTeardownStep};
-use compile::NamedPool;
 pub use compile::{MAX_OPERATIONS, compile_protocol, parse_protocol};
-pub use compile_request::MULTIPART_BOUNDARY;
+pub use compile_multipart::MULTIPART_BOUNDARY;
+pub use data_file_use::DataFileUse;
 pub use encoding::{
     encode_form_value, encode_query_value, is_unsafe_path_segment, is_url_safe_char, percent_decode,
 };
-use events::EventStreamConfig;
-pub use events::StreamPosition;
+pub use events::{PublishedEvent, StreamPosition};
+pub use exchange::{ProtocolRequest, ProtocolResponse};
+pub use existing_records::{ExistingRecords, existing_records_addressed_by};
 pub use faults::{ProtocolFault, validate_fault_name};
-pub use features::{DataFileUse, ProtocolFeature};
-use file::{AuthSpec, ProtocolFile};
+pub use features::ProtocolFeature;
 pub use flow::{Flow, FlowStep, MAX_FLOW_STEPS};
 pub use flow_records::existing_records_of_steps;
 pub use generated::GeneratedValue;
 pub use headers::{header_problems, is_forbidden_header};
+pub use http_method::HttpMethod;
 pub use json_text::with_json_encoders;
-use leader::LeaderDiscovery;
+pub use key_selection::{KeyPool, KeySelection};
+pub use leader::NodeStatus;
 pub use login::{Login, LoginCredentials};
-pub use operation::{CleanupRule, CreateTraits, Operation};
+pub use operation::{CleanupRule, CreateTraits, Operation, OperationArgs};
+pub use operation_kind::OperationKind;
 pub use placeholder::{
     CLIENT_KEY_NAME, CLIENT_PLACEHOLDER, DataCell, DynamicValues, PASSWORD_PLACEHOLDER,
     RUN_PLACEHOLDER, USER_PLACEHOLDER, is_identifier, is_reserved_name,
 };
-pub use record_ids::{ExistingRecords, changes_selected_records, existing_records_addressed_by};
-use request::RequestTemplate;
-use response_rules::ResponseBody;
-pub use response_rules::ValueExtractor;
+pub(crate) use request::MAX_RENDERED_MIB;
+pub use request_headers::RequestHeaders;
 pub use server_metrics::DEFAULT_SERVER_METRIC_NAMES;
+pub use status_set::HttpStatusSet;
+pub use subscription::{EventStreamKind, EventSubscription};
 pub use template::is_request_placeholder;
-use template::{TemplateValues, TextTemplate};
-pub use types::{
-    EventStreamKind, EventSubscription, HttpMethod, HttpStatusSet, KeyPool, KeySelection,
-    NodeStatus, OperationArgs, OperationKind, ProtocolRequest, ProtocolResponse, PublishedEvent,
-    RequestHeaders,
-};
-
-use crate::secret::{LiteralSecret, redact_plan_secrets};
+pub use value_extractor::ValueExtractor;
 
 /// The protocol name in files for a plan that embeds its own protocol.
 pub const CUSTOM_PROTOCOL: &str = "custom";
@@ -107,7 +154,7 @@ pub struct Protocol {
     client_steps: ClientSteps,
     flows: Vec<Flow>,
     cleanup_requests: Vec<Operation>,
-    named_pools: Vec<NamedPool>,
+    named_pools: NamedPools,
     is_dynamic: bool,
     leader_hint: Option<ValueExtractor>,
     leader: LeaderDiscovery,
@@ -155,14 +202,7 @@ impl Protocol {
 
     /// Whether any operation has `Connection: close`.
     pub fn has_closing_requests(&self) -> bool {
-        self.headers_of_operations().any(|(name, value)| types::is_connection_close(name, value))
-    }
-
-    /// Whether its operations themselves have a cookie or another credential.
-    pub fn has_credentials_in_requests(&self) -> bool {
-        let mut names = self.headers_of_operations().map(|(name, _)| name);
-        names.any(|name| crate::secret::is_secret_name(name) || name.eq_ignore_ascii_case("cookie"))
-            || !self.literal_secrets().is_empty()
+        self.headers_of_operations().any(|(name, value)| is_connection_close(name, value))
     }
 
     fn headers_of_operations(&self) -> impl Iterator<Item = (&String, &String)> {
@@ -170,25 +210,19 @@ impl Protocol {
         self.file.headers.iter().chain(of_operations)
     }
 
-    /// Whether a delete only hides the newest version of its key, as in Vault's KV 2.
-    pub fn delete_keeps_versions(&self, delete: &Operation) -> bool {
-        let is_vault = self
-            .file
-            .auth
-            .as_ref()
-            .is_some_and(|auth| auth.header.eq_ignore_ascii_case("X-Vault-Token"));
-        let mut specs = self.file.operations.iter();
-        is_vault
-            && specs.any(|spec| spec.name == delete.name && spec.request.path.contains("/data/"))
-    }
-
-    /// The credentials that are written into its requests.
-    pub fn literal_secrets(&self) -> Vec<LiteralSecret> {
-        if self.name != CUSTOM_PROTOCOL {
-            return Vec::new();
-        }
-        let text = crate::json::to_compact_string(&self.file);
-        redact_plan_secrets(&mut crate::json::parse_json(text.as_bytes()).unwrap_or_default())
+    /// The requests that may have dynamic placeholders, with their names.
+    fn dynamic_requests(&self) -> impl Iterator<Item = (&str, &RequestTemplate)> {
+        let client_teardown = self.client_steps.teardown.iter().map(|step| &step.operation);
+        let operations = self
+            .operations
+            .iter()
+            .chain(&self.cleanup_requests)
+            .chain(&self.setup)
+            .chain(&self.teardown)
+            .chain(&self.client_steps.setup)
+            .chain(client_teardown);
+        let login = self.login.iter().map(|login| ("login", &login.request));
+        operations.map(|operation| (operation.name.as_str(), &operation.request)).chain(login)
     }
 
     /// Its operations. Elsewhere, an operation is referred to by its index in this list.
@@ -207,36 +241,6 @@ impl Protocol {
     /// Whether its operations need [`DynamicValues`], or its responses may have values to capture.
     pub fn is_dynamic(&self) -> bool {
         self.is_dynamic
-    }
-
-    /// The login, unless it is optional.
-    pub fn login(&self) -> Option<&Login> {
-        self.login_for_key(None)
-    }
-
-    /// The login that a run with this key sends.
-    pub fn login_for_key(&self, key: Option<&str>) -> Option<&Login> {
-        let is_sent = || !self.has_optional_login() || key.is_some_and(|key| key.contains(':'));
-        self.login.as_ref().filter(|_| is_sent())
-    }
-
-    pub fn has_optional_login(&self) -> bool {
-        self.file.login.as_ref().is_some_and(|login| login.optional)
-    }
-
-    /// Whether the key is used for AWS Signature Version 4.
-    pub fn signs_requests(&self) -> bool {
-        self.file.auth.as_ref().is_some_and(|auth| auth.sigv4)
-    }
-
-    /// Whether a run with a key receives events as a JSON stream instead of over a WebSocket.
-    pub fn stream_uses_http_with_key(&self) -> bool {
-        self.file.events.as_ref().is_some_and(|events| events.http_with_key)
-    }
-
-    /// Whether a subscription that has the key in a header needs it nowhere else.
-    pub fn stream_accepts_key_header(&self) -> bool {
-        self.file.events.as_ref().is_some_and(|events| events.accepts_key_header)
     }
 
     /// The requests that are sent once before the load.
@@ -273,44 +277,20 @@ impl Protocol {
             .unwrap_or_else(|| &self.cleanup_requests[index - self.operations.len()])
     }
 
-    /// The read that shows a node's own copy of a key.
-    pub fn local_read_index(&self, pool: KeyPool) -> Option<usize> {
-        self.operations.iter().zip(&self.file.operations).position(|(op, spec)| {
-            spec.local && op.kind == OperationKind::Read && op.key == KeySelection::Known(pool)
-        })
-    }
-
     /// All pools in which keys are remembered.
     pub fn key_pools(&self) -> impl Iterator<Item = KeyPool> + use<> {
-        let named = (0..self.named_pools.len()).map(|index| KeyPool::Named(index as u8));
+        let named = self.named_pools.key_pools();
         [KeyPool::Values, KeyPool::Blobs].into_iter().chain(named)
     }
 
     /// Whether a read of this pool can be expected to return the `${value}` of the last write.
     pub fn has_comparable_values(&self, pool: KeyPool) -> bool {
         match pool {
-            KeyPool::Named(index) => self
-                .named_pools
-                .get(usize::from(index))
-                .is_some_and(|pool| pool.has_comparable_values),
+            KeyPool::Named(index) => {
+                self.named_pools.get(index).is_some_and(|pool| pool.has_comparable_values)
+            }
             _ => true,
         }
-    }
-
-    /// The index of the operation that preloads the key space, and the pool of these keys. Without
-    /// a write to any key, as in CouchDB, it is one that creates blobs.
-    pub fn preload_operation(&self) -> Option<(usize, KeyPool)> {
-        let find = |key: KeySelection| {
-            let stores = |op: &Operation| {
-                op.kind == OperationKind::Write
-                    && op.key == key
-                    && op.pass_names.is_empty()
-                    && op.request.uses_variable(placeholder::TemplateVariable::Key)
-            };
-            self.operations.iter().position(stores).zip(key.pool())
-        };
-        find(KeySelection::Any(KeyPool::Values))
-            .or_else(|| find(KeySelection::Fresh(KeyPool::Blobs)))
     }
 
     /// Whether a successful response to the operation contains the value.
@@ -334,137 +314,10 @@ impl Protocol {
         self.file.request_id.as_deref().unwrap_or("X-Request-Id")
     }
 
-    /// The request for a node's metrics, if nodes report them.
-    pub fn server_metrics_request(&self) -> Option<ProtocolRequest<'_>> {
-        Some(self.metrics_request.as_ref()?.render_read_only())
-    }
-
-    /// The names of the metrics, in the order of [`DEFAULT_SERVER_METRIC_NAMES`].
-    pub fn server_metric_names(&self) -> Option<[&str; DEFAULT_SERVER_METRIC_NAMES.len()]> {
-        Some(self.file.vitals.as_ref()?.metric_names())
-    }
-
-    /// The faults that can be injected at a node.
-    pub fn faults(&self) -> &[ProtocolFault] {
-        &self.faults
-    }
-
-    /// The request that injects a fault. `target` is the ID of another node. `None` if there is no
-    /// such fault.
-    pub fn fault_request(&self, fault_index: usize, target: &str) -> Option<ProtocolRequest<'_>> {
-        Some(
-            self.faults
-                .get(fault_index)?
-                .request
-                .render(&TemplateValues { target, ..TemplateValues::default() }),
-        )
-    }
-
-    /// The request that undoes a fault, if it can be undone.
-    pub fn undo_fault_request(&self, fault_index: usize) -> Option<ProtocolRequest<'_>> {
-        Some(self.faults.get(fault_index)?.undo.as_ref()?.render(&TemplateValues::default()))
-    }
-
     /// A query parameter that nodes ignore, if there is one. It makes the URLs of simultaneous
     /// requests different; the browser's cache would otherwise send identical ones one after
     /// another.
     pub fn cache_busting_parameter(&self) -> Option<&str> {
         self.file.spare_parameter.as_deref()
-    }
-
-    /// Name and value of the header with the API key. `None` if the protocol has none, or
-    /// if the key is only for its login or for signatures.
-    pub fn auth_header(&self, api_key: &str) -> Option<(&str, String)> {
-        self.token_header(api_key)
-            .filter(|_| self.login_for_key(Some(api_key)).is_none() && !self.signs_requests())
-    }
-
-    /// Name and value of the header with a login's token, or with an API key.
-    pub fn token_header(&self, api_key: &str) -> Option<(&str, String)> {
-        let AuthSpec { header, prefix, basic, .. } = self.file.auth.as_ref()?;
-        let value = if *basic {
-            let credentials =
-                TextTemplate::parse("Basic ${api_key|base64}", encoding::PlaceholderEncoding::Raw);
-            credentials
-                .ok()?
-                .render(&TemplateValues { api_key, ..TemplateValues::default() })
-                .into_owned()
-        } else {
-            format!("{prefix}{api_key}")
-        };
-        Some((header, value))
-    }
-
-    /// Whether a subscriber occupies one of the browser's few connections to an origin. WebSockets
-    /// do not.
-    pub fn stream_occupies_connection(&self) -> bool {
-        self.events.as_ref().is_some_and(|events| events.kind != EventStreamKind::Websocket)
-    }
-
-    /// The index of the operation with which `verify` reads the keys of a pool after the load.
-    pub fn read_back_operation_index(&self, pool: KeyPool) -> Option<usize> {
-        self.operations.iter().position(|op| {
-            op.kind == OperationKind::Read
-                && op.key == KeySelection::Known(pool)
-                && op.pass_names.is_empty()
-        })
-    }
-
-    /// The reads that may stand in for that operation, because they send a key of the pool.
-    pub fn any_key_reads(&self, pool: KeyPool) -> impl Iterator<Item = usize> {
-        let is_candidate = move |op: &Operation| {
-            op.key == KeySelection::Any(pool)
-                && op.read_key_pool().is_some()
-                && op.sends_key()
-                && op.pass_names.is_empty()
-        };
-        (0..self.operations.len()).filter(move |index| is_candidate(&self.operations[*index]))
-    }
-
-    /// Whether the protocol supports event subscriptions.
-    pub fn supports_event_subscriptions(&self) -> bool {
-        self.events.is_some()
-    }
-
-    /// The position from which to resume after this message, if the protocol has positions. If
-    /// positions are whole numbers, the highest one seen is used. With long polling the last one is
-    /// used, because a node may start counting again.
-    pub fn next_resume_position(
-        &self,
-        previous: Option<StreamPosition>,
-        message: &str,
-    ) -> Option<StreamPosition> {
-        match &self.events {
-            Some(events) => events.next_resume_position(previous, message),
-            None => previous,
-        }
-    }
-
-    /// Whether an event stream has positions only outside its messages.
-    pub fn has_out_of_band_position(&self) -> bool {
-        self.events.as_ref().is_some_and(EventStreamConfig::has_out_of_band_position)
-    }
-
-    /// The subscription to a topic that resumes from a position.
-    pub fn resumed_subscription(
-        &self,
-        topic: &str,
-        key: Option<&str>,
-        position: &StreamPosition,
-    ) -> Option<EventSubscription> {
-        Some(self.events.as_ref()?.resumed_subscription(topic, key, position))
-    }
-
-    /// The subscription to a topic.
-    pub fn subscription(&self, topic: &str, key: Option<&str>) -> Option<EventSubscription> {
-        Some(self.events.as_ref()?.subscription(topic, key))
-    }
-
-    /// The events published by fwit that a stream message contains.
-    pub fn extract_published_events(&self, message: &str) -> Vec<PublishedEvent> {
-        self.events
-            .as_ref()
-            .map(|events| events.extract_published_events(message))
-            .unwrap_or_default()
     }
 }

@@ -4,16 +4,19 @@ use std::collections::BTreeMap;
 
 use super::capture::{CaptureSource, CapturedValues};
 use super::encoding::PlaceholderEncoding;
+use super::exchange::{ProtocolRequest, ProtocolResponse};
 use super::file::CaptureSpec;
 use super::generated::GeneratedValue;
+use super::http_method::HttpMethod;
+use super::key_selection::{KeyPool, KeySelection};
+use super::operation_kind::OperationKind;
 use super::placeholder::{DynamicValues, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
 use super::request::RequestTemplate;
-use super::response_rules::{ResponseBody, ResponseRule, ValueExtractor};
-use super::template::TemplateValues;
-use super::types::{
-    HttpMethod, HttpStatusSet, KeyPool, KeySelection, OperationArgs, OperationKind,
-    ProtocolRequest, ProtocolResponse,
-};
+use super::response_body::ResponseBody;
+use super::response_rules::ResponseRule;
+use super::status_set::HttpStatusSet;
+use super::template::{TemplateValues, TextTemplate};
+use super::value_extractor::ValueExtractor;
 
 /// How to judge the IDs that an operation returns.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -272,6 +275,20 @@ impl Operation {
                 .any(|(found, _)| !matches!(found, Placeholder::Variable(_)))
     }
 
+    /// Whether a text is a whole path segment or value in the fixed parts of its request.
+    pub fn has_literal(&self, text: &str) -> bool {
+        let is_boundary = |c: Option<char>| c.is_none_or(|c| "\"'/?=&:,[]{}()<>\\\r\n".contains(c));
+        let mut literals = [&self.request.path, &self.request.body]
+            .into_iter()
+            .flat_map(TextTemplate::literal_segments);
+        literals.any(|literal| {
+            literal.match_indices(text).any(|(at, _)| {
+                is_boundary(literal[..at].chars().rfind(|c| *c != ' '))
+                    && is_boundary(literal[at + text.len()..].chars().find(|c| *c != ' '))
+            })
+        })
+    }
+
     pub fn sends_key(&self) -> bool {
         self.request.uses_variable(TemplateVariable::Key)
     }
@@ -280,4 +297,15 @@ impl Operation {
         let numbered = (&Placeholder::Variable(TemplateVariable::Key), PlaceholderEncoding::Number);
         self.request.placeholders().any(|found| found == numbered)
     }
+}
+
+/// The values that an operation uses.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct OperationArgs<'a> {
+    /// The key, the counter or the topic.
+    pub key: &'a str,
+    /// The value; for events, their JSON text.
+    pub value: &'a str,
+    /// The last known version of the key.
+    pub version: &'a str,
 }

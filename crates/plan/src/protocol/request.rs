@@ -4,12 +4,15 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use super::encoding::{PlaceholderEncoding, escape_header_value, escape_path};
+use super::exchange::ProtocolRequest;
+use super::http_method::HttpMethod;
 use super::placeholder::{Placeholder, TemplateVariable};
+use super::request_headers::RequestHeaders;
 use super::template::{TemplateValues, TextTemplate};
-use super::types::{HttpMethod, ProtocolRequest, RequestHeaders};
 
 /// Maximum length of a rendered path, header or body, without whole files.
-pub(super) const MAX_RENDERED_BYTES: u64 = 64 * 1024 * 1024;
+pub const MAX_RENDERED_MIB: u64 = 64;
+pub(super) const MAX_RENDERED_BYTES: u64 = MAX_RENDERED_MIB * 1024 * 1024;
 
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct RequestTemplate {

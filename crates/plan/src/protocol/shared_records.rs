@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use super::placeholder::{CLIENT_KEY_NAME, Placeholder, RUN_PLACEHOLDER, TemplateVariable};
-use super::{ClientSteps, HttpMethod, KeySelection, Operation, Protocol, TextTemplate};
+use super::template::TextTemplate;
+use super::{ClientSteps, HttpMethod, KeySelection, Operation, Protocol};
 
 impl Protocol {
     /// Whether any request has one of the keys that the plan's `keys` describes.

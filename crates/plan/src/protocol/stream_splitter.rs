@@ -1,7 +1,7 @@
 //! Splits an event stream, which arrives in chunks, into messages: consecutive JSON values,
 //! server-sent events, or one long-poll response.
 
-use super::types::EventStreamKind;
+use super::subscription::EventStreamKind;
 
 const MAX_MESSAGE_BYTES: usize = 1 << 20;
 /// A long-poll response may be larger, because it has all events since the previous one.

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{ValueExtractorSpec, is_false};
-use crate::protocol::types::EventStreamKind;
+use super::ValueExtractorSpec;
+use crate::protocol::EventStreamKind;
 
 /// How to subscribe to events.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -16,7 +16,8 @@ pub use self::responses::{
 };
 pub use super::capture_pattern::CapturePattern;
 pub use super::flow_file::{FlowStepOptions, FlowStepSpec};
-use super::types::{HttpMethod, OperationKind};
+use super::http_method::HttpMethod;
+use super::operation_kind::OperationKind;
 
 /// The newest version of the format.
 pub const PROTOCOL_FORMAT_VERSION: u32 = 4;
@@ -432,6 +433,12 @@ impl ProtocolFile {
         [&self.setup, &self.client_setup, &self.client_teardown, &self.teardown]
             .into_iter()
             .flatten()
+    }
+
+    /// The requests of all operations, setups and teardowns.
+    pub(super) fn requests(&self) -> impl Iterator<Item = &RequestSpec> {
+        let steps = self.steps().map(|step| &step.request);
+        self.operations.iter().map(|operation| &operation.request).chain(steps)
     }
 
     /// Whether each client has cookies or requests of its own.

@@ -1,0 +1,203 @@
+//! Decides whether an operation may change records that existed before the run.
+
+use super::bulk_writes::{changes_selected_records, selector_names};
+use super::file::{OperationSpec, RequestSpec};
+use super::id_syntax::{is_literal_id, is_random_id};
+use super::path_parts::{segments_with_actions, strip_query};
+use super::placeholder::RUN_PLACEHOLDER;
+use super::request_verbs::{
+    UPDATING_ENDPOINTS, ends_with_action, is_changing_call, is_delete_request,
+};
+use super::template_text::{mentions, mentions_key};
+use super::value_source::{ValueSource, id_field_source, source_of, supplies_id};
+use super::{HttpMethod, Operation, OperationKind, Protocol};
+use crate::secret::{is_csrf_name, is_secret_name};
+
+/// How a write addresses records that may have existed before the run. The first needs consent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ExistingRecords {
+    Listed,
+    Numbered,
+    Supplied,
+    Selected,
+    Fixed,
+}
+
+impl ExistingRecords {
+    pub fn label(self) -> &'static str {
+        match self {
+            ExistingRecords::Listed => "IDs from a list",
+            ExistingRecords::Numbered => "numbered IDs",
+            ExistingRecords::Supplied => "IDs from a data file or a range",
+            ExistingRecords::Selected => "a query, a filter or a list of IDs",
+            ExistingRecords::Fixed => "a fixed ID or path",
+        }
+    }
+}
+
+impl Protocol {
+    /// Whether an operation may update or delete existing records, if `sent` are all operations of
+    /// the load.
+    pub fn existing_records_changed_by(
+        &self,
+        op: usize,
+        sent: &[&Operation],
+    ) -> Option<ExistingRecords> {
+        let operation = self.operations.get(op)?;
+        let spec = self.file.operations.get(op)?;
+        if operation.kind != OperationKind::Write {
+            return None;
+        }
+        let uses_items = operation.named_pool().is_some() && !operation.fills_pool;
+        let mut providers = sent.iter().filter(|other| {
+            uses_items && other.fills_pool && other.named_pool() == operation.named_pool()
+        });
+        let by_pool = providers.find_map(|provider| match provider.kind {
+            OperationKind::Read => Some(ExistingRecords::Listed),
+            _ => provider.create.supplies_id.then_some(ExistingRecords::Supplied),
+        });
+        by_pool.or_else(|| existing_records_addressed_by(spec))
+    }
+}
+
+/// Whether an operation's own request may update or delete existing records.
+pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRecords> {
+    let request = &spec.request;
+    let is_changing_call = is_changing_call(request);
+    let may_write = spec.kind == OperationKind::Write || is_changing_call;
+    if !may_write || spec.always_creates || mentions(&request.path, RUN_PLACEHOLDER) {
+        return None;
+    }
+
+    let write = WriteRequest::new(spec, is_changing_call);
+    let target = source_of(&write.target_template());
+    if target == ValueSource::Own {
+        return None;
+    }
+    if request.mentions_key_number() {
+        return Some(ExistingRecords::Numbered);
+    }
+    if supplies_id(spec) {
+        return Some(ExistingRecords::Supplied);
+    }
+    if !write.changes_its_target() {
+        let is_selection = request.method == HttpMethod::Post
+            && !write.has_own_id()
+            && changes_selected_records(&request.path, &selector_names(request));
+        return is_selection.then_some(ExistingRecords::Selected);
+    }
+    if target == ValueSource::Supplied {
+        return Some(ExistingRecords::Supplied);
+    }
+
+    // The target is fixed text. Unless it ends with an ID, the body may name the record.
+    if !is_foreign_id(write.last_segment) {
+        if write.has_own_id() {
+            return None;
+        }
+        if source_of(&write.body) == ValueSource::Supplied {
+            return Some(ExistingRecords::Supplied);
+        }
+    }
+    Some(ExistingRecords::Fixed)
+}
+
+/// What the method, the path and the body of a write suggest that it does.
+struct WriteRequest<'a> {
+    spec: &'a OperationSpec,
+    /// Without leading underscores. Empty if the path has no segment.
+    last_segment: &'a str,
+    /// The ID of the record that an action changes. `/users/5/ban` changes the user, but
+    /// `/users/5/notes` only adds a note.
+    action_id: Option<&'a str>,
+    /// It is a delete, or a call that names an update or a delete outside its path.
+    removes: bool,
+    overwrites: bool,
+    /// It takes its key from a named pool.
+    uses_items: bool,
+    /// As JSON. Empty if there is none.
+    body: String,
+}
+
+impl<'a> WriteRequest<'a> {
+    fn new(spec: &'a OperationSpec, is_changing_call: bool) -> WriteRequest<'a> {
+        let RequestSpec { method, path, body, .. } = &spec.request;
+        let segments = segments_with_actions(path);
+        let last_segment = segments.last().copied().unwrap_or_default().trim_start_matches('_');
+
+        let is_collection = last_segment.ends_with('s') && last_segment != "status";
+        let adds_record = is_collection || spec.fills_named_pool();
+        let action_id = match segments[..] {
+            [.., parent, id, _] if !adds_record && parent != "api" && is_foreign_id(id) => Some(id),
+            _ => None,
+        };
+        WriteRequest {
+            spec,
+            last_segment,
+            action_id,
+            removes: is_delete_request(spec) || is_changing_call,
+            overwrites: matches!(method, HttpMethod::Put | HttpMethod::Patch)
+                && last_segment != "create",
+            uses_items: spec.has_named_pool() && !spec.fills_named_pool(),
+            body: body.as_ref().map(crate::json::to_compact_string).unwrap_or_default(),
+        }
+    }
+
+    /// The part of the path and query that selects the record.
+    fn target_template(&self) -> String {
+        let path = &self.spec.request.path;
+        // A server may ignore the parent in `/owners/${key}/pets/5`.
+        if (self.removes || self.overwrites) && is_foreign_id(self.last_segment) {
+            return self.last_segment.into();
+        }
+        if self.uses_items || mentions_key(path) {
+            return path.clone();
+        }
+        if self.removes
+            && let Some(id) = self.action_id
+        {
+            return id.into();
+        }
+        let (route, query) = path.split_at(strip_query(path).len());
+        route.to_owned() + &without_tokens(query)
+    }
+
+    fn changes_its_target(&self) -> bool {
+        self.removes
+            || self.overwrites
+            || self.action_id.is_some()
+            || ends_with_action(&self.spec.request.path, &UPDATING_ENDPOINTS)
+            || is_foreign_id(self.last_segment)
+    }
+
+    /// Whether the body names a record of this run.
+    fn has_own_id(&self) -> bool {
+        let removes_by_body = self.removes && self.action_id.is_none();
+        let has_own_value = |text: &str| source_of(text) == ValueSource::Own;
+        mentions_key(&self.body)
+            || id_field_source(self.spec) == Some(ValueSource::Own)
+            || (self.uses_items && has_own_value(&self.body))
+            || (removes_by_body && has_own_value(&without_tokens(&self.body)))
+    }
+}
+
+/// Whether a path segment is an ID that the run has not created.
+fn is_foreign_id(segment: &str) -> bool {
+    is_literal_id(segment.trim_end_matches(".json"))
+        || is_random_id(segment)
+        || source_of(segment) == ValueSource::Supplied
+}
+
+/// A template without the placeholders of CSRF tokens and credentials, which select no record.
+fn without_tokens(template: &str) -> String {
+    let mut parts = template.split("${");
+    let start = parts.next().unwrap_or_default().to_owned();
+    parts.fold(start, |text, part| match part.split_once('}') {
+        Some((name, rest))
+            if !name.contains('.') && (is_csrf_name(name) || is_secret_name(name)) =>
+        {
+            text + rest
+        }
+        _ => text + "${" + part,
+    })
+}
