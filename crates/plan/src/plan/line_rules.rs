@@ -22,7 +22,10 @@ pub(super) fn parse_thresholds(
     let mut ops: Vec<&str> = protocol.operations().iter().map(|op| op.name.as_str()).collect();
     ops.extend(&flows);
     if texts.len() > MAX_LINES {
-        problems.add("thresholds", format!("{} thresholds are too many: up to 50", texts.len()));
+        problems.add(
+            "thresholds",
+            format!("{} thresholds are too many: up to {MAX_LINES}", texts.len()),
+        );
     }
     let mut list = Vec::new();
     for (i, text) in texts.iter().enumerate().filter(|(_, text)| !text.trim().is_empty()) {
@@ -53,7 +56,7 @@ pub(super) fn parse_chaos_rules(
     let texts = file.chaos.as_deref().unwrap_or_default();
     let Some(protocol) = protocol else { return Vec::new() };
     if texts.len() > MAX_LINES {
-        problems.add("chaos", format!("{} lines are too many: up to 50", texts.len()));
+        problems.add("chaos", format!("{} lines are too many: up to {MAX_LINES}", texts.len()));
     }
     let names: Vec<String> = nodes.iter().map(|node| node.name.clone()).collect();
     let mut list = Vec::new();

@@ -7,11 +7,13 @@
 pub mod address_list;
 mod base_url;
 pub mod chaos;
+mod consent;
 mod draft;
 pub mod duration;
 pub mod field_labels;
 mod fields;
 mod file;
+mod file_version;
 mod line_rules;
 mod link;
 mod load;
@@ -20,6 +22,8 @@ pub mod name;
 mod nodes;
 mod presets;
 mod problem;
+mod resolve_nodes;
+mod resolve_protocol;
 #[cfg(test)]
 mod schema_tests;
 pub mod serialization;
@@ -35,15 +39,25 @@ mod subscribers;
 pub mod threshold;
 mod trusted_origins;
 mod validate;
+mod validate_mix;
+mod validate_workload;
 pub mod written_yaml;
+mod yaml_layout;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use fwit_quantities::units::Micros;
+
+use crate::protocol::{Login, Protocol};
 
 pub use address_list::parse_address_list;
 pub use base_url::BaseUrl;
 pub use chaos::ChaosRule;
 pub use draft::{KEY_PER_CLIENT_FIELD, NativeFaults, NodeDraft, PlanDraft, sim_cluster_to_json};
 pub use fields::{
-    CLOSED_MODEL, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS, SECTION_LOAD,
-    SECTION_LOAD_MODEL, field_range, fields_in_section, find_plan_field,
+    CLOSED_MODEL, FieldRange, FieldUnit, OPEN_MODEL, PlanField, PlanFieldKind, SECTION_KEYS,
+    SECTION_LOAD, SECTION_LOAD_MODEL, field_range, fields_in_section, find_plan_field,
 };
 pub use file::{DataFileEntry, KeyDistribution, KeyValueConfig, RowOrder};
 pub use link::{decode_plan_link, encode_plan_link};
@@ -58,13 +72,6 @@ pub use sim::{
 pub use stages::{LoadStage, StageRamp};
 pub use threshold::Threshold;
 pub use validate::validate_plan;
-
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use fwit_quantities::units::Micros;
-
-use crate::protocol::{Login, Protocol};
 
 /// Shorter values repeat, so a read can't be traced to one write.
 pub const MIN_UNIQUE_VALUE_BYTES: u32 = 8;

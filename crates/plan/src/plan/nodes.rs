@@ -160,7 +160,7 @@ mod tests {
             .collect();
         let mut found = ProblemCollector::default();
         let nodes = validate_nodes(&files, &mut found);
-        (nodes, found.list.into_iter().map(|p| (p.field, p.message)).collect())
+        (nodes, found.into_problems().into_iter().map(|p| (p.field, p.message)).collect())
     }
 
     fn address_problems(list: &[(&str, &[&str])]) -> Vec<(String, String)> {

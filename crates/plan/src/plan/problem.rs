@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use super::fields::{FieldRange, field_range};
+
 /// One validation error: a field (its path in the file, such as `load.entities` or
 /// `cluster.nodes.0.url`; empty for the whole plan), and a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,14 +37,24 @@ impl fmt::Display for ValidationProblem {
 /// Maximum length of the name of a plan or node.
 pub const MAX_NAME_CHARS: usize = 200;
 
+/// Keeps the problems in the order in which they are found, which is how users see them.
 #[derive(Default)]
 pub(super) struct ProblemCollector {
-    pub(super) list: Vec<ValidationProblem>,
+    list: Vec<ValidationProblem>,
 }
 
 impl ProblemCollector {
     pub(super) fn add(&mut self, field: &str, message: impl Into<String>) {
         self.list.push(ValidationProblem::new(field, message));
+    }
+
+    pub(super) fn into_problems(self) -> Vec<ValidationProblem> {
+        self.list
+    }
+
+    /// The problems, if there are any.
+    pub(super) fn finish(self) -> Result<(), Vec<ValidationProblem>> {
+        if self.list.is_empty() { Ok(()) } else { Err(self.list) }
     }
 
     pub(super) fn check_name_length(&mut self, field: &str, name: &str) {
@@ -66,7 +78,7 @@ impl ProblemCollector {
 
     /// Checks a value against the field's range in [`super::fields`].
     pub(super) fn check_field_range(&mut self, field: &str, value: f64) {
-        let [min, max] = super::fields::field_range(field);
+        let FieldRange { min, max } = field_range(field);
         self.check_range(field, value, min, max);
     }
 

@@ -34,7 +34,9 @@ fn generate_schema() -> Value {
         property["description"] = field.description.into();
         match field.kind {
             PlanFieldKind::Integer | PlanFieldKind::Number | PlanFieldKind::Seconds => {
-                [property["minimum"], property["maximum"]] = field.range.map(Value::from);
+                let range = field.range.unwrap();
+                [property["minimum"], property["maximum"]] =
+                    [range.min, range.max].map(Value::from);
             }
             PlanFieldKind::Choice(all)
                 if property.get("type").is_some_and(|kind| kind != "boolean") =>

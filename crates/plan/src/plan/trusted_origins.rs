@@ -31,7 +31,7 @@ impl ClusterConfig {
                 self.trusted_origins.push(url);
             }
         }
-        if problems.list.is_empty() { Ok(()) } else { Err(problems.list) }
+        problems.finish()
     }
 }
 

@@ -1,18 +1,18 @@
 //! Converts a plan file to a valid plan, or lists all problems.
 
-use std::sync::Arc;
-
-use super::file::{ClusterSection, PlanFile};
+use super::consent::require_consent_for_listed_records;
+use super::file::PlanFile;
+use super::line_rules::{parse_chaos_rules, parse_thresholds};
 use super::load::validate_load;
-use super::nodes::validate_nodes;
 use super::problem::{ProblemCollector, ValidationProblem};
+use super::resolve_nodes::resolve_nodes;
+use super::resolve_protocol::{add_key_per_client, resolve_protocol};
 use super::subscribers::validate_subscribers;
 use super::trusted_origins::validate_trusted_origins;
-use super::{BaseUrl, ClusterConfig, KeyValueConfig, NodeConfig, Plan, SimCluster, line_rules};
-use crate::protocol::{
-    self, BUILT_IN_PROTOCOLS, CUSTOM_PROTOCOL, ExistingRecords, Operation, Protocol,
-    SIMULATED_PROTOCOL, built_in_protocol,
-};
+use super::validate_mix::validate_mix;
+use super::validate_workload::validate_workload;
+use super::{ClusterConfig, KeyValueConfig, Plan};
+use crate::protocol::SIMULATED_PROTOCOL;
 
 /// # Errors
 /// All problems, each with the path of its field.
@@ -36,17 +36,14 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     }
     validate_subscribers(file.subscribers, protocol.as_deref(), &nodes, &mut problems);
 
-    let thresholds =
-        line_rules::parse_thresholds(&file.thresholds, protocol.as_deref(), &mut problems);
-    let chaos = line_rules::parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
+    let thresholds = parse_thresholds(&file.thresholds, protocol.as_deref(), &mut problems);
+    let chaos = parse_chaos_rules(file, protocol.as_deref(), &nodes, &mut problems);
 
-    let Some(protocol) = protocol else { return Err(problems.list) };
+    let Some(protocol) = protocol else { return Err(problems.into_problems()) };
     if file.send_to_leader && !protocol.supports_leader_discovery() {
         problems.add("send_to_leader", "nodes of this protocol do not name a leader: leave it out");
     }
-    if !problems.list.is_empty() {
-        return Err(problems.list);
-    }
+    problems.finish()?;
 
     let traceparent = file.cluster.traceparent;
     require_consent_for_listed_records(Plan {
@@ -67,229 +64,12 @@ pub fn validate_plan(file: &PlanFile) -> Result<Plan, Vec<ValidationProblem>> {
     })
 }
 
-/// A protocol that can't create keys is returned unchanged, so that the rest of the plan is checked.
-fn add_key_per_client(protocol: Arc<Protocol>, problems: &mut ProblemCollector) -> Arc<Protocol> {
-    if let Some(with_keys) = protocol::with_key_per_client(&protocol) {
-        return with_keys;
-    }
-    problems.add(
-        "key_per_client",
-        "is for the protocol insi. In your own protocol, capture “client_key” in “client_setup” \
-         instead",
-    );
-    protocol
-}
-
-/// The nodes that clients use, and the simulated cluster, if the plan is for one.
-fn resolve_nodes(
-    file: &PlanFile,
-    problems: &mut ProblemCollector,
-) -> (Vec<NodeConfig>, Option<SimCluster>) {
-    if file.cluster.protocol == SIMULATED_PROTOCOL {
-        return resolve_simulated_cluster(file, problems);
-    }
-    let nodes = validate_nodes(&file.cluster.nodes, problems);
-    if file.cluster.sim.is_some() {
-        problems.add(
-            "cluster.sim",
-            "belongs to a simulated cluster: set \"protocol\": \"sim\", or leave it out",
-        );
-    }
-    (nodes, None)
-}
-
 fn validate_keys(keys: &KeyValueConfig, problems: &mut ProblemCollector) {
     problems.check_field_range("keys.space", f64::from(keys.space));
     problems.check_field_range("keys.first", f64::from(keys.first));
     problems.check_field_range("keys.known", f64::from(keys.known));
     problems.check_field_range("keys.value_bytes", f64::from(keys.value_bytes));
     problems.check_field_range("keys.exponent", keys.exponent);
-}
-
-/// A larger preload is probably a mistake, and could fill the disks of a shared system.
-const MAX_PRELOAD_GIB: u64 = 256;
-
-/// Checks the login's origin, the preloading and the data files against the protocol.
-fn validate_workload(file: &PlanFile, protocol: &Protocol, problems: &mut ProblemCollector) {
-    if let Some(Err(message)) =
-        protocol.login().and_then(|login| login.origin()).map(BaseUrl::parse)
-    {
-        problems.add("cluster.custom.login.origin", message);
-    }
-    if file.keys.preload && protocol.preload_operation().is_none() {
-        problems.add("keys.preload", "needs a write that stores a value under ${key}, and this protocol has none. Use “setup” requests instead");
-    }
-    let preload_gib = (u64::from(file.keys.space) * u64::from(file.keys.value_bytes)) >> 30;
-    if file.keys.preload && preload_gib > MAX_PRELOAD_GIB {
-        problems.add("keys.preload", format!("would write {preload_gib} GiB, and the limit is {MAX_PRELOAD_GIB} GiB: use fewer keys or smaller values"));
-    }
-    if let Some(name) = protocol
-        .find_oversized_request(file.keys.value_bytes, &|_, _| None)
-        .filter(|_| protocol.name() == crate::protocol::CUSTOM_PROTOCOL)
-    {
-        problems.add("keys.value_bytes", format!("makes the request “{name}” longer than 64 MiB: use smaller values, or repeat fewer items"));
-    }
-    let used = protocol.data_file_names();
-    for name in file.data.keys().filter(|name| !used.contains(name.as_str())) {
-        problems.add(
-            &format!("data.{name}"),
-            format!(
-                "no request uses it: write ${{{name}.COLUMN}} in the protocol, or leave it out"
-            ),
-        );
-    }
-}
-
-/// The protocol that a plan refers to, or contains.
-fn resolve_protocol(
-    file: &ClusterSection,
-    collector: &mut ProblemCollector,
-) -> Option<Arc<Protocol>> {
-    if file.custom.is_some() && file.protocol != CUSTOM_PROTOCOL {
-        let text = "belongs to a plan with \"protocol\": \"custom\": set that, or leave it out";
-        collector.add("cluster.custom", text);
-    }
-    if file.protocol == CUSTOM_PROTOCOL {
-        let Some(custom) = &file.custom else {
-            collector.add("cluster.custom", "is missing: the plan's protocol is “custom”");
-            return None;
-        };
-        return match protocol::compile_protocol(CUSTOM_PROTOCOL, custom.clone()) {
-            Ok(protocol) => Some(Arc::new(protocol)),
-            Err(problems) => {
-                for (field, message) in problems {
-                    let dot = if field.is_empty() { "" } else { "." };
-                    collector.add(&format!("cluster.custom{dot}{field}"), message);
-                }
-                None
-            }
-        };
-    }
-    let protocol = built_in_protocol(&file.protocol);
-    if protocol.is_none() {
-        let known = BUILT_IN_PROTOCOLS
-            .iter()
-            .chain(&[SIMULATED_PROTOCOL, CUSTOM_PROTOCOL])
-            .copied()
-            .collect::<Vec<_>>();
-        collector.add(
-            "cluster.dialect",
-            format!(
-                "“{}” is not known; {}",
-                file.protocol,
-                crate::json::suggest_name(&file.protocol, &known)
-            ),
-        );
-    }
-    protocol
-}
-
-/// A simulated cluster, and those of its nodes that clients may use: all, if the plan lists none.
-fn resolve_simulated_cluster(
-    file: &PlanFile,
-    problems: &mut ProblemCollector,
-) -> (Vec<NodeConfig>, Option<SimCluster>) {
-    let protocol = built_in_protocol(SIMULATED_PROTOCOL);
-    let operations: Vec<&str> =
-        protocol.iter().flat_map(|d| d.operations()).map(|o| o.name.as_str()).collect();
-    let sim = super::sim::validate_sim_cluster(file.cluster.sim.as_ref(), &operations, problems);
-    let all = sim.as_ref().map(SimCluster::to_plan_nodes).unwrap_or_default();
-    if file.cluster.nodes.is_empty() {
-        return (all, sim);
-    }
-    let mut selected = validate_nodes(&file.cluster.nodes, problems);
-    for (i, node) in selected.iter_mut().enumerate() {
-        match all.iter().find(|n| n.url == node.url) {
-            Some(known) if node.extra_addresses.is_empty() => node.name.clone_from(&known.name),
-            Some(_) => problems.add(
-                &format!("cluster.nodes.{i}.lanes"),
-                "a simulated node has no extra addresses: its clients share no browser",
-            ),
-            None => problems.add(
-                &format!("cluster.nodes.{i}.url"),
-                "is not a node of the simulated cluster: leave the list empty, and all of its \
-                 nodes are used",
-            ),
-        }
-    }
-    (selected, sim)
-}
-
-fn validate_mix(
-    file: &PlanFile,
-    protocol: Option<&Protocol>,
-    problems: &mut ProblemCollector,
-) -> Vec<(String, u32)> {
-    let Some(protocol) = protocol else { return Vec::new() };
-    let mut weights = protocol.source_file().default_mix();
-    for (name, weight) in &file.mix {
-        if !weights.iter().any(|(known, _)| known == name) {
-            let known: Vec<_> = weights.iter().map(|(name, _)| name.as_str()).collect();
-            let text =
-                format!("is not an operation of {}; it has: {}", protocol.name(), known.join(", "));
-            problems.add(&format!("mix.{name}"), text);
-        }
-        problems.check_field_range(&format!("mix.{name}"), f64::from(*weight));
-    }
-    if !file.mix.is_empty() {
-        for (name, weight) in &mut weights {
-            *weight = file.mix.get(name).copied().unwrap_or_default();
-        }
-    }
-
-    let operations = protocol.operations();
-    for (operation, (name, weight)) in operations.iter().zip(&weights) {
-        if *weight > 0
-            && let Some(missing) = describe_missing_input(operation, operations)
-        {
-            let text = format!(
-                "“{name}” needs {missing} from an earlier step: put it into a flow, and give only \
-                 that a weight"
-            );
-            problems.add(&format!("mix.{name}"), text);
-        }
-    }
-    if weights.iter().all(|(_, weight)| *weight == 0) {
-        problems.add("mix", "every weight is 0: give at least one operation a weight");
-    }
-    weights
-}
-
-/// What an operation lacks if it is sent outside a flow.
-fn describe_missing_input(operation: &Operation, operations: &[Operation]) -> Option<String> {
-    if let Some(value) = operation.pass_names.first() {
-        return Some(format!("${{{value}}}"));
-    }
-    let pool = operation.named_pool()?;
-    let has_provider = operations.iter().any(|other| other.provides_keys_of(pool));
-    if has_provider { None } else { Some("a key of its pool".into()) }
-}
-
-/// From version 3, a protocol must state that an operation may change records from a list.
-fn require_consent_for_listed_records(plan: Plan) -> Result<Plan, Vec<ValidationProblem>> {
-    let protocol = plan.cluster.protocol.source_file();
-    if protocol.version < 3 {
-        return Ok(plan);
-    }
-
-    let changing = plan.operations_changing_existing_records();
-    let mut problems = ProblemCollector::default();
-    for (index, spec) in protocol.operations.iter().enumerate() {
-        let has_listed_value = plan
-            .steps_in_mix()
-            .any(|step| step.op == index && step.records.existing == Some(ExistingRecords::Listed));
-        let needs_consent = changing.contains(&(&spec.name, ExistingRecords::Listed))
-            && (spec.changes_pool_item() || has_listed_value);
-        if needs_consent && !spec.changes_listed_records {
-            let text = format!(
-                "“{}” would update or delete existing records, whose IDs come from a list. Add \
-                 \"changes_listed_records\": true to allow that, or take the IDs from a create",
-                spec.name
-            );
-            problems.add(&format!("cluster.custom.operations.{index}"), text);
-        }
-    }
-    if problems.list.is_empty() { Ok(plan) } else { Err(problems.list) }
 }
 
 #[cfg(test)]
@@ -302,6 +82,7 @@ mod tests {
         serialization,
     };
     use super::*;
+    use crate::plan::{BaseUrl, NodeConfig};
 
     fn problem_field_paths(problems: &[ValidationProblem]) -> Vec<&str> {
         problems.iter().map(|p| p.field.as_str()).collect()

@@ -1,51 +1,13 @@
 //! The table of a plan's scalar fields. The form, error messages, defaults, ranges and the table in
 //! docs/reference/plan.md are all derived from it.
 
+mod field;
+mod parse;
+
 use std::borrow::Cow;
 
-use fwit_quantities::units::parse_decimal;
-use serde_json::{Value, json};
-
 use self::PlanFieldKind::{Choice, Integer, Nodes, Number, Seconds, Switch, Text};
-use super::address_list::{AddressListEntry, parse_address_list};
-use super::duration;
-
-#[derive(Clone, Debug, PartialEq)]
-pub struct PlanField {
-    /// Its path in the plan file.
-    pub path: Cow<'static, str>,
-    /// The form section that shows the field. Empty if it is not in the form.
-    pub group: &'static str,
-    /// The load model that the field applies to. Empty if it applies to both.
-    pub model: &'static str,
-    pub label: Cow<'static, str>,
-    /// Empty if it has none.
-    pub unit: &'static str,
-    /// One sentence for the form and the manual.
-    pub description: &'static str,
-    pub kind: PlanFieldKind,
-    /// The text of its default.
-    pub default: &'static str,
-    /// The minimum and the maximum.
-    pub range: [f64; 2],
-}
-
-/// The type of a field's value.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PlanFieldKind {
-    /// Any text.
-    Text,
-    Integer,
-    Number,
-    /// A number of seconds. Its text may have a unit: `2m`.
-    Seconds,
-    /// True or false.
-    Switch,
-    /// Addresses of nodes, in any list format.
-    Nodes,
-    /// One of these options: the value in the file, and its label.
-    Choice(&'static [(&'static str, &'static str)]),
-}
+pub use self::field::{FieldRange, FieldUnit, PlanField, PlanFieldKind};
 
 /// The sections of the form.
 pub const SECTION_LOAD: &str = "Load";
@@ -57,57 +19,6 @@ pub const SECTION_KEYS: &str = "Keys, events, seed";
 pub const CLOSED_MODEL: &str = "closed";
 pub const OPEN_MODEL: &str = "open";
 
-/// The range of fields without numbers.
-const NO_RANGE: [f64; 2] = [0.0, 0.0];
-
-/// The builder of the table's entries.
-impl PlanField {
-    /// A field for both load models, which is in no section of the form.
-    const fn new(path: &'static str, label: &'static str, kind: PlanFieldKind) -> PlanField {
-        PlanField {
-            path: Cow::Borrowed(path),
-            group: "",
-            model: "",
-            label: Cow::Borrowed(label),
-            unit: "",
-            description: "",
-            kind,
-            default: "",
-            range: NO_RANGE,
-        }
-    }
-
-    const fn in_section(mut self, section: &'static str) -> PlanField {
-        self.group = section;
-        self
-    }
-
-    const fn for_model(mut self, model: &'static str) -> PlanField {
-        self.model = model;
-        self
-    }
-
-    const fn with_unit(mut self, unit: &'static str) -> PlanField {
-        self.unit = unit;
-        self
-    }
-
-    const fn with_default(mut self, default: &'static str) -> PlanField {
-        self.default = default;
-        self
-    }
-
-    const fn with_description(mut self, description: &'static str) -> PlanField {
-        self.description = description;
-        self
-    }
-
-    const fn with_range(mut self, min: f64, max: f64) -> PlanField {
-        self.range = [min, max];
-        self
-    }
-}
-
 /// The fields in the form's order. For the weights of operations, see [`mix_weight_field`].
 static FIELDS: [PlanField; 28] = [
     PlanField::new("load.entities", "Clients", Integer)
@@ -117,7 +28,7 @@ static FIELDS: [PlanField; 28] = [
         .with_description("Concurrent clients. Each picks a node at random."),
     PlanField::new("load.duration_s", "Duration", Seconds)
         .in_section(SECTION_LOAD)
-        .with_unit("s")
+        .with_unit(FieldUnit::Seconds)
         .with_default("600")
         .with_range(1.0, 86_400.0)
         .with_description("The measured window, after the warm-up."),
@@ -143,28 +54,28 @@ static FIELDS: [PlanField; 28] = [
     PlanField::new("load.think_ms", "Think time", Number)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(CLOSED_MODEL)
-        .with_unit("ms")
+        .with_unit(FieldUnit::Milliseconds)
         .with_default("10")
         .with_range(0.0, 3_600_000.0)
         .with_description("Pause after each response."),
     PlanField::new("load.think_jitter_ms", "Think time, jitter", Number)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(CLOSED_MODEL)
-        .with_unit("ms")
+        .with_unit(FieldUnit::Milliseconds)
         .with_default("10")
         .with_range(0.0, 3_600_000.0)
         .with_description("Up to this much more, at random."),
     PlanField::new("load.rate_per_s", "Rate", Number)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(OPEN_MODEL)
-        .with_unit("/s")
+        .with_unit(FieldUnit::PerSecond)
         .with_default("100")
         .with_range(0.01, 100_000.0)
         .with_description("Total requests per second across all nodes."),
     PlanField::new("load.queue_max", "Queue", Integer)
         .in_section(SECTION_LOAD_MODEL)
         .for_model(OPEN_MODEL)
-        .with_unit("requests")
+        .with_unit(FieldUnit::Requests)
         .with_default("100000")
         .with_range(1.0, 1_000_000.0)
         .with_description(
@@ -181,7 +92,7 @@ static FIELDS: [PlanField; 28] = [
     .with_description("How the requests are spaced."),
     PlanField::new("load.warmup_s", "Warm-up", Seconds)
         .in_section(SECTION_LOAD_MODEL)
-        .with_unit("s")
+        .with_unit(FieldUnit::Seconds)
         .with_default("10")
         .with_range(0.0, 86_400.0)
         .with_description("Load before measuring starts. Not in the results."),
@@ -195,7 +106,7 @@ static FIELDS: [PlanField; 28] = [
         ),
     PlanField::new("load.timeout_ms", "Timeout", Number)
         .in_section(SECTION_LOAD_MODEL)
-        .with_unit("ms")
+        .with_unit(FieldUnit::Milliseconds)
         .with_default("10000")
         .with_range(1.0, 600_000.0)
         .with_description("Requests without a response within this time count as failed."),
@@ -215,7 +126,7 @@ static FIELDS: [PlanField; 28] = [
         .with_description("Keys a client remembers for get and delete."),
     PlanField::new("keys.value_bytes", "Value size", Integer)
         .in_section(SECTION_KEYS)
-        .with_unit("bytes")
+        .with_unit(FieldUnit::Bytes)
         .with_default("18")
         .with_range(1.0, 1_048_576.0)
         .with_description("Size of each value that is written."),
@@ -305,14 +216,15 @@ pub fn fields_in_section(
     section: &str,
     load_model: &str,
 ) -> impl Iterator<Item = &'static PlanField> {
-    let has =
-        move |field: &&PlanField| field.group == section && field.applies_to_model(load_model);
+    let has = move |field: &&PlanField| {
+        field.section == Some(section) && field.applies_to_model(load_model)
+    };
     FIELDS.iter().filter(has)
 }
 
-/// The minimum and maximum of a numeric field.
-pub fn field_range(path: &str) -> [f64; 2] {
-    find_plan_field(path).map_or(NO_RANGE, |field| field.range)
+/// The range of a numeric field. For any other path, it has only 0.
+pub fn field_range(path: &str) -> FieldRange {
+    find_plan_field(path).and_then(|field| field.range).unwrap_or_default()
 }
 
 /// The default of a field with a number.
@@ -329,14 +241,14 @@ static NODES_FIELD: PlanField = PlanField::new("cluster.nodes", "Nodes", Nodes)
 fn mix_weight_field(operation: &str) -> PlanField {
     PlanField {
         path: Cow::Owned(format!("mix.{operation}")),
-        group: SECTION_MIX,
-        model: "",
+        section: Some(SECTION_MIX),
+        model: None,
         label: Cow::Owned(operation.to_string()),
-        unit: "",
+        unit: None,
         description: "",
         kind: Integer,
         default: "1",
-        range: [0.0, 1_000_000.0],
+        range: Some(FieldRange { min: 0.0, max: 1_000_000.0 }),
     }
 }
 
@@ -347,87 +259,6 @@ pub fn find_plan_field(path: &str) -> Option<PlanField> {
         None if path == NODES_FIELD.path => Some(NODES_FIELD.clone()),
         None => FIELDS.iter().find(|f| f.path == path).cloned(),
     }
-}
-
-impl PlanField {
-    /// Whether the field applies to this load model.
-    pub fn applies_to_model(&self, load_model: &str) -> bool {
-        self.model.is_empty() || self.model == load_model
-    }
-
-    /// Parses a text to the field's value in the plan file.
-    ///
-    /// # Errors
-    /// The same message that the plan form shows.
-    pub fn parse_value(&self, text: &str) -> Result<Value, String> {
-        match self.kind {
-            Text => Ok(text.into()),
-            Integer => parse_integer(&self.path, text).map(Value::from),
-            Number => {
-                let plain = text.trim().replace(',', ".");
-                let with_unit = match self.unit {
-                    "ms" => duration::parse_duration_to_millis(&plain),
-                    "/s" => duration::parse_rate_per_second(&plain),
-                    _ => None,
-                };
-                with_unit.map_or_else(|| self.parse_plain_number(text), Ok).map(Value::from)
-            }
-            Seconds => match duration::parse_duration_to_seconds(&text.trim().replace(',', ".")) {
-                Some(seconds) => Ok(seconds.into()),
-                None => self.parse_plain_number(text).map(Value::from),
-            },
-            Switch => Ok((text == "true").into()),
-            Nodes => parse_nodes(text),
-            Choice(all) => {
-                let text = text.trim();
-                if all.iter().any(|(value, _)| *value == text) {
-                    let json = crate::json::parse_json(text.as_bytes());
-                    return Ok(json.unwrap_or_else(|_| text.into()));
-                }
-                let known: Vec<_> = all.iter().map(|(value, _)| *value).collect();
-                Err(format!("“{text}” is not known; choose {}", known.join(" or ")))
-            }
-        }
-    }
-
-    fn parse_plain_number(&self, text: &str) -> Result<f64, String> {
-        parse_number(text).map_err(|problem| match self.unit {
-            "s" | "ms" => format!("“{}” is not a duration such as 500ms, 30s or 2m", text.trim()),
-            "/s" => format!("“{}” is not a rate such as 500, 500/s or 60/m", text.trim()),
-            _ => problem,
-        })
-    }
-}
-
-fn parse_integer(field: &str, text: &str) -> Result<u64, String> {
-    let limit = if field == "seed" { u64::MAX } else { u64::from(u32::MAX) };
-    let number = text.trim().parse::<u64>().ok().filter(|n| *n <= limit);
-    number.ok_or_else(|| format!("“{}” is not a whole number from 0 up", text.trim()))
-}
-
-/// Parses a number. A decimal comma is accepted.
-fn parse_number(text: &str) -> Result<f64, String> {
-    parse_decimal(&text.replace(',', "."))
-        .ok_or_else(|| format!("“{}” is not a number", text.trim()))
-}
-
-/// Nodes from a list of addresses, or from the JSON of a plan file.
-fn parse_nodes(text: &str) -> Result<Value, String> {
-    if let Ok(Value::Array(all)) = crate::json::parse_json(text.as_bytes())
-        && all.iter().all(Value::is_object)
-    {
-        return Ok(Value::Array(all));
-    }
-    let node = |(i, listed): (usize, AddressListEntry)| {
-        let AddressListEntry { name, address } = listed;
-        let url = if address.contains("://") { address } else { format!("http://{address}") };
-        json!({ "name": name.unwrap_or_else(|| format!("n{}", i + 1)), "url": url })
-    };
-    let all: Vec<Value> = parse_address_list(text).into_iter().enumerate().map(node).collect();
-    if all.is_empty() {
-        return Err("needs addresses, such as 10.0.0.1:7101, 10.0.0.2:7101".into());
-    }
-    Ok(all.into())
 }
 
 #[cfg(test)]
@@ -480,7 +311,7 @@ mod tests {
             "| field | type | meaning | default | saved as |\n| --- | --- | --- | --- | --- |\n",
         );
         for field in &FIELDS {
-            let [min, max] = field.range;
+            let FieldRange { min, max } = field.range.unwrap_or_default();
             let numbers = || match (format_with_commas(min), format_with_commas(max)) {
                 _ if field.path == "seed" => "whole number".into(),
                 (min, max) => format!("{min}–{max}"),
@@ -492,15 +323,17 @@ mod tests {
                 Integer | Number | Seconds => numbers(),
             };
             let model = match field.model {
-                "" => String::new(),
-                model => format!("{} model. ", fwit_quantities::units::capitalize(model)),
+                None => String::new(),
+                Some(model) => format!("{} model. ", fwit_quantities::units::capitalize(model)),
             };
             let spellings = super::super::spellings::PLAN_SPELLINGS.iter();
             let mut spellings = spellings.filter(|spelling| spelling.object == "load");
             let spelling =
                 spellings.find(|spelling| field.path == format!("load.{}", spelling.saved));
-            let unit =
-                if field.unit.ends_with('s') && field.unit.len() < 3 { field.unit } else { "" };
+            let unit = match field.unit {
+                Some(FieldUnit::Requests | FieldUnit::Bytes) => "",
+                _ => field.unit_symbol(),
+            };
             let (path, saved, default, description) = match spelling {
                 Some(super::super::spellings::Spelling { written, saved, .. }) => (
                     format!("load.{written}"),
@@ -540,36 +373,5 @@ mod tests {
         let digits = n.to_string();
         let groups = digits.as_bytes().rchunks(3).rev().map(String::from_utf8_lossy);
         if digits.contains('.') { digits } else { groups.collect::<Vec<_>>().join(",") }
-    }
-
-    #[test]
-    fn nodes_are_read_from_a_list_or_from_json() {
-        let field = find_plan_field("cluster.nodes").unwrap();
-        let listed = field.parse_value("a=10.0.0.1:7101; https://b.example").unwrap();
-        let expected = json!([
-            { "name": "a", "url": "http://10.0.0.1:7101" }, { "name": "n2", "url": "https://b.example" }
-        ]);
-        assert_eq!(listed, expected);
-        assert_eq!(field.parse_value(&expected.to_string()), Ok(expected));
-        assert!(field.parse_value("none").unwrap_err().contains("needs addresses"));
-    }
-
-    #[test]
-    fn parse_errors_match_the_form_messages() {
-        let mut draft = PlanDraft::from_plan(&preset_plan("quick").unwrap());
-        for (path, text) in [("load.entities", "many"), ("mix.get", "-1"), ("load.think_ms", "x")] {
-            draft.set_field_text(path, text);
-            let message = find_plan_field(path).unwrap().parse_value(text).unwrap_err();
-            let problems = draft.to_plan().unwrap_err();
-            assert!(
-                problems.iter().any(|p| p.field == path && p.message == message),
-                "{problems:?}"
-            );
-        }
-        assert_eq!(
-            find_plan_field("load.arrivals").unwrap().parse_value("rare").unwrap_err(),
-            "“rare” is not known; choose poisson or constant"
-        );
-        assert_eq!(find_plan_field("load.think_ms").unwrap().parse_value("2,5"), Ok(2.5.into()));
     }
 }

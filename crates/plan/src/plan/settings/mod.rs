@@ -1,8 +1,11 @@
 //! Changes fields of a plan by their paths or short names, for flags, `--set`, `--vary` and the
 //! form's sweeps.
 
+mod json_path;
+
 use serde_json::{Map, Value};
 
+pub use self::json_path::set_value_at_path;
 use super::name::GeneratedNameParts;
 use super::serialization::{parse_plan, to_plan_file};
 use super::spellings::{implied_load_fields, saved_path, written_path};
@@ -10,7 +13,9 @@ use super::{OPEN_MODEL, Plan, PlanFieldKind, ValidationProblem, find_plan_field}
 use crate::json;
 use crate::secret::redact_setting;
 
-/// `sticky` is the opposite of its field.
+/// The one short name that is the opposite of its field.
+const STICKY: &str = "sticky";
+
 const SHORT_NAMES: [&str; 10] = [
     "clients",
     "rate",
@@ -19,7 +24,7 @@ const SHORT_NAMES: [&str; 10] = [
     "warmup",
     "think",
     "timeout",
-    "sticky",
+    STICKY,
     "value_bytes",
     "nodes",
 ];
@@ -83,12 +88,9 @@ impl Setting {
     fn parse_value(&self) -> Result<Value, String> {
         let text = self.value.as_str();
         match find_plan_field(&saved_path(&self.name)).filter(|_| !text.starts_with('[')) {
-            Some(field) if field.kind == PlanFieldKind::Switch || self.name == "sticky" => {
-                match text {
-                    "true" | "yes" | "on" => Ok((self.name != "sticky").into()),
-                    "false" | "no" | "off" => Ok((self.name == "sticky").into()),
-                    _ => Err("write true or false".into()),
-                }
+            Some(_) if self.name == STICKY => parse_switch(text).map(|is_on| (!is_on).into()),
+            Some(field) if field.kind == PlanFieldKind::Switch => {
+                parse_switch(text).map(Value::from)
             }
             Some(field) => field.parse_value(text),
             None => Ok(json::parse_json(text.as_bytes()).unwrap_or_else(|_| text.into())),
@@ -142,6 +144,14 @@ impl Setting {
     }
 }
 
+fn parse_switch(text: &str) -> Result<bool, String> {
+    match text {
+        "true" | "yes" | "on" => Ok(true),
+        "false" | "no" | "off" => Ok(false),
+        _ => Err("write true or false".into()),
+    }
+}
+
 pub fn describe_settings(settings: &[Setting]) -> String {
     Vec::from_iter(settings.iter().map(Setting::to_string)).join(", ")
 }
@@ -169,7 +179,7 @@ pub fn change_plan(plan: &Plan, settings: &[Setting]) -> Result<Plan, String> {
         .map_err(|problems| Vec::from_iter(problems.into_iter().map(describe)).join("; "))?;
 
     let is_set = |name: &str| settings.iter().any(|setting| setting.name == name);
-    if is_set("sticky") && !is_set("send_to_leader") {
+    if is_set(STICKY) && !is_set("send_to_leader") {
         changed.send_to_leader = changed.needs_sending_to_leader();
     }
 
@@ -187,34 +197,6 @@ impl Plan {
     /// forward requests never make a client move, so it must start at the leader.
     pub fn needs_sending_to_leader(&self) -> bool {
         !self.disable_leader_stickiness && self.cluster.protocol.supports_leader_discovery()
-    }
-}
-
-/// The last segment of a path may be new, because plan files may omit fields. Its parents must
-/// exist.
-pub fn set_value_at_path(plan: &mut Value, path: &str, value: &Value) -> Result<(), String> {
-    let mut current = plan;
-    let (parents, last) = path.rsplit_once('.').unwrap_or(("", path));
-    for name in parents.split('.').filter(|p| !p.is_empty()) {
-        let child = match current {
-            Value::Object(map) => map.get_mut(name),
-            Value::Array(list) => name.parse::<usize>().ok().and_then(|i| list.get_mut(i)),
-            _ => None,
-        };
-        current = child.ok_or_else(|| format!("there is no “{name}” in the plan"))?;
-    }
-    match current {
-        Value::Object(map) if !last.is_empty() => {
-            map.insert(last.to_string(), value.clone());
-            Ok(())
-        }
-        Value::Array(list) => {
-            let element = last.parse::<usize>().ok().and_then(|i| list.get_mut(i));
-            *element.ok_or_else(|| format!("there is no number “{last}” in that list"))? =
-                value.clone();
-            Ok(())
-        }
-        _ => Err("is not a field path in a plan file, such as “load.clients”".into()),
     }
 }
 

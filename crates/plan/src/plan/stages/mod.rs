@@ -5,21 +5,13 @@
 //! stage to its own target. A step has its target from its start. A stage without duration is a
 //! jump.
 
-use std::fmt;
+mod notation;
+mod validation;
 
-use fwit_quantities::units::{Micros, parse_decimal};
+use fwit_quantities::units::Micros;
 
-use super::duration::parse_duration_to_seconds;
-use super::file::{LoadSection, StageEntry};
-use super::problem::ProblemCollector;
-
-const MAX_STAGES: usize = 100;
-// The same limits as for a load without stages.
-const MAX_CLIENTS: f64 = 10_000.0;
-const MAX_RATE_PER_S: f64 = 100_000.0;
-const MAX_DURATION_S: f64 = 86_400.0;
-
-const MICROS_PER_MINUTE: u64 = 60_000_000;
+pub use self::notation::{format_stages, parse_stages};
+pub(super) use self::validation::validate_stages;
 
 /// How a stage reaches its target.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,144 +86,6 @@ pub fn nth_arrival_time_s(stages: &[LoadStage], count: f64) -> Option<f64> {
         left -= area;
     }
     None
-}
-
-/// Parses `0→50 in 30s, 50 for 2m`. Parts are separated by commas, semicolons or line breaks.
-/// `in` is a ramp; `for` is a step to a constant level.
-pub fn parse_stages(text: &str) -> Result<Vec<LoadStage>, String> {
-    let mut stages: Vec<LoadStage> = Vec::new();
-    for part in text.split([',', ';', '\n']).map(str::trim).filter(|part| !part.is_empty()) {
-        let before = stages.last().map_or(0.0, |stage| stage.target);
-        stages.push(parse_stage(part, before).map_err(|message| format!("“{part}”: {message}"))?);
-    }
-    Ok(stages)
-}
-
-/// `before` is the level at the end of the previous stage.
-fn parse_stage(text: &str, before: f64) -> Result<LoadStage, String> {
-    let text = text.replace("->", "→");
-    let (ramp, (levels, duration)) = if let Some(parts) = text.split_once(" in ") {
-        (StageRamp::Linear, parts)
-    } else if let Some(parts) = text.split_once(" for ") {
-        (StageRamp::Step, parts)
-    } else {
-        return Err("write a ramp as “0→50 in 30s” or a level as “50 for 2m”".into());
-    };
-
-    let target = match levels.split_once('→') {
-        None => parse_level(levels)?,
-        Some(_) if ramp == StageRamp::Step => return Err("a constant level has no arrow".into()),
-        Some((from, to)) => {
-            if parse_level(from)? != before {
-                return Err(format!(
-                    "it must start at {before}, where the stage before ends; “{} for 0s” jumps",
-                    from.trim()
-                ));
-            }
-            parse_level(to)?
-        }
-    };
-    let duration_s = parse_duration_to_seconds(duration.trim())
-        .ok_or("its length is not a time such as 30s, 2m or 1h")?;
-    Ok(LoadStage { duration: Micros::from_secs(duration_s), target, ramp })
-}
-
-fn parse_level(text: &str) -> Result<f64, &'static str> {
-    let level = parse_decimal(text.trim().trim_end_matches("/s"));
-    level.filter(|level| *level >= 0.0).ok_or("its level is not a number from 0 up")
-}
-
-/// Formats stages in the notation that [`parse_stages`] reads.
-pub fn format_stages(stages: &[LoadStage]) -> String {
-    let part = |ScheduledStage { from, stage, .. }: ScheduledStage<'_>| {
-        let length = StageDurationDisplay(stage.duration);
-        match stage.ramp {
-            StageRamp::Linear => format!("{from}→{} in {length}", stage.target),
-            StageRamp::Step => format!("{} for {length}", stage.target),
-        }
-    };
-    schedule(stages).map(part).collect::<Vec<_>>().join(", ")
-}
-
-struct StageDurationDisplay(Micros);
-
-impl fmt::Display for StageDurationDisplay {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let StageDurationDisplay(duration) = *self;
-        let Micros(us) = duration;
-        if us >= MICROS_PER_MINUTE && us.is_multiple_of(MICROS_PER_MINUTE) {
-            write!(f, "{}m", us / MICROS_PER_MINUTE)
-        } else {
-            write!(f, "{}s", duration.as_secs())
-        }
-    }
-}
-
-/// Validates the stages of a plan file. Problems refer to `load.stages` and name the stage's
-/// number.
-pub(super) fn validate_stages(
-    load: &LoadSection,
-    problems: &mut ProblemCollector,
-) -> Vec<LoadStage> {
-    if load.stages.is_empty() {
-        return Vec::new();
-    }
-    let mut report = |text: String| problems.add("load.stages", text);
-    if load.stages.len() > MAX_STAGES {
-        report(format!("{} stages are too many: up to {MAX_STAGES}", load.stages.len()));
-    }
-
-    let mut stages = Vec::new();
-    for (i, entry) in load.stages.iter().enumerate() {
-        let report_for_stage = |text: String| report(format!("stage {}: {text}", i + 1));
-        stages.push(validate_stage(entry, load.is_open(), report_for_stage));
-    }
-
-    let total = total_duration(&stages).as_secs();
-    if !(load.warmup_s + 1.0..=MAX_DURATION_S).contains(&total) {
-        report(format!(
-            "the stages total {total} s: at least the warm-up ({} s) and one second more, at \
-             most a day",
-            load.warmup_s
-        ));
-    }
-    if stages.iter().all(|stage| stage.target <= 0.0) {
-        report("no stage has any load".into());
-    }
-    stages
-}
-
-fn validate_stage(entry: &StageEntry, is_open: bool, mut report: impl FnMut(String)) -> LoadStage {
-    let (level, level_of_other_model) =
-        if is_open { (entry.rate_per_s, entry.clients) } else { (entry.clients, entry.rate_per_s) };
-    if level.is_none() || level_of_other_model.is_some() {
-        let advice = if is_open {
-            "give only “rate”, because the load has a rate"
-        } else {
-            "give only “clients”, or give the load a rate"
-        };
-        report(advice.into());
-    }
-
-    let target = level.unwrap_or_default();
-    let max_level = if is_open { MAX_RATE_PER_S } else { MAX_CLIENTS };
-    if !(0.0..=max_level).contains(&target) || (!is_open && target.fract() != 0.0) {
-        let kind = if is_open { "a number" } else { "a whole number" };
-        report(format!("its level {target} is out of range: {kind} from 0 to {max_level}"));
-    }
-    if !(0.0..=MAX_DURATION_S).contains(&entry.duration_s) {
-        report(format!("{} s is out of range: from 0 to {MAX_DURATION_S} s", entry.duration_s));
-    }
-
-    let ramp = match entry.ramp.as_str() {
-        "linear" => StageRamp::Linear,
-        "step" => StageRamp::Step,
-        other => {
-            report(format!("“{other}” is not known; choose linear or step"));
-            StageRamp::Linear
-        }
-    };
-    LoadStage { duration: Micros::from_secs(entry.duration_s), target, ramp }
 }
 
 #[cfg(test)]

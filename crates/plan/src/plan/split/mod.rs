@@ -6,11 +6,13 @@
 //!
 //! More tests are in crates/runner/tests/merge/.
 
-use std::ops::Range;
+mod caveats;
+mod part_index;
 
-use super::RowOrder;
+use self::caveats::describe_split_caveats;
+pub use self::part_index::PartIndex;
 use super::problem::MAX_NAME_CHARS;
-use super::{ArrivalDistribution, LoadModel, LoadStage, Plan};
+use super::{LoadModel, LoadStage, Plan, RowOrder};
 use crate::protocol::{DataFileUse, ProtocolFeature};
 
 /// Seeds have at most this many bits, so that JavaScript represents them exactly.
@@ -35,34 +37,6 @@ impl PartKind {
             PartKind::Browser => "browser",
             PartKind::Native => "part",
         }
-    }
-}
-
-/// One of several parts.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct PartIndex {
-    /// From 0, and below `count`.
-    pub index: u32,
-    pub count: u32,
-}
-
-impl PartIndex {
-    /// Its share of a number. If that can't be divided evenly, the first parts get one more.
-    pub fn share_of(self, total: u32) -> u32 {
-        total / self.count + u32::from(self.index < total % self.count)
-    }
-
-    /// Its share of the numbers below `total`.
-    pub fn range_of(self, total: u32) -> Range<u32> {
-        let start = total / self.count * self.index + self.index.min(total % self.count);
-        start..start + self.share_of(total)
-    }
-
-    /// Its share of a level, in whole clients or arrivals per second. The first part also gets the
-    /// fraction. The sum of all parts is exactly the level.
-    fn share_of_level(self, level: f64) -> f64 {
-        let rest = if self.index == 0 { level.fract() } else { 0.0 };
-        f64::from(self.share_of(level as u32)) + rest
     }
 }
 
@@ -233,44 +207,13 @@ pub fn plan_for_part(plan: &Plan, kind: PartKind, share: PartIndex) -> Plan {
     part
 }
 
-fn describe_split_caveats(plan: &Plan) -> Vec<String> {
-    let mut notes = Vec::new();
-    for threshold in plan.thresholds.iter().filter(|threshold| threshold.abort) {
-        notes.push(format!(
-            "“{}” does not end the run early: no browser sees all requests. It is evaluated at \
-             the end, with the other thresholds.",
-            threshold.text
-        ));
-    }
-    if !plan.chaos.is_empty() {
-        notes.push("Only the first browser executes the plan's scheduled actions.".into());
-    }
-    if plan.verify {
-        notes.push(
-            "Each browser has keys and counters of its own, and checks those: writers of one key \
-             are never in two browsers."
-                .into(),
-        );
-    }
-    if matches!(plan.load.model, LoadModel::Open { arrivals: ArrivalDistribution::Constant, .. }) {
-        notes.push(
-            "Requests are evenly spaced within each browser, but different browsers may send at \
-             the same time."
-                .into(),
-        );
-    }
-    if plan.cluster.sim.is_some() {
-        notes.push("Each browser simulates a cluster of its own.".into());
-    }
-    notes
-}
-
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
     use super::super::{chaos, preset_plan, serialization, stages, threshold, validate_plan};
     use super::*;
+    use crate::plan::ArrivalDistribution;
 
     /// A plan that has some of everything that is divided.
     fn plan_to_split(clients: u32, rate: Option<f64>, subscribers: u32, keys: u32) -> Plan {

@@ -1,8 +1,10 @@
 //! Generates descriptive names for unnamed plans.
 
+mod stickiness;
+mod urls;
+
 use super::presets::PRESET_PLAN_NAME;
 use super::{LoadModel, LoadStage, Plan, SIM_PRESETS, SimCluster, preset_sim_cluster};
-use crate::protocol::HttpMethod;
 
 /// The name of a simulation that is not a preset.
 pub const CUSTOM_SCENARIO_NAME: &str = "own simulation";
@@ -50,7 +52,7 @@ impl GeneratedNameParts {
         let mut parts = Vec::from_iter(self.scenario.clone());
         parts.push(self.load_label.clone());
         if let Some(sticky) = self.sticky.filter(|_| with_sticky) {
-            parts.push(if sticky { "sticky" } else { "not sticky" }.into());
+            parts.push(stickiness_label(sticky).into());
         }
         if self.scenario.is_none() {
             parts.push(format!("{} node{}", self.nodes, if self.nodes == 1 { "" } else { "s" }));
@@ -90,24 +92,6 @@ pub fn upgrade_legacy_name(name: &str) -> String {
 }
 
 impl Plan {
-    /// The plan with leader stickiness switched off, or on, and a name that says so.
-    #[must_use]
-    pub fn with_stickiness_toggled(mut self) -> Plan {
-        self.disable_leader_stickiness = !self.disable_leader_stickiness;
-        self.send_to_leader &= !self.disable_leader_stickiness;
-        let label = if self.disable_leader_stickiness { "not sticky" } else { "sticky" };
-        let mut parts: Vec<&str> = self.name.split(", ").collect();
-        match parts.iter_mut().find(|part| ["sticky", "not sticky"].contains(part)) {
-            Some(part) => *part = label,
-            None if self.name.chars().count() < 80 && !is_default_name(&self.name) => {
-                parts.push(label);
-            }
-            None => {}
-        }
-        self.name = parts.join(", ");
-        self
-    }
-
     /// The plan, with a name that describes its settings, unless the user has chosen one. So a
     /// generated name follows the edits of a plan file.
     pub fn with_generated_name_if_unnamed(mut self) -> Plan {
@@ -118,31 +102,10 @@ impl Plan {
         }
         self
     }
-
-    /// `GET http://host/health`, without the secrets in its query.
-    pub fn name_from_urls(&self) -> String {
-        let nodes = &self.cluster.nodes;
-        let operations = &self.cluster.protocol.source_file().operations;
-        let label = operations.first().map(|spec| spec.request.label()).unwrap_or_default();
-        let origin = nodes.first().map(|node| node.url.to_string()).unwrap_or_default();
-        let first: String =
-            label.replacen(' ', &format!(" {origin}"), 1).chars().take(100).collect();
-        match nodes.len() * operations.len() {
-            0 | 1 => first,
-            count => format!("{first} and {} more", count - 1),
-        }
-    }
-
-    pub fn has_name_of_urls(&self) -> bool {
-        let words = Vec::from_iter(self.name.split(' '));
-        let ([method, url] | [method, url, "and", _, "more"]) = words[..] else { return false };
-        HttpMethod::ALL.iter().any(|known| known.name() == method)
-            && url.contains("://")
-            && !self.cluster.protocol.sends_status_requests()
-    }
 }
 
-/// Whether a name has all parts of a generated one, and no others.
+/// Whether a name has all parts of a generated one, and no others. A plan file does not record who
+/// chose its name, so the text is the only evidence.
 fn is_generated_name(name: &str) -> bool {
     let is_count = |text: &str, units: &[&str]| {
         units.iter().any(|unit| text.strip_suffix(unit).is_some_and(|n| n.parse::<f64>().is_ok()))
@@ -151,10 +114,19 @@ fn is_generated_name(name: &str) -> bool {
         |text: &str| is_count(text.trim_start_matches("up to "), &[" client", " clients", "/s"]);
     let is_scenario =
         |text: &str| text == CUSTOM_SCENARIO_NAME || SIM_PRESETS.iter().any(|p| p.name == text);
-    let parts = name.split(", ").filter(|part| !["sticky", "not sticky"].contains(part));
+    let parts = name.split(", ").filter(|part| !is_stickiness_label(part));
     let [first, second] = Vec::from_iter(parts)[..] else { return false };
-    is_load(first) && is_count(second, &[" node", " nodes"])
-        || is_scenario(first) && is_load(second)
+    let is_of_real_cluster = is_load(first) && is_count(second, &[" node", " nodes"]);
+    let is_of_simulation = is_scenario(first) && is_load(second);
+    is_of_real_cluster || is_of_simulation
+}
+
+fn stickiness_label(is_sticky: bool) -> &'static str {
+    if is_sticky { "sticky" } else { "not sticky" }
+}
+
+fn is_stickiness_label(part: &str) -> bool {
+    part == stickiness_label(true) || part == stickiness_label(false)
 }
 
 #[cfg(test)]
