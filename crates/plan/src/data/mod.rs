@@ -2,94 +2,26 @@
 //! consent to a login at another origin.
 
 mod csv_table;
+mod data_file;
 pub(crate) mod decimal_comma;
 mod json_lines;
+mod secret_headers;
+mod supplied;
 mod table;
 pub mod url_list;
 
-use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::fmt;
-use std::sync::Arc;
 
-use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
-
+use self::data_file::load_file;
+pub use self::data_file::{DataFile, MAX_DATA_FILE_BYTES};
 use self::decimal_comma::Doubt;
+pub use self::secret_headers::{PROXY_AUTHORIZATION, SecretHeaders};
+pub use self::supplied::{SuppliedFile, SuppliedInputs};
 pub use self::table::DataTable;
 use self::table::UnclearNumber;
-use crate::json::to_compact_string;
 use crate::plan::split::PartIndex;
 use crate::plan::{BaseUrl, DataFileEntry, Plan, RowOrder};
-use crate::protocol::{DataFileUse, MULTIPART_BOUNDARY, Protocol, ProtocolFeature};
-use crate::secret::redact_header;
-use crate::text_encoding::decode_text_file;
-
-/// Maximum size of a data file. A browser's worker holds about three copies while it reads one.
-pub const MAX_DATA_FILE_BYTES: u64 = 512 * 1024 * 1024;
-/// Limits of a file whose columns are used. Each cell takes up to 32 bytes while its line is read.
-const MAX_LINES: usize = 25_000_000;
-const MAX_LINE_BYTES: usize = 16 * 1024 * 1024;
-
-/// A file as the user supplies it.
-#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SuppliedFile {
-    /// Its name in the protocol.
-    pub name: String,
-    /// The file's own name, without a folder.
-    pub file_name: String,
-    pub bytes: Vec<u8>,
-}
-
-/// The inputs of a run before they are parsed.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SuppliedInputs {
-    pub files: Vec<SuppliedFile>,
-    /// The origins that the user has trusted in person. A plan's own list does not count.
-    pub confirmed_origins: Vec<String>,
-    /// A native run sends them wherever it sends the API key.
-    pub secret_headers: SecretHeaders,
-    /// Those that also have placeholders. The running plan contains them, because the engine fills
-    /// the placeholders, so files must be [redacted](SecretHeaders::redact_in).
-    pub secret_templates: SecretHeaders,
-}
-
-/// A secret header of this name is for the proxy, and not for the nodes.
-pub const PROXY_AUTHORIZATION: &str = "Proxy-Authorization";
-
-/// Names and values of headers with credentials.
-#[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SecretHeaders(pub Vec<(String, String)>);
-
-impl fmt::Debug for SecretHeaders {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_list().entries(self.names()).finish()
-    }
-}
-
-impl SecretHeaders {
-    pub fn names(&self) -> impl Iterator<Item = &str> {
-        self.0.iter().map(|(name, _)| name.as_str())
-    }
-
-    /// The JSON of a plan or a result, without the credentials of these headers.
-    pub fn redact_in<'a>(&self, json: &'a str) -> Cow<'a, str> {
-        self.0.iter().fold(json.into(), |json, (name, value)| {
-            let redacted = to_compact_string(&redact_header(name, value));
-            json.replace(&to_compact_string(value), &redacted).into()
-        })
-    }
-}
-
-/// A data file, ready for use.
-pub struct DataFile {
-    /// What a saved run says about it.
-    pub entry: DataFileEntry,
-    /// Its bytes, if a request sends the whole file.
-    pub content: Option<Arc<[u8]>>,
-    /// The columns that requests use, if any.
-    pub table: Option<DataTable>,
-}
+use crate::protocol::{DataFileUse, MAX_RENDERED_MIB, Protocol, ProtocolFeature};
 
 /// The inputs of a run, checked against its protocols.
 #[derive(Debug, Default)]
@@ -99,19 +31,6 @@ pub struct RunInputs {
     pub secret_headers: SecretHeaders,
     /// In a part of a run: the number that its first client has in the whole run.
     first_client: Option<u32>,
-}
-
-impl fmt::Debug for SuppliedFile {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // Rows may contain secrets.
-        f.debug_struct("SuppliedFile").field("name", &self.name).finish_non_exhaustive()
-    }
-}
-
-impl fmt::Debug for DataFile {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("DataFile").field("entry", &self.entry).finish_non_exhaustive()
-    }
 }
 
 impl RunInputs {
@@ -146,7 +65,7 @@ impl RunInputs {
             protocols.iter().find_map(|protocol| protocol.find_oversized_request(0, &cell_bytes))
         {
             return Err(format!(
-                "With these data files, the request “{name}” would be longer than 64 MiB. Use shorter cells, or repeat fewer items."
+                "With these data files, the request “{name}” would be longer than {MAX_RENDERED_MIB} MiB. Use shorter cells, or repeat fewer items."
             ));
         }
         let origins =
@@ -252,80 +171,6 @@ fn describe_unclear_number(file: &str, cell: &UnclearNumber<'_>) -> String {
         "In line {line} of the data file “{file}”, “{column}” {problem}. Write numbers like \
          1250.75, and null for no value."
     )
-}
-
-/// An error continues the sentence “The data file …”.
-fn load_file(
-    file: SuppliedFile,
-    uses: &[&DataFileUse],
-    has_multipart: bool,
-) -> Result<DataFile, String> {
-    let SuppliedFile { file_name, bytes, .. } = file;
-    if bytes.len() as u64 > MAX_DATA_FILE_BYTES {
-        return Err("is larger than 512 MiB: use a part of it".into());
-    }
-    if has_multipart && String::from_utf8_lossy(&bytes).contains(MULTIPART_BOUNDARY) {
-        return Err(format!(
-            "contains “{MULTIPART_BOUNDARY}”, which separates the parts of a body: remove that text"
-        ));
-    }
-    let mut table = None;
-    if uses.iter().any(|found| found.column.is_some()) {
-        let text = decode_text_file(&bytes).map_err(|error| format!("can't be read: {error}"))?;
-        table = Some(read_table(&text, uses)?);
-    }
-    let entry = DataFileEntry {
-        file: file_name,
-        bytes: bytes.len() as u64,
-        sha256: Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect(),
-        rows: table.as_ref().map_or(0, |table| table.row_count() as u64),
-        ..DataFileEntry::default()
-    };
-    let content = uses.iter().any(|found| found.column.is_none()).then(|| bytes.into());
-    Ok(DataFile { entry, content, table })
-}
-
-fn check_table_size(text: &str) -> Result<(), String> {
-    let line_break = if text.contains('\n') { b'\n' } else { b'\r' };
-    let line_ends = || memchr::memchr_iter(line_break, text.as_bytes());
-    if line_ends().count() > MAX_LINES {
-        return Err("has more than 25 million lines: use a part of it".into());
-    }
-    let mut start = 0;
-    for (line, end) in (1_usize..).zip(line_ends().chain([text.len()])) {
-        if end - start > MAX_LINE_BYTES {
-            return Err(format!(
-                "has more than 16 MiB in line {line}: write one row per line, or send the whole file with ${{file(NAME)}}"
-            ));
-        }
-        start = end;
-    }
-    Ok(())
-}
-
-fn read_table(text: &str, uses: &[&DataFileUse]) -> Result<DataTable, String> {
-    check_table_size(text)?;
-    let mut table = DataTable::with_columns_of(uses);
-    let is_url_list = url_list::first_origin(text).is_some()
-        && table.columns.iter().all(|column| column.name == url_list::PATH_COLUMN);
-    match text.trim_start().bytes().next() {
-        _ if is_url_list => url_list::read_rows(text, &mut table)?,
-        None => return Err("is empty".into()),
-        Some(b'P') if text.starts_with("PK\u{3}\u{4}") => {
-            return Err("is a workbook or an archive: save it as CSV".into());
-        }
-        Some(b'[') => {
-            return Err(
-                "is a JSON array: write one object per line, for example with jq -c '.[]'".into()
-            );
-        }
-        Some(b'{') => json_lines::read_rows(text, &mut table)?,
-        Some(_) => csv_table::read_rows(text, &mut table)?,
-    }
-    match table.row_count() {
-        0 => Err("has no rows below the names of its columns".into()),
-        _ => Ok(table),
-    }
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ mod comments;
 mod digits;
 mod messages;
 mod positions;
+mod suggestions;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -13,8 +14,8 @@ use serde::{Deserialize, Serialize};
 pub use comments::blank_comments_and_trailing_commas;
 pub(crate) use digits::keep_digits_in_bodies;
 pub use digits::{digits_of_placeholder, keep_digits_of_body, parse_keeping_digits, text_of_value};
-pub use messages::{closest_name, suggest_name};
 pub use positions::{find_duplicate_field, line_of_field, top_level_keys};
+pub use suggestions::{closest_name, suggest_name};
 
 /// A JSON parse error with its location.
 #[derive(Clone, Debug, Default, PartialEq, Eq, thiserror::Error)]

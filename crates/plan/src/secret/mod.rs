@@ -1,135 +1,25 @@
 //! Keeps secrets out of what fwit shows and shares: known ones by their text, and those in a plan
 //! by the names of their fields.
 
+mod api_key;
+mod escapes;
 pub(crate) mod fields;
 mod literals;
 mod mask;
+mod names;
+mod quoted_forms;
 mod template_literals;
+mod values;
 
+pub use api_key::invalid_api_key_message;
 pub use literals::{LiteralSecret, redact_path, redact_plan_secrets, redact_secrets_in_json_text};
-pub use literals::{is_literal_secret, is_secret_parameter, redact_header, redact_setting};
-pub use mask::{SecretMask, quotable_parts};
+pub use literals::{redact_header, redact_setting};
+pub use mask::SecretMask;
+pub(crate) use names::{is_credential_name, split_into_lowercase_words};
+pub use names::{is_csrf_name, is_secret_name};
+pub use quoted_forms::quotable_parts;
 pub use template_literals::{AUTH_SCHEMES, has_placeholder};
-
-/// Words that, before `key` or `token`, indicate data rather than a secret.
-const NON_SECRET_QUALIFIERS: [&str; 30] = [
-    "cache",
-    "continuation",
-    "end",
-    "first",
-    "foreign",
-    "from",
-    "group",
-    "hash",
-    "idempotency",
-    "item",
-    "last",
-    "max",
-    "message",
-    "min",
-    "next",
-    "object",
-    "order",
-    "page",
-    "partition",
-    "prev",
-    "primary",
-    "public",
-    "range",
-    "routing",
-    "row",
-    "sort",
-    "start",
-    "surrogate",
-    "sync",
-    "to",
-];
-
-const SECRET_WORD_STARTS: [&str; 4] = ["credential", "secret", "signature", "password"];
-/// For names whose words are not separated, such as `PHPSESSID` and `accesstoken`.
-const SECRET_WORD_ENDS: [&str; 9] = [
-    "sessid",
-    "sessionid",
-    "apikey",
-    "accesskey",
-    "authkey",
-    "secretkey",
-    "token",
-    "secret",
-    "password",
-];
-/// A field whose name ends like this only describes a secret.
-const DESCRIBING_NAME_ENDS: [&str; 7] = ["type", "method", "flow", "mode", "name", "url", "ttl"];
-
-/// Whether a header or a parameter with this name contains a secret.
-pub fn is_secret_name(name: &str) -> bool {
-    let words = split_into_lowercase_words(name);
-    let before = |i: usize| i.checked_sub(1).and_then(|i| words.get(i)).map(String::as_str);
-    words.iter().enumerate().any(|(i, word)| match word.as_str() {
-        // A parameter `key` is usually the key in a key-value store.
-        "key" => before(i).is_some_and(|before| !NON_SECRET_QUALIFIERS.contains(&before)),
-        "assertion" => before(i).is_none_or(|before| before == "client"),
-        "token" => before(i).is_none_or(|before| !NON_SECRET_QUALIFIERS.contains(&before)),
-        // Paging cursors of OData.
-        "skiptoken" | "deltatoken" => false,
-        "jwt" | "pass" | "passphrase" | "pwd" | "passwd" | "sig" | "session" => true,
-        word => {
-            is_auth_word(word)
-                || SECRET_WORD_STARTS.iter().any(|start| word.starts_with(start))
-                || SECRET_WORD_ENDS.iter().any(|end| word.ends_with(end))
-        }
-    })
-}
-
-/// `auth` and `authorization` are, but `author` and `authority` are not.
-fn is_auth_word(word: &str) -> bool {
-    word.starts_with("authoriz") || word.starts_with("auth") && !word.starts_with("author")
-}
-
-/// Whether a field has a secret. Fields such as `auth_type` only describe one.
-pub(crate) fn is_credential_name(name: &str) -> bool {
-    let lower = name.to_ascii_lowercase();
-    is_secret_name(name) && !DESCRIBING_NAME_ENDS.iter().any(|end| lower.ends_with(end))
-}
-
-/// The words of a name, in lower case: `api` and `key` of `X-Api-Key`, `api_key` and `apiKey`.
-pub(crate) fn split_into_lowercase_words(name: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut before = ' ';
-    for c in name.chars() {
-        if !c.is_alphanumeric() || c.is_uppercase() && before.is_lowercase() {
-            words.push(String::new());
-        }
-        if let Some(word) = words.last_mut().filter(|_| c.is_alphanumeric()) {
-            word.extend(c.to_lowercase());
-        }
-        before = c;
-    }
-    words.retain(|word| !word.is_empty());
-    words
-}
-
-/// Why an API key can't be sent in a header; `None` if it can.
-pub fn invalid_api_key_message(key: &str) -> Option<String> {
-    let invalid_char = key.chars().find(|c| c.is_control() || u32::from(*c) > 0xff)?;
-    let description = match invalid_char {
-        '\n' | '\r' => "a line break".to_string(),
-        c if c.is_control() => format!("a control character (U+{:04X})", u32::from(c)),
-        c => format!("“{c}” (U+{:04X})", u32::from(c)),
-    };
-    Some(format!(
-        "contains {description}, which is not allowed in an HTTP header. Check that it \
-         was copied whole"
-    ))
-}
-
-/// Whether it names a CSRF token, which is useless without its cookie, and selects no record.
-pub fn is_csrf_name(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    ["csrf", "xsrf", "authenticity_token", "requestverificationtoken"]
-        .iter()
-        .any(|part| name.contains(part))
-}
+pub use values::{is_literal_secret, is_secret_parameter};
 
 #[cfg(test)]
 mod tests {
