@@ -15,11 +15,10 @@ use crate::files::LoadedRun;
 use crate::flags::{CapacityFlags, ReportPaths};
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
-use crate::native_load;
 use crate::progress::ProgressReporter;
 use crate::targets::Target;
 use crate::terminal::{self, TerminalTextBuilder};
-use crate::{gate, save, show, simulate};
+use crate::{gate, native_load, save, show, simulate};
 
 /// Searches for the capacity, shows the result and saves it.
 ///
@@ -98,7 +97,7 @@ fn report_result(
     checkpoint: &CheckpointFile,
     interrupt: &InterruptFlag,
 ) -> Result<ExitOutcome> {
-    let mut run = LoadedRun::new("the run", file)?;
+    let mut run = LoadedRun::new("the run", file);
     flags.policy.apply_waivers(&mut run.view.file.checks);
     let checks = &run.view.file.checks;
     let exit =

@@ -72,9 +72,7 @@ pub fn convert_run_to_format(
     export_format: Option<ExportFormat>,
     choice: &ExportSelection,
 ) -> Result<RunExportFile> {
-    if let Some(loss) = run.unread_data() {
-        terminal::print_stderr_line(&format!("{}: {loss}", run.source_name));
-    }
+    run.warn_of_unread_data();
     let Some(export_format) = export_format else {
         let name = run_file_name(&run.view.file.name, &run.view.file.id);
         return Ok(RunExportFile {

@@ -10,8 +10,10 @@ use fwit_view_model::page::route::{PlanPrefill, Route};
 
 use crate::exit::ExitOutcome;
 use crate::flags::DemoFlags;
-use crate::serve::{TOKEN_NOTICE, block_on_multi_thread, open_in_browser, page_router_and_engine};
+use crate::runtime::block_on_multi_thread;
+use crate::serve::{TOKEN_NOTICE, page_router_and_engine};
 use crate::terminal;
+use crate::user_browser::open_in_browser;
 
 /// Round-trip times to the demo's nodes, ms, unless the user sets the cluster's latency. One node
 /// is on the other side of the world, as in `cargo xtask demo`.

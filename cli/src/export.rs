@@ -2,9 +2,9 @@
 
 use anyhow::Result;
 
-use crate::files;
 use crate::flags::{ExportCommand, ScriptExportFlags};
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
+use crate::{announce, files};
 
 /// Writes a plan as a script, and lists what the script leaves out.
 ///
@@ -14,7 +14,7 @@ pub fn export_plan_as_script(task: &ExportCommand) -> Result<()> {
     let ExportCommand::K6(ScriptExportFlags { plan, output }) = task;
     let plan = crate::targets::load_plan_or_preset(plan)?;
     let script = fwit_export::k6::export_k6_script(&plan)?;
-    crate::inputs::warn_of_literal_secrets(&plan, &[]);
+    announce::warn_of_literal_secrets(&plan, &[]);
     files::write_to_file_or_stdout(output.as_deref(), &script.text)?;
 
     let mut sheet = TerminalTextBuilder::new(terminal::prose_width());
@@ -27,7 +27,7 @@ pub fn export_plan_as_script(task: &ExportCommand) -> Result<()> {
     for line in &script.limitations {
         sheet.add_list_item("-", TerminalTone::Plain, line);
     }
-    if let Some(path) = output.as_ref().filter(|path| path.as_os_str() != "-") {
+    if let Some(path) = output.as_ref().filter(|path| !files::is_stdio(path)) {
         sheet
             .add_paragraph(TerminalTone::Faint, &format!("Run it with: k6 run {}", path.display()));
     }

@@ -1,4 +1,4 @@
-//! Reads the data files that `--data` names. A plan never makes the CLI read a file.
+//! Reads the data files that the command line names. A plan never makes the CLI read a file.
 
 use std::fs::File;
 use std::io::Read;
@@ -7,10 +7,9 @@ use std::path::Path;
 use anyhow::{Context, Result, anyhow, ensure};
 use fwit_plan::data::{MAX_DATA_FILE_BYTES, RunInputs, SuppliedFile, SuppliedInputs};
 use fwit_plan::plan::Plan;
-use fwit_view_model::run::messages;
 
+use crate::files::STDIO_PATH;
 use crate::flags::BrowserFlags;
-use crate::progress::ProgressReporter;
 
 /// The files of `--data`, and the origins of `--trust`.
 pub fn read_supplied_inputs(flags: &BrowserFlags) -> Result<SuppliedInputs> {
@@ -38,7 +37,7 @@ pub fn read_data_file(name: &str, path: &str) -> Result<SuppliedFile> {
     ensure!(size <= MAX_DATA_FILE_BYTES, "{path} is larger than 512 MiB: use a part of it");
     let mut bytes = Vec::with_capacity(size as usize);
     let reader: std::io::Result<Box<dyn Read>> = match path {
-        "-" => Ok(Box::new(std::io::stdin())),
+        STDIO_PATH => Ok(Box::new(std::io::stdin())),
         _ => File::open(path).map(|file| Box::new(file) as _),
     };
     // One more byte than the limit shows that a pipe has too much.
@@ -56,39 +55,4 @@ pub fn load_plan_inputs(plan: &mut Plan, supplied: SuppliedInputs) -> Result<Run
     inputs.missing_file_message(protocol).map_or(Ok(()), |message| Err(anyhow!(message)))?;
     inputs.describe_files(protocol, &mut plan.data);
     Ok(inputs)
-}
-
-/// Lists the login, the setup and the teardown before the start, and warns of risks. `plans` has
-/// one plan, or the variants of an experiment.
-pub fn announce_plans(plans: &[&Plan], supplied: &SuppliedInputs, progress: &ProgressReporter) {
-    let Some(first) = plans.first() else { return };
-    let unsaved_headers = Vec::from_iter(supplied.secret_templates.names());
-    let warnings = [
-        messages::existing_records_warning(plans),
-        messages::literal_secrets_warning(plans, &unsaved_headers),
-    ];
-    for line in messages::describe_unmeasured_requests(first)
-        .into_iter()
-        .chain(warnings.into_iter().flatten())
-    {
-        progress.print_line(&line);
-    }
-}
-
-/// For commands that write a plan, which people commit. `unsaved_headers` are not written.
-pub fn warn_of_literal_secrets(plan: &Plan, unsaved_headers: &[&str]) {
-    if let Some(warning) = messages::literal_secrets_warning(&[plan], unsaved_headers) {
-        crate::terminal::print_stderr_line(&warning);
-    }
-}
-
-/// The nodes' API key.
-pub fn read_api_key_from_env(flags: &BrowserFlags) -> Result<Option<String>> {
-    let Some(name) = &flags.key_env else { return Ok(None) };
-    let key = std::env::var(name).map_err(|_| {
-        anyhow::anyhow!(
-            "--key-env: no such environment variable is set. Pass the variable's name, not the key"
-        )
-    });
-    key.map(Some)
 }

@@ -2,11 +2,10 @@
 //! immediately. SIGTERM and SIGHUP only ever stop the run, because a closing terminal or a
 //! supervisor sends several.
 
-use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{io, thread};
 
 use anyhow::{Context as _, Result};
 use tokio::runtime::Builder;
@@ -74,27 +73,34 @@ impl InterruptFlag {
     }
 }
 
-/// SIGINT comes first.
 #[cfg(unix)]
-struct InterruptSignals(Vec<tokio::signal::unix::Signal>);
+struct InterruptSignals {
+    ctrl_c: tokio::signal::unix::Signal,
+    others: Vec<tokio::signal::unix::Signal>,
+}
 
 #[cfg(unix)]
 impl InterruptSignals {
     fn new() -> io::Result<InterruptSignals> {
         use tokio::signal::unix::{SignalKind, signal};
-        let mut kinds = vec![SignalKind::interrupt(), SignalKind::terminate()];
+        let mut kinds = vec![SignalKind::terminate()];
         if !ignores_hangup() {
             kinds.push(SignalKind::hangup());
         }
-        kinds.into_iter().map(signal).collect::<io::Result<_>>().map(InterruptSignals)
+        Ok(InterruptSignals {
+            ctrl_c: signal(SignalKind::interrupt())?,
+            others: kinds.into_iter().map(signal).collect::<io::Result<_>>()?,
+        })
     }
 
     async fn wait_for_signal(&mut self) -> StopSignal {
         std::future::poll_fn(|cx| {
-            match self.0.iter_mut().position(|s| s.poll_recv(cx).is_ready()) {
-                Some(0) => std::task::Poll::Ready(StopSignal::CtrlC),
-                Some(_) => std::task::Poll::Ready(StopSignal::Other),
-                None => std::task::Poll::Pending,
+            if self.ctrl_c.poll_recv(cx).is_ready() {
+                std::task::Poll::Ready(StopSignal::CtrlC)
+            } else if self.others.iter_mut().any(|signal| signal.poll_recv(cx).is_ready()) {
+                std::task::Poll::Ready(StopSignal::Other)
+            } else {
+                std::task::Poll::Pending
             }
         })
         .await

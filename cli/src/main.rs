@@ -12,8 +12,11 @@
 
 #[cfg(unix)]
 mod ab;
+mod announce;
+mod api_key;
 mod browsers;
 mod capacity;
+mod check;
 mod checkpoint;
 mod compare;
 mod convert;
@@ -28,15 +31,18 @@ mod file_groups;
 mod files;
 mod flags;
 mod gate;
+mod gateway;
 #[cfg(test)]
 mod generated_docs_tests;
 mod inputs;
 mod interrupt;
+mod load_interrupt;
 mod metrics;
 mod native;
 mod native_engine;
 mod native_host;
 mod native_load;
+mod node_probe;
 mod open;
 mod opened_runs;
 mod page;
@@ -44,13 +50,17 @@ mod part;
 mod path_conflicts;
 mod periods;
 mod plan_runner;
+mod print_plan;
 mod progress;
 mod protocol;
+mod reorder;
 mod report;
 mod request_log;
 mod result_folder;
 mod run;
 mod run_metadata;
+mod run_totals;
+mod runtime;
 mod save;
 mod scheduler;
 mod serve;
@@ -60,10 +70,14 @@ mod skipped_files;
 mod start_error;
 mod status_line;
 mod sweep;
+mod sweep_end;
 mod targets;
 mod terminal;
 mod trial;
+mod trust;
 mod unavailable;
+mod user_browser;
+mod validation;
 
 use std::process::ExitCode;
 
@@ -117,7 +131,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         }
         #[cfg(not(unix))]
         CliCommand::Bisect(_) => Err(unavailable::posix_shell_error("`fwit bisect`")),
-        CliCommand::Check(flags) => return run::evaluate_saved_run_checks(&flags),
+        CliCommand::Check(flags) => return check::evaluate_saved_run_checks(&flags),
         CliCommand::Serve(flags) => return serve::run_serve(&flags),
         #[cfg(feature = "cluster")]
         CliCommand::Demo(flags) => return demo::run_demo(&flags),
@@ -125,9 +139,9 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         CliCommand::Demo(_) => {
             Err(unavailable::missing_feature_error("the local cluster", "cluster", ""))
         }
-        CliCommand::Gateway(flags) => serve::run_gateway(*flags),
+        CliCommand::Gateway(flags) => gateway::run_gateway(*flags),
         CliCommand::Open(flags) => open::run_open(&flags),
-        CliCommand::Plan(flags) => run::print_plan(&flags),
+        CliCommand::Plan(flags) => print_plan::print_plan(&flags),
         CliCommand::Protocol(flags) => protocol::run_protocol_import(&flags),
         CliCommand::Show(flags) => show::run_show(&flags),
         CliCommand::Compare(flags) => compare::run_compare(&flags),
@@ -147,7 +161,7 @@ fn run_subcommand(task: CliCommand) -> Result<ExitOutcome> {
         CliCommand::Guard(flags) => std::process::exit(ab::run_guard(&flags)?),
         #[cfg(feature = "cluster")]
         CliCommand::Node(flags) => {
-            serve::block_on_multi_thread(fwit_cluster::serve::run_node(flags))
+            runtime::block_on_multi_thread(fwit_cluster::serve::run_node(flags))
         }
     }
     .map(|()| ExitOutcome::Success)

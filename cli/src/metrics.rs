@@ -1,6 +1,6 @@
 //! `--metrics`: serves live metrics to Prometheus.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -12,23 +12,15 @@ use fwit_analysis::experiment::format::{PeriodRecord, VariantSpec};
 use fwit_export::{ExportFormat, openmetrics};
 use fwit_http_server::listen;
 use fwit_run_file::format::RunFile;
-use fwit_run_file::measurements::Measurements;
 use tokio::runtime::{Builder, Runtime};
 
+use crate::run_totals::merge_run_measurements;
 use crate::terminal;
 
 /// How long to wait for a scrape of the final metrics.
 const FINAL_SCRAPE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Time for the last response to be sent.
 const FLUSH_DELAY: Duration = Duration::from_millis(250);
-
-/// Reads `PORT`, which is on 127.0.0.1, or `IP:PORT`.
-pub fn parse_listen_address(text: &str) -> Result<SocketAddr, String> {
-    let local = text.parse::<u16>().map(|port| (Ipv4Addr::LOCALHOST, port).into());
-    local
-        .or_else(|_| text.parse())
-        .map_err(|_| "give a port, or an address such as 0.0.0.0:9464".into())
-}
 
 #[derive(Debug, Default)]
 struct PublishedMetrics {
@@ -122,25 +114,14 @@ impl MetricsServer {
         });
     }
 
-    /// Waits until the latest numbers were scraped, for 30 s at most.
+    /// Waits until the latest numbers were scraped, for [`FINAL_SCRAPE_TIMEOUT`] at most.
     pub fn wait_for_final_scrape(&self) {
         let Some(server) = &self.0 else { return };
-        terminal::print_stderr_line("Waiting up to 30 s for a scrape of the final numbers.");
+        terminal::print_stderr_line(&format!(
+            "Waiting up to {} s for a scrape of the final numbers.",
+            FINAL_SCRAPE_TIMEOUT.as_secs()
+        ));
         server.state.wait_for_scrape(FINAL_SCRAPE_TIMEOUT);
         std::thread::sleep(FLUSH_DELAY);
     }
-}
-
-/// The last of these runs, with the requests and the events of all.
-pub fn merge_run_measurements<'a>(
-    mut runs: impl DoubleEndedIterator<Item = &'a RunFile>,
-) -> Option<RunFile> {
-    let mut sum = runs.next_back()?.clone();
-    let mut measurements = Measurements::from_run(&sum);
-    for run in runs {
-        measurements.add_run(run);
-        sum.subscribers.list.extend_from_slice(&run.subscribers.list);
-    }
-    measurements.write_to_run(&mut sum);
-    Some(sum)
 }

@@ -20,7 +20,7 @@ use fwit_worker_protocol::{FromWorker, RunFailure};
 
 use crate::checkpoint::{CheckpointFile, RunCheckpointWriter};
 use crate::cpu_monitor::CpuMonitor;
-use crate::native::probe_first_node;
+use crate::node_probe::probe_first_node;
 use crate::run_metadata;
 
 /// Starts a task, and shows its progress.

@@ -16,14 +16,16 @@ use fwit_tasks::load::RunTask;
 use fwit_worker_protocol::{FromWorker, StartRequest};
 
 use crate::interrupt::InterruptFlag;
-use crate::native::{NativeClientConfig, add_trusted_origins, block_on_local};
+use crate::native::NativeClientConfig;
 use crate::native_host::{Frontend, NativeHost};
 use crate::periods::{PeriodObserver, new_experiment_task};
 use crate::progress::ProgressReporter;
 use crate::run_metadata::new_start_request;
+use crate::runtime::block_on_local;
 use crate::start_error::start_error_with_trust_hint;
 use crate::status_line::StatusLine;
 use crate::terminal;
+use crate::trust::add_trusted_origins;
 
 struct TerminalFrontend<'a> {
     config: &'a NativeClientConfig,

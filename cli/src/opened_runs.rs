@@ -12,6 +12,14 @@ use crate::files::{self, LoadedRun};
 use crate::flags::ImportFlags;
 use crate::skipped_files::report_skipped_files;
 
+/// Where the first part of a joined run was found.
+#[derive(Clone)]
+struct FirstPart {
+    /// The number of whole runs before it.
+    position: usize,
+    path: String,
+}
+
 /// The runs in the order of their files, each with its path as its `source_name`. A joined run is
 /// in the place and the folder of its first part. Unrelated files in folders are reported.
 pub fn open_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>> {
@@ -21,14 +29,15 @@ pub fn open_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>
     let mut skipped = Vec::new();
     let mut result_files = 0;
     let mut parts = PartJoiner::default();
-    // For each joined run: the number of whole runs before it, and the path of its first part.
+
     let mut first_parts = Vec::new();
     for group in groups {
         let path = path_below_given_folder(group.first_path(), paths);
         let opened = group
             .open(read, &mut parts)
             .and_then(|items| files::expect_runs(group.first_path(), items));
-        first_parts.resize(parts.run_count(), (runs.len(), path.clone()));
+        first_parts
+            .resize(parts.run_count(), FirstPart { position: runs.len(), path: path.clone() });
         let opened = match opened {
             Err(error) if !group.is_named_in(paths) => {
                 skipped.push(group.skipped(&error));
@@ -41,7 +50,9 @@ pub fn open_runs(paths: &[PathBuf], read: &ImportFlags) -> Result<Vec<LoadedRun>
         runs.extend(opened.into_iter().map(|run| in_file(&path, run)));
     }
     report_skipped_files(&skipped);
-    for (run, (position, path)) in files::join_parts(parts)?.into_iter().zip(first_parts).rev() {
+    for (run, FirstPart { position, path }) in
+        files::join_parts(parts)?.into_iter().zip(first_parts).rev()
+    {
         runs.insert(position, in_file(&path, run));
     }
     Ok(runs)

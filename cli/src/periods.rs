@@ -12,16 +12,16 @@ use fwit_view_model::experiment::experiment_progress_message;
 use fwit_worker_protocol::StartRequest;
 
 use crate::checkpoint::{CheckpointFile, INTERRUPTION_CAUSE};
-use crate::files;
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
 use crate::run_metadata::now_rfc3339;
 use crate::start_error::start_error_with_trust_hint;
+use crate::validation::validation_error;
 
 /// The task runs the periods that are not yet in the file.
 pub fn new_experiment_task(file: &ExperimentFile, start: StartRequest) -> Result<ExperimentTask> {
     let experiment = Experiment::from_file(file)
-        .map_err(|problems| files::validation_error("the experiment", &problems))?;
+        .map_err(|problems| validation_error("the experiment", &problems))?;
     ExperimentTask::new(experiment, file.periods.clone(), start)
         .map_err(start_error_with_trust_hint)
 }

@@ -10,11 +10,11 @@ use crate::checkpoint::CheckpointFile;
 use crate::faults::ShellFaultInjector;
 use crate::flags::RunFlags;
 use crate::interrupt::InterruptFlag;
+use crate::load_interrupt::stop_load_on_interrupt;
 use crate::native::NativeClientConfig;
-use crate::native_load;
 use crate::part::ScheduledPart;
 use crate::progress::ProgressReporter;
-use crate::simulate;
+use crate::{native_load, simulate};
 
 pub struct PlanRunner<'a> {
     flags: &'a RunFlags,
@@ -30,22 +30,15 @@ impl<'a> PlanRunner<'a> {
     pub fn new(flags: &'a RunFlags, plans: &[&Plan]) -> Result<Self> {
         let labels = UserLabels::from_user_input(&flags.sweep.tag.join(","), "")
             .map_err(|problem| anyhow!("--tag: {problem}"))?;
-        let faults =
-            ShellFaultInjector::from_flags(&flags.native.sender.fault, &flags.native.sender.undo)?
-                .with_timeout(flags.native.sender.fault_timeout);
+        let faults = ShellFaultInjector::from_sender_flags(&flags.native.sender)?;
         faults.validate_for_plans(plans.iter().copied())?;
         let progress = ProgressReporter::with_metrics_server(&flags.metrics)?;
         let stop = BrowserStopHandle::default();
-        let stop_handle = stop.clone();
-        let pending_faults = faults.clone();
-        let interrupt = InterruptFlag::install_handler(
-            progress.line_printer(),
-            move || stop_handle.request_stop(),
-            move || pending_faults.undo_all_detached(),
-        )?;
+        let interrupt = stop_load_on_interrupt(&progress, &stop, &faults)?;
         Ok(PlanRunner { flags, labels, faults, stop, progress, interrupt })
     }
 
+    /// The outcomes are empty unless browsers have sent the load.
     pub fn run(
         &self,
         plan: Plan,

@@ -69,7 +69,7 @@ fn render(document: &Document, files: impl IntoIterator<Item = String>) -> Strin
 fn save(flags: &ReportFlags, default_name: &str, html: &str) -> Result<()> {
     let path = flags.output.clone().unwrap_or_else(|| PathBuf::from(default_name));
     files::write_output(&path, html)?;
-    if path.as_os_str() != "-" {
+    if !files::is_stdio(&path) {
         terminal::print_stderr_line(&format!("The report is {}.", path.display()));
     }
     Ok(())

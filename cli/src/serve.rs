@@ -1,16 +1,14 @@
-//! `fwit serve` and `fwit gateway`: the page on loopback, alone or with a gateway.
+//! `fwit serve`: serves the page, with the native engine if the flags ask for it.
 
-use std::future::Future;
-
-use anyhow::{Result, anyhow};
+use anyhow::Result;
 use axum::Router;
-use fwit_gateway::flags::GatewayFlags;
 use fwit_http_server::page as page_server;
 use fwit_http_server::shutdown::shutdown_signal;
 
 use crate::exit::ExitOutcome;
 use crate::flags::{NativeEngineFlags, PageServerFlags, ServeCommandFlags};
 use crate::native_engine::NativeEngine;
+use crate::runtime::block_on_multi_thread;
 use crate::{page, terminal};
 
 pub const TOKEN_NOTICE: &str = "Open this address, and keep it to yourself: its token lets the page send load from this process.";
@@ -49,38 +47,4 @@ pub fn page_router_and_engine(
     let engine = NativeEngine::start(engine)?;
     let socket = engine.as_ref().map(NativeEngine::router).unwrap_or_default();
     Ok((page_server::with_page_headers_and_null_route(files).merge(socket), engine))
-}
-
-/// Runs the gateway. It serves the embedded page, unless the flags name a page, an allowed origin
-/// or a token.
-///
-/// # Errors
-/// When the gateway fails.
-pub fn run_gateway(mut flags: GatewayFlags) -> Result<()> {
-    if flags.page.is_none() && flags.allow_origin.is_empty() && !flags.token {
-        flags.own_page =
-            Some(page_server::with_page_headers_and_null_route(page::page_files_router(None)?));
-    }
-    fwit_gateway::run::run_gateway(&flags).map_err(|text| anyhow!(text))
-}
-
-/// Runs a future to completion on a new multi-threaded runtime.
-///
-/// # Errors
-/// When the runtime can't be created, or the future fails.
-pub fn block_on_multi_thread<T>(future: impl Future<Output = Result<T>>) -> Result<T> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
-    let result = runtime.block_on(future);
-    // Does not wait for open connections.
-    runtime.shutdown_background();
-    result
-}
-
-/// Opens an address in the browser, or reports that none could be opened.
-pub fn open_in_browser(link: &str) {
-    if let Err(error) = open::that_detached(link) {
-        terminal::print_stderr_line(&format!(
-            "No browser could be opened ({error}): open the page by its URL."
-        ));
-    }
 }

@@ -1,10 +1,10 @@
-//! Simulations in the terminal: moves a plan to a simulated cluster, and shows the progress.
+//! Runs a plan or an experiment on a simulated cluster, as fast as this thread can.
 
 use std::cell::Cell;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::Result;
 use fwit_analysis::experiment::ExperimentEvent;
 use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
@@ -12,9 +12,7 @@ use fwit_engine::load::capacity::CapacitySearch;
 use fwit_engine::sim::clock::VirtualClock;
 use fwit_engine::sim::transport::SimTransport;
 use fwit_plan::data::RunInputs;
-use fwit_plan::plan::serialization::{self, PlanFile};
-use fwit_plan::plan::{ClusterConfig, Plan, SIM_PRESETS, preset_sim_cluster};
-use fwit_plan::protocol::{SIMULATED_PROTOCOL, built_in_protocol};
+use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::RunFile;
 use fwit_runner::report::RunReporter;
@@ -25,45 +23,14 @@ use fwit_tasks::simulation::{SimulatedRun, SimulationHost};
 
 use crate::checkpoint::CheckpointFile;
 use crate::interrupt::InterruptFlag;
-use crate::native::block_on_local;
 use crate::periods::{PeriodObserver, new_experiment_task};
 use crate::progress::ProgressReporter;
+use crate::run_metadata;
+use crate::runtime::block_on_local;
 use crate::start_error::start_error_with_trust_hint;
 use crate::status_line::StatusLine;
-use crate::{files, run_metadata};
 
 const PROGRESS_INTERVAL: Duration = Duration::from_millis(100);
-
-/// Moves the plan's load to the simulated cluster of this name. A plan that already has a simulated
-/// cluster keeps it.
-pub fn ensure_simulated_cluster(plan: Plan, name: &str) -> Result<Plan> {
-    if plan.cluster.sim.is_some() {
-        return Ok(plan);
-    }
-    let Some(sim) = preset_sim_cluster(name) else {
-        let names: Vec<&str> = SIM_PRESETS.iter().map(|preset| preset.name).collect();
-        bail!("there is no simulated cluster “{name}”; there are: {}", names.join(", "));
-    };
-    let protocol =
-        built_in_protocol(SIMULATED_PROTOCOL).context("this fwit has no simulated cluster")?;
-    let is_simulated = |name: &str| protocol.operations().iter().any(|op| op.name == name);
-    if let Some((name, _)) = plan.mix.iter().find(|(name, _)| !is_simulated(name)) {
-        bail!(
-            "the simulated cluster has no operation “{name}”. Leave out --sim, or simulate a \
-             preset: fwit run quick --sim"
-        );
-    }
-    let cluster = ClusterConfig {
-        protocol,
-        nodes: sim.to_plan_nodes(),
-        trusted_origins: Vec::new(),
-        traceparent: false,
-        sim: Some(sim),
-    };
-    let file: PlanFile = serialization::to_plan_file(&Plan { cluster, ..plan });
-    fwit_plan::plan::validate_plan(&file)
-        .map_err(|problems| files::validation_error("on a simulated cluster, the plan", &problems))
-}
 
 /// Simulates on this thread, without pauses.
 struct BlockingHost {

@@ -8,9 +8,10 @@ use fwit_quantities::units::Micros;
 use fwit_view_model::run::messages::describe_trial;
 
 use crate::exit::ExitOutcome;
-use crate::native::{NativeClientConfig, block_on_local};
+use crate::native::NativeClientConfig;
 use crate::progress::ProgressReporter;
 use crate::run_metadata;
+use crate::runtime::block_on_local;
 use crate::start_error::start_error_with_trust_hint;
 use crate::terminal::{self, TerminalTextBuilder, TerminalTone};
 

@@ -1,56 +1,38 @@
 //! Applies the same load to two builds, alternating between them.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::fmt;
-use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
-use fwit_analysis::experiment::format::{ExperimentDesign, ExperimentFile, VariantSpec};
+use fwit_analysis::experiment::Experiment;
+use fwit_analysis::experiment::format::ExperimentFile;
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::experiment::{Experiment, default_experiment_file};
-use fwit_engine::environment::FaultInjector as _;
-use fwit_plan::plan::preset_plan;
-use fwit_plan::plan::{ClusterConfig, Plan};
+use fwit_plan::plan::ClusterConfig;
 use fwit_quantities::sides::Sides;
-use serde_json::json;
 
-use super::benchmark::{BenchmarkRunner, DecimalCommaResolver};
-use super::command;
+use super::benchmark::BenchmarkRunner;
+use super::decimal_comma::DecimalCommaResolver;
 use super::output::BenchmarkOutputParser;
-use super::process_faults::{self, SignalFaultInjector};
-use super::readiness;
-use super::variant_build::{PORTS_PER_BUILD, VariantBuild};
-use crate::files;
+use super::plan::keeps_state_on_nodes;
+use super::variant_build::VariantBuild;
+use super::{command, process_faults, readiness};
+use crate::faults::has_external_faults;
 use crate::flags::BenchmarkFlags;
 use crate::interrupt::InterruptFlag;
 use crate::native::NativeClientConfig;
 use crate::native_load;
 use crate::progress::ProgressReporter;
+use crate::validation::validation_error;
 
-/// The fraction at the start of a period that is not measured.
-const SETTLE_FRACTION: f64 = 0.2;
-
-/// Appended to errors about a plan's faults.
-const SUPPORTED_FAULTS_HINT: &str =
-    "`fwit ab` pauses and kills nodes by itself, on Linux: “pause leader for 2s”, “kill any”";
-
-/// Number, length and order of the periods.
-#[derive(Clone, Copy, Debug)]
-pub struct PeriodDesign {
-    /// Pairs of periods.
-    pub pairs: u32,
-    /// Length of a period in seconds.
-    pub period_s: u32,
-    /// Whether each pair's order is random, which allows adding pairs after an interim analysis.
-    pub random_order: bool,
-}
+/// The indexes of the builds among an experiment's variants.
+pub const BASELINE_VARIANT: usize = 0;
+pub const CANDIDATE_VARIANT: usize = 1;
 
 /// Two builds and the load that is applied to them.
 pub struct AbRun<'a> {
     builds: RefCell<Sides<VariantBuild>>,
-    /// The cluster of each build.
+    /// The cluster of each build, by variant. It never changes.
     clusters: Vec<ClusterConfig>,
     /// Whether the plan pauses or kills nodes.
     has_process_faults: bool,
@@ -61,80 +43,7 @@ pub struct AbRun<'a> {
     interrupt: &'a InterruptFlag,
     progress: &'a ProgressReporter,
     /// Further environment variables of the benchmark.
-    pub variables: Vec<(String, String)>,
-}
-
-/// Reads a plan, and checks that it can be run against builds.
-pub fn read_ab_plan(path: Option<&Path>, load: &BenchmarkFlags) -> Result<Option<Plan>> {
-    // Wrong flags are reported before anything is built.
-    BenchmarkOutputParser::new(&load.number, &load.better)?;
-    let Some(path) = path else { return Ok(None) };
-    let plan = crate::targets::load_plan_or_preset(path)?;
-    ensure!(plan.cluster.sim.is_none(), "a simulated cluster has no builds to compare");
-    ensure!(
-        plan.cluster.nodes.len() <= usize::from(PORTS_PER_BUILD),
-        "a build has {PORTS_PER_BUILD} ports for its nodes"
-    );
-    // Check the faults here: the engine's own message for an unsupported fault names a flag of
-    // another subcommand.
-    let problems = plan.unsupported_fault_problems(|name| SignalFaultInjector.can_undo(name));
-    ensure!(
-        problems.is_empty(),
-        "{}\n{SUPPORTED_FAULTS_HINT}",
-        files::validation_error("the plan", &problems)
-    );
-    Ok(Some(plan))
-}
-
-/// Whether the plan pauses or kills nodes with signals.
-pub fn has_process_faults(plan: &Plan) -> bool {
-    !plan.unsupported_fault_problems(|_| None).is_empty()
-}
-
-/// Whether the plan relies on data that must stay on the nodes from one period to the next.
-fn keeps_state_on_nodes(plan: &Plan) -> bool {
-    plan.has_cleanup_or_teardown()
-        || plan.keys.preload
-        || !plan.cluster.protocol.setup_requests().is_empty()
-}
-
-/// Creates the experiment that runs the plan against the nodes of each build. Without a plan, the
-/// experiment uses an external benchmark.
-pub fn create_ab_experiment(
-    plan: Option<&Plan>,
-    builds: &Sides<VariantBuild>,
-    design: PeriodDesign,
-) -> Result<ExperimentFile> {
-    let placeholder = Plan {
-        name: "Benchmark".into(),
-        seed: getrandom::u32()?.into(),
-        ..preset_plan("quick").context("there is no default plan")?
-    };
-    let base = plan.unwrap_or(&placeholder);
-    let mut file = default_experiment_file(
-        base,
-        &format!("{}: {} or {}", base.name, builds.baseline.name, builds.candidate.name),
-        Vec::new(),
-    );
-    file.benchmark = plan.is_none().then(Default::default);
-    let nodes = file.base.cluster.nodes.clone();
-    for build in builds {
-        let mut changes = BTreeMap::new();
-        if plan.is_some() {
-            file.base.cluster.nodes = build.remap_plan_nodes(&nodes);
-            changes.insert("cluster.nodes".into(), json!(file.base.cluster.nodes));
-        }
-        file.variants.push(VariantSpec { name: build.name.clone(), changes });
-    }
-    let period_s = f64::from(design.period_s);
-    file.design = ExperimentDesign {
-        pairs: design.pairs,
-        period_s,
-        settle_s: period_s * SETTLE_FRACTION,
-        extendable: design.random_order,
-        ..ExperimentDesign::default()
-    };
-    Ok(file)
+    variables: Vec<(String, String)>,
 }
 
 impl<'a> AbRun<'a> {
@@ -149,12 +58,12 @@ impl<'a> AbRun<'a> {
     ) -> Result<AbRun<'a>> {
         let experiment = Experiment::from_file(file);
         let variants =
-            experiment.map_err(|problems| files::validation_error("the plan", &problems))?.variants;
+            experiment.map_err(|problems| validation_error("the plan", &problems))?.variants;
         ensure!(
             !one_at_a_time || !variants.iter().any(|variant| keeps_state_on_nodes(&variant.plan)),
             "--one-at-a-time restarts the builds, so the plan can't have setup, teardown, preloading or cleanup: use --prepare instead"
         );
-        let has_faults = variants.iter().any(|variant| has_process_faults(&variant.plan));
+        let has_faults = variants.iter().any(|variant| has_external_faults(&variant.plan));
         ensure!(
             !has_faults || builds.iter().all(VariantBuild::is_started_by_fwit),
             "`fwit ab` pauses and kills only the builds that it starts: use `fwit experiment --fault` for running clusters"
@@ -165,7 +74,7 @@ impl<'a> AbRun<'a> {
         // With `--load`, the plan is only a placeholder.
         if load.load.is_none() {
             for (build, cluster) in builds.iter_mut().zip(&clusters) {
-                build.addresses = cluster.nodes.iter().map(|node| node.url.to_string()).collect();
+                build.use_addresses_of(cluster);
             }
         }
         let builds = RefCell::new(builds);
@@ -181,6 +90,11 @@ impl<'a> AbRun<'a> {
             interrupt,
             progress,
         })
+    }
+
+    /// Adds environment variables for the benchmark.
+    pub fn with_variables(self, variables: Vec<(String, String)>) -> Self {
+        AbRun { variables, ..self }
     }
 
     /// Ensures that both builds are running, or with `one_at_a_time` only `active_variant`. Called
@@ -213,8 +127,8 @@ impl<'a> AbRun<'a> {
         cluster: &ClusterConfig,
     ) -> Result<()> {
         let variables = build.env_vars_for_commands();
-        let host = build.host.clone();
-        let port = build.port;
+        let host = build.host().to_owned();
+        let port = build.port();
         let is_ready = || match (&self.load.ready, &self.load.load) {
             (Some(ready), _) => command::run_shell_command(
                 ready,
@@ -245,10 +159,9 @@ impl<'a> AbRun<'a> {
         Ok(())
     }
 
-    /// Variant 0 is the baseline.
     fn env_vars_of_variant(&self, variant: usize) -> Vec<(&'static str, String)> {
         let builds = self.builds.borrow();
-        let build = if variant == 0 { &builds.baseline } else { &builds.candidate };
+        let build = if variant == BASELINE_VARIANT { &builds.baseline } else { &builds.candidate };
         build.env_vars_for_commands()
     }
 

@@ -1,68 +1,26 @@
 //! Runs the periods of an external benchmark (`--load`).
 
-use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use fwit_analysis::experiment::benchmark::MAX_BENCHMARK_METRICS;
-use fwit_analysis::experiment::format::ExperimentFile;
-use fwit_analysis::experiment::format::{BenchmarkPeriod, BenchmarkResults};
+use fwit_analysis::experiment::format::{BenchmarkPeriod, BenchmarkResults, ExperimentFile};
 use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::experiment::{Experiment, analyze_experiment};
 use fwit_analysis::judgement::failures::MAX_FAILED_PERIODS;
 use fwit_export::openmetrics::format_benchmark_for_scrape;
 use fwit_run_file::timeline::RunEndReason;
 
-use super::output::{CommaUse, ParsedBenchmarkOutput};
+use super::decimal_comma::{DecimalCommaResolver, ValuePosition};
+use super::output::ParsedBenchmarkOutput;
 use crate::interrupt::InterruptFlag;
 use crate::progress::ProgressReporter;
-use crate::{files, run_metadata};
+use crate::run_metadata;
+use crate::validation::validation_error;
 
 /// Lets a build finish its work before the other one is measured.
 const PAUSE_BETWEEN_PERIODS: Duration = Duration::from_millis(100);
 const PERIODS_PER_PAIR: usize = 2;
-
-/// Decides whether `1,900` means 1900 or 1.9. It means 1900 unless, in some period, the same metric
-/// has a comma that can only be a decimal separator.
-#[derive(Debug, Default)]
-pub struct DecimalCommaResolver {
-    /// Indexes of the metrics that use a decimal comma.
-    decimal_comma_metrics: BTreeSet<usize>,
-    /// The values whose comma was read as a thousands separator.
-    ambiguous: Vec<ValuePosition>,
-}
-
-/// Where a value is in [`BenchmarkResults`].
-#[derive(Debug)]
-struct ValuePosition {
-    period: usize,
-    metric: usize,
-}
-
-impl DecimalCommaResolver {
-    fn record(&mut self, comma: &CommaUse, position: ValuePosition) {
-        match comma {
-            CommaUse::Decimal => {
-                self.decimal_comma_metrics.insert(position.metric);
-            }
-            CommaUse::Ambiguous => self.ambiguous.push(position),
-            CommaUse::None => {}
-        }
-    }
-
-    /// Corrects the ambiguous values of the metrics that have turned out to use a decimal comma.
-    fn rescale_ambiguous_values(&mut self, benchmark: &mut BenchmarkResults) {
-        let metrics = &self.decimal_comma_metrics;
-        let misread = self.ambiguous.extract_if(.., |position| metrics.contains(&position.metric));
-        for ValuePosition { period, metric } in misread {
-            let value = benchmark.periods.get_mut(period).and_then(|p| p.values.get_mut(metric));
-            if let Some(Some(value)) = value {
-                // An ambiguous comma has three digits after it.
-                *value /= 1_000.0;
-            }
-        }
-    }
-}
 
 /// Runs a benchmark against each variant in turn. The functions receive the variant's index.
 pub struct BenchmarkRunner<'a> {
@@ -85,7 +43,7 @@ impl BenchmarkRunner<'_> {
     ) -> Result<(ExperimentFile, ExperimentView)> {
         let BenchmarkRunner { start_variant, measure_variant, commas, interrupt, progress } = self;
         let experiment = Experiment::from_file(&file)
-            .map_err(|problems| files::validation_error("the experiment", &problems))?;
+            .map_err(|problems| validation_error("the experiment", &problems))?;
         let names: Vec<String> = file.variants.iter().map(|variant| variant.name.clone()).collect();
         let mut benchmark = file.benchmark.take().unwrap_or_default();
         let started = Instant::now();
@@ -95,7 +53,7 @@ impl BenchmarkRunner<'_> {
 
         let pairs = file.design.pairs;
         let mut first_output = None;
-        for (pair, variant) in
+        for PlannedPeriod { pair, variant } in
             period_order(&experiment, pairs).into_iter().skip(benchmark.periods.len())
         {
             let label = format!("pair {} of {pairs}, {}", pair + 1, names[variant]);
@@ -145,14 +103,18 @@ impl BenchmarkRunner<'_> {
     }
 }
 
-/// The pair and the variant of each period.
-fn period_order(experiment: &Experiment, pairs: u32) -> Vec<(u32, usize)> {
+struct PlannedPeriod {
+    pair: u32,
+    variant: usize,
+}
+
+fn period_order(experiment: &Experiment, pairs: u32) -> Vec<PlannedPeriod> {
     // A benchmark's pair is never repeated.
     const ATTEMPT: u32 = 1;
     let mut order = Vec::new();
     for pair in 0..pairs {
         for variant in experiment.variant_order(pair as usize, ATTEMPT) {
-            order.push((pair, variant));
+            order.push(PlannedPeriod { pair, variant });
         }
     }
     order

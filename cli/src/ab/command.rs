@@ -1,8 +1,7 @@
 //! Runs a `--load`, `--ready` or `--prepare` command to completion.
 
 use std::fs::{self, File};
-use std::io::{Read as _, Seek as _, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Child;
 use std::thread;
 use std::time::{Duration, Instant};
@@ -12,12 +11,8 @@ use tempfile::TempDir;
 
 use super::guard;
 use super::output::{BenchmarkOutputParser, ParsedBenchmarkOutput};
+use super::tail::read_file_tail;
 use crate::interrupt::InterruptFlag;
-use crate::terminal;
-
-/// How many lines of output an error shows, and the maximum number of bytes read for them.
-const TAIL_LINES: usize = 15;
-const MAX_TAIL_BYTES: u64 = 4_096;
 
 /// Output limit of one command.
 const MAX_OUTPUT_BYTES: u64 = 1 << 30;
@@ -114,17 +109,4 @@ impl CommandOutputFolder {
             tails => anyhow!("{error:#}\nIts output ends with:\n{}", tails.join("\n")),
         }
     }
-}
-
-/// The end of a file, for an error message. `None` if it is empty.
-pub fn read_file_tail(path: &Path) -> Option<String> {
-    let mut file = File::open(path).ok()?;
-    let mut bytes = Vec::new();
-    file.seek(SeekFrom::Start(file.metadata().ok()?.len().saturating_sub(MAX_TAIL_BYTES))).ok()?;
-    file.take(MAX_TAIL_BYTES).read_to_end(&mut bytes).ok()?;
-    let lines: Vec<String> = String::from_utf8_lossy(&bytes)
-        .lines()
-        .map(terminal::replace_control_chars_with_spaces)
-        .collect();
-    (!lines.is_empty()).then(|| lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n"))
 }

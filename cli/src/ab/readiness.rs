@@ -8,7 +8,9 @@ use anyhow::{Context as _, Result, ensure};
 use fwit_engine::environment::TransportResponse;
 use fwit_plan::plan::ClusterConfig;
 
-use crate::native::{self, NativeClientConfig, block_on_local};
+use crate::native::NativeClientConfig;
+use crate::node_probe::fetch_node_status;
+use crate::runtime::block_on_local;
 
 /// How long nodes may take to respond and to elect a leader.
 const READY_TIMEOUT: Duration = Duration::from_secs(120);
@@ -49,7 +51,7 @@ pub fn check_cluster_ready(
     cluster: &ClusterConfig,
     client_config: &NativeClientConfig,
 ) -> Result<()> {
-    let (responding, has_leader) = probe_responding_count_and_leader(cluster, client_config)?;
+    let ClusterProbe { responding, has_leader } = probe_cluster(cluster, client_config)?;
     let nodes = cluster.nodes.iter().map(|node| node.url.to_string()).collect::<Vec<_>>();
     ensure!(
         responding == nodes.len() && has_leader,
@@ -61,11 +63,17 @@ pub fn check_cluster_ready(
     Ok(())
 }
 
-/// Returns how many nodes respond, and whether there is a leader.
-fn probe_responding_count_and_leader(
+struct ClusterProbe {
+    /// The number of nodes that respond.
+    responding: usize,
+    /// Also true if the protocol reports no leader.
+    has_leader: bool,
+}
+
+fn probe_cluster(
     cluster: &ClusterConfig,
     client_config: &NativeClientConfig,
-) -> Result<(usize, bool)> {
+) -> Result<ClusterProbe> {
     // On a separate thread, because the caller's may already run an async runtime.
     let replies = thread::scope(|scope| {
         scope
@@ -82,7 +90,7 @@ fn probe_responding_count_and_leader(
                 || status.leader_url.is_some()
                 || status.leader_host.is_some()
         });
-    Ok((replies.len(), has_leader))
+    Ok(ClusterProbe { responding: replies.len(), has_leader })
 }
 
 async fn fetch_node_statuses(
@@ -92,8 +100,7 @@ async fn fetch_node_statuses(
     let transport = client_config.transport_for(cluster)?;
     let mut replies = Vec::new();
     for node in &cluster.nodes {
-        let reply =
-            native::fetch_node_status(&transport, cluster, node, client_config.network.clock).await;
+        let reply = fetch_node_status(&transport, cluster, node, client_config.network.clock).await;
         // A node that responds with a server error is not ready yet.
         replies.extend(reply.and_then(Result::ok).filter(|r| r.redirect || r.status < 500));
     }

@@ -1,100 +1,29 @@
 //! Checks out revisions of a Git repository, each in its own worktree.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
 
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result};
+
+use super::commits::{resolve_commit, short_hash};
+use super::git::{run_git, try_run_git};
 
 /// Prefix of the worktree folders' names. The id of the process that created the folder follows.
 const FOLDER_PREFIX: &str = "fwit-ab-tree-";
 
-/// Advice for shallow clones, which are the default in CI jobs.
-const SHALLOW_CLONE_HINT: &str = " This clone has only a part of the history. In GitHub, add `fetch-depth: 0` to the \
-                       checkout step. In GitLab, set `GIT_DEPTH: 0`.";
-
 /// A checkout of a revision, or the user's working copy.
 #[derive(Debug)]
 pub struct Worktree {
-    pub folder: PathBuf,
-    /// The short hash of the commit; `None` for a folder that is not removed at the end.
-    pub commit: Option<String>,
+    folder: PathBuf,
+    lifetime: Lifetime,
 }
 
-/// The standard output of git or, if it failed, its standard error.
-type GitOutput = Result<String, String>;
-
-/// Runs git in the current folder. It is an error only if git can't be started.
-fn try_run_git(args: &[&str]) -> Result<GitOutput> {
-    let mut git = Command::new("git");
-    // It must not wait for a password.
-    git.args(args).env("GIT_TERMINAL_PROMPT", "0").stdin(Stdio::null());
-    let output = git.output().context("cannot run git")?;
-    let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim().to_owned();
-    Ok(if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) })
-}
-
-/// Runs git in the current folder, and expects it to succeed.
-fn run_git(args: &[&str]) -> Result<String> {
-    try_run_git(args)?.map_err(|message| anyhow!("git {}: {message}", args.join(" ")))
-}
-
-/// Resolves a revision to a commit hash. `revision` is never interpreted as a git option. A remote
-/// branch that is missing from this clone, as in most CI jobs, is fetched.
-pub fn resolve_commit(revision: &str) -> Result<String> {
-    let commit_spec = format!("{revision}^{{commit}}");
-    let find =
-        || try_run_git(&["rev-parse", "--verify", "--quiet", "--end-of-options", &commit_spec]);
-    let mut found = find()?;
-    // An empty error message means that git works but does not know the revision.
-    if found.as_ref().is_err_and(String::is_empty) {
-        found = match fetch_remote_branch(revision)? {
-            Ok(_) => find()?,
-            Err(message) => Err(message),
-        };
-    }
-    found.map_err(|message| {
-        let message = if message.is_empty() { message } else { format!(": {message}") };
-        let hint = if is_shallow_clone() { SHALLOW_CLONE_HINT } else { "" };
-        anyhow!("git finds no revision “{revision}”{message}.{hint}")
-    })
-}
-
-/// Fetches a branch given in the form `origin/main`.
-fn fetch_remote_branch(revision: &str) -> Result<GitOutput> {
-    let remotes = run_git(&["remote"])?;
-    let Some((remote, branch)) = revision
-        .split_once('/')
-        .filter(|(remote, _)| remotes.lines().any(|known| known == *remote))
-    else {
-        return Ok(Err(String::new()));
-    };
-    let refs = format!("+refs/heads/{branch}:refs/remotes/{revision}");
-    // In a full clone, `--depth` would truncate the history.
-    let depth = if is_shallow_clone() { "--depth=1" } else { "--no-tags" };
-    try_run_git(&["fetch", "--quiet", "--no-tags", depth, remote, &refs])
-}
-
-fn is_shallow_clone() -> bool {
-    matches!(try_run_git(&["rev-parse", "--is-shallow-repository"]), Ok(Ok(output)) if output == "true")
-}
-
-/// Commits after one revision up to another, the oldest first: hash and subject.
-///
-/// # Errors
-/// When there is no such revision, or nothing between them.
-pub fn commits_between(good: &str, bad: &str) -> Result<Vec<(String, String)>> {
-    let range = format!("{}..{}", resolve_commit(good)?, resolve_commit(bad)?);
-    ensure!(
-        !is_shallow_clone(),
-        "The commits between {good} and {bad} are missing.{SHALLOW_CLONE_HINT}"
-    );
-    let list = run_git(&["log", "--first-parent", "--reverse", "--format=%H %s", &range])?;
-    ensure!(!list.is_empty(), "there are no commits after {good} up to {bad}");
-    let split = |line: &str| {
-        let (hash, subject) = line.split_once(' ').unwrap_or((line, ""));
-        (hash.to_owned(), subject.to_owned())
-    };
-    Ok(list.lines().map(split).collect())
+#[derive(Debug)]
+enum Lifetime {
+    Kept,
+    /// Removed when the worktree is dropped.
+    Temporary {
+        commit: String,
+    },
 }
 
 impl Worktree {
@@ -105,7 +34,7 @@ impl Worktree {
         }
         // An earlier attempt may have failed to fetch them.
         init_submodules(&folder)?;
-        Ok(Worktree { folder, commit: None })
+        Ok(Worktree { folder, lifetime: Lifetime::Kept })
     }
 
     /// Checks out a revision in a temporary folder, which is removed at the end.
@@ -118,14 +47,28 @@ impl Worktree {
         let folder =
             tempfile::TempDir::with_prefix(prefix).context("cannot make a temporary folder")?;
         add_worktree(&commit, folder.path())?;
-        let tree =
-            Worktree { folder: folder.keep(), commit: Some(commit.chars().take(10).collect()) };
+        let tree = Worktree { folder: folder.keep(), lifetime: Lifetime::Temporary { commit } };
         init_submodules(&tree.folder)?;
         Ok(tree)
     }
 
+    pub fn folder(&self) -> &Path {
+        &self.folder
+    }
+
+    /// The short hash of a temporary checkout's commit.
+    pub fn temporary_commit(&self) -> Option<&str> {
+        match &self.lifetime {
+            Lifetime::Kept => None,
+            Lifetime::Temporary { commit } => Some(short_hash(commit)),
+        }
+    }
+
     pub fn working_copy() -> Result<Worktree> {
-        Ok(Worktree { folder: run_git(&["rev-parse", "--show-toplevel"])?.into(), commit: None })
+        Ok(Worktree {
+            folder: run_git(&["rev-parse", "--show-toplevel"])?.into(),
+            lifetime: Lifetime::Kept,
+        })
     }
 }
 
@@ -148,7 +91,7 @@ fn init_submodules(folder: &Path) -> Result<()> {
 
 impl Drop for Worktree {
     fn drop(&mut self) {
-        if self.commit.is_some() {
+        if matches!(self.lifetime, Lifetime::Temporary { .. }) {
             remove_worktree(&self.folder);
         }
     }

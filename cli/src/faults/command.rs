@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use crate::terminal;
 
 /// How much of the end of the output is read.
-const TAIL_BYTES: i64 = 2_000;
+const TAIL_BYTES: u64 = 2_000;
 /// Limit on the output that an error message shows.
 const MAX_MESSAGE_CHARS: usize = 100;
 
@@ -71,6 +71,7 @@ impl RunningCommand {
     pub async fn wait(mut self, limit: Duration) -> Result<(), String> {
         let Ok(result) = timeout(limit, self.child.wait()).await else {
             drop(self.group);
+            // Only reaps the killed command: the timeout is the error.
             let _ = self.child.wait().await;
             return Err(format!(
                 "the command did not end within {} s (--fault-timeout)",
@@ -115,7 +116,8 @@ fn failure_message(status: ExitStatus, line: &str) -> String {
 fn read_last_line(output: &mut File) -> String {
     let mut tail = Vec::new();
     let length = output.seek(SeekFrom::End(0)).unwrap_or_default();
-    let from = length.saturating_sub(TAIL_BYTES.unsigned_abs());
+    let from = length.saturating_sub(TAIL_BYTES);
+    // Output that can't be read only makes the message shorter.
     let _ = output.seek(SeekFrom::Start(from)).and_then(|_| output.read_to_end(&mut tail));
     let text = String::from_utf8_lossy(&tail);
     let line = text.lines().rfind(|line| !line.trim().is_empty()).unwrap_or_default();
@@ -130,7 +132,7 @@ mod tests {
     use std::time::Instant;
 
     use super::*;
-    use crate::native::block_on_local;
+    use crate::runtime::block_on_local;
 
     async fn run_to_completion(text: &str) -> Result<(), String> {
         RunningCommand::spawn(text)?.wait(Duration::from_secs(600)).await

@@ -9,24 +9,25 @@
 //! End-to-end tests are in tests/cli/faults.rs.
 
 mod command;
+mod parse;
+#[cfg(test)]
+mod tests;
+mod validate;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Result, anyhow, ensure};
+use anyhow::Result;
 use fwit_engine::environment::FaultInjector;
-use fwit_plan::plan::chaos::{ChaosAction, FaultId};
 use fwit_plan::plan::{NativeFaults, NodeConfig, Plan};
-use fwit_plan::protocol::validate_fault_name;
 
 use self::command::RunningCommand;
-use crate::files;
+use self::validate::validate_shell_safe_name;
 
 /// The placeholder for the node's name in a command.
 const NODE_PLACEHOLDER: &str = "${node}";
-const DEFAULT_TIMEOUT_S: u32 = 600;
 
 /// The faults defined on the command line. Clones share their state.
 #[derive(Clone, Debug, Default)]
@@ -69,98 +70,9 @@ struct InjectionState {
 }
 
 impl ShellFaultInjector {
-    /// Parses flag values such as `kill=docker kill ${node}`.
-    pub fn from_flags(faults: &[String], undos: &[String]) -> Result<ShellFaultInjector> {
-        let mut definitions = BTreeMap::new();
-        for text in faults {
-            let (name, inject) = split_name_and_command("--fault", text)?;
-            validate_fault_name(name).map_err(|error| anyhow!("--fault: {error}"))?;
-            let is_new =
-                definitions.insert(name.to_owned(), FaultCommands { inject, undo: None }).is_none();
-            ensure!(is_new, "--fault {name} is given twice");
-        }
-        for text in undos {
-            let (name, undo) = split_name_and_command("--undo", text)?;
-            let fault = definitions.get_mut(name);
-            let fault = fault.ok_or_else(|| anyhow!("--undo {name} has no --fault {name}"))?;
-            ensure!(fault.undo.replace(undo).is_none(), "--undo {name} is given twice");
-        }
-        Ok(ShellFaultInjector {
-            definitions: Arc::new(definitions),
-            state: Arc::default(),
-            command_timeout: Duration::from_secs(DEFAULT_TIMEOUT_S.into()),
-        })
-    }
-
-    pub fn with_timeout(self, seconds: Option<u32>) -> ShellFaultInjector {
-        let command_timeout =
-            seconds.map_or(self.command_timeout, |seconds| Duration::from_secs(seconds.into()));
-        ShellFaultInjector { command_timeout, ..self }
-    }
-
-    /// Checks that every fault in the plans can be injected, and that every command is used.
-    ///
-    /// # Errors
-    /// When either check fails, or a node's name could change the meaning of a command.
-    pub fn validate_for_plans<'a>(&self, plans: impl IntoIterator<Item = &'a Plan>) -> Result<()> {
-        let mut used = BTreeSet::new();
-        for plan in plans {
-            let problems = plan.unsupported_fault_problems(|name| self.can_undo(name));
-            ensure!(problems.is_empty(), files::validation_error("the plan", &problems));
-
-            self.validate_names(plan)?;
-            used.extend(plan.chaos.iter().filter_map(|line| match &line.action {
-                ChaosAction::Fault { fault: FaultId::External(name), .. } => Some(name.clone()),
-                _ => None,
-            }));
-        }
-        for name in self.definitions.keys() {
-            ensure!(
-                used.contains(name),
-                "--fault {name}: the plan does not use it. Add a line to its `chaos`, such as \
-                 “at 10s: {name} any”"
-            );
-        }
-        self.validate_commands()
-    }
-
-    /// Checks that the commands can be used with the plan's nodes and protocol.
-    pub fn validate_names(&self, plan: &Plan) -> Result<()> {
-        for name in self.definitions.keys() {
-            ensure!(
-                plan.cluster.sim.is_none(),
-                "--fault is for real nodes, not for simulated ones"
-            );
-            plan.cluster
-                .nodes
-                .iter()
-                .try_for_each(|node| validate_shell_safe_name(&node.name).map(drop))?;
-            // Otherwise a saved run would not show which of the two was injected.
-            let is_taken = plan.cluster.protocol.faults().iter().any(|fault| fault.name == *name);
-            ensure!(
-                !is_taken,
-                "--fault {name}: the protocol has a fault with this name; use another"
-            );
-        }
-        Ok(())
-    }
-
     /// The names of the faults, and whether each can be undone.
     pub fn list_faults(&self) -> NativeFaults {
         self.definitions.iter().map(|(name, fault)| (name.clone(), fault.undo.is_some())).collect()
-    }
-
-    pub fn validate_commands(&self) -> Result<()> {
-        for (name, fault) in &*self.definitions {
-            if !cfg!(unix) {
-                return Err(crate::unavailable::posix_shell_error("--fault"));
-            }
-            for text in std::iter::once(&fault.inject).chain(&fault.undo) {
-                command::check_shell_syntax(text)
-                    .map_err(|error| anyhow!("the command of {name}: {error}"))?;
-            }
-        }
-        Ok(())
     }
 
     /// Kills the commands that are still injecting a fault, so that none finishes after its undo.
@@ -266,124 +178,7 @@ impl FaultInjector for ShellFaultInjector {
     }
 }
 
-fn split_name_and_command<'a>(flag: &str, text: &'a str) -> Result<(&'a str, String)> {
-    let (name, command) = text.split_once('=').unwrap_or((text, ""));
-    let name = name.trim();
-    ensure!(
-        !name.is_empty() && !command.trim().is_empty(),
-        "{flag} needs a name and a command: {flag} 'kill=docker kill {NODE_PLACEHOLDER}'"
-    );
-    ensure!(
-        command.contains(NODE_PLACEHOLDER),
-        "{flag} {name}: the command has no {NODE_PLACEHOLDER}. Put it in single quotes: between double quotes, \
-         the shell removes {NODE_PLACEHOLDER}"
-    );
-    Ok((name, command.to_owned()))
-}
-
-/// Returns the node's name if a shell treats it as one word that is neither an option nor a path.
-fn validate_shell_safe_name(name: &str) -> Result<&str> {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    let has_valid_start = !name.is_empty() && !name.starts_with(['-', '.']);
-    ensure!(
-        has_valid_start && name.chars().all(is_allowed),
-        "with --fault, names of nodes have only letters, digits, “.”, “_” and “-”, and do not begin \
-         with “-” or “.”: rename “{name}” in the plan"
-    );
-    Ok(name)
-}
-
-#[cfg(test)]
-mod tests {
-    use fwit_plan::plan::{chaos, preset_plan};
-
-    use super::*;
-
-    fn parse_fault_flags(faults: &[&str], undos: &[&str]) -> Result<ShellFaultInjector, String> {
-        let owned = |list: &[&str]| list.iter().map(ToString::to_string).collect::<Vec<_>>();
-        ShellFaultInjector::from_flags(&owned(faults), &owned(undos))
-            .map_err(|error| error.to_string())
-    }
-
-    fn plan_with_fault_line(line: &str) -> Plan {
-        let mut plan = preset_plan("quick").unwrap();
-        let names: Vec<String> = plan.cluster.nodes.iter().map(|n| n.name.clone()).collect();
-        plan.chaos = vec![chaos::parse_chaos_rule(line, &plan.cluster.protocol, &names).unwrap()];
-        plan
-    }
-
-    #[test]
-    fn rejects_invalid_flags_with_a_hint() {
-        let kill = "kill=docker kill ${node}";
-        for (faults, undos, expected) in [
-            (&["kill"][..], &[][..], "needs a name and a command"),
-            (&["=docker kill ${node}"], &[], "needs a name and a command"),
-            (&["kill= "], &[], "needs a name and a command"),
-            (&["kill=docker kill "], &[], "Put it in single quotes"),
-            (&["Kill it=docker kill ${node}"], &[], "“Kill it” is not a valid name"),
-            (&["say=docker kill ${node}"], &[], "“say” is not a valid name"),
-            (&[kill, kill], &[], "--fault kill is given twice"),
-            (&[kill], &["kil=docker start ${node}"], "--undo kil has no --fault kil"),
-            (&[kill], &["kill=docker start"], "Put it in single quotes"),
-        ] {
-            let error = parse_fault_flags(faults, undos).unwrap_err();
-            assert!(error.contains(expected), "{faults:?} {undos:?}: {error}");
-        }
-        // Only the first “=” separates.
-        let commands =
-            parse_fault_flags(&["slow=tc a=b ${node}"], &["slow=tc a=c ${node}"]).unwrap();
-        assert_eq!(commands.definitions["slow"].inject, "tc a=b ${node}");
-        assert_eq!((commands.can_undo("slow"), commands.can_undo("kill")), (Some(true), None));
-    }
-
-    #[test]
-    fn rejects_mismatched_plan_and_commands() {
-        let kill = parse_fault_flags(&["kill=true ${node}"], &[]).unwrap();
-        let validation_error = |commands: &ShellFaultInjector, plan: &Plan| {
-            commands.validate_for_plans([plan]).map_err(|error| error.to_string()).unwrap_err()
-        };
-        kill.validate_for_plans([&plan_with_fault_line("at 1s: kill leader")]).unwrap();
-        // One of an experiment's variants may have no faults.
-        kill.validate_for_plans([
-            &plan_with_fault_line("at 1s: say no"),
-            &plan_with_fault_line("at 1s: kill leader"),
-        ])
-        .unwrap();
-        let error = validation_error(&kill, &plan_with_fault_line("at 1s: kill leader for 5s"));
-        assert!(error.contains("--undo 'kill=COMMAND ${node}'"), "{error}");
-        let error = validation_error(&kill, &plan_with_fault_line("at 1s: cut leader"));
-        assert!(error.contains("--fault 'cut=COMMAND ${node}'"), "{error}");
-        let error = validation_error(&kill, &plan_with_fault_line("at 1s: pause leader"));
-        assert!(error.contains("the plan does not use it"), "{error}");
-        let error = validation_error(
-            &parse_fault_flags(&["pause=true ${node}"], &[]).unwrap(),
-            &plan_with_fault_line("at 1s: pause any"),
-        );
-        assert!(error.contains("the protocol has a fault with this name"), "{error}");
-        let error = validation_error(
-            &parse_fault_flags(&["kill=if ${node}"], &[]).unwrap(),
-            &plan_with_fault_line("at 1s: kill any"),
-        );
-        assert!(error.contains("the command of kill"), "{error}");
-        // Without the flags, any name will do.
-        let mut odd = plan_with_fault_line("at 1s: pause any");
-        odd.cluster.nodes[0].name = "Node 1 (Zürich)".into();
-        ShellFaultInjector::default().validate_for_plans([&odd]).unwrap();
-    }
-
-    #[test]
-    fn rejects_shell_unsafe_node_names() {
-        for name in ["n1", "node-1.example.org", "_x", "A_b-"] {
-            assert_eq!(validate_shell_safe_name(name).unwrap(), name);
-        }
-        let kill = parse_fault_flags(&["kill=true ${node}"], &[]).unwrap();
-        let odd =
-            ["$(touch x)", "a b", "-rf", "", ".", "..", "a/b", "a;b", "`a`", "a\nb", "é", "*", "~"];
-        for name in odd {
-            let mut plan = plan_with_fault_line("at 1s: kill any");
-            plan.cluster.nodes[1].name = name.into();
-            let error = kill.validate_for_plans([&plan]).unwrap_err().to_string();
-            assert!(error.contains("rename"), "{name}: {error}");
-        }
-    }
+/// Whether the plan has faults that its protocol does not define, which need an injector.
+pub fn has_external_faults(plan: &Plan) -> bool {
+    !plan.unsupported_fault_problems(|_| None).is_empty()
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
 
-use super::STDIO_PATH;
+use super::stream::{STDIO_PATH, is_stdio, is_stream};
 
 /// Writes to the file of an `--output` flag, or else to standard output.
 pub fn write_to_file_or_stdout(path: Option<&Path>, text: &str) -> Result<()> {
@@ -15,7 +15,7 @@ pub fn write_to_file_or_stdout(path: Option<&Path>, text: &str) -> Result<()> {
 
 /// Like [`write_output`], for a measurement that exists nowhere else. So a closed pipe is an error.
 pub fn write_result(path: &Path, text: &str) -> Result<()> {
-    if path.as_os_str() != STDIO_PATH {
+    if !is_stdio(path) {
         return write_output(path, text);
     }
     write_stdout(text).context("cannot write to standard output")
@@ -26,17 +26,9 @@ fn write_stdout(text: &str) -> io::Result<()> {
     out.write_all(text.as_bytes()).and_then(|()| out.flush())
 }
 
-/// Whether a path is `-`, a pipe or a device, which no other file can replace. A standard stream is
-/// one even if the shell has redirected it to a file.
-pub fn is_stream(path: &Path) -> bool {
-    path.as_os_str() == STDIO_PATH
-        || ["/dev/stdout", "/dev/stderr", "/dev/fd"].iter().any(|name| path.starts_with(name))
-        || path.exists() && !path.is_file() && !path.is_dir()
-}
-
 /// Writes a text to a file, which keeps its permissions, or to standard output for `-`.
 pub fn write_output(path: &Path, text: &str) -> Result<()> {
-    if path.as_os_str() == STDIO_PATH {
+    if is_stdio(path) {
         return match write_stdout(text) {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => Err(error.into()),
             _ => Ok(()),

@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use clap::Args;
 use fwit_plan::plan::settings::Setting;
 
+use super::seconds::whole_seconds;
 use super::{
-    BrowserFlags, ExperimentGateFlags, MetricsEndpointFlags, NetworkFlags, SaveFlags, TextFlags,
-    whole_seconds,
+    BrowserFlags, DataFlags, ExperimentGateFlags, MetricsEndpointFlags, NetworkFlags, SaveFlags,
+    TextFlags,
 };
 
 #[derive(Debug, Args)]
@@ -87,7 +88,7 @@ pub struct ComparedBuildsFlags {
 #[derive(Debug, Args)]
 pub struct BisectFlags {
     #[command(flatten)]
-    pub data: super::DataFlags,
+    pub data: DataFlags,
     /// The environment variable that contains the nodes' API key, or the credentials for the
     /// protocol's login
     #[arg(long, value_name = "VARIABLE")]

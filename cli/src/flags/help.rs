@@ -1,139 +1,110 @@
-//! Each command's help: its examples, and which flags `-h` shows.
+//! Chooses what the short help of `-h` shows.
 
 use clap::{Arg, Command};
 
 /// A command with more flags has a short help.
 const MAX_FLAGS_IN_SHORT_HELP: usize = 12;
 
-/// For each command, the flags of its short help, separated by spaces.
-const EVERYDAY_FLAGS: [(&str, &str); 9] = [
+/// For each command, the flags of its short help.
+const EVERYDAY_FLAGS: [(&str, &[&str]); 9] = [
     (
         "run",
-        "clients duration requests rate timeout method header body protocol threshold vary repeat output details json insecure",
-    ),
-    (
-        "plan",
-        "yaml clients duration requests rate timeout method header body protocol threshold set",
-    ),
-    (
-        "capacity",
-        "limit at-most time timeout method header body protocol output details json insecure",
-    ),
-    (
-        "experiment",
-        "pairs period clients rate method header body protocol output details json fail-if-worse",
-    ),
-    ("ab", "pairs period a b git build run a-nodes b-nodes load output json fail-if-worse"),
-    ("bisect", "good bad build run load period json"),
-    ("demo", "port nodes no-open busy-leader native"),
-    ("serve", "port address native output"),
-    ("gateway", "node protocol port key-env ca insecure"),
-];
-
-/// Flags that a command shares with `run`, but refuses or skips.
-const UNUSED_FLAGS: [(&str, &str); 2] =
-    [("capacity", "duration requests threshold"), ("experiment", "duration requests")];
-
-const EXAMPLES: [(&str, [&str; 2]); 19] = [
-    ("", ["fwit run http://127.0.0.1:8080/health", "fwit demo"]),
-    ("serve", ["fwit serve", "fwit serve --port 9000 --address 0.0.0.0"]),
-    ("demo", ["fwit demo", "fwit demo --nodes 5 --busy-leader"]),
-    ("open", ["fwit open run.fwit.json", "fwit open before/ after/"]),
-    (
-        "gateway",
-        [
-            "fwit gateway --node n1=http://127.0.0.1:2379 --protocol etcd",
-            "fwit gateway --node n1=https://vault.example:8200 --protocol vault-kv2 --ca ca.pem",
+        &[
+            "clients",
+            "duration",
+            "requests",
+            "rate",
+            "timeout",
+            "method",
+            "header",
+            "body",
+            "protocol",
+            "threshold",
+            "vary",
+            "repeat",
+            "output",
+            "details",
+            "json",
+            "insecure",
         ],
     ),
     (
         "plan",
-        [
-            "fwit plan http://127.0.0.1:8080/health -c 20 --duration 1m --yaml",
-            "fwit plan ycsb-a --protocol etcd --nodes http://127.0.0.1:2379",
-        ],
-    ),
-    (
-        "protocol",
-        [
-            "fwit protocol requests.sh --plan -o plan.json",
-            "fwit protocol openapi.yaml --only 'GET /items*' --plan",
-        ],
-    ),
-    (
-        "run",
-        [
-            "fwit run http://127.0.0.1:8080/items -X POST --body @item.json -c 20 --duration 30s",
-            "fwit run http://n1:2379 http://n2:2379 --protocol etcd --verify --threshold 'p95 < 50ms'",
+        &[
+            "yaml",
+            "clients",
+            "duration",
+            "requests",
+            "rate",
+            "timeout",
+            "method",
+            "header",
+            "body",
+            "protocol",
+            "threshold",
+            "set",
         ],
     ),
     (
         "capacity",
-        [
-            "fwit capacity http://127.0.0.1:8080/health --limit 'p99 < 100ms'",
-            "fwit capacity plan.json --at-most 5000 --time 300",
+        &[
+            "limit", "at-most", "time", "timeout", "method", "header", "body", "protocol",
+            "output", "details", "json", "insecure",
         ],
     ),
     (
         "experiment",
-        [
-            "fwit experiment http://127.0.0.1:8080/v1/items http://127.0.0.1:8080/v2/items",
-            "fwit experiment http://n1:2379 http://n2:2379 http://n3:2379 --protocol etcd",
+        &[
+            "pairs",
+            "period",
+            "clients",
+            "rate",
+            "method",
+            "header",
+            "body",
+            "protocol",
+            "output",
+            "details",
+            "json",
+            "fail-if-worse",
         ],
     ),
     (
         "ab",
-        [
-            "fwit ab plan.json --a-nodes http://old:8080 --b-nodes http://new:8080",
-            "fwit ab --git main..HEAD --build make --run './server $FWIT_PORT' --load 'k6 run test.js'",
+        &[
+            "pairs",
+            "period",
+            "a",
+            "b",
+            "git",
+            "build",
+            "run",
+            "a-nodes",
+            "b-nodes",
+            "load",
+            "output",
+            "json",
+            "fail-if-worse",
         ],
     ),
-    (
-        "bisect",
-        [
-            "fwit bisect plan.json --good v1.2 --build make --run './server $FWIT_PORT'",
-            "fwit bisect --good v1.2 --bad v1.3 --run './server $FWIT_PORT' --load ./bench.sh",
-        ],
-    ),
-    ("show", ["fwit show run.fwit.json", "fwit show results.jtl k6.json --json"]),
-    (
-        "compare",
-        [
-            "fwit compare before.fwit.json after.fwit.json",
-            "fwit compare v1/ v2/ --across clients --markdown",
-        ],
-    ),
-    (
-        "check",
-        [
-            "fwit check run.fwit.json --junit report.xml",
-            "fwit check run.fwit.json --baseline main.fwit.json --fail-on 'p95 +10%'",
-        ],
-    ),
-    (
-        "convert",
-        ["fwit convert run.fwit.json -o run.csv", "fwit convert results.jtl -o run.fwit.json"],
-    ),
-    ("report", ["fwit report run.fwit.json", "fwit report v1/ v2/ -o report.html"]),
-    ("export", ["fwit export k6 plan.json -o script.js", "fwit export k6 quick"]),
-    ("completions", ["fwit completions bash", "fwit completions zsh"]),
+    ("bisect", &["good", "bad", "build", "run", "load", "period", "json"]),
+    ("demo", &["port", "nodes", "no-open", "busy-leader", "native"]),
+    ("serve", &["port", "address", "native", "output"]),
+    ("gateway", &["node", "protocol", "port", "key-env", "ca", "insecure"]),
 ];
 
-/// Adds the examples to a command and its subcommands. `name` is empty for `fwit` itself.
-pub(super) fn with_examples(command: Command, name: &str) -> Command {
-    let examples = EXAMPLES.iter().find(|(known, _)| *known == name);
-    let Some((_, [first, second])) = examples else { return command };
-    let rest = command.get_after_help().map(|text| format!("\n\n{text}")).unwrap_or_default();
-    command.after_help(format!("Examples:\n  {first}\n  {second}{rest}")).mut_subcommands(|child| {
-        let name = if name.is_empty() { child.get_name().to_string() } else { name.to_string() };
-        with_examples(child, &name)
-    })
-}
+/// Flags that a command shares with `run`, but refuses or skips.
+const UNUSED_FLAGS: [(&str, &[&str]); 2] = [
+    ("capacity", &["duration", "requests", "threshold"]),
+    ("experiment", &["duration", "requests"]),
+];
 
 /// `list` has the form of [`EVERYDAY_FLAGS`].
-fn is_listed(list: &[(&str, &str)], command: &str, flag: &Arg) -> bool {
-    let mut names =
-        list.iter().filter(|(name, _)| *name == command).flat_map(|(_, flags)| flags.split(' '));
+fn is_listed(list: &[(&str, &[&str])], command: &str, flag: &Arg) -> bool {
+    let mut names = list
+        .iter()
+        .filter(|(name, _)| *name == command)
+        .flat_map(|(_, flags)| flags.iter().copied());
     names.any(|name| flag.get_long() == Some(name))
 }
 

@@ -4,10 +4,11 @@ use clap::Args;
 use fwit_plan::plan::duration::parse_rate_per_second;
 use fwit_plan::plan::settings::Setting;
 
+use super::seconds::whole_seconds;
 use super::{
     ApiKeyAndNetworkFlags, BrowserFlags, ExitPolicyFlags, ExperimentGateFlags,
     MetricsEndpointFlags, NativeLoadFlags, PartFlags, RequestLogFlags, RunGateFlags,
-    SimAndSaveFlags, TargetFlags, TextFlags, whole_seconds,
+    SimAndSaveFlags, TargetFlags, TextFlags,
 };
 
 #[derive(Debug, Args)]

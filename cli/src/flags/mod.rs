@@ -1,29 +1,33 @@
 //! The subcommands. The child modules define their flags.
 
 mod ab;
+mod browser;
 mod connection;
+mod data;
 mod engine;
+mod examples;
 mod gate;
 mod help;
 mod hints;
+mod implied;
 mod load;
 mod output;
 mod parse;
 mod part;
 mod plans;
 mod results;
+mod seconds;
 mod sender;
 mod serve;
 mod target;
 
-use std::ops::RangeInclusive;
-
 use clap::{Parser, Subcommand};
 use clap_complete::Shell;
-use fwit_plan::plan::duration::parse_duration_to_seconds;
 
 pub use self::ab::{AbFlags, BenchmarkFlags, BisectFlags, ComparedBuildsFlags, ProcessGuardFlags};
+pub use self::browser::BrowserFlags;
 pub use self::connection::ConnectionFlags;
+pub use self::data::DataFlags;
 pub use self::engine::NativeEngineFlags;
 pub use self::gate::{ExitPolicyFlags, ExperimentGateFlags, ReportPaths, RunGateFlags};
 pub use self::load::{CapacityFlags, ExperimentFlags, RunFlags};
@@ -35,8 +39,7 @@ pub use self::results::{
     CheckFlags, CompareFlags, ConvertFlags, ImportFlags, ReportFlags, ShowFlags,
 };
 pub use self::sender::{
-    ApiKeyAndNetworkFlags, BrowserFlags, DataFlags, NativeLoadFlags, NativeSenderFlags,
-    NetworkFlags, RequestLogFlags,
+    ApiKeyAndNetworkFlags, NativeLoadFlags, NativeSenderFlags, NetworkFlags, RequestLogFlags,
 };
 pub use self::serve::{DemoFlags, OpenFlags, PageServerFlags, ServeCommandFlags};
 pub use self::target::TargetFlags;
@@ -120,17 +123,6 @@ impl CliCommand {
             CliCommand::Capacity(flags) => flags.log.log.as_ref(),
             _ => None,
         }
-    }
-}
-
-/// A duration in any of a plan's spellings.
-fn whole_seconds(range: RangeInclusive<u32>) -> impl Fn(&str) -> Result<u32, String> + Clone {
-    move |text| {
-        let seconds = parse_duration_to_seconds(text).filter(|s| s.fract() == 0.0);
-        let seconds = seconds.ok_or("write whole seconds, such as 8, 30s or 2m")? as u32;
-        let problem =
-            || format!("{seconds} s is out of range: from {} to {}", range.start(), range.end());
-        range.contains(&seconds).then_some(seconds).ok_or_else(problem)
     }
 }
 

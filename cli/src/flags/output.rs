@@ -1,9 +1,12 @@
 //! The flags that say where a result goes: to a file, the terminal or Prometheus.
 
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
 use fwit_plan::data::SecretHeaders;
+
+use crate::files::STDIO_PATH;
 
 /// Where the result is saved.
 #[derive(Clone, Debug, Default, Args)]
@@ -22,7 +25,7 @@ pub struct SaveFlags {
 
 impl SaveFlags {
     pub fn writes_to_stdout(&self) -> bool {
-        self.output.as_deref() == Some(Path::new("-"))
+        self.output.as_deref() == Some(Path::new(STDIO_PATH))
     }
 }
 
@@ -48,6 +51,14 @@ pub struct TextFlags {
 pub struct MetricsEndpointFlags {
     /// Serve live metrics to Prometheus at /metrics, on 127.0.0.1 unless an address is given. At
     /// the end, wait up to 30 s for a last scrape
-    #[arg(long, value_name = "[IP:]PORT", value_parser = crate::metrics::parse_listen_address)]
-    pub metrics: Option<std::net::SocketAddr>,
+    #[arg(long, value_name = "[IP:]PORT", value_parser = parse_listen_address)]
+    pub metrics: Option<SocketAddr>,
+}
+
+/// Reads `PORT`, which is on 127.0.0.1, or `IP:PORT`.
+fn parse_listen_address(text: &str) -> Result<SocketAddr, String> {
+    let local = text.parse::<u16>().map(|port| (Ipv4Addr::LOCALHOST, port).into());
+    local
+        .or_else(|_| text.parse())
+        .map_err(|_| "give a port, or an address such as 0.0.0.0:9464".into())
 }

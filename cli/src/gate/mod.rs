@@ -1,4 +1,4 @@
-//! Turns the list of checks into an exit code, JSON, JUnit XML and Markdown.
+//! Turns the list of checks into an exit code. The child modules report the same checks.
 //!
 //! Invariants: the checks come from `fwit_analysis::checks`, as in the page. Flags only add
 //! baseline rules and select which results count. Noise never fails a check.
@@ -9,19 +9,17 @@ mod baseline;
 pub mod json;
 mod junit;
 mod markdown;
+mod reports;
 
-use anyhow::Result;
 use fwit_analysis::checks::{Check, CheckKind, CheckStatus, CheckWaiver, overall_status};
 use fwit_analysis::experiment::view::ExperimentView;
-use fwit_analysis::run::view::Percentile;
-use fwit_export::{ExportFormat, ExportSelection, export_run};
-use fwit_view_model::document::{BuiltTabs, Document};
 
 pub use self::baseline::{BaselineRules, unusable_baseline_reason};
 pub use self::json::{print_json_result, run_json_fields};
+pub use self::reports::write_document_reports;
 use crate::exit::ExitOutcome;
-use crate::files::{self, LoadedRun};
-use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, ReportPaths, RunGateFlags};
+use crate::files::LoadedRun;
+use crate::flags::{ExitPolicyFlags, ExperimentGateFlags, RunGateFlags};
 
 impl ExitPolicyFlags {
     /// Marks the checks that do not count.
@@ -49,23 +47,6 @@ impl RunGateFlags {
         self.policy.apply_waivers(&mut run.view.file.checks);
         self.policy.exit_outcome(&run.view.file.checks)
     }
-
-    /// Writes the files that the flags name.
-    pub fn write_reports(&self, run: &LoadedRun) -> Result<()> {
-        let view = &run.view;
-        if let Some(path) = &self.junit {
-            let suite = junit::render_junit_xml(
-                &view.file.name,
-                view.file.window.measured_s,
-                &view.file.checks,
-                self.policy,
-            );
-            files::write_output(path, &suite)?;
-        }
-        let text =
-            export_run(ExportFormat::Markdown, &run.file, view, &ExportSelection::default())?.text;
-        markdown::write_report_and_step_summary(self.markdown.as_deref(), &text)
-    }
 }
 
 impl ExperimentGateFlags {
@@ -82,38 +63,6 @@ impl ExperimentGateFlags {
         let checks = view.checks.iter();
         self.policy.exit_outcome(checks.filter(|c| self.fail_if_worse || is_about_validity(c.kind)))
     }
-
-    /// Writes the files that the flags name.
-    pub fn write_reports(&self, view: &ExperimentView) -> Result<()> {
-        write_document_reports(
-            self.report_paths(),
-            &view.name,
-            &fwit_view_model::document::experiment::experiment_document(
-                view,
-                Percentile::P50,
-                BuiltTabs::All,
-            ),
-            &view.checks,
-            self.policy,
-        )
-    }
-}
-
-/// Writes the files of `--junit` and `--markdown`.
-pub fn write_document_reports(
-    paths: ReportPaths<'_>,
-    name: &str,
-    document: &Document,
-    checks: &[Check],
-    policy: ExitPolicyFlags,
-) -> Result<()> {
-    if let Some(path) = paths.junit {
-        files::write_output(path, &junit::render_junit_xml(name, 0.0, checks, policy))?;
-    }
-    markdown::write_report_and_step_summary(
-        paths.markdown,
-        &fwit_export::render_markdown_summary(document),
-    )
 }
 
 #[cfg(test)]

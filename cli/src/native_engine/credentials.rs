@@ -10,9 +10,10 @@ use fwit_native_transport::transport::{CertificateAdvice, NativeTransport};
 use fwit_plan::plan::{BaseUrl, Plan};
 use fwit_worker_protocol::native::NativeStatus;
 
-use crate::faults::ShellFaultInjector;
+use crate::faults::{ShellFaultInjector, has_external_faults};
 use crate::flags::{BrowserFlags, NativeEngineFlags};
-use crate::native::{NativeClientConfig, add_trusted_origins};
+use crate::native::NativeClientConfig;
+use crate::trust::add_trusted_origins;
 
 pub struct EngineCredentials {
     pub faults: ShellFaultInjector,
@@ -53,8 +54,7 @@ impl EngineCredentials {
                 .map(|url| url.without_path())
                 .map_err(|error| anyhow!("--trust: {error}"))
         };
-        let faults = ShellFaultInjector::from_flags(&sender.fault, &sender.undo)?
-            .with_timeout(sender.fault_timeout);
+        let faults = ShellFaultInjector::from_sender_flags(&sender)?;
         faults.validate_commands()?;
         let key = BrowserFlags { key_env: flags.key_env.clone(), ..BrowserFlags::default() };
         let privileged = NativeClientConfig::new(&sender, &key)?.with_faults(faults.clone());
@@ -117,8 +117,7 @@ impl EngineCredentials {
         let reached = BTreeSet::from_iter(
             plans.iter().flat_map(|plan| plan.cluster.allowed_api_key_origins()),
         );
-        let uses_commands =
-            plans.iter().any(|plan| !plan.unsupported_fault_problems(|_| None).is_empty());
+        let uses_commands = plans.iter().any(|plan| has_external_faults(plan));
 
         let config = match reached.difference(&self.origins).next() {
             None => {

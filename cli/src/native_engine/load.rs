@@ -1,5 +1,5 @@
-//! A load that a page has started: a run, a sweep or an experiment. It continues without the page,
-//! and saves each result in a file.
+//! Executes a load that a page has started: a run, a sweep or an experiment. It continues without
+//! the page.
 
 use std::cell::{Cell, RefCell};
 use std::path::{Path, PathBuf};
@@ -9,44 +9,28 @@ use fwit_analysis::sweep_progress::SweepProgress;
 use fwit_tasks::experiment::ExperimentTask;
 use fwit_tasks::load::RunTask;
 use fwit_tasks::{RunHandle, to_opened_run};
-use fwit_view_model::library::run_file_name;
 use fwit_worker_protocol::native::{NativeLoad, QueuedRun};
 use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest, ToWorker};
 
 use super::credentials::EngineCredentials;
-use super::frontend::{host_for_page, isolate};
+use super::delivery::{Delivery, EndedRun};
+use super::frontend::host_for_page;
+use super::isolate::isolate;
+use super::output_folder::{checkpoint_in, save_and_announce};
 use super::socket::PageConnection;
 use crate::checkpoint::CheckpointFile;
-use crate::flags::SaveFlags;
 use crate::native_host::NativeHost;
-use crate::{run_metadata, save, terminal};
 
 const MAX_ID_BYTES: usize = 64;
 
-struct EndedRun {
-    last_message: FromWorker,
-    /// Why its file is not in the output folder.
-    save_error: Option<String>,
-}
-
-/// The page that gets the messages of one run.
-struct Follower {
-    page: PageConnection,
-    run_index: usize,
-}
-
+/// The default has no runs, and stands for the time before the first load.
 #[derive(Default)]
 pub struct PageLoad {
     runs: Vec<QueuedRun>,
     is_experiment: bool,
-    /// The run after these is the current one.
-    results: RefCell<Vec<EndedRun>>,
-    /// The current run's latest message of each kind that a page needs to catch up.
-    progress: RefCell<Vec<FromWorker>>,
+    delivery: RefCell<Delivery>,
+    /// Controls the current run. Each run gets a new one.
     handle: RefCell<Rc<RunHandle>>,
-    follower: RefCell<Option<Follower>>,
-    /// The number of results up to the last one that a page has got.
-    delivered: Cell<usize>,
     is_stopped: Cell<bool>,
     is_running: Cell<bool>,
 }
@@ -65,12 +49,8 @@ impl PageLoad {
                 ..QueuedRun::default()
             });
         }
-        // An ID becomes part of a file's name.
-        let is_valid = |id: &str| {
-            (1..=MAX_ID_BYTES).contains(&id.len())
-                && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
-        };
-        if !runs.iter().all(|run| is_valid(&run.id)) {
+
+        if !runs.iter().all(|run| is_valid_id(&run.id)) {
             return Err(
                 format!("An ID must have 1 to {MAX_ID_BYTES} letters, digits and dashes.").into()
             );
@@ -78,7 +58,7 @@ impl PageLoad {
         Ok(PageLoad {
             runs,
             is_experiment,
-            follower: Some(Follower { page, run_index: 0 }).into(),
+            delivery: Delivery::to_page(page).into(),
             is_running: true.into(),
             ..PageLoad::default()
         })
@@ -88,19 +68,19 @@ impl PageLoad {
         self.is_running.get()
     }
 
-    pub fn describe(&self) -> NativeLoad {
-        let has_page =
-            self.follower.borrow().as_ref().is_some_and(|follower| follower.page.is_open());
-        let has_news = self.is_running() || self.delivered.get() < self.results.borrow().len();
-        NativeLoad {
+    /// `None` before the first load.
+    pub fn describe(&self) -> Option<NativeLoad> {
+        let delivery = self.delivery.borrow();
+        let has_news = self.is_running() || delivery.has_undelivered_result();
+        (!self.runs.is_empty()).then(|| NativeLoad {
             runs: self.runs.clone(),
             is_experiment: self.is_experiment,
-            is_unattended: has_news && !has_page,
-        }
+            is_unattended: has_news && !delivery.has_open_page(),
+        })
     }
 
     pub fn is_followed_by(&self, page: &PageConnection) -> bool {
-        self.follower.borrow().as_ref().is_some_and(|follower| follower.page == *page)
+        self.delivery.borrow().is_followed_by(page)
     }
 
     pub fn control(&self, message: ToWorker) {
@@ -110,53 +90,30 @@ impl PageLoad {
 
     /// Sends a page the result of a run, or its progress from now on.
     pub fn follow(&self, page: &PageConnection, run_id: String) {
-        let begun = self.results.borrow().len() + usize::from(self.is_running());
+        let ended = self.delivery.borrow().ended_count();
+        let begun = ended + usize::from(self.is_running());
         let Some(index) = self.runs.iter().take(begun).position(|run| run.id == run_id) else {
             return page.send(&FromWorker::Failed("fwit did not start this run.".into()));
         };
-        let previous =
-            self.follower.replace(Some(Follower { page: page.clone(), run_index: index }));
-        if let Some(previous) = previous
-            && previous.page != *page
+        let displaced = self.delivery.borrow_mut().replace_follower(page, index);
+        if let Some(displaced) = displaced
             && self.is_running()
         {
-            previous.page.send(&FromWorker::Failed("The load continues in another tab.".into()));
+            displaced.send(&FromWorker::Failed("The load continues in another tab.".into()));
         }
 
-        if let Some(result) = self.results.borrow().get(index) {
-            self.delivered.set(index + 1);
-            if let Some(error) = &result.save_error {
-                page.send(&FromWorker::SaveFailed(error.clone()));
-            }
-            return page.send(&result.last_message);
-        }
-        self.progress.borrow().iter().for_each(|message| page.send(message));
-        self.control(ToWorker::Follow { run_id });
-    }
-
-    /// Returns whether a page follows the current run.
-    fn send(&self, message: &FromWorker) -> bool {
-        let current_run = self.results.borrow().len();
-        match &*self.follower.borrow() {
-            Some(Follower { page, run_index }) if page.is_open() && *run_index == current_run => {
-                page.send(message);
-                true
-            }
-            _ => false,
+        self.delivery.borrow_mut().catch_up();
+        if index == ended {
+            self.control(ToWorker::Follow { run_id });
         }
     }
 
     fn report_progress(&self, message: FromWorker, checkpoint: &CheckpointFile) {
-        self.send(&message);
+        self.delivery.borrow().send(&message);
         if let FromWorker::ExperimentCheckpoint(so_far) = &message {
             checkpoint.write(&so_far.view.id, &so_far.json);
         }
-        if !matches!(message, FromWorker::Snapshot(_) | FromWorker::RunCheckpoint(_)) {
-            let mut progress = self.progress.borrow_mut();
-            progress
-                .retain(|older| std::mem::discriminant(older) != std::mem::discriminant(&message));
-            progress.push(message);
-        }
+        self.delivery.borrow_mut().keep_progress(message);
     }
 
     /// A single run or experiment is a sweep of one.
@@ -185,7 +142,8 @@ impl PageLoad {
             if !counts || self.is_stopped.get() {
                 sweep.stop();
             }
-            self.end_current_run(ended);
+            self.delivery.borrow_mut().end_current_run(ended);
+            self.handle.take();
         }
         self.is_running.set(false);
     }
@@ -196,10 +154,7 @@ impl PageLoad {
         credentials: &Rc<EngineCredentials>,
         folder: &Path,
     ) -> EndedRun {
-        let checkpoint = CheckpointFile::new(&SaveFlags {
-            output: Some(folder.join("fwit.json")),
-            ..SaveFlags::default()
-        });
+        let checkpoint = checkpoint_in(folder);
         let on_message = {
             let load = self.clone();
             let checkpoint = checkpoint.clone();
@@ -209,25 +164,8 @@ impl PageLoad {
         let work = execute_task(host, request, self.is_experiment, self.handle.borrow().clone());
         let last_message = isolate(work).await.unwrap_or_else(FromWorker::Failed);
 
-        let saved =
-            save_result(&last_message, folder, &checkpoint).map_err(|error| format!("{error:#}"));
-        let (Ok(line) | Err(line)) = &saved;
-        terminal::print_stderr_line(&terminal::replace_control_chars_with_spaces(line));
-        EndedRun { last_message, save_error: saved.err() }
-    }
-
-    /// Sends the result to the page, and keeps it for a page that asks later.
-    fn end_current_run(&self, ended: EndedRun) {
-        if let Some(error) = &ended.save_error {
-            self.send(&FromWorker::SaveFailed(error.clone()));
-        }
-        let was_delivered = self.send(&ended.last_message);
-        self.results.borrow_mut().push(ended);
-        if was_delivered {
-            self.delivered.set(self.results.borrow().len());
-        }
-        self.progress.take();
-        self.handle.take();
+        let save_error = save_and_announce(&last_message, folder, &checkpoint).err();
+        EndedRun { last_message, save_error }
     }
 }
 
@@ -247,32 +185,8 @@ async fn execute_task(
     })
 }
 
-/// Never replaces a file. Returns a line for the terminal.
-fn save_result(
-    result: &FromWorker,
-    folder: &Path,
-    checkpoint: &CheckpointFile,
-) -> anyhow::Result<String> {
-    let (name, id, json) = match result {
-        FromWorker::Finished(run) => (&run.view.file.name, &run.view.file.id, &run.json),
-        FromWorker::ExperimentFinished(experiment) => {
-            (&experiment.view.name, &experiment.view.id, &experiment.json)
-        }
-        FromWorker::Failed(failure) => {
-            return Ok(format!("A load failed. {}", failure.messages.join(" ")));
-        }
-        _ => return Ok(String::new()),
-    };
-    let unused_name = run_file_name(name, &run_metadata::new_run_id()?);
-    let path = Some(folder.join(run_file_name(name, id)))
-        .filter(|path| !path.exists())
-        .unwrap_or_else(|| folder.join(&unused_name));
-    let line = format!("Saved as {}", path.display());
-    save::save_result(
-        &SaveFlags { output: Some(path), ..SaveFlags::default() },
-        checkpoint,
-        &unused_name,
-        json,
-    )?;
-    Ok(line)
+/// An ID becomes part of a file's name.
+fn is_valid_id(id: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"-_".contains(&byte);
+    (1..=MAX_ID_BYTES).contains(&id.len()) && id.bytes().all(is_allowed)
 }

@@ -4,11 +4,16 @@
 //! docs/reference/security.md lists what a page may and may not do. Tested in tests/cli/native_engine.rs and
 //! tests/e2e.
 
+mod access;
 mod credentials;
+mod delivery;
 mod frontend;
+mod isolate;
 mod load;
+mod output_folder;
 mod session;
 mod socket;
+mod uploads;
 
 use anyhow::{Context as _, Result};
 use axum::Router;
@@ -19,9 +24,10 @@ use self::credentials::EngineCredentials;
 use self::session::run_session;
 use self::socket::SessionEvent;
 use crate::exit::ExitOutcome;
+use crate::files;
 use crate::flags::NativeEngineFlags;
 use crate::interrupt::InterruptFlag;
-use crate::{files, native};
+use crate::runtime::block_on_local;
 
 /// A page that sends messages faster than the engine reads them has to wait.
 const MAX_QUEUED_EVENTS: usize = 16;
@@ -60,7 +66,7 @@ impl NativeEngine {
 
         let thread = std::thread::Builder::new().stack_size(ENGINE_STACK_BYTES);
         thread.spawn(move || {
-            exited.send(native::block_on_local(run_session(received, credentials, folder)))
+            exited.send(block_on_local(run_session(received, credentials, folder)))
         })?;
         Ok(Some(NativeEngine { token, events, exit }))
     }

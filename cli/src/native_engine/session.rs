@@ -14,7 +14,8 @@ use tokio::sync::mpsc::Receiver;
 use tokio::task::{JoinSet, spawn_local};
 
 use super::credentials::EngineCredentials;
-use super::frontend::{host_for_page, isolate};
+use super::frontend::host_for_page;
+use super::isolate::isolate;
 use super::load::PageLoad;
 use super::socket::{PageConnection, SessionEvent};
 use crate::checkpoint::CheckpointFile;
@@ -57,7 +58,7 @@ pub async fn run_session(
 
 impl Session {
     fn greet(&mut self, page: PageConnection) {
-        let load = Some(self.load.describe()).filter(|load| !load.runs.is_empty());
+        let load = self.load.describe();
         page.send(&FromWorker::Ready { build: BUILD_ID.into() });
         page.send(&FromWorker::NativeStatus(NativeStatus { load, ..self.credentials.to_status() }));
         self.pages.retain(PageConnection::is_open);
@@ -140,6 +141,7 @@ impl Session {
         self.pages.iter().for_each(PageConnection::close);
         let deadline = tokio::time::Instant::now() + FLUSH_TIMEOUT;
         for page in &self.pages {
+            // The result is saved, so a page that is too slow loses nothing.
             let _ = tokio::time::timeout_at(deadline, page.wait_until_closed()).await;
         }
         ExitOutcome::Interrupted

@@ -1,28 +1,24 @@
-//! The WebSocket to a page: who may open it, and the limits of its messages.
+//! The WebSocket that relays messages between a page and the engine.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
 use axum::extract::ws::{Message, WebSocket, WebSocketUpgrade};
-use axum::http::uri::Authority;
-use axum::http::{HeaderMap, StatusCode, header};
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::IntoResponse as _;
-use fwit_plan::data::MAX_DATA_FILE_BYTES;
 use fwit_worker_protocol::native::{ENGINE_PATH, MAX_MESSAGE_BYTES};
 use fwit_worker_protocol::{FromWorker, ToWorker, decode_message, encode_message};
-use subtle::ConstantTimeEq as _;
 use tokio::sync::mpsc::{Sender, UnboundedSender, unbounded_channel};
 use tokio::time::{Instant, interval, timeout};
+
+use super::access::check_access;
+use super::uploads::Uploads;
 
 /// A page that neither reads nor answers pings for this long is gone, as behind a broken tunnel.
 /// This also bounds the messages that queue up for it.
 const PAGE_TIMEOUT: Duration = Duration::from_secs(60);
 const PING_INTERVAL: Duration = Duration::from_secs(15);
-/// Of all data files of one load, with their names.
-const MAX_UPLOAD_BYTES: u64 = 4 * MAX_DATA_FILE_BYTES;
-const MAX_UPLOADED_FILES: usize = 1_000;
 
 pub enum SessionEvent {
     Connected(PageConnection),
@@ -30,7 +26,8 @@ pub enum SessionEvent {
     Shutdown,
 }
 
-/// Sending never waits, so a slow page does not delay the load.
+/// Sending never waits, so a slow page does not delay the load. Messages to a page that has left
+/// are dropped.
 #[derive(Clone)]
 pub struct PageConnection(UnboundedSender<Message>);
 
@@ -76,26 +73,6 @@ pub fn engine_router(token: &str, events: Sender<SessionEvent>) -> Router {
     Router::new().route(ENGINE_PATH, axum::routing::get(open))
 }
 
-/// The port is not checked, because a tunnel may have another one.
-fn check_access(headers: &HeaderMap, token: &str) -> Result<(), &'static str> {
-    let text = |name| headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
-    let host = text(header::HOST);
-    // Any other name may be that of a site which resolves it to this machine (DNS rebinding).
-    if !host
-        .parse::<Authority>()
-        .is_ok_and(|host| ["127.0.0.1", "localhost", "[::1]"].contains(&host.host()))
-    {
-        return Err("Host must be 127.0.0.1, localhost or [::1].");
-    }
-    if text(header::ORIGIN).strip_prefix("http://") != Some(host) {
-        return Err("Origin must be that of fwit's own page.");
-    }
-    if text(header::SEC_WEBSOCKET_PROTOCOL).as_bytes().ct_ne(token.as_bytes()).into() {
-        return Err("The token is wrong: open the address that fwit has printed.");
-    }
-    Ok(())
-}
-
 /// Ends with the connection, or with the first message that is invalid or too large.
 async fn relay_messages(mut socket: WebSocket, events: Sender<SessionEvent>) -> Option<()> {
     let (sender, mut outgoing) = unbounded_channel();
@@ -126,31 +103,5 @@ async fn relay_messages(mut socket: WebSocket, events: Sender<SessionEvent>) -> 
                 page.0.send(Message::Ping(Vec::new().into())).ok()?;
             }
         }
-    }
-}
-
-/// The content of data files, by their names in the protocol. It stays in memory.
-#[derive(Default)]
-struct Uploads {
-    files: BTreeMap<String, Vec<u8>>,
-    bytes: u64,
-}
-
-impl Uploads {
-    /// `None` if a limit is exceeded.
-    fn append(&mut self, name: String, chunk: &[u8]) -> Option<()> {
-        self.bytes += (name.len() + chunk.len()) as u64;
-        let fits = self.bytes <= MAX_UPLOAD_BYTES && self.files.len() < MAX_UPLOADED_FILES;
-        fits.then(|| self.files.entry(name).or_default().extend_from_slice(chunk))
-    }
-
-    fn attach_to(&mut self, mut message: ToWorker) -> ToWorker {
-        if let Some(inputs) = message.inputs_mut() {
-            let mut files = std::mem::take(self).files;
-            for file in &mut inputs.files {
-                file.bytes = files.remove(&file.name).unwrap_or_default();
-            }
-        }
-        message
     }
 }

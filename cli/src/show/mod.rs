@@ -2,19 +2,17 @@
 
 pub mod document;
 mod histogram;
+mod result;
 
 use std::path::Path;
 
 use anyhow::Result;
-use fwit_analysis::experiment::view::ExperimentView;
 use fwit_analysis::run::merge::PartJoiner;
-use fwit_analysis::run::view::{Percentile, RunView};
 use fwit_page_forms::load::PlannedLoad;
 use fwit_plan::plan::Plan;
-use fwit_view_model::document::summary::{RunSummary, run_summary};
-use fwit_view_model::document::{BuiltTabs, experiment, run};
 use serde_json::{Value, json};
 
+pub use self::result::{write_experiment, write_run, write_run_summary};
 use crate::file_groups::FileGroup;
 use crate::files::{OpenedItem, join_parts};
 use crate::flags::{ShowFlags, TextFlags};
@@ -66,10 +64,8 @@ fn print_item(item: &OpenedItem, path: &Path, flags: &ShowFlags, is_first: bool)
         let separator = if is_first { "" } else { "\n" };
         return Ok(terminal::print_stdout(&format!("{separator}{}", item_text(item, flags.text)))?);
     }
-    if let OpenedItem::Run(run) = item
-        && let Some(loss) = run.unread_data()
-    {
-        terminal::print_stderr_line(&format!("{}: {loss}", run.source_name));
+    if let OpenedItem::Run(run) = item {
+        run.warn_of_unread_data();
     }
     Ok(terminal::print_stdout(&format!("{}\n", item_json(item, path)))?)
 }
@@ -105,43 +101,4 @@ fn item_json(item: &OpenedItem, file: &Path) -> Value {
             json!({ "answer": describe_plan(plan), "file": file.display().to_string() })
         }
     }
-}
-
-pub fn write_run(sheet: &mut TerminalTextBuilder, view: &RunView, text: TextFlags) {
-    let built = run::run_document(view, fwit_view_model::document::RunFilters::default());
-    document::write_document(sheet, &built, text, |sheet| {
-        histogram::write_latency_histogram(sheet, view);
-    });
-    if let Some(source) = view.file.source.as_ref().filter(|source| !source.readings.is_empty()) {
-        let readings = source.readings.join(", ");
-        sheet.add_list_item(
-            "!",
-            TerminalTone::Warn,
-            &format!("Use --read-as to interpret the file differently: {readings}."),
-        );
-    }
-}
-
-/// Everything before the verdict.
-pub fn write_run_summary(sheet: &mut TerminalTextBuilder, view: &RunView) {
-    let RunSummary { head, figures, warnings, notes } = run_summary(view);
-    document::write_heading(sheet, &head);
-    document::write_blocks(sheet, &head.notes);
-    histogram::write_latency_histogram(sheet, view);
-    sheet.add_blank_line();
-    document::write_blocks(sheet, &figures);
-    for (mark, tone, texts) in
-        [("!", TerminalTone::Warn, warnings), ("-", TerminalTone::Faint, notes)]
-    {
-        texts.iter().for_each(|text| sheet.add_list_item(mark, tone, text));
-    }
-}
-
-pub fn write_experiment(sheet: &mut TerminalTextBuilder, view: &ExperimentView, text: TextFlags) {
-    document::write_document(
-        sheet,
-        &experiment::experiment_document(view, Percentile::P50, BuiltTabs::All),
-        text,
-        |_| (),
-    );
 }

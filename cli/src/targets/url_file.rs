@@ -14,7 +14,8 @@ use fwit_plan::text_encoding::decode_text_file;
 
 use super::urls::plan_for_urls;
 use crate::flags::TargetFlags;
-use crate::{files, inputs};
+use crate::inputs;
+use crate::validation::validation_error;
 
 /// The first URL must begin within this many bytes. It is even, for UTF-16.
 const HEAD_BYTES: u64 = 64 * 1024;
@@ -56,5 +57,5 @@ pub(super) fn plan_for_url_file(
     file.name = format!("{} at {node}", list.file_name);
     supplied.files.push(list);
     validate_plan(&file)
-        .map_err(|problems| files::validation_error("the plan for this command", &problems))
+        .map_err(|problems| validation_error("the plan for this command", &problems))
 }

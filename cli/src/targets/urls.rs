@@ -1,29 +1,24 @@
 //! Builds the plan for URLs on the command line.
 
-use std::path::Path;
-
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Context as _, Result, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use fwit_plan::data::SuppliedInputs;
-use fwit_plan::json;
 use fwit_plan::plan::serialization::{ClusterSection, LoadSection, NodeEntry, PlanFile};
 use fwit_plan::plan::{OPEN_MODEL, Plan, validate_plan};
 use fwit_plan::protocol::file::{AuthSpec, ProtocolFile, RequestSpec};
-use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod, is_request_placeholder};
+use fwit_plan::protocol::{CUSTOM_PROTOCOL, HttpMethod};
 use fwit_request_import::{
-    TypedUrl, UNENCODED_PASSWORD_ADVICE, escape_unknown_placeholders, has_unencoded_password,
-    protocol_for_paths,
+    TypedUrl, UNENCODED_PASSWORD_ADVICE, has_unencoded_password, protocol_for_paths,
 };
-use serde::de::IgnoredAny;
 
 use super::COMPARE_URLS_HINT;
+use super::body::{BodyTemplate, body_template};
+use super::plan_source::find_protocol;
 use crate::flags::TargetFlags;
-use crate::{files, inputs, terminal};
+use crate::validation::validation_error;
 
 const DEFAULT_DURATION_S: f64 = 10.0;
-/// A larger or binary body becomes the data file `body`, which the plan does not contain.
-const MAX_INLINE_BODY_BYTES: usize = 16 * 1024;
 
 pub(super) fn plan_for_urls(
     args: &[String],
@@ -46,7 +41,7 @@ pub(super) fn plan_for_urls(
             flags.method.is_none() && flags.body.is_none(),
             "--protocol has its own requests: leave out --method and --body"
         );
-        super::find_protocol(name)?;
+        find_protocol(name)?;
         let nodes = urls.iter().map(|url| node(format!("{}{}", url.origin, url.path)));
         file.cluster =
             ClusterSection { protocol: name.clone(), nodes: nodes.collect(), ..file.cluster };
@@ -62,7 +57,7 @@ pub(super) fn plan_for_urls(
     }
 
     let plan = validate_plan(&file)
-        .map_err(|problems| files::validation_error("the plan for this command", &problems))?;
+        .map_err(|problems| validation_error("the plan for this command", &problems))?;
     Ok(match flags.protocol {
         Some(_) => plan.with_generated_name_if_unnamed(),
         None => Plan { name: plan.name_from_urls(), ..plan },
@@ -127,7 +122,8 @@ fn protocol_for_urls(
     let default_method = if flags.body.is_some() { HttpMethod::Post } else { HttpMethod::Get };
     let mut request = RequestSpec::new(flags.method.unwrap_or(default_method), "");
     if let Some(body) = &flags.body {
-        let (template, content_type) = body_template(body, supplied).context("--body")?;
+        let BodyTemplate { template, content_type } =
+            body_template(body, supplied).context("--body")?;
         let has_type = flags
             .header
             .iter()
@@ -143,51 +139,4 @@ fn protocol_for_urls(
         sigv4: false,
     };
     Ok(ProtocolFile { auth: Some(auth), ..protocol_for_paths(&paths, &request) })
-}
-
-fn has_request_placeholder(text: &str) -> bool {
-    text.split("${")
-        .skip(1)
-        .filter_map(|rest| rest.split_once('}'))
-        .any(|(name, _)| is_request_placeholder(name))
-}
-
-/// The content type of a JSON object or array. Placeholders may make an object invalid JSON, so
-/// its beginning is enough.
-fn json_content_type(body: &[u8]) -> Option<&'static str> {
-    let is_json = match body.trim_ascii_start() {
-        [b'{', b'"', ..] => true,
-        [b'{' | b'[', ..] => json::parse_json::<IgnoredAny>(body).is_ok(),
-        _ => false,
-    };
-    is_json.then_some("application/json")
-}
-
-/// The body and its content type. A file is sent unchanged, and a text may have placeholders.
-fn body_template(
-    body: &str,
-    supplied: &mut SuppliedInputs,
-) -> Result<(String, Option<&'static str>)> {
-    let Some(path) = body.strip_prefix('@') else {
-        ensure!(
-            !Path::new(body).is_file(),
-            "“{body}” is a file. To send its content, write @{body}"
-        );
-        return Ok((escape_unknown_placeholders(body), json_content_type(body.as_bytes())));
-    };
-    let file = inputs::read_data_file("body", path).map_err(|error| anyhow!("{error:#}"))?;
-    let content_type = json_content_type(&file.bytes);
-    let text = std::str::from_utf8(&file.bytes).ok();
-    if text.is_some_and(has_request_placeholder) {
-        terminal::print_stderr_line(&format!(
-            "{path} is sent unchanged, with its placeholders. To fill them, write --body \"$(cat {path})\"."
-        ));
-    }
-    if let Some(text) = text.filter(|text| text.len() <= MAX_INLINE_BODY_BYTES) {
-        // Escape every placeholder.
-        return Ok((text.replace("${", "${$}{"), content_type));
-    }
-    let content_type = content_type.or(text.is_none().then_some("application/octet-stream"));
-    supplied.files.push(file);
-    Ok(("${file(body)}".into(), content_type))
 }

@@ -4,17 +4,19 @@
 //! Invariants: control characters from files never reach the terminal. There are no colours in a
 //! pipe or with `NO_COLOR`.
 
+mod control_chars;
 mod table;
 mod text_builder;
 mod tone;
+mod truncate;
 
 use std::io::{self, Write as _};
 
-pub use table::{
-    TerminalCell, TerminalColumn, TerminalTable, truncate_distinctly, truncate_to_width,
-};
-pub use text_builder::TerminalTextBuilder;
-pub use tone::{TerminalTone, replace_control_chars_with_spaces};
+pub use self::control_chars::replace_control_chars_with_spaces;
+pub use self::table::{TerminalCell, TerminalColumn, TerminalTable};
+pub use self::text_builder::TerminalTextBuilder;
+pub use self::tone::TerminalTone;
+pub use self::truncate::{truncate_distinctly, truncate_to_width};
 
 /// Maximum width of prose: longer lines are hard to read.
 const MAX_PROSE_WIDTH: usize = 100;

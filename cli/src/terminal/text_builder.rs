@@ -2,8 +2,9 @@
 
 use textwrap::Options;
 
+use super::control_chars::replace_control_chars_with_spaces;
 use super::table::TerminalTable;
-use super::tone::{TerminalTone, replace_control_chars_with_spaces};
+use super::tone::TerminalTone;
 
 /// Narrower lines would have about one word each.
 const MIN_LINE_WIDTH: usize = 20;

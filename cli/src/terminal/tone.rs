@@ -1,4 +1,4 @@
-//! Semantic colours, and removal of terminal control characters from text.
+//! Colours that carry a meaning.
 
 use anstyle::{AnsiColor, Style};
 
@@ -31,26 +31,12 @@ impl TerminalTone {
     }
 }
 
-/// Replaces control characters, including line breaks, by spaces, and removes bidirectional
-/// overrides.
-pub fn replace_control_chars_with_spaces(text: &str) -> String {
-    let is_bidi_control = |c: &char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
-    text.chars()
-        .filter(|c| !is_bidi_control(c))
-        .map(|c| if c.is_control() { ' ' } else { c })
-        .collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
-    fn strips_control_and_bidi_characters() {
-        assert_eq!(
-            replace_control_chars_with_spaces("a\x1b[31mb\r\n\u{202e}c\u{9b}"),
-            "a [31mb  c "
-        );
+    fn only_a_plain_text_has_no_style() {
         assert_eq!(TerminalTone::Bad.paint("no"), "\x1b[1m\x1b[31mno\x1b[0m");
         assert_eq!(TerminalTone::Plain.paint("yes"), "yes");
     }

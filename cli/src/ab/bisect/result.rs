@@ -1,95 +1,16 @@
-//! The result of `fwit bisect`: its summary, its check and its JSON.
-
-use std::fmt;
+//! Reports the result of `fwit bisect`.
 
 use anyhow::Result;
 use fwit_analysis::checks::{CheckKind, CheckStatus, check_with_default_name};
-use fwit_analysis::experiment::view::{ExperimentView, MetricUnit};
-use fwit_quantities::ratio::{describe_ratio, format_ratio_range, format_ratio_short};
-use fwit_stats::version_search::VersionEffectEstimate;
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::short_hash;
-use crate::ab::print_summary_line;
+use super::effect::CommitEffect;
+use super::slowdown::Slowdown;
+use crate::ab::commits::{GitCommit, short_hash};
+use crate::ab::summary_line::print_summary_line;
 use crate::exit::ExitOutcome;
 use crate::flags::{BisectFlags, ExitPolicyFlags};
 use crate::gate;
-
-#[derive(Clone, Debug)]
-pub struct GitCommit {
-    pub hash: String,
-    pub subject: String,
-}
-
-impl fmt::Display for GitCommit {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} “{}”", short_hash(&self.hash), self.subject)
-    }
-}
-
-/// The metric that got worse the most between the good and the bad commit.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Slowdown {
-    pub id: String,
-    name: String,
-    unit: MetricUnit,
-    pub ratio: f64,
-    ci95: Option<[f64; 2]>,
-}
-
-impl Slowdown {
-    pub fn find_largest(view: &ExperimentView) -> Option<Slowdown> {
-        let m = view.comparisons.first()?.largest_slowdown(view.is_benchmark)?;
-        let id = m.id.clone();
-        let name = m.name.clone();
-        Some(Slowdown { id, name, unit: m.unit, ratio: m.ratio, ci95: m.ci95 })
-    }
-
-    /// Whether the whole confidence interval of a commit's effect is clearly smaller than this
-    /// slowdown.
-    fn exceeds_commit_effect(&self, effect: CommitEffect) -> bool {
-        let size = |ratio: f64| ratio.ln() * self.ratio.ln().signum();
-        let min_slowdown =
-            self.ci95.map_or(size(self.ratio), |[low, high]| size(low).min(size(high)));
-        effect.ci95.iter().all(|end| size(*end) < min_slowdown)
-    }
-}
-
-impl fmt::Display for Slowdown {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} is {}", self.name, describe_ratio(self.ratio, self.unit.ratio_wording()))?;
-        match self.ci95 {
-            Some([low, high]) => write!(f, " ({})", format_ratio_range(low, high)),
-            None => Ok(()),
-        }
-    }
-}
-
-/// The change from a commit's parent to the commit, measured in fresh pairs of periods.
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub struct CommitEffect {
-    ratio: f64,
-    ci95: [f64; 2],
-    #[serde(rename = "confirmed")]
-    pub is_confirmed: bool,
-}
-
-impl From<VersionEffectEstimate> for CommitEffect {
-    fn from(
-        VersionEffectEstimate { mean, interval, is_confirmed }: VersionEffectEstimate,
-    ) -> CommitEffect {
-        CommitEffect { ratio: mean.exp(), ci95: interval.map(f64::exp), is_confirmed }
-    }
-}
-
-impl fmt::Display for CommitEffect {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let change = format_ratio_short(self.ratio);
-        let [low, high] = self.ci95;
-        write!(f, "{change} (95 % confidence interval {})", format_ratio_range(low, high))
-    }
-}
 
 pub enum BisectResult {
     /// Why there is no commit to find.
@@ -105,10 +26,20 @@ pub enum BisectResult {
 }
 
 impl BisectResult {
-    fn status_and_summary(&self) -> (CheckStatus, String) {
+    fn status(&self) -> CheckStatus {
+        match self {
+            BisectResult::NotFound(_) => CheckStatus::NotChecked,
+            BisectResult::Found { step: Some(step), .. } if step.is_confirmed => {
+                CheckStatus::Passed
+            }
+            BisectResult::Found { .. } => CheckStatus::Inconclusive,
+        }
+    }
+
+    fn summary(&self) -> String {
         let (slowdown, commits, candidate, step) = match self {
             BisectResult::NotFound(reason) => {
-                return (CheckStatus::NotChecked, format!("No commit to find: {reason}."));
+                return format!("No commit to find: {reason}.");
             }
             BisectResult::Found { slowdown, commits, candidate, step } => {
                 (slowdown, commits, candidate, step)
@@ -124,17 +55,15 @@ impl BisectResult {
             let measured =
                 step.map(|step| format!(": {step} against its parent")).unwrap_or_default();
             let name = short_hash(&candidate.hash);
-            let text = format!("{slowdown} since {cause}. {name} is not confirmed{measured}.");
-            return (CheckStatus::Inconclusive, text);
+            return format!("{slowdown} since {cause}. {name} is not confirmed{measured}.");
         };
-        let text = if slowdown.exceeds_commit_effect(step) {
+        if slowdown.exceeds_commit_effect(step) {
             format!(
                 "{slowdown} in total. Of that, {cause} causes {step}; other commits cause the rest."
             )
         } else {
             format!("{slowdown} since {cause}. Against the commit before: {step}.")
-        };
-        (CheckStatus::Passed, text)
+        }
     }
 
     /// Prints the result, and returns the exit code.
@@ -143,8 +72,9 @@ impl BisectResult {
         flags: &BisectFlags,
         skipped_checks: &[String],
     ) -> Result<ExitOutcome> {
-        let (status, summary) = self.status_and_summary();
-        let checks = [check_with_default_name(CheckKind::Bisection).with_result(status, &summary)];
+        let summary = self.summary();
+        let checks =
+            [check_with_default_name(CheckKind::Bisection).with_result(self.status(), &summary)];
         let exit = ExitPolicyFlags { strict: flags.strict, ..ExitPolicyFlags::default() }
             .exit_outcome(&checks);
         print_summary_line(&summary, flags.json)?;
@@ -177,6 +107,8 @@ impl BisectResult {
 
 #[cfg(test)]
 mod tests {
+    use fwit_analysis::experiment::view::MetricUnit;
+
     use super::*;
 
     fn summary_for_commit_effect(step: CommitEffect, commit_count: usize) -> (CheckStatus, String) {
@@ -186,8 +118,9 @@ mod tests {
         let unit = MetricUnit::Micros;
         let slowdown = Slowdown { id, name, unit, ratio: 1.3, ci95: Some([1.25, 1.35]) };
         let commits = (1..=commit_count).map(commit).collect();
-        BisectResult::Found { slowdown, commits, candidate: commit(1), step: Some(step) }
-            .status_and_summary()
+        let result =
+            BisectResult::Found { slowdown, commits, candidate: commit(1), step: Some(step) };
+        (result.status(), result.summary())
     }
 
     #[test]

@@ -1,116 +1,24 @@
 //! Chooses the numbers of a benchmark's output that are compared: by the flags, by the program that
 //! wrote it, and by how many requests failed.
 
+mod parsed;
+mod selected;
 mod stream;
 #[cfg(test)]
 mod tests;
 
-use anyhow::{Context as _, Result, anyhow, bail, ensure};
-use fwit_analysis::experiment::format::{BenchmarkMetric, BenchmarkMetricKind};
+use anyhow::{Result, anyhow, bail, ensure};
+use fwit_analysis::experiment::format::BenchmarkMetricKind;
 use fwit_analysis::judgement::failures;
 pub use fwit_import::benchmark::CommaUse;
 use fwit_import::benchmark::{
     ClassifiedOutput, MetricLineParser, MetricValue, ParsedLines, ToolNumbers, strip_terminal_codes,
 };
 use fwit_view_model::number_format::format_percent;
-use regex_lite::Regex;
 
+pub use self::parsed::ParsedBenchmarkOutput;
+use self::selected::SelectedNumber;
 use self::stream::classify_stream;
-use crate::terminal;
-
-/// Limits on how many ignored lines are shown, and on the length of each.
-const MAX_IGNORED_LINES: usize = 12;
-const MAX_LINE_CHARS: usize = 100;
-
-/// The parsed output of one period.
-#[derive(Debug, Default)]
-pub struct ParsedBenchmarkOutput {
-    pub values: Vec<MetricValue>,
-    /// The programs that were recognized.
-    tools: Vec<String>,
-    /// Lines that contain a digit, and are neither compared nor settings.
-    ignored_lines: Vec<String>,
-    warnings: Vec<String>,
-}
-
-impl ParsedBenchmarkOutput {
-    /// Lists the metrics that are compared, which direction is better, and the ignored lines.
-    pub fn describe_compared_metrics(&self, numbers: &[BenchmarkMetric]) -> String {
-        let mut lines = Vec::new();
-        lines.push(match self.tools.join(" and ").as_str() {
-            "" => "Comparing these numbers:".into(),
-            tools => format!("Comparing these numbers of {tools} (--number selects others):"),
-        });
-        for number in numbers {
-            let direction = if number.higher_is_better { "higher" } else { "lower" };
-            let verb = if number.direction_assumed { "assumed to be" } else { "is" };
-            lines.push(format!("  {} ({direction} {verb} better)", number.name));
-        }
-
-        if !self.ignored_lines.is_empty() {
-            lines.push("Ignoring these lines (--number and --better select a number):".into());
-        }
-        for line in self.ignored_lines.iter().take(MAX_IGNORED_LINES) {
-            lines.push(format!("  {}", terminal::truncate_to_width(line, MAX_LINE_CHARS)));
-        }
-        if self.ignored_lines.len() > MAX_IGNORED_LINES {
-            lines.push(format!("  and {} more", self.ignored_lines.len() - MAX_IGNORED_LINES));
-        }
-
-        lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
-        let lines = lines.iter().map(|line| terminal::replace_control_chars_with_spaces(line));
-        Vec::from_iter(lines).join("\n")
-    }
-
-    /// If the name is taken, that of the source is put before it.
-    fn add_value(&mut self, source: &str, mut value: MetricValue) {
-        if self.values.iter().any(|known| known.number.name == value.number.name) {
-            value.number.name = format!("{source}: {}", value.number.name);
-        }
-        self.values.push(value);
-    }
-
-    fn add_lines(&mut self, lines: ParsedLines) {
-        lines.values.into_iter().for_each(|value| self.add_value("script", value));
-        self.ignored_lines.extend(lines.ignored_lines);
-        self.warnings.extend(lines.warnings);
-    }
-
-    fn with_failure_metric(mut self, share: Option<f64>) -> ParsedBenchmarkOutput {
-        self.values.extend(share.map(|share| MetricValue::failure_percentage("failed", share)));
-        self
-    }
-}
-
-/// A number that `--number NAME=REGEX` selects.
-struct SelectedNumber {
-    name: String,
-    /// The whole flag as an expression, for an output that has `NAME=` before the number.
-    with_name: Regex,
-    without_name: Regex,
-}
-
-impl SelectedNumber {
-    fn parse(flag: &str) -> Result<SelectedNumber> {
-        let usage_message = || {
-            format!("--number {flag}: write NAME=REGEX with one group, such as 'p99=([0-9.]+) ms'")
-        };
-        let (name, expression) = flag.split_once('=').with_context(usage_message)?;
-        let without_name = Regex::new(&format!("(?m){expression}")).with_context(usage_message)?;
-        // The whole match counts as a capture too.
-        let has_one_group = without_name.captures_len() == 2;
-        ensure!(has_one_group && !name.is_empty(), usage_message());
-        let with_name = Regex::new(&format!("(?m){}=(?:{expression})", regex_lite::escape(name)))?;
-        Ok(SelectedNumber { name: name.to_owned(), with_name, without_name })
-    }
-
-    /// The last match, and the rest of its line, which may have the unit.
-    fn find_in<'t>(&self, text: &'t str) -> Option<(&'t str, &'t str)> {
-        let last_match = |expression: &Regex| expression.captures_iter(text).last()?.get(1);
-        let found = last_match(&self.with_name).or_else(|| last_match(&self.without_name))?;
-        Some((found.as_str(), text[found.end()..].lines().next().unwrap_or_default()))
-    }
-}
 
 /// Returns the name in a `--better`, and whether higher is better.
 fn parse_better_flag(flag: &str) -> Result<(String, bool)> {

@@ -13,14 +13,18 @@ use fwit_import::benchmark::{
 
 use crate::files::{self, LoadedRun, OpenedItem};
 
+/// A run file names its source only in text: the tool, and the form of its output.
+const WRK_TOOL: &str = "wrk";
+const CONSOLE_FORM: &str = "output";
+
 /// `text` is `bytes` without terminal codes. If the stream is a result file, or the output of wrk,
 /// the importer's numbers take precedence.
 pub(super) fn classify_stream(bytes: &[u8], text: &str) -> Result<ClassifiedOutput> {
     let mut output = classify_output(text).map_err(|error| anyhow!(error))?;
     let Some(run) = import_last_run(bytes) else { return Ok(output) };
     let source = run.file.source.as_ref();
-    let is_wrk = source.is_some_and(|source| source.tool == "wrk");
-    let is_console_output = source.is_some_and(|source| source.form == "output");
+    let is_wrk = source.is_some_and(|source| source.tool == WRK_TOOL);
+    let is_console_output = source.is_some_and(|source| source.form == CONSOLE_FORM);
     if is_console_output && !is_wrk {
         return Ok(output);
     }
@@ -35,10 +39,15 @@ pub(super) fn classify_stream(bytes: &[u8], text: &str) -> Result<ClassifiedOutp
         output.losses.push(loss.clone());
     }
     if !is_wrk {
-        // The lines of JSON, CSV and XML belong to the imported file.
-        output.other_lines.retain(|line| line.contains(": ") && !line.contains(['"', '<', ',']));
+        output.other_lines.retain(|line| is_outside_of_result_file(line));
     }
     Ok(output)
+}
+
+/// A guess, because the importer does not tell which lines it has read: a `name: value` line
+/// without the punctuation of JSON, XML or CSV.
+fn is_outside_of_result_file(line: &str) -> bool {
+    line.contains(": ") && !line.contains(['"', '<', ','])
 }
 
 fn import_last_run(bytes: &[u8]) -> Option<Box<LoadedRun>> {

@@ -1,5 +1,7 @@
 //! Tests of the benchmark output parsers.
 
+use fwit_analysis::experiment::format::BenchmarkMetric;
+
 use super::*;
 
 fn parse_output_with_flags(
