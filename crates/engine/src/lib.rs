@@ -18,6 +18,7 @@ pub mod consistency;
 pub mod diagnostics;
 pub mod environment;
 pub mod events;
+mod future_list;
 pub mod identity;
 pub mod live_run;
 pub mod load;

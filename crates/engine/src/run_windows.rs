@@ -9,3 +9,32 @@ pub struct RunWindows {
     pub measured_from: Micros,
     pub measured_to: Micros,
 }
+
+impl RunWindows {
+    pub fn measured(self) -> TimeWindow {
+        TimeWindow { from: self.measured_from, to: self.measured_to }
+    }
+
+    /// The part of the measured window that has passed at `now`.
+    pub fn measured_until(self, now: Micros) -> TimeWindow {
+        TimeWindow { from: self.measured_from, to: now.min(self.measured_to) }
+    }
+}
+
+/// A time range on the run's clock. It is empty if `to` is before `from`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TimeWindow {
+    pub from: Micros,
+    pub to: Micros,
+}
+
+impl TimeWindow {
+    pub fn duration(self) -> Micros {
+        self.to.since(self.from)
+    }
+
+    /// How much of the time between `from` and `until` is inside the window.
+    pub fn overlap(self, from: Micros, until: Micros) -> Micros {
+        until.min(self.to).since(from.max(self.from))
+    }
+}

@@ -1,18 +1,17 @@
-//! Extra addresses (`lanes` in files): how many a plan needs, which local host names can be used,
-//! and whether those names reach the node.
-//!
-//! Does not send requests (see the worker's connection check) or format messages (see
-//! `fwit-view-model`).
+//! The search for a node's extra addresses (`lanes` in files) among local host names. It sends no
+//! requests itself, but evaluates those of the connection check.
 //!
 //! Invariant: a host name becomes an extra address only after it has responded like the node
 //! itself.
 
+mod demand;
+
 use std::iter;
 
 use fwit_plan::plan::{BaseUrl, NodeConfig, Plan};
-use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::HttpVersion;
 
+pub use self::demand::{addresses_needed_per_node, max_clients_per_node};
 use crate::diagnostics::connection_check::{AddressProbeResult, NodeConnectionCheck};
 use crate::environment::ConcurrencyLimits;
 
@@ -43,31 +42,6 @@ pub struct ExtraAddressSearchResult {
     pub url: BaseUrl,
     /// Its extra addresses, its own address first.
     pub extra_addresses: Result<Vec<BaseUrl>, ExtraAddressError>,
-}
-
-/// How many clients can send to one node at the same time. With leader-sticky clients, all of them
-/// use the leader. So do writes, which are redirected there. Otherwise, a node has the clients
-/// whose home it is. Homes are chosen at random, so this is 1.5 times the average.
-pub fn max_clients_per_node(plan: &Plan) -> u32 {
-    let all = plan.load.clients;
-    let operations = plan.cluster.protocol.operations();
-    let weighted = (0..operations.len()).filter(|op| plan.has_weight(*op));
-    let mut sent = weighted.chain(plan.steps_in_mix().map(|step| step.op));
-    let writes = sent.any(|op| operations[op].kind != OperationKind::Read);
-    if !plan.disable_leader_stickiness || writes {
-        return all;
-    }
-    let nodes = plan.cluster.nodes.len().max(1) as u64;
-    let share = (3 * u64::from(all)).div_ceil(2 * nodes);
-    u32::try_from(share).unwrap_or(all).min(all)
-}
-
-/// How many addresses each node needs, including its own, so that no client waits for a connection.
-/// Fewer if the addresses of all nodes would exceed the browser's limit.
-pub fn addresses_needed_per_node(plan: &Plan) -> usize {
-    let nodes = plan.cluster.nodes.len().max(1) as u32;
-    let max_addresses = (MAX_BROWSER_CONNECTIONS / CONNECTIONS_PER_ORIGIN / nodes).max(1);
-    max_clients_per_node(plan).div_ceil(CONNECTIONS_PER_ORIGIN).clamp(1, max_addresses) as usize
 }
 
 /// A node's own address, and `l1.localhost`, `l2.localhost` … with its port and base path, except
@@ -135,10 +109,7 @@ fn verify_addresses_reach_node(
     if !responds_as_node(node_result) {
         return Err(ExtraAddressError::NodeUnreachable);
     }
-    if [HttpVersion::Http2, HttpVersion::Http3]
-        .iter()
-        .any(|p| p.label() == node_result.http_version)
-    {
+    if is_multiplexed(node_result) {
         return Err(ExtraAddressError::Multiplexed);
     }
     // The names resolve to 127.0.0.1 or [::1]. For a node at 127.0.0.2, that can be another program
@@ -149,9 +120,9 @@ fn verify_addresses_reach_node(
         if !name.readable {
             return Err(ExtraAddressError::AliasUnreachable(url));
         }
-        let same =
-            name.node == node_result.node && !(node_result.node.is_none() && is_other_loopback);
-        if !responds_as_node(name) || !same {
+        let is_unidentified = node_result.node.is_none() && is_other_loopback;
+        let is_same_node = responds_as_node(name) && name.node == node_result.node;
+        if is_unidentified || !is_same_node {
             return Err(ExtraAddressError::DifferentServer(url));
         }
     }
@@ -164,6 +135,12 @@ fn responds_as_node(probe_result: &AddressProbeResult) -> bool {
         && probe_result.protocol_fits
         && probe_result.redirects_to.is_none()
         && !probe_result.hidden_redirect
+}
+
+/// A probe's result is sent to the page, and has the HTTP version only as its label.
+fn is_multiplexed(probe_result: &AddressProbeResult) -> bool {
+    let versions = [HttpVersion::Http2, HttpVersion::Http3];
+    versions.iter().any(|version| version.label() == probe_result.http_version)
 }
 
 #[cfg(test)]

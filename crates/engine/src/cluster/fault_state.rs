@@ -7,6 +7,7 @@ use fwit_plan::plan::chaos::{ChaosSchedule, FaultId};
 use fwit_quantities::units::Micros;
 use fwit_run_file::faults::FaultResult;
 
+use super::manual_actions::ManualActions;
 use super::rolling_state::RollingObservations;
 use crate::load::permits::ConnectionPermit;
 
@@ -19,22 +20,45 @@ pub struct FaultState {
     pub active: RefCell<Vec<ActiveFault>>,
     /// Whether each fault was injected and undone.
     pub results: RefCell<Vec<FaultResult>>,
-    pub next_id: Cell<u64>,
-    /// The timeline entries of the faults in progress, and their nodes.
-    pub(crate) faulted_nodes: RefCell<Vec<(usize, u16)>>,
+    next_id: Cell<u64>,
+    faulted_nodes: RefCell<Vec<FaultedNode>>,
     /// Present while a rolling fault is in progress.
     pub(crate) rolling: RefCell<Option<Box<RollingObservations>>>,
-    /// The manual actions that the user is prompted for. `None` once an action is done.
-    pub manual_actions: RefCell<Vec<Option<String>>>,
+    pub manual_actions: ManualActions,
     /// Whether the nodes' status shows that they don't offer the protocol's faults.
     pub is_unsupported: Cell<bool>,
     /// How many clients faults have removed.
     pub removed_clients: Cell<u32>,
 }
 
+/// The node of a fault whose timeline entry has not ended.
+#[derive(Debug)]
+struct FaultedNode {
+    timeline_index: usize,
+    node: u16,
+}
+
 impl FaultState {
     pub(crate) fn new(plan: &Plan) -> FaultState {
         FaultState { results: RefCell::new(initial_fault_results(plan)), ..FaultState::default() }
+    }
+
+    /// An ID that no other fault of the run has.
+    pub(crate) fn take_next_id(&self) -> u64 {
+        self.next_id.replace(self.next_id.get() + 1)
+    }
+
+    /// A node besides this one whose fault is still in progress.
+    pub(crate) fn other_faulted_node(&self, node: u16) -> Option<u16> {
+        self.faulted_nodes.borrow().iter().map(|faulted| faulted.node).find(|other| *other != node)
+    }
+
+    pub(crate) fn add_faulted_node(&self, timeline_index: usize, node: u16) {
+        self.faulted_nodes.borrow_mut().push(FaultedNode { timeline_index, node });
+    }
+
+    pub(crate) fn remove_faulted_node(&self, timeline_index: usize) {
+        self.faulted_nodes.borrow_mut().retain(|faulted| faulted.timeline_index != timeline_index);
     }
 
     /// Adds to the result of a fault's line.

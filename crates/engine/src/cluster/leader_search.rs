@@ -2,19 +2,16 @@
 //! all nodes. All clients that need the leader share one search.
 
 mod role_polling;
+mod status;
 
 use std::pin::pin;
 
 use futures_util::StreamExt;
 use futures_util::future::{Either, select};
 use futures_util::stream::FuturesUnordered;
-use fwit_plan::plan::BaseUrl;
-use fwit_plan::protocol::{NodeStatus, OperationKind};
 use fwit_quantities::units::Micros;
 
-use crate::environment::{
-    Clock, RedirectMode, TimingAvailability, Transport, TransportRequest, with_timeout,
-};
+use crate::environment::{Clock, RedirectMode, Transport, TransportRequest, with_timeout};
 use crate::run_state::SharedRunState;
 
 /// How long a search waits for further statuses after the first one, or three times the first one's
@@ -26,6 +23,14 @@ pub const ROLE_POLL_INTERVAL: Micros = Micros(1_000_000);
 const LEADER_REFRESH_INTERVAL: Micros = Micros(1_000_000);
 
 pub(crate) const TOO_MANY_REQUESTS: u16 = 429;
+
+/// For which statuses a search waits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum StatusWait {
+    /// Only until a node reports that it is the leader.
+    UntilLeader,
+    AllNodes,
+}
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The next node for a request that `from` redirected, or rejected because it is not the
@@ -89,7 +94,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             found = self.fetch_leader_from_node(node).await;
         }
         if found.is_none() {
-            found = self.find_leader_from_statuses(true).await;
+            found = self.find_leader_from_statuses(StatusWait::UntilLeader).await;
         }
         // If a status names an untrusted leader, a redirect would lead there too.
         let saw_untrusted_leader = trust.borrow().current_search_found_untrusted();
@@ -137,10 +142,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     }
 
     /// Requests the status of every node, and records the responses. Returns the node that reports
-    /// that it is the leader, or else a leader that a status names. With `stop_at_leader`, does not
-    /// wait for the other nodes. Waits at most for the plan's timeout, and less once some nodes
-    /// have responded.
-    pub async fn find_leader_from_statuses(&self, stop_at_leader: bool) -> Option<u16> {
+    /// that it is the leader, or else a leader that a status names. Waits at most for the plan's
+    /// timeout, and less once some nodes have responded.
+    pub(crate) async fn find_leader_from_statuses(&self, wait: StatusWait) -> Option<u16> {
         if !self.protocol.sends_status_requests() {
             return None;
         }
@@ -160,16 +164,13 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 Either::Left((None, _)) | Either::Right(_) => break,
             };
             let leads = status.as_ref().and_then(|s| s.is_leader);
-            if let Some(entry) = self.routing.leader_claims.borrow_mut().get_mut(usize::from(node))
-            {
-                *entry = leads;
-            }
+            self.routing.topology.borrow_mut().record_role(node, leads);
             let Some(status) = status else { continue };
             let elapsed = self.clock.now().since(start);
             timeout = timeout.min(elapsed + STATUS_GRACE_PERIOD.max(Micros(3 * elapsed.0)));
             if leads == Some(true) {
                 leader = leader.or(Some(node));
-                if stop_at_leader {
+                if wait == StatusWait::UntilLeader {
                     break;
                 }
             }
@@ -189,120 +190,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let most_named =
             hosts.iter().max_by_key(|host| hosts.iter().filter(|other| other == host).count())?;
         let leader = self.routing.topology.borrow().node_with_raft_address(most_named)?;
-        for (node, claim) in self.routing.leader_claims.borrow_mut().iter_mut().enumerate() {
-            claim.get_or_insert(node == usize::from(leader));
-        }
+        self.routing.topology.borrow_mut().infer_missing_roles(leader);
         Some(leader)
-    }
-
-    /// Requests one node's status. If that names the leader by an unknown Raft address, the node's
-    /// redirect reveals whose it is.
-    pub async fn fetch_node_status(&self, node: u16) -> Option<NodeStatus> {
-        let status = self.request_status(node).await?;
-        let is_unknown = status.is_leader.is_none()
-            && self.routing.topology.borrow().leader_named_in_status(&status).is_none();
-        if let Some(host) = status.leader_host.as_ref().filter(|_| is_unknown)
-            && let Some(leader) = Box::pin(self.probe_redirect_target(node, host)).await
-        {
-            // An election in between would link the address to the wrong node.
-            let again = self.request_status(node).await?;
-            if again.leader_host == status.leader_host {
-                self.routing.topology.borrow_mut().set_raft_address(leader, host);
-                self.record_status(node, Some(&again));
-            }
-            return Some(again);
-        }
-        Some(status)
-    }
-
-    /// The probe is a write without effect, so a plan that only reads does not send it.
-    async fn probe_redirect_target(&self, node: u16, named: &str) -> Option<u16> {
-        let cache = &self.routing.leader_cache;
-        let is_needed = self.plan.operations_in_mix().any(|op| op.kind != OperationKind::Read)
-            && cache.may_redirect(node, named);
-        let request = self.protocol.leader_probe_request().filter(|_| is_needed)?;
-        let (address, base) = self.routing.topology.borrow().first_address(node)?;
-        let _permit = self.routing.permits.acquire_with_priority(address).await;
-        self.recording.recorder.borrow_mut().record_status_request(node);
-        let call =
-            TransportRequest::new(address, &base, &request).with_redirects(RedirectMode::Manual);
-        let reply = self.auth().send(&call).await.ok()?;
-        let target = reply.leader.and_then(|url| {
-            self.routing.topology.borrow().find_node(&BaseUrl::parse(&url).ok()?, None)
-        });
-        if target.is_none() && reply.status < TOO_MANY_REQUESTS {
-            cache.record_no_redirect(node, named);
-        }
-        target
-    }
-
-    /// The request gets the next free permit, ahead of all waiting requests, because they may
-    /// depend on the result.
-    async fn request_status(&self, node: u16) -> Option<NodeStatus> {
-        let (address, base) = self.routing.topology.borrow().first_address(node)?;
-        let permit = self.routing.permits.acquire_with_priority(address).await;
-        self.recording.recorder.borrow_mut().record_status_request(node);
-        let request = self.protocol.status_request();
-        let call = TransportRequest::with_text(address, &base, &request);
-        let sent = self.clock.now();
-        let Ok(reply) = self.auth().send(&call).await else {
-            self.record_node_downtime(node, sent);
-            self.record_missing_status(node);
-            return None;
-        };
-        drop(permit);
-        let elapsed = self.clock.now().since(sent);
-        self.routing.max_rtt.set(self.routing.max_rtt.get().max(elapsed));
-        self.recording.recorder.borrow_mut().record_status_response(node, elapsed);
-        self.routing.any_node_responded.set(true);
-        match reply.network_timing {
-            TimingAvailability::Pending(ticket) => {
-                self.recording.status_tickets.borrow_mut().insert(ticket, node);
-            }
-            TimingAvailability::Known(timing) => {
-                self.recording.recorder.borrow_mut().record_connection_info(node, &timing);
-            }
-            TimingAvailability::Absent => {}
-        }
-        let status = reply.text.as_deref().and_then(|text| self.protocol.parse_node_status(text));
-        if status.as_ref().is_some_and(|status| status.is_leader == Some(true)) {
-            self.routing.leader_cache.record_leader_report();
-        }
-        self.routing.topology.borrow_mut().mark_responded(node);
-        // The node is alive, and its last status still applies.
-        if reply.status == TOO_MANY_REQUESTS {
-            self.routing.leader_cache.record_rate_limit(node, self.clock.now());
-            return None;
-        }
-        self.record_status(node, status.as_ref());
-        status
-    }
-
-    fn record_missing_status(&self, node: u16) {
-        self.recording.leadership.borrow_mut().record_leader_report(
-            node,
-            None,
-            None,
-            self.clock.now(),
-        );
-    }
-
-    fn record_status(&self, node: u16, status: Option<&NodeStatus>) {
-        let Some(status) = status else { return self.record_missing_status(node) };
-        let topology = self.routing.topology.borrow();
-        let mut leadership = self.recording.leadership.borrow_mut();
-        let leader = status
-            .is_leader
-            .map_or_else(|| topology.leader_named_in_status(status), |leads| leads.then_some(node));
-        if status.is_leader.is_none()
-            && status.term.is_none()
-            && (leader.is_some() || status.leader_host.is_some())
-        {
-            leadership.required_votes = topology.nodes.len().div_ceil(2);
-            self.routing.leader_cache.record_named_leader(leader);
-        }
-        self.routing.leader_cache.record_membership(node, !status.is_non_member);
-        self.faults.is_unsupported.set(status.lacks_faults);
-        leadership.record_leader_report(node, leader, status.term, self.clock.now());
     }
 }

@@ -1,25 +1,18 @@
-//! Tracks which node was the leader when, according to the nodes' statuses, and the gaps in which
-//! no write was acknowledged.
+//! Tracks which node was the leader when, according to the nodes' statuses.
+
+mod write_gaps;
 
 use fwit_quantities::units::Micros;
 
+use crate::run_windows::TimeWindow;
+
 /// Maximum number of stored leader changes.
 const MAX_LEADER_SPANS: usize = 4_000;
-/// Shortest pause between two acknowledged writes that can count as a gap.
-const MIN_WRITE_GAP: Micros = Micros(250_000);
 /// A node is not considered unresponsive until this time after its last response, plus the time
 /// that its responses take.
 const RESPONSIVENESS_WINDOW: Micros = Micros(1_000_000);
 /// A new leader may need this long to apply the writes of the previous one.
 const NEW_LEADER_GRACE: Micros = Micros(4_000_000);
-/// Maximum number of stored gaps. Beyond it, the longest ones are kept.
-const MAX_WRITE_GAPS: usize = 500;
-/// With fewer acknowledged writes, their mean rate is too uncertain to find gaps.
-const MIN_WRITES_FOR_GAPS: f64 = 10.0;
-const MIN_SIGNIFICANT_GAP_US: f64 = 500_000.0;
-/// The longest of `n` random pauses exceeds `ln n` plus this many mean pauses with a probability of
-/// about `exp(-5)`, or one in 150.
-const GAP_MARGIN_IN_MEAN_PAUSES: f64 = 5.0;
 
 /// A time range in which one node was the leader, or no leader was known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,7 +66,7 @@ pub struct LeadershipTracker {
     /// Writes of the measured window.
     pub writes: WriteRoutingCounts,
     last_write: Option<Micros>,
-    gaps: Vec<(Micros, Micros)>,
+    gaps: Vec<TimeWindow>,
     acknowledged: u64,
     /// How long all acknowledged writes took together.
     total_write_latency: Micros,
@@ -215,66 +208,12 @@ impl LeadershipTracker {
             None => self.writes.unknown += 1,
         }
     }
-
-    /// Records an acknowledged write that took this long.
-    pub fn record_write_acknowledged(&mut self, now: Micros, latency: Micros) {
-        self.acknowledged += 1;
-        self.total_write_latency = Micros(self.total_write_latency.0.saturating_add(latency.0));
-        self.record_write_gap(now);
-        self.last_write = Some(now);
-    }
-
-    /// Ends the load, so no more writes are expected.
-    pub fn record_load_end(&mut self, now: Micros) {
-        self.record_write_gap(now);
-        self.last_write = None;
-    }
-
-    fn record_write_gap(&mut self, now: Micros) {
-        let Some(from) = self.last_write.filter(|from| now.since(*from) >= MIN_WRITE_GAP) else {
-            return;
-        };
-        self.gaps.push((from, now));
-        if self.gaps.len() > MAX_WRITE_GAPS {
-            let shortest = (0..self.gaps.len()).min_by_key(|i| {
-                let (from, to) = self.gaps[*i];
-                to.since(from)
-            });
-            self.gaps.remove(shortest.unwrap_or_default());
-        }
-    }
-
-    /// Times without an acknowledged write that are too long to be random. If writes were
-    /// acknowledged independently at their mean rate (a Poisson process), the longest pause would
-    /// exceed the limit in one of 150 runs. Gaps are at least half a second long, and twice as long
-    /// as a write takes, because clients that start together wait for their first responses
-    /// together.
-    pub fn significant_write_gaps(&self, load_duration: Micros) -> Vec<(Micros, Micros)> {
-        let n = self.acknowledged as f64;
-        if n < MIN_WRITES_FOR_GAPS {
-            return Vec::new();
-        }
-        let min_gap_us = (2.0 * self.total_write_latency.0 as f64 / n).max(MIN_SIGNIFICANT_GAP_US);
-        let mut found: Vec<(Micros, Micros)> = Vec::new();
-        loop {
-            // The time of the gaps is excluded from the mean rate.
-            let gap_total_us: u64 = found.iter().map(|(from, to)| to.since(*from).0).sum();
-            let mean = load_duration.0.saturating_sub(gap_total_us) as f64 / n;
-            let limit = (mean * (libm::log(n) + GAP_MARGIN_IN_MEAN_PAUSES)).max(min_gap_us);
-            let long = |(from, to): &&(Micros, Micros)| to.since(*from).0 as f64 >= limit;
-            let longer: Vec<_> = self.gaps.iter().filter(long).copied().collect();
-            // The limit decreases with each gap that is found, so the list can only grow.
-            if longer.len() <= found.len() {
-                return longer;
-            }
-            found = longer;
-        }
-    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cluster::leadership::write_gaps::MAX_WRITE_GAPS;
 
     fn seconds_to_micros(s: f64) -> Micros {
         Micros::from_secs(s)
@@ -369,7 +308,7 @@ mod tests {
         }
         roles.record_load_end(seconds_to_micros(31.0));
         let gaps = roles.significant_write_gaps(seconds_to_micros(31.0));
-        let seconds: Vec<f64> = gaps.iter().map(|(a, b)| b.since(*a).as_secs()).collect();
+        let seconds: Vec<f64> = gaps.iter().map(|gap| gap.duration().as_secs()).collect();
         assert!((seconds[0] - 2.51).abs() < 1e-6 && (seconds[1] - 1.01).abs() < 1e-6, "{gaps:?}");
         assert_eq!(seconds.len(), 2);
         // With one write per second, pauses of a second are normal.

@@ -1,5 +1,5 @@
-//! The nodes and addresses of a run. Finds the node that sent a
-//! response, and adds leaders that the plan does not have when a redirect leads to them.
+//! The nodes of a run with their addresses: those of the plan, then those that redirects have led
+//! to.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -31,6 +31,8 @@ pub struct TopologyNode {
     pub addresses: Vec<usize>,
     /// Whether it was added during the run.
     pub discovered: bool,
+    /// Whether it is the leader according to the last search. `None` if that has not shown it.
+    pub leads: Option<bool>,
     /// Whether it has ever responded. `Some(false)` after a failure without any response.
     has_responded: Option<bool>,
     /// How many clients have got an address.
@@ -76,6 +78,7 @@ impl ClusterTopology {
             url,
             addresses,
             discovered,
+            leads: None,
             has_responded: None,
             assigned_clients: 0,
         });
@@ -88,6 +91,25 @@ impl ClusterTopology {
         if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
             entry.addresses.push(address);
         }
+    }
+
+    /// Records the role in a node's status. `None` without a status, or if that has no role.
+    pub fn record_role(&mut self, node: u16, leads: Option<bool>) {
+        if let Some(entry) = self.nodes.get_mut(usize::from(node)) {
+            entry.leads = leads;
+        }
+    }
+
+    /// Gives each node that has reported no role the one that follows from this leader.
+    pub fn infer_missing_roles(&mut self, leader: u16) {
+        for (index, node) in self.nodes.iter_mut().enumerate() {
+            node.leads.get_or_insert(index == usize::from(leader));
+        }
+    }
+
+    /// See [`TopologyNode::leads`].
+    pub fn node_leads(&self, node: u16) -> Option<bool> {
+        self.nodes.get(usize::from(node))?.leads
     }
 
     pub fn mark_responded(&mut self, node: u16) {

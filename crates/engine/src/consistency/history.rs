@@ -3,7 +3,9 @@
 //!
 //! Values are stored as 64-bit hashes. All stored data is limited.
 
+mod read_back_items;
 mod read_check;
+mod unresolved_writes;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,22 +15,17 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 pub use self::read_check::ReadContext;
+pub use self::unresolved_writes::UnresolvedWrites;
 use super::linearizability::{LinearizabilityChecker, TimedOperation};
-use super::register::{
-    KeyWriteHistory, ObservedValue, ReadVerdict, WriteAcknowledgement, hash_value,
-};
+use super::register::{KeyWriteHistory, ObservedValue, ReadVerdict, hash_value};
 use super::results::{ConsistencyFindings, ReadCheckCounts};
 use super::value_locator::ResponseValueLocator;
+use crate::request::write_effect::may_have_taken_effect;
 
 /// Maximum number of keys that are tracked and read back.
 pub(crate) const MAX_TRACKED_KEYS: usize = 100_000;
 /// Maximum number of tracked writes, for all keys together: about 32 MB.
 const MAX_TRACKED_WRITES: usize = 1_000_000;
-/// Maximum number of keys that are read back although no value was stored in them.
-const MAX_UNSTORED_KEYS: usize = 1_000;
-
-/// Inherited writes have the start time zero, and all others a later one.
-const MIN_OWN_WRITE_START: Micros = Micros(1);
 
 /// The result of a read, or `None` without a valid response.
 pub fn observed_value_from_outcome(
@@ -41,18 +38,6 @@ pub fn observed_value_from_outcome(
         (RequestOutcome::NotFound, _) => Some(ObservedValue::Absent),
         _ => None,
     }
-}
-
-/// Whether a write that failed with this outcome may have been applied, or may be applied later.
-pub(crate) fn may_have_taken_effect(outcome: RequestOutcome) -> bool {
-    matches!(
-        outcome,
-        RequestOutcome::Unavailable
-            | RequestOutcome::Network
-            | RequestOutcome::Timeout
-            | RequestOutcome::Aborted
-            | RequestOutcome::WrongAnswer
-    )
 }
 
 /// What a run wrote and read.
@@ -80,6 +65,7 @@ pub struct OperationHistory {
     /// Whether reading the value of a rejected write is a violation. It is if values are unique,
     /// and no browser may have sent the write twice.
     rejections_are_final: bool,
+    has_connection_failed: bool,
     /// The violations that were found.
     pub findings: ConsistencyFindings,
 }
@@ -95,22 +81,6 @@ pub struct CounterHistory {
     pub unacknowledged: u64,
     /// Increments with an unknown outcome from the previous period of an experiment.
     pub inherited: u64,
-}
-
-/// Writes without a clear result. The cluster may apply them at any later time.
-#[derive(Clone, Debug, Default)]
-pub struct UnresolvedWrites {
-    writes: Vec<UnresolvedWrite>,
-    /// The number of increments of each counter.
-    increments: Vec<(String, u64)>,
-}
-
-#[derive(Clone, Debug)]
-struct UnresolvedWrite {
-    pool: KeyPool,
-    key: String,
-    /// The hash of its value. `None` for a delete.
-    value: Option<u64>,
 }
 
 /// A write in progress.
@@ -131,6 +101,15 @@ impl OperationHistory {
             rejections_are_final: !resends && value_bytes >= MIN_UNIQUE_VALUE_BYTES,
             ..OperationHistory::default()
         }
+    }
+
+    pub(crate) fn record_failed_connection(&mut self) {
+        self.has_connection_failed = true;
+    }
+
+    /// If one has during the load, a browser may have sent a request twice.
+    pub(crate) fn has_connection_failed(&self) -> bool {
+        self.has_connection_failed
     }
 
     /// Whether reads are checked.
@@ -267,110 +246,15 @@ impl OperationHistory {
         self.reads.iter().map(|(key, reads)| (*key, *reads))
     }
 
-    /// How many keys and counters will be read back.
-    pub fn stored_key_and_counter_counts(&self) -> (u64, u64) {
-        let known =
-            self.iter_key_histories().filter(|(.., register)| register.has_ever_stored_value());
-        (known.count() as u64, self.iter_incremented_counters().count() as u64)
-    }
-
     fn iter_key_histories(&self) -> impl Iterator<Item = (KeyPool, &String, &KeyWriteHistory)> {
         self.pools
             .iter()
             .flat_map(|(pool, keys)| keys.iter().map(|(key, register)| (*pool, key, register)))
     }
 
-    /// The keys in which a value was stored. It may have been deleted later.
-    pub(crate) fn ever_stored_keys(&self) -> Vec<(KeyPool, String)> {
-        let stored =
-            self.iter_key_histories().filter(|(.., register)| register.has_ever_stored_value());
-        stored.map(|(pool, key, _)| (pool, key.clone())).collect()
-    }
-
-    /// Some keys that were only deleted, or whose writes were all rejected. They can reveal a
-    /// violation, but are no evidence that writes are durable.
-    pub(crate) fn deleted_or_rejected_keys(&self) -> Vec<(KeyPool, String)> {
-        let can_be_wrong = |r: &KeyWriteHistory| {
-            r.has_acknowledged_write() || self.rejections_are_final && r.has_rejected_write()
-        };
-        let unstored = self
-            .iter_key_histories()
-            .filter(|(.., r)| !r.has_ever_stored_value() && can_be_wrong(r));
-        unstored.take(MAX_UNSTORED_KEYS).map(|(pool, key, _)| (pool, key.clone())).collect()
-    }
-
-    /// The last acknowledged write or delete of a key.
-    pub(crate) fn last_acknowledged_write(
-        &self,
-        pool: KeyPool,
-        key: &str,
-    ) -> Option<WriteAcknowledgement> {
-        self.key_history(pool, key)?.last_acknowledged_write(Micros::MAX)
-    }
-
-    /// The writes of this run whose outcome is unknown, without those that it inherited.
-    pub fn unresolved_writes(&self) -> UnresolvedWrites {
-        let of_key = |(pool, key, register): (KeyPool, &String, &KeyWriteHistory)| {
-            let values = register.unacknowledged_values(MIN_OWN_WRITE_START);
-            values
-                .map(|value| UnresolvedWrite { pool, key: key.clone(), value })
-                .collect::<Vec<_>>()
-        };
-        let open = self.counters.iter().filter(|(_, counter)| counter.unacknowledged > 0);
-        UnresolvedWrites {
-            writes: self.iter_key_histories().flat_map(of_key).collect(),
-            increments: open.map(|(key, counter)| (key.clone(), counter.unacknowledged)).collect(),
-        }
-    }
-
-    /// Takes over writes of an earlier period, which may still take effect in this one.
-    pub fn inherit_unresolved_writes(&mut self, pending: UnresolvedWrites) {
-        for UnresolvedWrite { pool, key, value } in pending.writes {
-            let number = self.next_write_number;
-            self.next_write_number = self.next_write_number.wrapping_add(1);
-            if let Some(registers) = self.key_histories_mut(pool) {
-                let delta = registers.entry(key).or_default().record_write_start(
-                    number,
-                    0,
-                    value,
-                    Micros::ZERO,
-                );
-                self.tracked_writes = self.tracked_writes.saturating_add_signed(delta);
-            }
-        }
-        for (key, count) in pending.increments {
-            self.counters.entry(key).or_default().inherited = count;
-        }
-    }
-
-    /// Whether a value that was found after the load is allowed.
-    pub(crate) fn classify_final_value(
-        &self,
-        pool: KeyPool,
-        key: &str,
-        found: ObservedValue,
-    ) -> ReadVerdict {
-        match self
-            .key_history(pool, key)
-            .map(|register| register.classify_read(found, Micros(u64::MAX)))
-        {
-            Some(ReadVerdict::Rejected) if !self.rejections_are_final => ReadVerdict::Allowed,
-            verdict => verdict.unwrap_or(ReadVerdict::Allowed),
-        }
-    }
-
     /// Stores a counter's value before the load.
     pub(crate) fn set_initial_counter_value(&mut self, key: &str, value: i64) {
         self.counters.entry(key.to_string()).or_default().before = Some(value);
-    }
-
-    /// The counters that this run incremented.
-    pub(crate) fn incremented_counters(&self) -> Vec<(String, CounterHistory)> {
-        self.iter_incremented_counters().map(|(key, counter)| (key.clone(), *counter)).collect()
-    }
-
-    fn iter_incremented_counters(&self) -> impl Iterator<Item = (&String, &CounterHistory)> {
-        self.counters.iter().filter(|(_, c)| c.acknowledged + c.unacknowledged > 0)
     }
 }
 
@@ -402,7 +286,7 @@ mod tests {
 
         fn record_write(&mut self, name: &str, key: &str, value: &str, outcome: RequestOutcome) {
             let op = self.operation_named(name);
-            let write = TimedOperation::new(true, 0, 0, 3, Micros(self.at));
+            let write = TimedOperation::write(0, 0, 3, Micros(self.at));
             let started_write = self.history.record_write_start(&op, key, value, write);
             self.history.record_write_end(&op, key, started_write, outcome, 0, Micros(self.at + 5));
             self.at += 10;

@@ -20,6 +20,8 @@ use fwit_quantities::units::Micros;
 const MAX_VALUES_PER_KEY: usize = 1_024;
 /// Maximum number of tracked values for all keys: about 25 MB.
 const MAX_TOTAL_VALUES: usize = 200_000;
+/// When that number is reached, a key that is written keeps only this many.
+const VALUES_KEPT_WHEN_FULL: usize = 16;
 /// Maximum number of stored contradictions. There is at most one per key.
 const MAX_CONTRADICTIONS: usize = 20;
 /// A read only counts as served by the leader after this time without a change of leader, because
@@ -49,6 +51,14 @@ impl TimedOperation {
     /// An operation in progress.
     pub fn new(writes: bool, op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
         TimedOperation { is_write: writes, op, node, client, began, ended: NEVER_ENDED }
+    }
+
+    pub fn write(op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
+        TimedOperation::new(true, op, node, client, began)
+    }
+
+    pub fn read(op: u8, node: u16, client: u32, began: Micros) -> TimedOperation {
+        TimedOperation::new(false, op, node, client, began)
     }
 
     /// When its response arrived. `None` without a response.
@@ -201,7 +211,7 @@ impl LinearizabilityChecker {
     /// Records the start of a write.
     pub fn record_write_start(&mut self, key: &str, value: u64, write: TimedOperation) {
         if self.value_count >= MAX_TOTAL_VALUES {
-            self.forget_old_values(key, 16);
+            self.forget_old_values(key, VALUES_KEPT_WHEN_FULL);
         }
         if self.value_count >= MAX_TOTAL_VALUES {
             self.forgotten += 1;

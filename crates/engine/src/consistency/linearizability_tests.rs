@@ -56,11 +56,7 @@ fn checker_with_history(ops: &[HistoryOp]) -> LinearizabilityChecker {
         TimedOperation::new(op.writes, 0, 0, 0, Micros(op.began)).with_end(Micros(op.ended))
     };
     for op in ops.iter().filter(|op| op.writes) {
-        checker.record_write_start(
-            "k",
-            op.value,
-            TimedOperation::new(true, 0, 0, 0, Micros(op.began)),
-        );
+        checker.record_write_start("k", op.value, TimedOperation::write(0, 0, 0, Micros(op.began)));
     }
     for op in ops.iter().filter(|op| op.ended != u64::MAX) {
         if op.writes {
@@ -212,11 +208,7 @@ fn possibly_stale_read_only_proves_that_write_happened() {
     let count_violations = |promise, leader| {
         let mut orders = LinearizabilityChecker::default();
         for (value, began) in [(1, 0), (2, 20)] {
-            orders.record_write_start(
-                "k",
-                value,
-                TimedOperation::new(true, 0, 0, 0, Micros(began)),
-            );
+            orders.record_write_start("k", value, TimedOperation::write(0, 0, 0, Micros(began)));
             orders.record_write_acknowledged("k", value, Micros(began + 10));
         }
         orders.record_read("k", 1, at(false, 50, 60), promise);
@@ -232,9 +224,9 @@ fn possibly_stale_read_only_proves_that_write_happened() {
     // The possibly old read proves that the unacknowledged write happened before the read at the
     // leader.
     let mut orders = LinearizabilityChecker::default();
-    orders.record_write_start("k", 1, TimedOperation::new(true, 0, 0, 0, Micros(0)));
+    orders.record_write_start("k", 1, TimedOperation::write(0, 0, 0, Micros(0)));
     orders.record_write_acknowledged("k", 1, Micros(10));
-    orders.record_write_start("k", 2, TimedOperation::new(true, 0, 0, 0, Micros(20)));
+    orders.record_write_start("k", 2, TimedOperation::write(0, 0, 0, Micros(20)));
     orders.record_read("k", 2, at(false, 30, 40), ReadGuarantee::None);
     orders.record_read("k", 1, at(false, 50, 60), ReadGuarantee::Linearizable);
     orders.check_all_keys(None);
@@ -246,10 +238,9 @@ fn memory_is_bounded_and_stale_reads_are_still_detected() {
     let mut orders = LinearizabilityChecker::default();
     let write = |orders: &mut LinearizabilityChecker, key: &str, value: u64| {
         let began = Micros(100 * value);
-        orders.record_write_start(key, value, TimedOperation::new(true, 0, 0, 0, began));
+        orders.record_write_start(key, value, TimedOperation::write(0, 0, 0, began));
         orders.record_write_acknowledged(key, value, began + Micros(10));
-        let read =
-            TimedOperation::new(false, 0, 0, 0, began + Micros(20)).with_end(began + Micros(30));
+        let read = TimedOperation::read(0, 0, 0, began + Micros(20)).with_end(began + Micros(30));
         orders.record_read(key, value, read, ReadGuarantee::Linearizable);
     };
     (1..5_000).for_each(|value| write(&mut orders, "k", value));
@@ -258,7 +249,7 @@ fn memory_is_bounded_and_stale_reads_are_still_detected() {
     );
     // A read of a remembered old value is a contradiction. A read of a forgotten one is only
     // counted.
-    let late = TimedOperation::new(false, 0, 0, 0, Micros(600_000)).with_end(Micros(600_010));
+    let late = TimedOperation::read(0, 0, 0, Micros(600_000)).with_end(Micros(600_010));
     orders.record_read("k", 7, late, ReadGuarantee::Linearizable);
     assert_eq!((orders.forgotten, orders.violating_key_count()), (1, 0));
     orders.record_read("k", 4_990, late, ReadGuarantee::Linearizable);

@@ -6,5 +6,6 @@ pub mod linearizability;
 pub(crate) mod read_back;
 pub mod register;
 mod replicas;
+mod response_values;
 pub mod results;
 pub mod value_locator;

@@ -4,24 +4,25 @@
 //! Counters are also read before the load.
 
 mod initial_counters;
+mod items;
+mod key_reads;
 mod probes;
 mod verdicts;
 
 use std::future::Future;
 use std::pin::pin;
 
-use futures_util::future::{Either, join_all, select};
+use futures_util::future::{Either, select};
 use futures_util::stream::{self, StreamExt};
-use fwit_plan::protocol::{KeyPool, OperationArgs};
+use fwit_plan::protocol::KeyPool;
 use fwit_quantities::units::Micros;
 use fwit_run_file::verification::{UncheckedCount, UncheckedReason};
 
 use self::verdicts::ItemVerdict;
-use super::history::{CounterHistory, observed_value_from_outcome};
+use super::history::CounterHistory;
 use super::register::ObservedValue;
 use super::results::ReadBackResult;
 use crate::environment::{Clock, Transport};
-use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
 
 /// Bounds for the reads in flight. Between them, the read-back has as many as the load had.
@@ -156,7 +157,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let settle_time = if nodes.len() > 1 { SETTLE_TIME_WITHOUT_LEADER } else { SETTLE_TIME };
         let settled_at = self.clock.now() + settle_time;
         let load_end = self.recording.recorder.borrow().window_bounds().measured_to;
-        let (in_flight, _) = self.recording.recorder.borrow().mean_in_flight_and_waiting(load_end);
+        let in_flight = self.recording.recorder.borrow().mean_in_flight(load_end);
         let mut concurrency = (in_flight.ceil() as usize).clamp(MIN_CONCURRENCY, MAX_CONCURRENCY);
         let mut silent_rounds = 0;
         while !nodes.is_empty() {
@@ -229,47 +230,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         round
     }
 
-    /// The records of a revoked client can't be read.
-    fn has_usable_owner(&self, (pool, key): (KeyPool, &str)) -> bool {
-        let items = self.workload.written_items.borrow();
-        self.owner_of(key, items.get(&(pool, key.into()))).is_usable()
-    }
-
-    /// The items to read back. Adds those that can't be checked to the result.
-    fn collect_read_back_items(&self, result: &mut ReadBackResult) -> Vec<ReadBackItem> {
-        let history = self.recording.history.borrow();
-        UncheckedCount::new(UncheckedReason::KeyLimit, history.untracked_writes)
-            .merge_into(&mut result.unchecked);
-        UncheckedCount::new(UncheckedReason::DuplicateId, history.duplicate_keys)
-            .merge_into(&mut result.unchecked);
-        let keys =
-            history.ever_stored_keys().into_iter().map(|(pool, key)| ReadBackItem::Key(pool, key));
-        let counters = history
-            .incremented_counters()
-            .into_iter()
-            .map(|(key, c)| ReadBackItem::Counter(key, c));
-        let unstored = history
-            .deleted_or_rejected_keys()
-            .into_iter()
-            .map(|(p, key)| ReadBackItem::Unstored(p, key));
-        let mut items: Vec<ReadBackItem> = keys.chain(counters).chain(unstored).collect();
-        items.retain(|item| self.has_usable_owner(item.pool_and_key()));
-        items.retain(|item| {
-            let reason = match item {
-                _ if self.read_back_operation(item.pool_and_key().0).is_none() => {
-                    UncheckedReason::NoReadOperation
-                }
-                ReadBackItem::Counter(_, CounterHistory { before: None, .. }) => {
-                    UncheckedReason::NotReadBefore
-                }
-                _ => return true,
-            };
-            result.add_unchecked(item, UncheckedCount::new(reason, 1));
-            false
-        });
-        items
-    }
-
     /// The leader, or every reachable node if the protocol has none or it can't be identified.
     async fn find_read_back_nodes(&self) -> Vec<u16> {
         if !self.protocol.supports_leader_discovery() {
@@ -279,70 +239,12 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             if let Some(leader) = self.find_leader(self.clock.now()).await {
                 return vec![leader];
             }
-            if self.routing.leader_cache.is_leader_hidden() {
+            if self.routing.node_reports.is_leader_hidden() {
                 return self.find_reachable_nodes().await;
             }
             self.clock.sleep_until(self.clock.now() + LEADER_SEARCH_INTERVAL).await;
         }
         Vec::new()
-    }
-
-    /// The nodes that respond to a status request.
-    pub(crate) async fn find_reachable_nodes(&self) -> Vec<u16> {
-        let nodes = 0..self.routing.topology.borrow().nodes.len() as u16;
-        let reachable =
-            join_all(nodes.map(|node| async move { (node, self.is_node_reachable(node).await) }));
-        reachable
-            .await
-            .into_iter()
-            .filter(|(_, reachable)| *reachable)
-            .map(|(node, _)| node)
-            .collect()
-    }
-
-    /// The read for the keys of a pool. One that chooses any key might ignore it, or read other
-    /// data, so it must have returned a written value.
-    pub fn read_back_operation(&self, pool: KeyPool) -> Option<usize> {
-        let is_proven = |op: &usize| self.recording.history.borrow().proven_reads.contains(op);
-        let known = self.protocol.read_back_operation_index(pool);
-        known.or_else(|| self.protocol.any_key_reads(pool).find(is_proven))
-    }
-
-    /// Reads a key at a node.
-    ///
-    /// # Errors
-    /// When there is no valid response.
-    async fn read_key(&self, node: u16, pool: KeyPool, key: &str) -> Result<KeyReadResult, String> {
-        let Some(op) = self.read_back_operation(pool) else {
-            return Err(UncheckedReason::NoReadOperation.description().into());
-        };
-        self.read_key_with(op, node, pool, key).await
-    }
-
-    pub(super) async fn read_key_with(
-        &self,
-        op: usize,
-        node: u16,
-        pool: KeyPool,
-        key: &str,
-    ) -> Result<KeyReadResult, String> {
-        let item = self.workload.written_items.borrow().get(&(pool, key.into())).cloned();
-        let sent_key = item.as_ref().map_or_else(|| key.into(), |item| item.borrow().key.clone());
-        let args = OperationArgs { key: &sent_key, ..OperationArgs::default() };
-        let mut request = self.build_unmeasured(&self.protocol.operations()[op], &args, item);
-        request.needs_text = self.needs_response_value(op);
-        let exchange = self.send_unmeasured(&request, node, RetryPolicy::SameNode).await;
-        if exchange.is_unproven {
-            return Err(format!(
-                r#"{}. If that means “not found”, add the rule {{"status": "301-303", "class": "not_found"}} to the read's answers"#,
-                self.error_message(&request, &exchange)
-            ));
-        }
-        let value = exchange.success_text().and_then(|text| self.extract_value(op, key, text));
-        match observed_value_from_outcome(exchange.outcome, value.as_deref()) {
-            Some(found) => Ok(KeyReadResult { node: exchange.node, found, text: value }),
-            None => Err(self.error_message(&request, &exchange)),
-        }
     }
 }
 

@@ -77,7 +77,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 .map(|node| self.node_name(node)),
         );
         // Nodes that are no members have no copy of their own.
-        nodes.retain(|node| self.routing.leader_cache.is_member(*node));
+        nodes.retain(|node| self.routing.node_reports.is_member(*node));
         let settled_at = self.clock.now() + SETTLE_TIME_WITHOUT_LEADER;
         while nodes.len() > 1 {
             let is_final = self.clock.now() >= settled_at;

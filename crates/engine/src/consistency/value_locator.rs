@@ -17,8 +17,15 @@ pub struct ResponseValueLocator {
     /// Key and value of recent acknowledged writes.
     written: HashMap<String, String>,
     bytes: usize,
-    /// By operation: the location, or how many responses were searched.
-    locations: BTreeMap<usize, Result<ValueExtractor, u32>>,
+    /// By operation.
+    locations: BTreeMap<usize, LocationSearch>,
+}
+
+#[derive(Debug)]
+enum LocationSearch {
+    Found(ValueExtractor),
+    /// This many responses were searched in vain.
+    Failed(u32),
 }
 
 impl ResponseValueLocator {
@@ -47,27 +54,28 @@ impl ResponseValueLocator {
 
     /// Whether the value's location is known for an operation.
     pub fn has_location(&self, op: usize) -> bool {
-        matches!(self.locations.get(&op), Some(Ok(_)))
+        matches!(self.locations.get(&op), Some(LocationSearch::Found(_)))
     }
 
     /// Whether the texts of an operation's responses are needed.
     pub fn needs_response_text(&self, op: usize) -> bool {
-        !matches!(self.locations.get(&op), Some(Err(MAX_SEARCH_ATTEMPTS..)))
+        !matches!(self.locations.get(&op), Some(LocationSearch::Failed(MAX_SEARCH_ATTEMPTS..)))
     }
 
     /// The value in the response to a read. Finds its location first, if that is not known.
     pub fn extract_value(&mut self, op: usize, key: &str, text: &str) -> Option<String> {
-        let location = self.locations.entry(op).or_insert(Err(0));
-        if let Err(tries) = location
+        let location = self.locations.entry(op).or_insert(LocationSearch::Failed(0));
+        if let LocationSearch::Failed(tries) = location
             && *tries < MAX_SEARCH_ATTEMPTS
             && let Some(written) = self.written.get(key)
         {
             match ValueExtractor::infer_from_example(written, text) {
-                Some(found) => *location = Ok(found),
+                Some(found) => *location = LocationSearch::Found(found),
                 None => *tries += 1,
             }
         }
-        location.as_ref().ok()?.extract_from_text(text)
+        let LocationSearch::Found(extractor) = location else { return None };
+        extractor.extract_from_text(text)
     }
 }
 

@@ -5,7 +5,7 @@ use fwit_plan::protocol::OperationKind;
 
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::request::error_message::masked_excerpt;
+use crate::request::excerpt::masked_excerpt;
 use crate::run_state::SharedRunState;
 
 /// Maximum number of characters shown of the node's response.

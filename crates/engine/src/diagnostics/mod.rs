@@ -5,5 +5,6 @@ pub(crate) mod api_key_check;
 pub mod connection_check;
 pub mod preflights;
 pub mod response_fields;
+mod secret_fields;
 pub mod trial;
 mod trial_notes;

@@ -3,9 +3,12 @@
 //!
 //! This writes to the cluster like a run, with the same keys.
 
+mod conclusions;
 mod description;
+mod login;
 mod operations;
 mod other_nodes;
+mod preflight_reasons;
 mod report;
 
 use std::rc::Rc;
@@ -16,18 +19,15 @@ use fwit_plan::secret::SecretMask;
 use fwit_quantities::units::Micros;
 
 pub use self::report::{TrialReport, TrialRequestResult, TrialRole};
-use super::response_fields::list_response_fields;
-use super::trial_notes::describe_writes;
 use crate::consistency::register::hash_value;
 use crate::environment::{Clock, Transport, with_timeout};
 use crate::identity::client_setup::SetupStep;
-use crate::identity::login::LoginAttempt;
 use crate::identity::state::Identity;
 use crate::run_state::SharedRunState;
 use crate::start_error::RunStartError;
 use crate::workload::journal::WriteJournal;
 use crate::workload::session::WorkloadSession;
-use crate::workload::setup::StepResult;
+use crate::workload::steps::StepResult;
 
 /// The user is waiting for the result.
 const MAX_RATE_LIMIT_WAIT: Micros = Micros(5_000_000);
@@ -92,75 +92,6 @@ struct SuccessfulOperation {
 }
 
 impl<T: Transport, C: Clock> Trial<'_, T, C> {
-    fn into_report(self) -> TrialReport {
-        let shown = |op: &str| {
-            let is_of_operation =
-                |step: &&TrialRequestResult| step.op.split(' ').next() == Some(op);
-            self.results
-                .iter()
-                .filter(is_of_operation)
-                .filter(|step| !step.request.is_empty())
-                .count() as u64
-        };
-        let mut notes =
-            describe_writes(&self.shared.session.journal.take().unwrap_or_default(), shown);
-        if let [SuccessfulOperation { other_page: Some(page), .. }] = &self.successes[..] {
-            notes.push(format!(
-                "The request was redirected to {page}, and the response is that page's."
-            ));
-        }
-        let problems =
-            self.describe_common_page().into_iter().chain(self.node_problems.unwrap_or_default());
-        TrialReport { problems: problems.collect(), notes, steps: self.results }
-    }
-
-    /// The rule of a run's check of redirects, for one request of each operation.
-    fn describe_common_page(&self) -> Option<String> {
-        let [first, _, ..] = &self.successes[..] else { return None };
-        let page = first.other_page.as_ref()?;
-        let has_read = self.successes.iter().any(|success| success.kind == OperationKind::Read);
-        let is_common = self.successes.iter().all(|success| success.other_page == first.other_page);
-        (has_read && is_common)
-            .then(|| format!("All requests were redirected to {page}, reads included."))
-    }
-
-    /// Returns whether the trial can continue.
-    async fn log_in(&mut self, identity: &Identity) -> bool {
-        let auth = self.shared.auth_for(identity);
-        let Some(login) = auth.login().filter(|_| identity.token.current().is_none()) else {
-            return true;
-        };
-        let sent = self.shared.clock.now();
-        let LoginAttempt { base_url, response, error } = auth.attempt_login(login, 0).await;
-        let mut step = TrialRequestResult {
-            op: "login".into(),
-            role: TrialRole::Login,
-            request: login.label().replacen(' ', &format!(" {base_url}"), 1),
-            took_us: self.shared.clock.now().since(sent).0,
-            class: if error.is_some() { "failed" } else { "ok" }.into(),
-            is_error: error.is_some(),
-            captured: error.is_none().then(|| {
-                login.token_place().map_or("cookies".into(), |place| format!("token from {place}"))
-            }),
-            problem: error.map(|error| error.message),
-            ..TrialRequestResult::default()
-        };
-        match response {
-            // The text is not shown, because any part of it may be the token.
-            Ok(Some(reply)) => {
-                let text = reply.text.filter(|_| reply.status < 300).unwrap_or_default();
-                step.status = reply.status;
-                step.fields =
-                    list_response_fields(&text, &[], true, &|text| self.shared.session.mask(text));
-            }
-            Ok(None) => {}
-            Err(error) => step.failure = Some(self.excerpt(&error.to_string())),
-        }
-        let is_logged_in = !step.is_error;
-        self.results.push(step);
-        is_logged_in
-    }
-
     async fn send_requests(&mut self) {
         let shared = self.shared;
         self.node = with_timeout(&shared.clock, STATUS_TIMEOUT, shared.find_node_for_writes())
@@ -198,7 +129,7 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
                 return false;
             }
         }
-        client.is_set_up.set(true);
+        client.setup.mark_complete();
         true
     }
 
@@ -222,7 +153,8 @@ impl<T: Transport, C: Clock> Trial<'_, T, C> {
 mod tests {
     use fwit_plan::plan::{SIM_PRESETS, preset_plan};
 
-    use super::description::{MAX_EXCERPT_CHARS, preflight_reasons, text_excerpt};
+    use super::description::{MAX_EXCERPT_CHARS, text_excerpt};
+    use super::preflight_reasons::preflight_reasons;
     use super::*;
     use crate::load::request_generator::GeneratedRequest;
     use crate::sim::clock::VirtualClock;

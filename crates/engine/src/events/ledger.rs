@@ -1,6 +1,8 @@
 //! Counts published and received events per subscriber and publisher: which arrived, which arrived
 //! twice or out of order, and which were lost.
 
+mod streams;
+
 use std::collections::VecDeque;
 
 use fwit_quantities::units::Micros;
@@ -8,9 +10,8 @@ use fwit_stats::histogram::{MAX_LATENCY_US, new_latency_histogram};
 use hdrhistogram::Histogram;
 
 use super::excused_times::ExcusedTimeRanges;
+use crate::run_windows::TimeWindow;
 
-/// Maximum number of stored interruptions per stream.
-const MAX_STORED_INTERRUPTIONS: usize = 10_000;
 /// A node may confirm a stream this long before it has registered the subscription.
 const SUBSCRIBE_GRACE: Micros = Micros(1_000_000);
 
@@ -62,7 +63,7 @@ struct SubscriberState {
     last_error: Option<String>,
     /// The start of the current interruption, and all earlier interruptions.
     interrupted_since: Option<Micros>,
-    interruptions: Vec<(Micros, Micros)>,
+    interruptions: Vec<TimeWindow>,
     /// Events that were sent at these times may be lost through no fault of the cluster.
     excused: ExcusedTimeRanges,
     /// The start of the interruptions after which no event has yet confirmed that resuming worked.
@@ -160,55 +161,6 @@ impl EventDeliveryLedger {
         }
     }
 
-    /// Records that a subscriber's stream is open. If it was interrupted, the interruption ended at
-    /// `reconnected_at`. `resumes`: the stream continues at the position of the last event that was
-    /// received.
-    pub fn record_stream_opened(
-        &mut self,
-        subscriber: usize,
-        reconnected_at: Micros,
-        now: Micros,
-        resumes: bool,
-    ) {
-        if let Some(s) = self.subscribers.get_mut(subscriber) {
-            if !resumes {
-                s.subscribed_at = Some(now);
-                if let Some(from) = s.unconfirmed_since.take() {
-                    s.excused.add_range(from - self.timeout, now);
-                }
-            }
-            s.first_opened_at.get_or_insert(now);
-            // All interruptions are counted, but only a limited number is stored.
-            if let Some(from) = s.interrupted_since.take()
-                && s.interruptions.len() < MAX_STORED_INTERRUPTIONS
-            {
-                s.interruptions.push((from, reconnected_at.max(from)));
-            }
-        }
-    }
-
-    /// Records that a subscriber's stream was interrupted.
-    pub fn record_stream_error(&mut self, subscriber: usize, error: String, now: Micros) {
-        if let Some(s) = self.subscribers.get_mut(subscriber) {
-            // A failed attempt to open the stream again is not another disconnect.
-            if s.first_opened_at.is_some() && s.interrupted_since.is_none() {
-                s.disconnects += 1;
-                s.interrupted_since = Some(now);
-                s.unconfirmed_since.get_or_insert(now);
-                s.end_subscribe_grace(now);
-            }
-            s.last_error = Some(error);
-        }
-    }
-
-    /// Records that a subscriber could not receive events from `from` until `until`. Events that
-    /// were still on their way then are excused too.
-    pub fn excuse_losses(&mut self, subscriber: usize, from: Micros, until: Micros) {
-        if let Some(s) = self.subscribers.get_mut(subscriber) {
-            s.excused.add_range(from - self.timeout, until);
-        }
-    }
-
     /// Records that an event arrived. Returns whether it belongs to this run and is not a
     /// duplicate.
     pub fn record_received(
@@ -233,7 +185,7 @@ impl EventDeliveryLedger {
             s.end_subscribe_grace(now);
             // A stream that has resumed has caught up when an event from after the gap arrives.
             s.unconfirmed_since
-                .take_if(|_| s.interruptions.last().is_some_and(|(_, up)| sent >= *up));
+                .take_if(|_| s.interruptions.last().is_some_and(|gap| sent >= gap.to));
         }
         self.delivery_latency.record(now.since(sent).0.min(MAX_LATENCY_US)).ok();
         self.prune_delivered_events(publisher as usize, seq);
@@ -308,27 +260,6 @@ impl EventDeliveryLedger {
     pub fn delivery_latency(&self) -> &Histogram<u64> {
         &self.delivery_latency
     }
-
-    /// How long a subscriber's stream was interrupted until `now`, since it was first open.
-    pub fn stream_downtime(&self, subscriber: usize, now: Micros) -> Micros {
-        let Some(s) = self.subscribers.get(subscriber) else { return Micros::ZERO };
-        let open = s.interrupted_since.map(|from| (from, now));
-        s.interruptions
-            .iter()
-            .copied()
-            .chain(open)
-            .fold(Micros::ZERO, |sum, (a, b)| sum + b.since(a))
-    }
-
-    pub fn stream_status(&self, subscriber: usize) -> EventStreamStatus<'_> {
-        self.subscribers.get(subscriber).map_or_else(EventStreamStatus::default, |s| {
-            EventStreamStatus {
-                disconnects: s.disconnects,
-                last_error: s.last_error.as_deref(),
-                was_opened: s.first_opened_at.is_some(),
-            }
-        })
-    }
 }
 
 /// What happened to a subscriber's stream so far.
@@ -353,7 +284,7 @@ impl SubscriberState {
             self.subscribed_at.is_some_and(|at| (at..at + SUBSCRIBE_GRACE).contains(&sent));
         let is_in_open_gap = self.unconfirmed_since.is_some_and(|from| sent >= from - timeout);
         // After resuming, the timeout starts again.
-        let resumed = self.interruptions.last().filter(|_| is_in_open_gap).map(|(_, up)| *up);
+        let resumed = self.interruptions.last().filter(|_| is_in_open_gap).map(|gap| gap.to);
         let is_disconnected = is_in_open_gap && self.interrupted_since.is_some();
         now.since(resumed.unwrap_or(sent).max(sent)) >= timeout
             && !(is_subscribing || is_disconnected || self.excused.contains(sent))
@@ -361,7 +292,7 @@ impl SubscriberState {
 
     fn was_interrupted_at(&self, at: Micros) -> bool {
         self.interrupted_since.is_some_and(|from| at >= from)
-            || self.interruptions.iter().any(|(from, until)| (*from..*until).contains(&at))
+            || self.interruptions.iter().any(|gap| (gap.from..gap.to).contains(&at))
     }
 }
 

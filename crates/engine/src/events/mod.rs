@@ -2,4 +2,5 @@
 
 pub(crate) mod excused_times;
 pub mod ledger;
+mod node_downtime;
 pub mod subscriber;

@@ -1,23 +1,21 @@
-//! Adds an identity's credentials to its requests, and keeps the cookies of their responses. No
-//! transport knows an API key.
+//! Adds an identity's credentials to its requests. No transport knows an API key.
+
+mod cookies;
+mod subscriptions;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
 use futures_util::future::Either;
-use fwit_plan::plan::{BaseUrl, Plan};
-use fwit_plan::protocol::{
-    EventStreamKind, EventSubscription, Login, Protocol, RequestHeaders, SET_COOKIE,
-};
+use fwit_plan::plan::Plan;
+use fwit_plan::protocol::{Login, Protocol, RequestHeaders};
 use fwit_stats::random::RandomStream;
 
 use super::signature::SigningKey;
 use super::state::Identity;
 use crate::environment::{Clock, Transport, TransportError, TransportRequest, TransportResponse};
-use crate::request::redirect_rules::split_origin_and_path;
 use crate::workload::session::WorkloadSession;
 
-const COOKIE: &str = "Cookie";
 /// Added to the index of a protocol's set of headers if the set also has the run's key.
 const WITH_KEY_INDEX: u16 = 1 << 15;
 
@@ -146,96 +144,5 @@ impl<'a, T: Transport, C: Clock> Authenticator<'a, T, C> {
         let authorized = Rc::new(with_api_key(self.protocol, headers, key)?);
         known.extend(headers.index.map(|index| (index, authorized.clone())));
         Some(authorized)
-    }
-
-    pub(super) async fn send_with_cookies(
-        &self,
-        call: &TransportRequest<'_>,
-    ) -> Result<TransportResponse, TransportError> {
-        if !self.protocol.keeps_cookies() {
-            return self.transport.send(call).await;
-        }
-        let url = self.cookie_url(call.base, &call.request.path, &call.request.headers);
-        let headers = self.with_cookies(&url, &call.request.headers);
-        let request = call.request.with_headers(headers.as_ref().unwrap_or(&call.request.headers));
-        let reply = self.transport.send(&TransportRequest { request: &request, ..*call }).await?;
-        // A logout clears the cookie, but the check needs to know whether the old one still works.
-        if self.identity.is_revoked() {
-            return Ok(reply);
-        }
-        for (_, header) in
-            reply.headers.iter().filter(|(name, _)| name.eq_ignore_ascii_case(SET_COOKIE))
-        {
-            if let Some((name, value)) = self.identity.cookies.borrow_mut().store(&url, header) {
-                self.session.add_secret(
-                    self.identity,
-                    &format!("cookie {name}"),
-                    value.trim_matches('"'),
-                );
-            }
-        }
-        Ok(reply)
-    }
-
-    /// The URL by which the jar knows a request. The nodes are one site, with the first one's name.
-    fn cookie_url(&self, base: &str, path: &str, headers: &RequestHeaders) -> String {
-        let Some((origin, prefix)) = split_origin_and_path(base) else { return String::new() };
-        let nodes = &self.plan.cluster.nodes;
-        let is_node = nodes.iter().any(|node| node.url.origin() == origin);
-        let site = nodes
-            .first()
-            .filter(|_| is_node)
-            .map_or_else(|| origin.into(), |node| node.url.origin());
-        let site = match (headers.get("host"), site.split_once("://")) {
-            (Some(host), Some((scheme, _))) => format!("{scheme}://{host}"),
-            _ => site,
-        };
-        format!("{site}{}{path}", prefix.trim_end_matches('/'))
-    }
-
-    /// The jar's cookies follow those that the request has already.
-    fn with_cookies(&self, url: &str, headers: &RequestHeaders) -> Option<RequestHeaders> {
-        let cookies = self.identity.cookies.borrow().header_for(url)?;
-        let all = headers
-            .get(COOKIE)
-            .map_or_else(|| cookies.clone(), |fixed| format!("{fixed}; {cookies}"));
-        Some(headers.with_credential(COOKIE, all))
-    }
-
-    /// The secret for an event stream's URL.
-    pub(crate) fn subscription_key(&self) -> Option<String> {
-        if self.transport.sends_websocket_headers() && self.protocol.stream_accepts_key_header() {
-            return None;
-        }
-        Some(match self.credential()? {
-            Credential::RunKey(key) => key.into(),
-            Credential::ClientKey(secret) | Credential::Token(secret) => secret,
-        })
-    }
-
-    pub(crate) fn stream_needs_http(&self) -> bool {
-        let has_key = self.session.api_key.is_some() || self.identity.key.borrow().is_some();
-        has_key && self.protocol.stream_uses_http_with_key()
-    }
-
-    /// Adds the credentials to a subscription at a node, and chooses a stream that can send them.
-    pub(crate) fn authorize_subscription(
-        &self,
-        base: &BaseUrl,
-        mut stream: EventSubscription,
-    ) -> EventSubscription {
-        if self.stream_needs_http() {
-            stream.kind = EventStreamKind::Json;
-        }
-        if let Some(headers) =
-            self.with_credential(&stream.headers).filter(|_| !self.protocol.signs_requests())
-        {
-            stream.headers = Rc::unwrap_or_clone(headers);
-        }
-        let url = self.cookie_url(&base.to_string(), &stream.path, &stream.headers);
-        if let Some(headers) = self.with_cookies(&url, &stream.headers) {
-            stream.headers = headers;
-        }
-        stream
     }
 }

@@ -3,12 +3,17 @@
 
 pub mod authenticator;
 pub(crate) mod client_setup;
+mod client_teardown;
 mod cookies;
+pub(crate) mod identities;
+mod input_check;
 pub(crate) mod login;
 pub(crate) mod login_form;
 pub(crate) mod revocation;
-mod revocation_state;
+pub(crate) mod revocation_state;
 pub(crate) mod secrets;
+mod selection;
+mod setup_progress;
 mod signature;
 pub(crate) mod state;
 pub(crate) mod token;

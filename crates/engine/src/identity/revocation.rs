@@ -5,61 +5,16 @@ use std::cell::Cell;
 
 use futures_util::future::join_all;
 use fwit_plan::plan::LoadModel;
-use fwit_plan::protocol::{Operation, OperationKind};
-use fwit_quantities::units::Micros;
-use fwit_run_file::faults::{FaultResult, RevocationResult};
+use fwit_plan::protocol::OperationKind;
+use fwit_run_file::faults::FaultResult;
 use fwit_run_file::timeline::TimelineEventKind;
 use fwit_stats::random::RandomStream;
 
 use super::revocation_state::Revocation;
 use super::state::Identity;
 use crate::environment::{Clock, Transport};
-use crate::request::exchange::Exchange;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
-
-/// How long credentials may still work, for example from a cache.
-const GRACE_PERIOD: Micros = Micros(5_000_000);
-
-impl Revocation {
-    /// Returns whether the response refuses the credentials.
-    pub fn record(&mut self, operation: &Operation, exchange: &Exchange) -> bool {
-        let is_late = self.confirmed_at.is_some_and(|at| exchange.sent >= at + GRACE_PERIOD);
-        // A web application redirects to its login page.
-        let is_refusal = matches!(exchange.status(), 401 | 403)
-            || exchange.is_token_rejected
-            || exchange.is_unproven
-            || matches!(exchange.status(), 301..=303) && exchange.outcome.is_error();
-        if is_refusal {
-            self.refusals += 1;
-            self.refused.insert(operation.name.clone());
-            self.is_refused_late |= is_late;
-        } else if is_late && exchange.outcome.is_success() {
-            self.accepted_late.insert(operation.name.clone(), operation.kind);
-        }
-        is_refusal
-    }
-
-    /// `None` unless the teardown has succeeded.
-    fn to_result(&self, client: u32) -> Option<RevocationResult> {
-        self.confirmed_at?;
-        // A read that was never refused, while other operations were, may need no credentials.
-        let needs_credentials = |name: &String| {
-            self.accepted_late[name] != OperationKind::Read
-                || self.refused.is_empty()
-                || self.refused.contains(name)
-        };
-        let (accepted, maybe_public) =
-            self.accepted_late.keys().cloned().partition(needs_credentials);
-        Some(RevocationResult {
-            client,
-            refusals: self.refusals,
-            is_refused_late: self.is_refused_late,
-            accepted,
-            maybe_public,
-        })
-    }
-}
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The results of the faults if the run ended now.
@@ -68,7 +23,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         for client in &self.identities.clients {
             let Some(revocation) = &*client.revocation.borrow() else { continue };
             if let Some(result) =
-                results.iter_mut().find(|result| result.text == revocation.rule_text)
+                results.iter_mut().find(|result| result.text == revocation.rule_text())
             {
                 result.revocations.extend(revocation.to_result(client.index()));
             }
@@ -91,9 +46,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             }
             return;
         };
-        client
-            .revocation
-            .replace(Some(Revocation { rule_text: rule_text.into(), ..Revocation::default() }));
+        client.revocation.replace(Some(Revocation::new(rule_text)));
         let node = self.node_for_steps(client, &self.find_step_nodes().await);
         if let Err(error) = self.tear_down_client(client, node, &Cell::default()).await {
             client.revocation.take();
@@ -101,7 +54,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
         let now = self.clock.now();
         if let Some(revocation) = client.revocation.borrow_mut().as_mut() {
-            revocation.confirmed_at = Some(now);
+            revocation.confirm(now);
         }
         self.faults
             .record_result(rule_text, &FaultResult { injected: 1, ..FaultResult::default() });
@@ -127,12 +80,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// After the load and the grace period, sends a read of each revoked client to every node. The
     /// load alone may not have shown whether all nodes refuse it.
     pub(crate) async fn probe_revoked_clients(&self) {
-        let confirmed_at = |client: &Identity| client.revocation.borrow().as_ref()?.confirmed_at;
-        let revoked = self
-            .identities
-            .clients
-            .iter()
-            .filter_map(|client| Some((client, confirmed_at(client)?)));
+        let grace_end =
+            |client: &Identity| client.revocation.borrow().as_ref()?.end_of_grace_period();
+        let revoked =
+            self.identities.clients.iter().filter_map(|client| Some((client, grace_end(client)?)));
         let operations = self.protocol.operations();
         let is_probe = |op: &usize| {
             let operation = &operations[*op];
@@ -144,7 +95,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         let Some(op) = (0..operations.len()).find(is_probe) else { return };
         for (client, at) in revoked {
-            self.clock.sleep_until(at + GRACE_PERIOD).await;
+            self.clock.sleep_until(at).await;
             let chosen = self.generate_for_client(op, client.index());
             let request = self.build_unmeasured(&operations[op], &chosen.as_operation_args(), None);
             let nodes = 0..self.plan.cluster.nodes.len() as u16;

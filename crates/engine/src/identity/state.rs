@@ -1,11 +1,12 @@
-//! The state of each identity, and which client has which.
+//! The state of one identity.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 use std::fmt;
 use std::rc::Rc;
 
 use super::cookies::CookieJar;
 use super::revocation_state::Revocation;
+use super::setup_progress::SetupProgress;
 use super::token::TokenState;
 
 #[derive(Default)]
@@ -19,13 +20,7 @@ pub(crate) struct Identity {
     pub cookies: RefCell<CookieJar>,
     /// Names and values that its setup has captured.
     pub values: RefCell<Vec<(String, String)>>,
-    /// The requests of its setup that have succeeded.
-    pub completed_steps: Cell<usize>,
-    /// Whether a write of its setup may have taken effect without a response.
-    pub has_unconfirmed_step: Cell<bool>,
-    pub is_set_up: Cell<bool>,
-    /// The requests of its teardown that need not be sent any more.
-    pub finished_teardown_steps: Cell<usize>,
+    pub setup: SetupProgress,
     pub revocation: RefCell<Option<Revocation>>,
 }
 
@@ -48,46 +43,7 @@ impl Identity {
 
     /// Whether its records can be read and deleted.
     pub fn is_usable(&self) -> bool {
-        self.client.is_none() || self.is_set_up.get() && !self.is_revoked()
-    }
-}
-
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Identities {
-    pub run: Rc<Identity>,
-    /// Empty if the clients use the run's.
-    pub clients: Vec<Rc<Identity>>,
-}
-
-impl Identities {
-    /// Clients that the user adds during the load share the identities of the first ones.
-    pub fn of_client(&self, client: u32) -> &Identity {
-        let index = (client as usize).checked_rem(self.clients.len());
-        index.map_or(&self.run, |index| &self.clients[index])
-    }
-
-    /// The number of identities that own keys: at least one.
-    pub fn owner_count(&self) -> u32 {
-        self.clients.len().max(1) as u32
-    }
-
-    /// Adds identities up to this number, and replaces those that an earlier period has revoked.
-    pub fn provide(&mut self, count: u32, has_own_login: bool) {
-        let token = || if has_own_login { Rc::default() } else { self.run.token.clone() };
-        let new = |client| {
-            Rc::new(Identity { client: Some(client), token: token(), ..Identity::default() })
-        };
-        for identity in self.clients.iter_mut().filter(|identity| identity.is_revoked()) {
-            *identity = new(identity.index());
-        }
-        let missing = self.clients.len() as u32..count;
-        self.clients.extend(missing.map(new));
-    }
-
-    /// One identity for each token.
-    pub fn with_own_token(&self) -> impl Iterator<Item = &Identity> {
-        let clients =
-            self.clients.iter().filter(|client| !Rc::ptr_eq(&client.token, &self.run.token));
-        [&self.run].into_iter().chain(clients).map(|identity| &**identity)
+        let has_credentials = self.setup.is_complete() && !self.is_revoked();
+        self.client.is_none() || has_credentials
     }
 }

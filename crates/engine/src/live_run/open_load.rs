@@ -9,7 +9,8 @@ use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
 
 use super::{BoxedTask, LiveRun, TICK_INTERVAL};
-use crate::environment::{Clock, Transport, next_or_never};
+use crate::environment::{Clock, Transport};
+use crate::future_list::next_or_never;
 use crate::load::arrivals::ArrivalSchedule;
 use crate::run_windows::RunWindows;
 
@@ -82,9 +83,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
             let Some(client) = clients.next() else { break };
             arrivals.advance();
             let is_measured = due >= measured_from;
-            shared.workload.count_due_request(is_measured);
+            shared.workload.due.increment(is_measured);
             if self.is_queue_full(in_flight.len()) {
-                self.count_dropped_request(is_measured);
+                shared.workload.dropped.increment(is_measured);
                 continue;
             }
             shared.workload.request_limit.record_begin();
@@ -97,10 +98,5 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
     fn is_queue_full(&self, unfinished: usize) -> bool {
         let sending = self.shared.routing.permits.permits_in_use() as usize;
         unfinished.saturating_sub(sending) >= self.shared.plan.load.queue_max as usize
-    }
-
-    fn count_dropped_request(&self, is_measured: bool) {
-        self.dropped.update(|count| count + 1);
-        self.dropped_measured.update(|count| count + u64::from(is_measured));
     }
 }

@@ -10,20 +10,14 @@ use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::units::Micros;
 use fwit_run_file::timeline::RunEndReason;
 
-use super::{LiveRun, LiveRunPhase, RunStartError, STOP_DRAIN_TIMEOUT, TICK_INTERVAL};
+use super::{LiveRun, LiveRunPhase, RunStartError, STOP_DRAIN_TIMEOUT};
 use crate::cluster::faults::FaultController;
-use crate::environment::{Clock, Transport, with_timeout};
+use crate::environment::{Clock, Transport};
 use crate::load::arrivals::ArrivalSchedule;
 use crate::run_windows::RunWindows;
 
 /// How long the end of a run waits for requests in flight, beyond the plan's timeout.
 const FINISH_GRACE_PERIOD: Micros = Micros(1_000_000);
-/// How long the end of a run waits for the last events and network timings.
-const DRAIN_TIMEOUT: Micros = Micros(3_000_000);
-/// Timeout of the verification after the load, once a stop was requested.
-const VERIFY_AFTER_STOP_TIMEOUT: Micros = Micros(2_000_000);
-/// How long the end of a run waits for the nodes to report their roles once more.
-const FINAL_STATUS_TIMEOUT: Micros = Micros(1_500_000);
 
 impl<T: Transport, C: Clock> LiveRun<T, C> {
     pub(super) async fn run_phases(
@@ -57,7 +51,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
 
         // Undo the faults that are still active, because the run was stopped or an earlier attempt
         // failed.
-        FaultController::new(shared).undo_all_faults(true).await;
+        let faults = FaultController::new(shared);
+        faults.undo_all_faults().await;
+        faults.give_up_remaining_faults().await;
         self.collect_last_observations().await;
         self.verify_after_load().await?;
         Ok(ended)
@@ -117,7 +113,7 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         if ended == RunEndReason::Completed {
             shared.routing.permits.close_to_new_requests();
             let drained = async {
-                FaultController::new(shared).undo_all_faults(false).await;
+                FaultController::new(shared).undo_all_faults().await;
                 self.wait_until(shared.plan.load.timeout + FINISH_GRACE_PERIOD, is_drained).await;
             };
             let drained_or_stopped = async {
@@ -130,60 +126,9 @@ impl<T: Transport, C: Clock> LiveRun<T, C> {
         }
     }
 
-    /// Waits for the last network timings and events, and asks the nodes for their final roles.
-    async fn collect_last_observations(&self) {
-        let shared = &self.shared;
-        let has_all_arrived = || {
-            shared.recording.recorder.borrow().pending_timing_count() == 0
-                && shared.recording.ledger.borrow().is_delivery_complete()
-        };
-        self.wait_until(DRAIN_TIMEOUT, has_all_arrived).await;
-        if shared.plan.verify {
-            self.wait_for_outstanding_events().await;
-        }
-
-        shared.run_periodic_tasks();
-        shared.recording.recorder.borrow_mut().expire_pending_timings(Micros::MAX);
-        with_timeout(&shared.clock, FINAL_STATUS_TIMEOUT, shared.find_leader_from_statuses(false))
-            .await;
-    }
-
-    /// Probes the revoked clients, and reads back what the run wrote.
-    async fn verify_after_load(&self) -> Result<(), RunStartError> {
-        let shared = &self.shared;
-        let probe = async {
-            Box::pin(shared.probe_revoked_clients()).await;
-            Ok(())
-        };
-        self.unless_stopped(Micros::ZERO, probe).await?;
-
-        // Stop also ends the check, after a short time. Keys that were not read by then are
-        // unchecked.
-        let stop_deadline = async {
-            self.stop.wait_for_stop_request().await;
-            shared.clock.sleep_until(shared.clock.now() + VERIFY_AFTER_STOP_TIMEOUT).await;
-        };
-        let read_back = shared.verify_writes(stop_deadline).await;
-        self.read_back.replace(read_back);
-        Ok(())
-    }
-
-    /// Waits for missing events until the request timeout, so that a late event is not mistaken for
-    /// a lost one.
-    async fn wait_for_outstanding_events(&self) {
-        let shared = &self.shared;
-        let end = shared.clock.now() + shared.plan.load.timeout;
-        while shared.recording.ledger.borrow().has_unexcused_missing_events() {
-            if shared.clock.now() >= end || self.stop.is_stop_requested() {
-                return shared.excuse_losses_at_unreachable_nodes().await;
-            }
-            shared.clock.sleep_until(shared.clock.now() + TICK_INTERVAL).await;
-        }
-    }
-
     /// The load, the plan's faults and the user's actions. Never returns.
     async fn run_load_and_faults(&self) {
-        let controls = self.controls.take();
+        let controls = self.take_controls();
         let handle_controls = async {
             if let Some(controls) = controls {
                 self.shared.execute_user_actions(controls).await;

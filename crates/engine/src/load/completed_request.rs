@@ -1,19 +1,18 @@
 //! Records what a request's sample lacks: its status, redirects, ID and error.
 
-use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_run_file::other_pages::OtherPageCount;
 use fwit_stats::error_groups::ErrorGroupKey;
 
-use super::request_log::{LoggedRequest, ResponseDetails};
+use super::request_log::ResponseDetails;
 use crate::environment::{Clock, Transport};
-use crate::request::error_message::replace_item_key_with_placeholder;
-use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::exchange::Exchange;
+use crate::request::key_placeholder::{KEY_PLACEHOLDER, replace_item_key_with_placeholder};
+use crate::request::operation_request::OperationRequest;
 use crate::run_state::SharedRunState;
-use crate::workload::request_values::SharedPoolItem;
+use crate::workload::pool_item::SharedPoolItem;
 
 const SEE_OTHER: u16 = 303;
-const KEY_PLACEHOLDER: &str = "${key}";
 
 /// A request of the load that has ended.
 pub(super) struct CompletedRequest<'a, 'r, T, C> {
@@ -29,7 +28,7 @@ pub(super) struct CompletedRequest<'a, 'r, T, C> {
 impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
     pub fn record(&self) {
         let CompletedRequest { shared, sample, exchange, .. } = *self;
-        if sample.issued >= shared.recording.windows.get().measured_from {
+        if shared.recording.is_measured(sample.issued) {
             shared.recording.recorder.borrow_mut().record_status(exchange.status());
             if !exchange.is_expected_refusal {
                 self.record_redirects();
@@ -128,33 +127,5 @@ impl<T: Transport, C: Clock> CompletedRequest<'_, '_, T, C> {
         };
         shared.record_error(group, sample.client, exchange.status(), sample.issued);
         text
-    }
-}
-
-impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    pub(super) fn log_request(
-        &self,
-        sample: &RequestSample,
-        timing: Option<&NetworkTiming>,
-        response: ResponseDetails<'_>,
-    ) {
-        let Some(log) = self.transport.request_log() else { return };
-        let topology = self.routing.topology.borrow();
-        let name_of =
-            |node: u16| topology.nodes.get(usize::from(node)).map(|node| node.name.as_str());
-        log.record(&LoggedRequest {
-            run_id: &self.run_id,
-            issued: sample.issued,
-            is_warmup: sample.issued < self.recording.windows.get().measured_from,
-            client: self.session.inputs.client_in_whole_run(sample.client),
-            operation: &self.protocol.operations()[usize::from(sample.op)].name,
-            node: name_of(sample.first_node).unwrap_or_default(),
-            responding_node: sample.responding_node.and_then(name_of),
-            outcome: sample.outcome,
-            latency: sample.latency_breakdown(timing).redirect_plus_service_time(),
-            response_time: sample.response_time(),
-            transferred_bytes: sample.bytes.transferred,
-            response,
-        });
     }
 }

@@ -97,7 +97,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
         shared.workload.request_limit.record_begin();
         if matches!(shared.plan.load.model, LoadModel::Open { .. }) {
-            shared.workload.count_due_request(now >= windows.measured_from);
+            shared.workload.due.increment(now >= windows.measured_from);
         }
         Some(now)
     }

@@ -35,7 +35,8 @@ impl<'a, T: Transport, C: Clock> PendingRequest<'a, T, C> {
     pub fn new(
         shared: &'a SharedRunState<T, C>,
         addresses: &'a RefCell<Vec<Option<usize>>>,
-        (client, op): (u32, u8),
+        client: u32,
+        op: u8,
         first_node: u16,
         due: Micros,
     ) -> Self {

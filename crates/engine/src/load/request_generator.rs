@@ -2,22 +2,21 @@
 //! operations and keys. Each purpose has its own random stream, so that the cluster's responses
 //! don't change the other choices.
 
-use std::collections::HashMap;
+mod key_names;
+mod remembered_keys;
+mod values;
 
-use fwit_plan::plan::KeyDistribution;
-use fwit_plan::plan::{KeyValueConfig, LoadModel, Plan};
+use fwit_plan::plan::{KeyDistribution, KeyValueConfig, LoadModel, Plan};
 use fwit_plan::protocol::{KeyPool, KeySelection, Operation, OperationArgs};
-use fwit_quantities::units::{Micros, append_integer};
+use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
+use self::remembered_keys::RememberedKeys;
 use crate::consistency::register::hash_value;
-use crate::workload::key_owners::{
-    BLOB_KEY_PREFIX, COUNTER_KEY_PREFIX, KeyOwners, VALUE_KEY_PREFIX,
-};
+use crate::workload::key_owners::{KeyOwners, VALUE_KEY_PREFIX};
 
-pub fn counter_key(number: u32) -> String {
-    format!("{COUNTER_KEY_PREFIX}{number}")
-}
+/// The version that a request sends if that of its key is not known.
+pub(crate) const UNKNOWN_VERSION: &str = "0";
 
 /// One client's random choices, and the keys that it remembers.
 #[derive(Debug)]
@@ -41,16 +40,6 @@ pub struct RequestGenerator {
     blob_keys: RememberedKeys,
     fresh_key_count: u32,
     published_count: u64,
-}
-
-/// Keys that a client wrote and can read. When it is full, the oldest is replaced first.
-#[derive(Debug, Default)]
-struct RememberedKeys {
-    keys: Vec<u32>,
-    /// The last known version of each key, if the protocol has versions.
-    versions: HashMap<u32, String>,
-    /// The index of the oldest key, once the pool is full.
-    oldest: usize,
 }
 
 struct ChosenKey {
@@ -138,22 +127,13 @@ impl RequestGenerator {
     /// The write that preloads the key with this number.
     pub fn preload_request(&mut self, op: usize, number: u32) -> GeneratedRequest {
         let mut request =
-            GeneratedRequest { op, version: "0".into(), ..GeneratedRequest::default() };
+            GeneratedRequest { op, version: UNKNOWN_VERSION.into(), ..GeneratedRequest::default() };
         request.key = match self.preloaded_pool {
             Some(KeyPool::Blobs) => self.shared_blob_key(number),
             _ => format!("{VALUE_KEY_PREFIX}{}", u64::from(self.keys.first) + u64::from(number)),
         };
         self.append_random_value(&mut request.value);
         request
-    }
-
-    fn shared_blob_key(&self, number: u32) -> String {
-        let id = &self.session_id;
-        let owner = self.owners.owner_of_number(number);
-        match self.owners.are_several() {
-            true => format!("{BLOB_KEY_PREFIX}{id}-shared-{owner}-{number}"),
-            false => format!("{BLOB_KEY_PREFIX}{id}-{number}"),
-        }
     }
 
     /// A random think time: the minimum, plus up to the jitter.
@@ -215,9 +195,9 @@ impl RequestGenerator {
         }
         if operation.is_some_and(|operation| operation.has_version) {
             let remembered = selection.pool().and_then(|pool| self.key_pool_mut(pool));
-            let version = remembered.and_then(|remembered| remembered.versions.get(&key.number));
+            let version = remembered.and_then(|remembered| remembered.version_of(key.number));
             let version = version.or(key.forgotten_version.as_ref());
-            out.version.push_str(version.map_or("0", String::as_str));
+            out.version.push_str(version.map_or(UNKNOWN_VERSION, String::as_str));
         }
     }
 
@@ -257,53 +237,6 @@ impl RequestGenerator {
         ChosenKey { number, forgotten_version: None }
     }
 
-    /// Writes the name of `out.key_number` to `out.key`. This runs for each request, so it reuses
-    /// the buffer and avoids `format!`.
-    fn write_key_name(&self, selection: KeySelection, topic: &str, out: &mut GeneratedRequest) {
-        let number = u64::from(out.key_number);
-        let first = u64::from(self.keys.first);
-        match selection {
-            _ if out.is_shared_blob => out.key = self.shared_blob_key(out.key_number),
-            // For a named pool, the caller replaces it with a key of that pool.
-            KeySelection::Any(_)
-            | KeySelection::Known(KeyPool::Values | KeyPool::None | KeyPool::Named(_))
-            | KeySelection::Forget(KeyPool::Values | KeyPool::None | KeyPool::Named(_)) => {
-                out.key.push_str(VALUE_KEY_PREFIX);
-                append_integer(&mut out.key, first + number);
-            }
-            KeySelection::Fresh(_)
-            | KeySelection::Known(KeyPool::Blobs)
-            | KeySelection::Forget(KeyPool::Blobs) => {
-                out.key.push_str(BLOB_KEY_PREFIX);
-                out.key.push_str(&self.run_id);
-                out.key.push('-');
-                append_integer(&mut out.key, u64::from(self.client));
-                out.key.push('-');
-                append_integer(&mut out.key, number);
-            }
-            KeySelection::Counter => {
-                out.key.push_str(COUNTER_KEY_PREFIX);
-                append_integer(&mut out.key, first + number);
-            }
-            KeySelection::Topic => out.key.push_str(topic),
-        }
-    }
-
-    /// Makes the client's next event the request's value, as JSON.
-    fn write_event(&mut self, now: Micros, out: &mut GeneratedRequest) {
-        self.published_count += 1;
-        out.event = Some(self.published_count);
-        out.value.push_str(r#"{"run":""#);
-        out.value.push_str(&self.run_id);
-        out.value.push_str(r#"","publisher":"#);
-        append_integer(&mut out.value, u64::from(self.client));
-        out.value.push_str(r#","seq":"#);
-        append_integer(&mut out.value, self.published_count);
-        out.value.push_str(r#","sent_us":"#);
-        append_integer(&mut out.value, now.0);
-        out.value.push('}');
-    }
-
     /// Remembers the key of a successful operation, and the key's version from the response.
     pub fn remember_key_after_success(
         &mut self,
@@ -322,9 +255,9 @@ impl RequestGenerator {
         if matches!(key, KeySelection::Any(_) | KeySelection::Fresh(_)) {
             pool.insert_key(chosen.key_number, cap);
         }
-        // The version of a key that is not remembered is never needed.
-        if let Some(version) = version.filter(|_| pool.keys.contains(&chosen.key_number)) {
-            pool.versions.insert(chosen.key_number, version);
+
+        if let Some(version) = version {
+            pool.set_version(chosen.key_number, version);
         }
     }
 
@@ -338,7 +271,7 @@ impl RequestGenerator {
         if let Some(pool) =
             key.and_then(KeySelection::pool).and_then(|pool| self.key_pool_mut(pool))
         {
-            pool.versions.remove(&chosen.key_number);
+            pool.forget_version(chosen.key_number);
         }
     }
 
@@ -347,55 +280,6 @@ impl RequestGenerator {
             KeyPool::None | KeyPool::Named(_) => None,
             KeyPool::Values => Some(&mut self.value_keys),
             KeyPool::Blobs => Some(&mut self.blob_keys),
-        }
-    }
-
-    /// Appends random letters and digits. Every value is different, because writing the stored
-    /// value again may be cheaper for a node.
-    fn append_random_value(&mut self, out: &mut String) {
-        const VALUE_ALPHABET: &[u8; 64] =
-            b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-x";
-        // Each random number gives ten letters of six bits.
-        let length = self.keys.value_bytes as usize;
-        let mut letters = vec![[0_u8; 10]; length.div_ceil(10)];
-        for group in &mut letters {
-            let bits = self.value_rng.next_u64();
-            *group = std::array::from_fn(|i| VALUE_ALPHABET[(bits >> (6 * i) & 63) as usize]);
-        }
-        out.push_str(str::from_utf8(&letters.as_flattened()[..length]).unwrap_or_default());
-    }
-}
-
-impl RememberedKeys {
-    fn random_key(&self, random: u64) -> Option<u32> {
-        let at = (random >> 32).checked_rem(self.keys.len() as u64)?;
-        self.keys.get(at as usize).copied()
-    }
-
-    /// Removes a random key, and returns it with its version.
-    fn remove_random_key(&mut self, random: u64) -> Option<(u32, Option<String>)> {
-        let at = (random >> 32).checked_rem(self.keys.len() as u64)? as usize;
-        self.oldest = 0;
-        let key = self.keys.swap_remove(at);
-        let version = self.versions.get(&key).cloned();
-        self.drop_version_if_key_absent(key);
-        Some((key, version))
-    }
-
-    /// Forgets the version of a removed key, unless the pool contains the key twice.
-    fn drop_version_if_key_absent(&mut self, key: u32) {
-        if !self.versions.is_empty() && !self.keys.contains(&key) {
-            self.versions.remove(&key);
-        }
-    }
-
-    fn insert_key(&mut self, key: u32, cap: usize) {
-        if self.keys.len() < cap {
-            self.keys.push(key);
-        } else if let Some(entry) = self.keys.get_mut(self.oldest) {
-            let evicted = std::mem::replace(entry, key);
-            self.drop_version_if_key_absent(evicted);
-            self.oldest = (self.oldest + 1) % cap.max(1);
         }
     }
 }
@@ -471,7 +355,7 @@ mod tests {
         let mut written = Vec::new();
         let mut chosen = GeneratedRequest::default();
         for _ in 0..2_000 {
-            let empty = c.value_keys.keys.is_empty();
+            let empty = c.value_keys.key_count() == 0;
             chosen.op = c.pick_operation();
             c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
             match ops[chosen.op].name.as_str() {
@@ -488,7 +372,7 @@ mod tests {
                 _ => {}
             }
             c.remember_key_after_success(ops, &chosen, None);
-            assert!(c.value_keys.keys.len() <= 100 && c.blob_keys.keys.len() <= 100);
+            assert!(c.value_keys.key_count() <= 100 && c.blob_keys.key_count() <= 100);
         }
     }
 
@@ -516,7 +400,7 @@ mod tests {
         chosen.op = op("delete");
         c.fill_key_and_value(ops, "t", || Micros(0), &mut chosen);
         assert_eq!((chosen.value.as_str(), chosen.version.as_str()), ("", ""));
-        assert!(c.value_keys.keys.is_empty() && c.value_keys.versions.is_empty());
+        assert!(c.value_keys.key_count() == 0 && c.value_keys.version_count() == 0);
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! Passes each request of the load to a log, if the transport has one.
+//! The interface of a log that gets each request of the load.
 
 use std::fmt::Debug;
 

@@ -13,6 +13,8 @@ use fwit_run_file::health::DisturbanceKind;
 use fwit_stats::histogram::new_latency_histogram;
 use hdrhistogram::Histogram;
 
+use crate::run_windows::TimeWindow;
+
 pub const HEARTBEAT_INTERVAL: Micros = Micros(25_000);
 /// A heartbeat that is later than this is recorded as a disturbance.
 const LATE_HEARTBEAT_THRESHOLD: Micros = Micros(100_000);
@@ -40,12 +42,12 @@ pub struct RecordedDisturbance {
 #[derive(Debug)]
 pub struct DisturbanceMonitor {
     last_heartbeat: Option<Micros>,
-    /// The start and the end of each time in which a whole heartbeat was missed, in order.
-    pauses: VecDeque<(Micros, Micros)>,
+    /// The times in which a whole heartbeat was missed, in order.
+    pauses: VecDeque<TimeWindow>,
     lag: Histogram<u64>,
     /// The lag of the heartbeats that ran, without the missed ones.
     observed_lag: Histogram<u64>,
-    window: (Micros, Micros),
+    window: TimeWindow,
     spans: Vec<RecordedDisturbance>,
     /// Disturbances that have not ended.
     ongoing: Vec<(DisturbanceKind, Micros)>,
@@ -62,7 +64,7 @@ impl Default for DisturbanceMonitor {
             pauses: VecDeque::new(),
             lag: new_latency_histogram(),
             observed_lag: new_latency_histogram(),
-            window: (Micros::ZERO, Micros::ZERO),
+            window: TimeWindow::default(),
             spans: Vec::new(),
             ongoing: Vec::new(),
             offset_us: None,
@@ -74,7 +76,7 @@ impl Default for DisturbanceMonitor {
 impl DisturbanceMonitor {
     /// Starts the load at `now`, with `measured_window`. Earlier disturbances are removed, and
     /// those in progress begin at `now`.
-    pub fn reset_for_load_start(&mut self, now: Micros, measured_window: (Micros, Micros)) {
+    pub fn reset_for_load_start(&mut self, now: Micros, measured_window: TimeWindow) {
         self.lag.reset();
         self.observed_lag.reset();
         self.window = measured_window;
@@ -96,9 +98,9 @@ impl DisturbanceMonitor {
             if self.pauses.len() == MAX_PAUSES {
                 self.pauses.pop_front();
             }
-            self.pauses.push_back((due, now));
+            self.pauses.push_back(TimeWindow { from: due, to: now });
         }
-        if self.window.0 <= due && due < self.window.1 {
+        if self.window.from <= due && due < self.window.to {
             // An auto-resizing histogram accepts every value.
             self.observed_lag.record(lag.0).ok();
             let mut late = Some(lag.0);
@@ -118,11 +120,11 @@ impl DisturbanceMonitor {
     pub fn paused_between(&self, from: Micros, until: Micros) -> Micros {
         // After a pause, responses may be handled before the next heartbeat.
         let next_due = self.last_heartbeat.map(|last| last + HEARTBEAT_INTERVAL);
-        let ongoing =
-            next_due.filter(|due| until.since(*due) > HEARTBEAT_INTERVAL).map(|due| (due, until));
-        let finished = self.pauses.iter().rev().copied().take_while(|(_, end)| *end > from);
-        let overlaps =
-            finished.chain(ongoing).map(|(start, end)| end.min(until).since(start.max(from)));
+        let ongoing = next_due
+            .filter(|due| until.since(*due) > HEARTBEAT_INTERVAL)
+            .map(|due| TimeWindow { from: due, to: until });
+        let finished = self.pauses.iter().rev().copied().take_while(|pause| pause.to > from);
+        let overlaps = finished.chain(ongoing).map(|pause| pause.overlap(from, until));
         overlaps.fold(Micros::ZERO, |sum, overlap| sum + overlap)
     }
 
@@ -189,10 +191,10 @@ impl DisturbanceMonitor {
     pub fn disturbance_duration(
         &self,
         kind: DisturbanceKind,
-        window: (Micros, Micros),
+        window: TimeWindow,
         now: Micros,
     ) -> Micros {
-        let inside = |s: &RecordedDisturbance| s.until.min(window.1).since(s.from.max(window.0));
+        let inside = |s: &RecordedDisturbance| window.overlap(s.from, s.until);
         let list = self.disturbance_spans(now);
         list.iter().filter(|s| s.kind == kind).fold(Micros::ZERO, |sum, s| sum + inside(s))
     }
@@ -207,7 +209,10 @@ mod tests {
     #[test]
     fn late_heartbeats_are_counted_and_long_ones_are_spans() {
         let mut i = DisturbanceMonitor::default();
-        i.reset_for_load_start(Micros(0), (Micros(SECOND_US), Micros(20 * SECOND_US)));
+        i.reset_for_load_start(
+            Micros(0),
+            TimeWindow { from: Micros(SECOND_US), to: Micros(20 * SECOND_US) },
+        );
         i.record_heartbeat(Micros(SECOND_US / 2), Micros(SECOND_US / 2 + 90_000));
         i.record_heartbeat(Micros(2 * SECOND_US), Micros(2 * SECOND_US + 3_000));
         i.record_heartbeat(Micros(3 * SECOND_US), Micros(3 * SECOND_US + 150_000));
@@ -237,7 +242,10 @@ mod tests {
     fn a_late_heartbeat_counts_for_the_beats_it_missed() {
         // 99 ms late every 2.7 s: 3.7 % of the time, but only one heartbeat in a hundred.
         let mut i = DisturbanceMonitor::default();
-        i.reset_for_load_start(Micros(0), (Micros(0), Micros(60 * SECOND_US)));
+        i.reset_for_load_start(
+            Micros(0),
+            TimeWindow { from: Micros(0), to: Micros(60 * SECOND_US) },
+        );
         let mut due = Micros(0);
         let mut stall = Micros(2_700_000);
         while due < Micros(60 * SECOND_US) {
@@ -261,12 +269,15 @@ mod tests {
     fn ongoing_disturbance_lasts_until_now() {
         let mut i = DisturbanceMonitor::default();
         i.set_disturbance_active(DisturbanceKind::Hidden, true, Micros(0));
-        i.reset_for_load_start(Micros(SECOND_US), (Micros(2 * SECOND_US), Micros(10 * SECOND_US)));
+        i.reset_for_load_start(
+            Micros(SECOND_US),
+            TimeWindow { from: Micros(2 * SECOND_US), to: Micros(10 * SECOND_US) },
+        );
         i.set_disturbance_active(DisturbanceKind::Hidden, true, Micros(3 * SECOND_US));
         assert_eq!(
             i.disturbance_duration(
                 DisturbanceKind::Hidden,
-                (Micros(2 * SECOND_US), Micros(10 * SECOND_US)),
+                TimeWindow { from: Micros(2 * SECOND_US), to: Micros(10 * SECOND_US) },
                 Micros(5 * SECOND_US)
             ),
             Micros(3 * SECOND_US)

@@ -1,10 +1,11 @@
-//! The nodes' own metrics, from their Prometheus endpoints: CPU, memory, tasks, open files.
-//!
-//! The text format: <https://prometheus.io/docs/instrumenting/exposition_formats/>; Gauges and
-//! counters in OpenMetrics have the same format.
+//! Stores the nodes' own metrics, round by round.
+
+mod prometheus;
 
 use fwit_plan::protocol::DEFAULT_SERVER_METRIC_NAMES;
 use fwit_quantities::units::Micros;
+
+pub use self::prometheus::parse_prometheus_metrics;
 
 /// A node that has never responded is no longer scraped after this many failures.
 const MAX_SCRAPE_FAILURES: u32 = 3;
@@ -22,6 +23,28 @@ pub struct ServerMetricsSample {
     /// When the response arrived.
     pub at: Micros,
     pub values: ServerMetricValues,
+}
+
+impl ServerMetricsSample {
+    pub fn cpu_seconds(&self) -> f64 {
+        let [seconds, _, _, _] = self.values;
+        seconds
+    }
+
+    pub fn memory_bytes(&self) -> f64 {
+        let [_, bytes, _, _] = self.values;
+        bytes
+    }
+
+    pub fn tasks(&self) -> f64 {
+        let [_, _, tasks, _] = self.values;
+        tasks
+    }
+
+    pub fn open_files(&self) -> f64 {
+        let [_, _, _, files] = self.values;
+        files
+    }
 }
 
 /// The server metrics of all nodes, by scrape round.
@@ -103,42 +126,6 @@ impl ServerMetricsLog {
     pub fn clear(&mut self) {
         *self = ServerMetricsLog::default();
     }
-}
-
-/// Reads the metrics with these names from a node's text. Values with the same name and different
-/// labels are added up. `None` if the text has none of the names.
-pub fn parse_prometheus_metrics(
-    text: &str,
-    names: &[&str; DEFAULT_SERVER_METRIC_NAMES.len()],
-) -> Option<ServerMetricValues> {
-    let mut found = [f64::NAN; DEFAULT_SERVER_METRIC_NAMES.len()];
-    for line in text.lines() {
-        let end = line.find(['{', ' ', '\t']).unwrap_or(line.len());
-        let (name, rest) = line.split_at(end);
-        let Some(index) = names.iter().position(|candidate| *candidate == name) else { continue };
-        // The value is after the labels, whose text can contain any character.
-        let rest = if rest.starts_with('{') { skip_labels(rest) } else { rest };
-        let value = rest.split_whitespace().next().and_then(|v| v.parse::<f64>().ok());
-        if let Some(value) = value.filter(|v| v.is_finite() && *v >= 0.0) {
-            found[index] = if found[index].is_nan() { value } else { found[index] + value };
-        }
-    }
-    found.iter().any(|v| !v.is_nan()).then_some(found)
-}
-
-fn skip_labels(text: &str) -> &str {
-    let mut quoted = false;
-    let mut escaped = false;
-    for (i, c) in text.char_indices() {
-        match c {
-            _ if escaped => escaped = false,
-            '\\' if quoted => escaped = true,
-            '"' => quoted = !quoted,
-            '}' if !quoted => return &text[i + 1..],
-            _ => {}
-        }
-    }
-    ""
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
 //! Counts and mean latency of each node's requests in each second. They need little memory.
 
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::NodeSecondStats;
+use fwit_run_file::format::{MAX_SERIES_BUCKETS, NodeSecondStats};
 
-use super::{MAX_SERIES_BUCKETS, Recorder};
+use super::Recorder;
 
 /// How many buckets of [`MAX_SERIES_BUCKETS`] one node's second counts as, by its size in a file.
 const CELLS_PER_NODE_SECOND: usize = 4;

@@ -1,6 +1,6 @@
 //! The recorder's counts by second, by client, and by node.
 
-use fwit_quantities::sample::{HttpVersion, TimeSourceCounts};
+use fwit_quantities::sample::{HttpVersion, RequestSample, TimeSourceCounts};
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::{NodeSecondStats, OperationSecondStats};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
@@ -73,5 +73,11 @@ impl NodeConnectionTally {
     /// Records the time from sending a request to its response.
     pub(super) fn update_min_rtt(&mut self, latency: Micros) {
         self.min_rtt = Some(self.min_rtt.map_or(latency, |min_rtt| min_rtt.min(latency)));
+    }
+}
+
+impl SlowestSample {
+    pub(super) fn new(sample: &RequestSample, latency: Micros) -> SlowestSample {
+        SlowestSample { latency, op: sample.op, node: sample.first_node }
     }
 }

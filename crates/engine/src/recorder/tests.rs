@@ -1,6 +1,6 @@
 //! Tests of the recorder: it counts every request, in any order.
 
-use fwit_quantities::sample::{BodyByteCounts, Measure, RequestOutcome};
+use fwit_quantities::sample::{BodyByteCounts, Measure, NetworkTiming, RequestOutcome};
 use fwit_run_file::latency_breakdown::LatencyBreakdownSums;
 use proptest::prelude::*;
 
@@ -60,7 +60,16 @@ fn redirected_sample(sample: RequestSample, redirect: u64, wait: u64) -> Request
 /// Two operations and two nodes, named by their numbers.
 fn recorder_with_clients(clients: usize) -> Recorder {
     let names = || vec!["0".to_string(), "1".to_string()];
-    Recorder::new(names(), names(), clients, Micros(0), (Micros(1_000_000), Micros(10_000_000)))
+    Recorder::new(
+        names(),
+        names(),
+        clients,
+        RunWindows {
+            start: Micros(0),
+            measured_from: Micros(1_000_000),
+            measured_to: Micros(10_000_000),
+        },
+    )
 }
 
 fn single_client_recorder() -> Recorder {
@@ -181,10 +190,7 @@ fn redirected_request_parts_sum_to_response_time() {
     // The second node sent the response, and each node had one hop.
     assert!(!r.node_tallies()[0].timing_header && r.node_tallies()[1].timing_header);
     assert_eq!((r.node_tallies()[0].hops, r.node_tallies()[1].hops), (1, 1));
-    assert_eq!(
-        (r.in_flight_and_waiting_gauges().0.value(), r.node_tallies()[0].sources.wire),
-        (0, 0)
-    );
+    assert_eq!((r.in_flight_gauge().value(), r.node_tallies()[0].sources.wire), (0, 0));
 }
 
 #[test]
@@ -220,8 +226,8 @@ fn effective_concurrency_is_the_integral() {
     let mut r = single_client_recorder();
     record_request(&mut r, request_sample(0, RequestOutcome::Ok, 500_000, 1_500_000), None);
     record_request(&mut r, request_sample(0, RequestOutcome::Ok, 2_000_000, 2_000_000), None);
-    assert_eq!(r.mean_in_flight_and_waiting(Micros(5_000_000)).0, 3.0 / 4.0);
-    assert_eq!(r.in_flight_and_waiting_gauges().0.mean_in_second(0), 0.5);
+    assert_eq!(r.mean_in_flight(Micros(5_000_000)), 3.0 / 4.0);
+    assert_eq!(r.in_flight_gauge().mean_in_second(0), 0.5);
 }
 
 proptest! {
@@ -273,7 +279,7 @@ sample.first_node = i as u16 % 2;
         prop_assert_eq!(parts.successes, due_answers);
         let sum = parts.wait_us + parts.redirect_us + parts.browser_us + parts.service_us + parts.page_us;
         prop_assert_eq!(sum, responses);
-        prop_assert_eq!(r.in_flight_and_waiting_gauges().0.value(), 0);
+        prop_assert_eq!(r.in_flight_gauge().value(), 0);
         let of_clients: u64 = r.client_tallies().iter().flat_map(|e| &e.ops).map(|o| o.count()).sum();
         prop_assert_eq!(of_clients, successes);
         let seconds: u64 = r.second_tallies().iter().flat_map(|s| &s.ops).map(|o| u64::from(o.successes + o.errors + o.aborted)).sum();

@@ -1,10 +1,10 @@
-//! One request of an operation, and the result of its last hop. [`hops`] sends it.
+//! The result of a request's way through the nodes. [`hops`] sends it.
 
+mod failure;
 mod hops;
+mod interpretation;
 
-use fwit_plan::protocol::{
-    CapturedValues, DynamicValues as _, Operation, OperationArgs, ProtocolRequest,
-};
+use fwit_plan::protocol::{CapturedValues, ProtocolRequest};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 use fwit_run_file::traffic::RedirectChain;
@@ -12,9 +12,7 @@ use fwit_run_file::traffic::RedirectChain;
 use super::other_page::ReachedPage;
 use super::redirect_rules::{redirect_target_label, split_origin_and_path};
 use crate::environment::{TimingAvailability, TransportError, TransportResponse};
-use crate::identity::state::Identity;
 use crate::load::permits::ConnectionPermit;
-use crate::workload::request_values::{RequestValues, SharedPoolItem};
 
 /// Maximum number of hops after a request's first one. Each follows a redirect or a rejection.
 pub(crate) const MAX_REDIRECTS: u32 = 5;
@@ -27,53 +25,6 @@ pub(super) struct MovedRequest {
     pub http: ProtocolRequest<'static>,
     /// The captured headers of the redirect. Its `Location` often has a new item's ID.
     pub headers: Vec<(String, String)>,
-}
-
-/// The request of an operation, with its placeholders filled.
-#[derive(Debug)]
-pub(crate) struct OperationRequest<'a> {
-    pub operation: &'a Operation,
-    pub identity: &'a Identity,
-    pub http: ProtocolRequest<'a>,
-    /// The load omits them if the protocol is not dynamic.
-    pub values: Option<Box<RequestValues<'a>>>,
-    /// Whether the response's text is read even if classifying and capturing don't need it.
-    pub needs_text: bool,
-    /// The item whose create it repeats, to detect an upsert.
-    pub repeats: Option<SharedPoolItem>,
-}
-
-impl<'a> OperationRequest<'a> {
-    pub fn new(
-        operation: &'a Operation,
-        identity: &'a Identity,
-        args: &OperationArgs,
-        values: Option<Box<RequestValues<'a>>>,
-    ) -> Self {
-        values.iter().for_each(|values| values.select_rows_of_key(operation, args.key));
-        let http = operation.build_request(args, values.as_deref().map(|values| values as _));
-        OperationRequest { operation, identity, http, values, needs_text: false, repeats: None }
-    }
-
-    /// Makes the transport return another header of the response.
-    pub fn capture_header(&mut self, name: &str) {
-        let headers = self.http.headers.to_mut();
-        headers.index = None;
-        headers.captured.push(name.into());
-    }
-
-    /// A value that only an earlier step of a flow could have supplied.
-    pub fn missing_pass_value(&self) -> Option<&str> {
-        let is_missing = |name: &&String| {
-            self.values.as_ref().is_none_or(|values| values.named_value(name).is_none())
-        };
-        self.operation.pass_names.iter().find(is_missing).map(String::as_str)
-    }
-
-    /// The item of a named pool that it addresses.
-    pub fn item(&self) -> Option<&SharedPoolItem> {
-        self.values.as_ref()?.item.as_ref()
-    }
 }
 
 /// The transmission of a request to one node.
@@ -152,8 +103,8 @@ impl Exchange {
 
     /// Whether the response is one with which servers refuse a duplicate.
     pub fn is_refusal(&self) -> bool {
-        self.outcome == RequestOutcome::Conflict
-            || [400, 422].contains(&self.status()) && !self.is_token_rejected
+        let is_invalid = [400, 422].contains(&self.status()) && !self.is_token_rejected;
+        self.outcome == RequestOutcome::Conflict || is_invalid
     }
 
     /// Call it while the redirect is the latest response.
@@ -196,6 +147,12 @@ impl Exchange {
     /// The outcome for the requested record, for the verification and the cleanup.
     pub fn proven_outcome(&self) -> RequestOutcome {
         if self.is_unproven { RequestOutcome::WrongAnswer } else { self.outcome }
+    }
+
+    /// The same for a write. An earlier attempt without a response may still overwrite a later
+    /// value.
+    pub fn write_outcome(&self) -> RequestOutcome {
+        if self.has_pending_attempt { RequestOutcome::Timeout } else { self.proven_outcome() }
     }
 
     /// `label` removes secrets and keys from the target.

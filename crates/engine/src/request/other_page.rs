@@ -1,10 +1,6 @@
 //! Tells whether a redirect has taken a request to another page, such as a login form.
 
-use std::collections::VecDeque;
-
 use fwit_plan::protocol::percent_decode;
-
-const MAX_REMEMBERED_PAGES: usize = 64;
 
 /// Where the redirects of a request have led.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -15,14 +11,6 @@ pub(super) enum ReachedPage {
     Other,
     /// It is told where to return to, as in `/login?next=/items`, so the request was not carried out.
     Interstitial,
-}
-
-/// Whether a path has a word such as `login` or `sign_out`.
-pub(crate) fn is_login_or_logout_path(path: &str) -> bool {
-    let letters =
-        path.split('?').next().unwrap_or_default().to_ascii_lowercase().replace(['_', '-'], "");
-    let words = ["login", "logon", "signin", "logout", "logoff", "signout", "session", "sessions"];
-    letters.split(|c: char| !c.is_ascii_alphabetic()).any(|word| words.contains(&word))
 }
 
 impl ReachedPage {
@@ -46,23 +34,6 @@ impl ReachedPage {
             return Self::Interstitial;
         }
         Self::Other
-    }
-}
-
-/// The other pages on which reads have ended most recently.
-#[derive(Debug, Default)]
-pub(crate) struct RecentPages(VecDeque<String>);
-
-impl RecentPages {
-    pub fn add(&mut self, page: &str) {
-        if !self.contains(page) {
-            self.0.truncate(MAX_REMEMBERED_PAGES - 1);
-            self.0.push_front(page.into());
-        }
-    }
-
-    pub fn contains(&self, page: &str) -> bool {
-        self.0.iter().any(|known| known == page)
     }
 }
 

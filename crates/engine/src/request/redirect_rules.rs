@@ -96,3 +96,37 @@ pub(super) fn without_query(path: &str) -> &str {
 fn last_segment(path: &str) -> &str {
     without_query(path).trim_end_matches('/').rsplit('/').next().unwrap_or_default()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_harmless_redirects_are_followed() {
+        use HttpMethod::{Delete, Get, Post, Put};
+        for (method, status, to, expected) in [
+            (Post, 308, "a:1/n1/items/k/", Some(Post)),
+            (Put, 301, "a:1/n1/items/k/", Some(Put)),
+            (Delete, 301, "a:1/n1/items/k/", Some(Delete)),
+            (Post, 301, "a:1/n1/items/k/", None),
+            (Post, 302, "a:1/n1/items/k", Some(Get)),
+            (Put, 303, "a:1/n1/done", Some(Get)),
+            (Put, 302, "a:1/n1/items", Some(Get)),
+            (Delete, 302, "a:1/n1/items", None),
+            (Delete, 307, "a:1/signin?next=/items/k", None),
+            (Get, 308, "b:1/n1/items/k", None),
+            (Get, 307, "b:1/items/k?signature=1", Some(Get)),
+            (Put, 307, "b:1/landing", Some(Put)),
+            (Delete, 307, "b:1/landing", None),
+            (Get, 307, "a:1/n2/items/k", None),
+            (Get, 302, "a:1/n1/items/k", None),
+        ] {
+            let request = ProtocolRequest { method, ..ProtocolRequest::get("/items/k") };
+            assert_eq!(
+                method_after_redirect("http://a:1/n1", &request, status, &format!("http://{to}")),
+                expected,
+                "{method:?} {status} {to}"
+            );
+        }
+    }
+}

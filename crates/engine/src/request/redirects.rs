@@ -40,8 +40,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         match self.find_leader_after_redirect(node, hop == 0, exchange.sent).await {
             Some(leader) if leader != node => Ok(leader),
             Some(_) if redirected => {
-                let leads =
-                    self.routing.leader_claims.borrow().get(usize::from(node)).copied().flatten();
+                let leads = self.routing.topology.borrow().node_leads(node);
                 Err(Some(if leads == Some(false) {
                     self.unknown_redirect_message(&name, reply, "")
                 } else {

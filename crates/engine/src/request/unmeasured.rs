@@ -1,16 +1,15 @@
 //! Sends the requests before and after the load. They follow the leader, obey rate limits, and
 //! survive a token's expiry.
 
-use fwit_plan::protocol::{Operation, OperationArgs};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
-use super::exchange::{Exchange, Hop, HopObserver, OperationRequest};
-use crate::consistency::history::may_have_taken_effect;
+use super::exchange::{Exchange, Hop, HopObserver};
+use super::operation_request::OperationRequest;
+use super::write_effect::may_have_taken_effect;
 use crate::environment::{Clock, Transport, TransportError};
 use crate::identity::state::Identity;
 use crate::run_state::SharedRunState;
-use crate::workload::request_values::{RequestValues, SharedPoolItem};
 
 const MAX_ATTEMPTS: u32 = 4;
 /// The pause before the second attempt. It doubles after each further one.
@@ -45,38 +44,6 @@ impl<T: Transport, C: Clock> HopObserver for UnmeasuredHops<'_, T, C> {
 }
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
-    /// The identity that owns an item, or else a generated key.
-    pub(crate) fn owner_of(&self, key: &str, item: Option<&SharedPoolItem>) -> &Identity {
-        let owner =
-            item.map_or_else(|| self.key_owners().owner_of(key), |item| item.borrow().id.owner);
-        self.identities.of_client(owner)
-    }
-
-    /// The request is that of the key's owner.
-    pub(crate) fn build_unmeasured<'a>(
-        &'a self,
-        operation: &'a Operation,
-        args: &OperationArgs,
-        item: Option<SharedPoolItem>,
-    ) -> OperationRequest<'a> {
-        let identity = self.owner_of(args.key, item.as_ref());
-        let values = Box::new(self.unmeasured_values(identity, item));
-        OperationRequest {
-            needs_text: true,
-            ..OperationRequest::new(operation, identity, args, Some(values))
-        }
-    }
-
-    pub(crate) fn unmeasured_values<'a>(
-        &'a self,
-        identity: &'a Identity,
-        item: Option<SharedPoolItem>,
-    ) -> RequestValues<'a> {
-        let rng = &self.workload.unmeasured_rng;
-        let unix_time_ms = self.clock.unix_time_ms();
-        RequestValues::new(&self.plan, &self.session, identity, rng, unix_time_ms, item)
-    }
-
     /// As many requests in flight as the load has clients, within bounds.
     pub(crate) fn unmeasured_concurrency(&self) -> usize {
         self.plan.load.clients.clamp(MIN_CONCURRENCY, MAX_CONCURRENCY) as usize
@@ -124,9 +91,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
 
             let is_temporary =
                 outcome != RequestOutcome::WrongAnswer && may_have_taken_effect(outcome);
-            let is_retried = exchange.is_token_rejected && !exchange.is_expected_refusal
-                || outcome == RequestOutcome::NotLeader && follows_leader
-                || is_temporary && policy == RetryPolicy::Idempotent;
+            let needs_new_token = exchange.is_token_rejected && !exchange.is_expected_refusal;
+            let needs_leader = outcome == RequestOutcome::NotLeader && follows_leader;
+            let may_be_repeated = is_temporary && policy == RetryPolicy::Idempotent;
+            let is_retried = needs_new_token || needs_leader || may_be_repeated;
             let backoff = Micros(FIRST_RETRY_PAUSE.0 << (attempt - 1));
             let pause = exchange.retry_after().unwrap_or_default().max(backoff);
             if !is_retried || attempt == MAX_ATTEMPTS || pause > rate_limit.max_wait.get() {

@@ -58,7 +58,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         if new {
             self.routing.permits.add_address(self.transport.concurrency_limits().per_address);
             self.recording.recorder.borrow_mut().add_node(self.node_name(node));
-            self.routing.leader_claims.borrow_mut().push(None);
         }
         Some(node)
     }
@@ -70,7 +69,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         // Only the CLI has this flag.
         let remedy = if self.transport.allows_only_plan_origins() { " (--trust)" } else { "" };
         let message = format!("{}{remedy}", trust.last_untrusted_leader()?);
-        trust.failed_requests += u64::from(issued >= self.recording.windows.get().measured_from);
+        trust.failed_requests += u64::from(self.recording.is_measured(issued));
         Some(message)
     }
 }

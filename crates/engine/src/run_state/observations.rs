@@ -1,14 +1,12 @@
-//! Passes the load's requests on to the trackers of outages, rolling faults and errors.
+//! Passes the load's requests on to the trackers of the cluster's availability.
 
 use fwit_quantities::sample::RequestSample;
 use fwit_quantities::units::Micros;
-use fwit_stats::error_groups::{ErrorGroupKey, ErrorSample};
 
 use super::SharedRunState;
 use crate::cluster::rolling_state::proves_membership;
 use crate::cluster::write_outage::{LongestOutage, WriteOutageTracker};
 use crate::environment::{Clock, Transport};
-use crate::run_windows::RunWindows;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The longest write outage of the measured window so far. `None` if no write was attempted.
@@ -50,24 +48,5 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 seen.record_served(node);
             }
         }
-    }
-
-    /// Counts a request that failed because this machine ran out of a resource.
-    pub(crate) fn record_local_resource_error(&self, message: String, issued: Micros) {
-        if issued >= self.recording.windows.get().measured_from {
-            *self.recording.resource_errors.borrow_mut().entry(message).or_default() += 1;
-        }
-    }
-
-    /// Counts a failed request among the errors.
-    pub fn record_error(&self, key: ErrorGroupKey, client: u32, status: u16, issued: Micros) {
-        let now = self.clock.now();
-        let RunWindows { start, measured_from, .. } = self.recording.windows.get();
-        if issued < measured_from {
-            return;
-        }
-        let sample =
-            ErrorSample { at_us: now.since(start).0, client, status, took_us: now.since(issued).0 };
-        self.recording.recorder.borrow_mut().errors.record(key, sample);
     }
 }

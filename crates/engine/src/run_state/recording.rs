@@ -45,15 +45,8 @@ pub struct RecordingState {
 impl RecordingState {
     /// The recorder and the ledger have no clients yet.
     pub(super) fn new(plan: &Plan, may_resend_writes: bool) -> RecordingState {
-        let no_window = (Micros::ZERO, Micros::ZERO);
         RecordingState {
-            recorder: RefCell::new(Recorder::new(
-                Vec::new(),
-                Vec::new(),
-                0,
-                Micros::ZERO,
-                no_window,
-            )),
+            recorder: RefCell::new(Recorder::new(Vec::new(), Vec::new(), 0, RunWindows::default())),
             ledger: RefCell::new(EventDeliveryLedger::new(0, plan.subscribers, plan.load.timeout)),
             history: RefCell::new(OperationHistory::new(
                 plan.verify,
@@ -69,5 +62,23 @@ impl RecordingState {
             resource_errors: RefCell::default(),
             windows: Cell::default(),
         }
+    }
+
+    /// Removes what was observed before the load. The caller replaces the recorder, which needs the
+    /// run's nodes.
+    pub(super) fn reset_observations(&self, windows: RunWindows) {
+        let RunWindows { start, measured_from, measured_to } = windows;
+        self.windows.set(windows);
+        self.write_outages.replace(WriteOutageTracker::new(measured_from, measured_to));
+        self.leadership.borrow_mut().reset_at_load_start(start);
+        self.timeline.borrow_mut().clear();
+        self.server_metrics.borrow_mut().clear();
+        self.disturbances.borrow_mut().reset_for_load_start(start, windows.measured());
+        self.resource_errors.borrow_mut().clear();
+    }
+
+    /// Whether a request that was issued at this time counts for the results.
+    pub(crate) fn is_measured(&self, issued: Micros) -> bool {
+        issued >= self.windows.get().measured_from
     }
 }

@@ -1,11 +1,12 @@
 //! Where a run's requests can go: the nodes, their connections, and the leader.
 
-use std::cell::{Cell, RefCell};
+use std::cell::RefCell;
 
 use fwit_plan::plan::ClusterConfig;
-use fwit_quantities::units::Micros;
 
 use crate::cluster::leader_cache::LeaderCache;
+use crate::cluster::node_reports::NodeReports;
+use crate::cluster::status_responses::StatusResponses;
 use crate::cluster::topology::ClusterTopology;
 use crate::cluster::trust::OriginTrust;
 use crate::cluster::unreachable_nodes::UnreachableNodes;
@@ -24,14 +25,8 @@ pub struct RoutingState {
     pub unreachable_nodes: UnreachableNodes,
     /// The search for the leader, and its last result.
     pub leader_cache: LeaderCache,
-    pub any_node_responded: Cell<bool>,
-    /// The longest response time of a status request so far: roughly the highest round-trip time to
-    /// a node.
-    pub max_rtt: Cell<Micros>,
-    /// Whether each node reported that it is the leader, in its last status.
-    pub leader_claims: RefCell<Vec<Option<bool>>>,
-    /// Whether a connection has failed during the load, so a browser may have sent a request twice.
-    pub(crate) has_connection_failed: Cell<bool>,
+    pub node_reports: NodeReports,
+    pub status_responses: StatusResponses,
 }
 
 impl RoutingState {
@@ -47,10 +42,8 @@ impl RoutingState {
             permits: PermitPool::new(&limits_per_address, limits.total),
             unreachable_nodes: UnreachableNodes::default(),
             leader_cache: LeaderCache::default(),
-            any_node_responded: Cell::default(),
-            max_rtt: Cell::default(),
-            leader_claims: RefCell::new(vec![None; topology.nodes.len()]),
-            has_connection_failed: Cell::default(),
+            node_reports: NodeReports::default(),
+            status_responses: StatusResponses::default(),
             topology: RefCell::new(topology),
         }
     }

@@ -7,9 +7,10 @@ use fwit_plan::plan::Plan;
 use fwit_plan::protocol::KeyPool;
 use fwit_stats::random::RandomStream;
 
+use crate::load::arrival_count::ArrivalCount;
 use crate::load::parking::ClientParking;
 use crate::load::request_limit::RequestLimit;
-use crate::workload::request_values::SharedPoolItem;
+use crate::workload::pool_item::SharedPoolItem;
 
 #[derive(Debug)]
 pub struct WorkloadState {
@@ -24,9 +25,10 @@ pub struct WorkloadState {
     pub request_limit: RequestLimit,
     /// The number of clients, or the rate, that the user has set.
     pub load_override: Cell<Option<f64>>,
-    /// The requests of an open load that were due, and those of them in the measured window.
-    pub due: Cell<u64>,
-    pub due_measured: Cell<u64>,
+    /// The requests of an open load that were due.
+    pub due: ArrivalCount,
+    /// Those of them that were dropped, because the queue was full.
+    pub dropped: ArrivalCount,
 }
 
 impl WorkloadState {
@@ -38,13 +40,8 @@ impl WorkloadState {
             parking: ClientParking::default(),
             request_limit: RequestLimit::new(plan.load.requests),
             load_override: Cell::default(),
-            due: Cell::default(),
-            due_measured: Cell::default(),
+            due: ArrivalCount::default(),
+            dropped: ArrivalCount::default(),
         }
-    }
-
-    pub(crate) fn count_due_request(&self, is_measured: bool) {
-        self.due.update(|count| count + 1);
-        self.due_measured.update(|count| count + u64::from(is_measured));
     }
 }

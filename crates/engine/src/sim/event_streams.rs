@@ -10,8 +10,8 @@ use fwit_plan::plan::SimEventDelivery;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
+use super::network_delay::sample_full_delay;
 use super::request_parser::substring_between;
-use super::service_time::sample_one_way_delay;
 
 /// All open streams.
 #[derive(Debug)]
@@ -100,10 +100,7 @@ impl SimEventStreams {
         }
         let copies = 1 + u32::from(duplication > 0.0 && self.random.bernoulli(duplication));
         for _ in 0..copies {
-            // `sample_one_way_delay` returns half of a delay, but this one is given in full.
-            let at = at
-                + sample_one_way_delay(delay, &mut self.random)
-                + sample_one_way_delay(delay, &mut self.random);
+            let at = at + sample_full_delay(delay, &mut self.random);
             self.order += 1;
             stream.events.borrow_mut().push(Reverse((at, self.order, text.into())));
         }

@@ -7,6 +7,8 @@
 //! Whole runs, and comparisons with queueing theory, are tested in crates/runner/tests/engine.
 
 pub mod clock;
+mod drift;
+mod network_delay;
 pub mod transport;
 
 mod cluster;

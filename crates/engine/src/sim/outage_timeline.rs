@@ -5,15 +5,22 @@ use fwit_plan::plan::SimCluster;
 use fwit_quantities::units::Micros;
 use fwit_stats::random::RandomStream;
 
-use super::service_time::sample_one_way_delay;
+use super::network_delay::sample_full_delay;
+use crate::run_windows::TimeWindow;
 
 /// The outages and leaders of the cluster.
 #[derive(Debug)]
 pub struct OutageTimeline {
-    /// The outages of each node, from start to end. They are sorted and don't overlap.
-    outages: Vec<Vec<(Micros, Micros)>>,
-    /// The leaders, each with the start of its time, in order.
-    leaders: Vec<(Micros, Option<usize>)>,
+    /// The outages of each node. They are sorted and don't overlap.
+    outages: Vec<Vec<TimeWindow>>,
+    /// In order.
+    leaders: Vec<LeaderChange>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct LeaderChange {
+    at: Micros,
+    leader: Option<usize>,
 }
 
 impl OutageTimeline {
@@ -24,13 +31,15 @@ impl OutageTimeline {
             let node_outages = sim.node_index(&outage.node).and_then(|i| down.get_mut(i));
             if let Some(list) = node_outages {
                 let back = outage.back_s.map_or(Micros::MAX, Micros::from_secs);
-                list.push((Micros::from_secs(outage.at_s), back));
+                list.push(TimeWindow { from: Micros::from_secs(outage.at_s), to: back });
             }
         }
         down.iter_mut().for_each(merge_overlapping_outages);
         let first = sim.node_index(&sim.leader).unwrap_or_default();
-        let mut timeline =
-            OutageTimeline { outages: down, leaders: vec![(Micros::ZERO, Some(first))] };
+        let mut timeline = OutageTimeline {
+            outages: down,
+            leaders: vec![LeaderChange { at: Micros::ZERO, leader: Some(first) }],
+        };
         timeline.schedule_elections(sim, first, seed);
         timeline
     }
@@ -41,7 +50,7 @@ impl OutageTimeline {
         let nodes = self.outages.len();
         let mut random = RandomStream::new(seed, "sim election", 0);
         let mut changes: Vec<Micros> =
-            self.outages.iter().flatten().flat_map(|(at, back)| [*at, *back]).collect();
+            self.outages.iter().flatten().flat_map(|outage| [outage.from, outage.to]).collect();
         changes.retain(|t| *t < Micros::MAX);
         changes.sort_by(Ord::cmp);
         changes.dedup();
@@ -53,7 +62,7 @@ impl OutageTimeline {
             if let Some(at) = due.take_if(|at| *at <= change) {
                 let up: Vec<usize> = (0..nodes).filter(|n| self.is_up(*n, at)).collect();
                 leader = up.get(random.uniform_below(up.len() as u32) as usize).copied();
-                self.leaders.push((at, leader));
+                self.leaders.push(LeaderChange { at, leader });
             }
             if change == Micros::MAX {
                 break;
@@ -61,15 +70,12 @@ impl OutageTimeline {
             let majority = (0..nodes).filter(|n| self.is_up(*n, change)).count() > nodes / 2;
             if leader.is_some_and(|l| !majority || !self.is_up(l, change)) {
                 leader = None;
-                self.leaders.push((change, None));
+                self.leaders.push(LeaderChange { at: change, leader: None });
             }
             if !majority {
                 due = None;
             } else if leader.is_none() && due.is_none() {
-                // `sample_one_way_delay` returns half of a delay, but this one is given in full.
-                let wait = sample_one_way_delay(sim.election, &mut random)
-                    + sample_one_way_delay(sim.election, &mut random);
-                due = Some(change + wait);
+                due = Some(change + sample_full_delay(sim.election, &mut random));
             }
         }
     }
@@ -78,29 +84,29 @@ impl OutageTimeline {
     pub fn is_up(&self, node: usize, at: Micros) -> bool {
         self.outages
             .get(node)
-            .is_some_and(|list| list.iter().all(|(from, to)| at < *from || at >= *to))
+            .is_some_and(|list| list.iter().all(|outage| at < outage.from || at >= outage.to))
     }
 
     /// When the next outage of a node begins after `at`. `Micros::MAX` if there is none.
     pub fn next_outage_after(&self, node: usize, at: Micros) -> Micros {
         let list = self.outages.get(node).map_or(&[][..], Vec::as_slice);
-        list.iter().map(|(from, _)| *from).find(|from| *from > at).unwrap_or(Micros::MAX)
+        list.iter().map(|outage| outage.from).find(|from| *from > at).unwrap_or(Micros::MAX)
     }
 
     pub fn leader_at(&self, at: Micros) -> Option<usize> {
-        let past = self.leaders.partition_point(|(from, _)| *from <= at);
-        self.leaders.get(past.checked_sub(1)?)?.1
+        let past = self.leaders.partition_point(|change| change.at <= at);
+        self.leaders.get(past.checked_sub(1)?)?.leader
     }
 }
 
 /// Sorts outages and joins those that overlap.
-fn merge_overlapping_outages(list: &mut Vec<(Micros, Micros)>) {
-    list.sort_by(Ord::cmp);
-    let mut joined: Vec<(Micros, Micros)> = Vec::new();
-    for (from, to) in list.drain(..) {
+fn merge_overlapping_outages(list: &mut Vec<TimeWindow>) {
+    list.sort_by_key(|outage| (outage.from, outage.to));
+    let mut joined: Vec<TimeWindow> = Vec::new();
+    for outage in list.drain(..) {
         match joined.last_mut() {
-            Some(last) if from <= last.1 => last.1 = last.1.max(to),
-            _ => joined.push((from, to)),
+            Some(last) if outage.from <= last.to => last.to = last.to.max(outage.to),
+            _ => joined.push(outage),
         }
     }
     *list = joined;

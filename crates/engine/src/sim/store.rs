@@ -43,8 +43,15 @@ struct StoreEntry {
     /// The current value. `None` if the key does not exist.
     current: Option<StoredValue>,
     previous: Option<StoredValue>,
-    /// An uncommitted value that the leader already returns, and from when until when.
-    uncommitted: Option<(StoredValue, Micros, Micros)>,
+    uncommitted: Option<UncommittedValue>,
+}
+
+/// A value that the leader already returns during `from..until`.
+#[derive(Clone, Copy, Debug)]
+struct UncommittedValue {
+    value: StoredValue,
+    from: Micros,
+    until: Micros,
 }
 
 /// The committed keys. A follower gets a state later than the leader, by the delay between them.
@@ -101,14 +108,15 @@ impl SimKeyValueStore {
         from: Micros,
         until: Micros,
     ) {
-        self.entries.entry(key_hash).or_default().uncommitted = Some((value, from, until));
+        self.entries.entry(key_hash).or_default().uncommitted =
+            Some(UncommittedValue { value, from, until });
     }
 
     /// The value that the leader returns at a time, committed or not.
     pub fn read_uncommitted(&self, key_hash: u64, as_of: Micros) -> Option<StoredValue> {
         let uncommitted = self.entries.get(&key_hash).and_then(|entry| entry.uncommitted);
-        let now = uncommitted.filter(|(_, from, until)| *from <= as_of && as_of < *until);
-        now.map(|(value, ..)| value).or_else(|| self.read_committed(key_hash, as_of))
+        let now = uncommitted.filter(|exposed| (exposed.from..exposed.until).contains(&as_of));
+        now.map(|exposed| exposed.value).or_else(|| self.read_committed(key_hash, as_of))
     }
 
     pub fn increment_counter(&mut self, key_hash: u64) {

@@ -1,32 +1,30 @@
 //! A client's keys of the named pools: it captures them from responses, and lends each to one
 //! request at a time, so that a read never races with the delete of its key.
 
+mod pools;
+
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, VecDeque};
 
 use fwit_plan::protocol::{KeySelection, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_stats::random::RandomStream;
 
+use self::pools::ItemPools;
 use super::created_items::Permission;
-use super::request_values::{RequestValues, SharedPoolItem};
-use crate::consistency::history::may_have_taken_effect;
+use super::pool_item::SharedPoolItem;
+use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
 use crate::identity::state::Identity;
 use crate::load::request_generator::GeneratedRequest;
 use crate::request::exchange::Exchange;
+use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
-
-/// How many of its newest items a client considers if it may not use the one that it has drawn.
-const MAX_ALTERNATIVE_ITEMS: usize = 16;
 
 /// The state of one client of a [dynamic](fwit_plan::protocol::Protocol::is_dynamic) protocol.
 #[derive(Debug)]
 pub(crate) struct ClientKeys {
     value_rng: RefCell<RandomStream>,
-    item_rng: RefCell<RandomStream>,
-    /// The oldest key comes first.
-    pools: RefCell<BTreeMap<u8, VecDeque<SharedPoolItem>>>,
+    pools: ItemPools,
     /// An operation that had to wait for a key.
     deferred: Cell<Option<usize>>,
 }
@@ -54,8 +52,7 @@ impl ClientKeys {
         let stream = |label| RefCell::new(RandomStream::new(seed, label, client.into()));
         ClientKeys {
             value_rng: stream("generated"),
-            item_rng: stream("item"),
-            pools: RefCell::default(),
+            pools: ItemPools::new(stream("item")),
             deferred: Cell::default(),
         }
     }
@@ -74,6 +71,7 @@ impl ClientKeys {
         };
         let mut created = shared.session.items.borrow_mut();
         let permission = match self
+            .pools
             .lend_item(pool, |item| created.permission_in_load(operation, &item.borrow()))
         {
             Ok(item) => return ReservedOperation::new(op, Some(item)),
@@ -84,23 +82,6 @@ impl ClientKeys {
             created.count_withheld(op, provider);
         }
         ReservedOperation { op: provider, item: None, sent_for: Some(op), permission }
-    }
-
-    /// Takes a random item out of a pool, or else one of the newest that may be used. The error has
-    /// the permission for the newest item, or `None` if the pool is empty.
-    fn lend_item(
-        &self,
-        pool: u8,
-        permission_for: impl Fn(&SharedPoolItem) -> Permission,
-    ) -> Result<SharedPoolItem, Option<Permission>> {
-        let mut pools = self.pools.borrow_mut();
-        let items = pools.entry(pool).or_default();
-        let drawn = self.item_rng.borrow_mut().uniform_below(items.len() as u32) as usize;
-        let newest = (0..items.len()).rev().take(MAX_ALTERNATIVE_ITEMS);
-        let is_allowed =
-            |index: &usize| items.get(*index).map(&permission_for) == Some(Permission::Allowed);
-        let index = [drawn].into_iter().chain(newest).find(is_allowed);
-        index.and_then(|index| items.remove(index)).ok_or_else(|| items.back().map(permission_for))
     }
 
     /// Puts the reserved key into the request, and returns the request's other values.
@@ -149,16 +130,19 @@ impl ClientKeys {
         let outcome = exchange.outcome;
         let Some(pool) = operation.named_pool() else { return };
         if let Some(item) = &reserved.item {
-            let may_be_gone = outcome.is_success() && outcome != RequestOutcome::Conflict
-                || may_have_taken_effect(outcome);
-            if !(matches!(operation.key, KeySelection::Forget(_)) && may_be_gone) {
-                self.add_item(pool, item.clone(), shared.plan.keys.known);
+            let has_succeeded = outcome.is_success() && outcome != RequestOutcome::Conflict;
+            let may_be_gone = matches!(operation.key, KeySelection::Forget(_))
+                && (has_succeeded || may_have_taken_effect(outcome));
+            if !may_be_gone {
+                self.pools.add_item(pool, item.clone(), shared.plan.keys.known);
             }
         }
         for item in new_items {
             // A list returns the same keys again.
-            if operation.kind == OperationKind::Write || !self.has_key(pool, &item.borrow().key) {
-                self.add_item(pool, item.clone(), shared.plan.keys.known);
+            if operation.kind == OperationKind::Write
+                || !self.pools.has_key(pool, &item.borrow().key)
+            {
+                self.pools.add_item(pool, item.clone(), shared.plan.keys.known);
             }
         }
         if outcome == RequestOutcome::Ok && reserved.sent_for.is_some() {
@@ -178,22 +162,8 @@ impl ClientKeys {
         for item in items {
             let pool = item.borrow().id.pool;
             if let Some(pool) = pool {
-                self.add_item(pool, item, capacity);
+                self.pools.add_item(pool, item, capacity);
             }
         }
-    }
-
-    fn has_key(&self, pool: u8, key: &str) -> bool {
-        let pools = self.pools.borrow();
-        pools.get(&pool).is_some_and(|items| items.iter().any(|item| item.borrow().key == key))
-    }
-
-    fn add_item(&self, pool: u8, item: SharedPoolItem, capacity: u32) {
-        let mut pools = self.pools.borrow_mut();
-        let items = pools.entry(pool).or_default();
-        if items.len() >= capacity as usize {
-            items.pop_front();
-        }
-        items.push_back(item);
     }
 }

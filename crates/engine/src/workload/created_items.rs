@@ -1,79 +1,24 @@
-//! The items of named pools: where each came from, and whether it may be updated or deleted.
+//! The items that a run has created, with the evidence that they are new.
 //!
 //! A create request may be an upsert, which returns an existing record. So its IDs count as new
 //! only after a second request has shown that the server does not return the same ID again.
 
-use std::cell::RefCell;
+mod permission;
+
 use std::collections::{BTreeMap, HashMap};
 use std::rc::Rc;
 
 use fwit_plan::protocol::Operation;
 use fwit_quantities::sample::RequestOutcome;
 
-use crate::consistency::history::may_have_taken_effect;
+use super::pool_item::{ColumnSet, ItemId, SharedPoolItem};
+use crate::request::write_effect::may_have_taken_effect;
 
 /// Maximum number of keys that are remembered: about 200 MB if all have captured values.
 pub(super) const MAX_CREATED_KEYS: usize = 1_000_000;
 
 /// This many refusals of a duplicate count as evidence. One refusal may have another cause.
 pub(crate) const MIN_REFUSALS: u32 = 3;
-/// After this many failed repetitions, no more are sent.
-const MAX_FAILED_REPETITIONS: u32 = 10;
-
-/// A key of a named pool, with everything that later requests for it need.
-#[derive(Debug)]
-pub(crate) struct PoolItem {
-    pub key: String,
-    /// Its name in the history, if that is not `key`.
-    pub tracked_key: Option<String>,
-    pub id: ItemId,
-    pub origin: ItemOrigin,
-    /// Whether two creates have returned its ID while it existed.
-    pub is_duplicate: bool,
-    /// Whether the key came from a data file, whose cells no result may contain.
-    pub is_cell: bool,
-    pub version: String,
-    /// Names and values.
-    pub captured: Vec<(String, String)>,
-    /// The data files and rows for its later requests.
-    pub rows: Vec<(String, usize)>,
-}
-
-pub(crate) type SharedPoolItem = Rc<RefCell<PoolItem>>;
-
-/// One bit for each column of the data files. Beyond 64, columns share their bits.
-pub(crate) type ColumnSet = u64;
-
-/// What distinguishes a record from all others.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct ItemId {
-    pub pool: Option<u8>,
-    /// The index of the identity that has created or listed it.
-    pub owner: u32,
-    /// The key, or the captured values by which a delete addresses the record.
-    pub text: String,
-    /// The other values of a pass by which a delete addresses it, such as a parent's ID.
-    pub parents: Vec<String>,
-    /// The data files and rows that were in the path or the headers when it was created.
-    pub rows: Vec<(String, usize)>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ItemOrigin {
-    /// A read has returned it. The plan asks for what the load does with it.
-    Listed,
-    /// Its ID has a name or a UUID that fwit generated.
-    Generated,
-    Returned {
-        op: usize,
-        has_status_201: bool,
-        /// An upsert may match by a column that other rows leave empty.
-        filled_columns: ColumnSet,
-        /// The request has chosen the ID, with a cell or a number.
-        is_supplied: bool,
-        is_literal_or_cell: bool,
-    },
-}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Permission {
@@ -124,17 +69,6 @@ impl CreatedItem {
     }
 }
 
-impl PoolItem {
-    pub fn history_key(&self) -> &str {
-        self.tracked_key.as_deref().unwrap_or(&self.key)
-    }
-
-    /// A server that counts may give a deleted record's number to somebody else's record.
-    pub fn has_reusable_id(&self) -> bool {
-        self.origin != ItemOrigin::Generated && self.id.text.parse::<u64>().is_ok()
-    }
-}
-
 #[derive(Debug, Default)]
 pub(crate) struct CreatedItems {
     /// Those that exist, if the plan deletes such items.
@@ -142,7 +76,7 @@ pub(crate) struct CreatedItems {
     evidence: BTreeMap<usize, CreateEvidence>,
     pub has_several_owners: bool,
     /// The operations whose repetition is in flight.
-    pub repeating: Vec<usize>,
+    repeating: Vec<usize>,
     /// The number of the current load's requests that were not sent, by their operation and the one
     /// that provides its keys.
     pub withheld: BTreeMap<(usize, usize), u64>,
@@ -222,6 +156,22 @@ impl CreatedItems {
         *self.withheld.entry((op, provider)).or_default() += 1;
     }
 
+    pub fn begin_repetition(&mut self, op: usize) {
+        self.repeating.push(op);
+    }
+
+    pub fn end_repetition(&mut self, op: usize) {
+        self.repeating.retain(|other| *other != op);
+    }
+
+    pub fn is_repeating(&self, op: usize) -> bool {
+        self.repeating.contains(&op)
+    }
+
+    pub fn has_repetition_in_flight(&self) -> bool {
+        !self.repeating.is_empty()
+    }
+
     pub fn record_delete_start(&mut self, id: &ItemId) {
         if let Some(known) = self.items.get_mut(id) {
             known.deletion = Deletion::Unknown;
@@ -238,71 +188,6 @@ impl CreatedItems {
             _ if may_have_taken_effect(outcome) => {}
             _ => known.deletion = Deletion::None,
         }
-    }
-
-    /// Whether the evidence shows that this run has created the item.
-    pub fn permission_by_evidence(&self, item: &PoolItem) -> Permission {
-        let (op, has_status_201, filled_columns) = match item.origin {
-            ItemOrigin::Listed => return Permission::Denied,
-            ItemOrigin::Generated => return Permission::Allowed,
-            ItemOrigin::Returned { op, has_status_201, filled_columns, .. } => {
-                (op, has_status_201, filled_columns)
-            }
-        };
-        let Some(evidence) = self.evidence.get(&op) else { return Permission::Undecided };
-        // An upsert may respond with 201 for new records, and with 200 for others.
-        let may_have_existed = match has_status_201 {
-            true => evidence.has_duplicate_with_201,
-            false => evidence.has_duplicate || evidence.has_status_201,
-        };
-        // Some servers respond to a duplicate with 500.
-        let relies_on_status = has_status_201
-            && evidence.has_distinct_ids
-            && evidence.failed_repetitions >= MIN_REFUSALS;
-        let has_untested_column = filled_columns & !evidence.tested_columns != 0;
-        if item.is_duplicate || may_have_existed {
-            Permission::Denied
-        } else if evidence.is_tested && !has_untested_column || relies_on_status {
-            Permission::Allowed
-        } else if evidence.failed_repetitions < MAX_FAILED_REPETITIONS {
-            Permission::Undecided
-        } else {
-            Permission::Denied
-        }
-    }
-
-    /// Whether the load may send an operation for an item.
-    pub fn permission_in_load(&self, operation: &Operation, item: &PoolItem) -> Permission {
-        let ItemOrigin::Returned { op, is_supplied: false, is_literal_or_cell, .. } = item.origin
-        else {
-            return Permission::Allowed;
-        };
-        if operation.is_delete() {
-            return self.permission_by_evidence(item);
-        }
-        // An upsert has overwritten its record already. But an “ID” that never changes is probably
-        // another value, such as a version, and addresses an unrelated record.
-        let Some(evidence) = self.evidence.get(&op) else { return Permission::Allowed };
-        let is_id_trusted =
-            is_literal_or_cell || evidence.has_distinct_ids || evidence.refusals >= MIN_REFUSALS;
-        if is_id_trusted || !operation.overwrites() {
-            Permission::Allowed
-        } else if evidence.successes < 2 {
-            Permission::Undecided
-        } else {
-            Permission::Denied
-        }
-    }
-
-    /// The operations with items about which another create would decide.
-    pub fn undecided_operations(&self) -> Vec<usize> {
-        let has_undecided_item = |op: &usize| {
-            self.items.values().any(|known| {
-                known.op == *op
-                    && self.permission_by_evidence(&known.item.borrow()) == Permission::Undecided
-            })
-        };
-        self.evidence.keys().copied().filter(has_undecided_item).collect()
     }
 
     /// Whether only a request with the same values, from the same identity, can reveal an upsert.

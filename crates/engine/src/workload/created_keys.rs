@@ -7,8 +7,9 @@ use fwit_plan::protocol::{CleanupRule, KeyPool, KeySelection, Operation};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
-use super::created_items::{MAX_CREATED_KEYS, SharedPoolItem};
-use crate::consistency::history::may_have_taken_effect;
+use super::created_items::MAX_CREATED_KEYS;
+use super::pool_item::SharedPoolItem;
+use crate::request::write_effect::may_have_taken_effect;
 
 #[derive(Debug)]
 pub(crate) struct CreatedKey {

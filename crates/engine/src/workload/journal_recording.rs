@@ -3,11 +3,12 @@
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
-use super::created_items::SharedPoolItem;
 use super::journal::WrittenRecord;
-use crate::consistency::history::may_have_taken_effect;
+use super::pool_item::SharedPoolItem;
 use crate::environment::{Clock, Transport};
-use crate::request::exchange::{Exchange, OperationRequest};
+use crate::request::exchange::Exchange;
+use crate::request::operation_request::OperationRequest;
+use crate::request::write_effect::may_have_taken_effect;
 use crate::run_state::SharedRunState;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
@@ -35,7 +36,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
 
         let is_update = request.item().is_some();
-        if is_update || outcome != RequestOutcome::Ok && !may_have_taken_effect(outcome) {
+        let may_be_stored = outcome == RequestOutcome::Ok || may_have_taken_effect(outcome);
+        if is_update || !may_be_stored {
             return;
         }
 

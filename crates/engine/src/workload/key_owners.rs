@@ -74,6 +74,10 @@ impl KeyOwners {
     }
 }
 
+pub fn counter_key(number: u32) -> String {
+    format!("{COUNTER_KEY_PREFIX}{number}")
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

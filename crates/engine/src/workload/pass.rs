@@ -7,12 +7,13 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::client_keys::ReservedOperation;
-use super::created_items::{Permission, SharedPoolItem};
+use super::created_items::Permission;
 use super::pass_state::{Pass, PassItem};
+use super::pool_item::SharedPoolItem;
 use super::request_values::RequestValues;
 use crate::environment::{Clock, Transport};
-use crate::request::exchange::{Exchange, OperationRequest};
-use crate::request::other_page::is_login_or_logout_path;
+use crate::request::exchange::Exchange;
+use crate::request::operation_request::OperationRequest;
 use crate::run_state::SharedRunState;
 
 const EVIDENCE_POLL_INTERVAL: Micros = Micros(2_000);
@@ -69,7 +70,7 @@ impl Pass {
         };
         // Another pass may be about to get the evidence.
         while permission() == Some(Permission::Undecided)
-            && shared.session.items.borrow().repeating.contains(&creator)
+            && shared.session.items.borrow().is_repeating(creator)
         {
             shared.clock.sleep_until(shared.clock.now() + EVIDENCE_POLL_INTERVAL).await;
         }
@@ -160,24 +161,5 @@ impl Pass {
         for held in additional {
             shared.delete_additional_item(step.op, held.item, node).await;
         }
-    }
-}
-
-/// What a request means for its pass, which continues only after `Ok`.
-pub(crate) fn step_outcome(request: &OperationRequest<'_>, exchange: &Exchange) -> RequestOutcome {
-    // A read with captures has found what the pass needs, for example in the login form.
-    let has_found_values =
-        request.operation.kind == OperationKind::Read && request.operation.has_captures();
-    let is_sent_to_login = || {
-        let is_login_page = exchange.other_page().is_some_and(is_login_or_logout_path);
-        exchange.has_reached_interstitial()
-            || is_login_page && !is_login_or_logout_path(&request.http.path)
-    };
-    match exchange.outcome {
-        _ if exchange.is_expected_refusal => RequestOutcome::Aborted,
-        RequestOutcome::Ok if !has_found_values && is_sent_to_login() => {
-            RequestOutcome::WrongAnswer
-        }
-        outcome => outcome,
     }
 }

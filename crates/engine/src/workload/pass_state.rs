@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 
-use super::created_items::SharedPoolItem;
+use super::pool_item::SharedPoolItem;
 
 #[derive(Default)]
 pub(crate) struct Pass {

@@ -1,4 +1,6 @@
-//! The generated values, rows and captured values of one request.
+//! Supplies the values for the placeholders of one request.
+
+mod masking;
 
 use std::cell::{Cell, RefCell};
 use std::fmt;
@@ -8,23 +10,20 @@ use fwit_plan::plan::{Plan, RowOrder};
 use fwit_plan::protocol::{
     CLIENT_PLACEHOLDER, DataCell, DynamicValues, GeneratedValue, Operation, RUN_PLACEHOLDER,
 };
-use fwit_plan::secret::SecretMask;
 use fwit_stats::random::RandomStream;
 
-use super::created_items::ColumnSet;
-pub(crate) use super::created_items::SharedPoolItem;
 use super::pass_state::Pass;
+use super::pool_item::{ColumnSet, SharedPoolItem};
 use super::session::WorkloadSession;
 use crate::consistency::register::hash_value;
 use crate::identity::state::Identity;
 
-/// Maximum number of a request's cells that are masked in its error. Those of its headers and its
-/// path come first.
-const MAX_MASKED_CELLS: usize = 256;
 /// Further unique values of a request are treated like literals.
 const MAX_UNIQUE_VALUES: usize = 1_000;
 /// Only the beginning of a longer cell or file is masked, bytes.
 const MAX_MASKED_VALUE_BYTES: usize = 4_096;
+/// How data files write a cell without a value.
+const EMPTY_CELLS: [&str; 3] = ["", "null", "NULL"];
 
 pub(crate) struct RequestValues<'a> {
     plan: &'a Plan,
@@ -120,60 +119,13 @@ impl<'a> RequestValues<'a> {
         }
     }
 
-    /// Masks the cells of a client's login or setup in all later responses too.
-    pub fn keep_cells_secret(&self) {
-        let cells = self.cells.borrow();
-        for cell in cells.iter().take(MAX_MASKED_CELLS).filter(|_| self.identity.client.is_some()) {
-            let cell = &cell[..cell.floor_char_boundary(MAX_MASKED_VALUE_BYTES)];
-            self.session.add_secret(self.identity, &format!("cell {cell}"), cell);
-        }
-    }
-
     /// Whether the request had this text from a data file.
     pub fn has_cell(&self, text: &str) -> bool {
         self.cells.borrow().contains(&text)
     }
 
-    /// The request's cells, files and captured values. Any of them may be a secret.
-    pub fn private_texts(&self) -> Vec<String> {
-        let item = self.item.as_ref().map(|item| item.borrow());
-        let setup = self.session.setup_values.borrow();
-        let of_client = self.identity.values.borrow();
-        let of_pass = self.pass_values();
-        let captured = item
-            .iter()
-            .flat_map(|item| &item.captured)
-            .chain(setup.iter())
-            .chain(of_client.iter())
-            .chain(&of_pass)
-            .map(|(_, value)| value.as_str());
-        let cells = self.cells.borrow();
-        let files = self.files.borrow();
-        let files = files.iter().filter_map(|bytes| {
-            Some(bytes.get(..MAX_MASKED_VALUE_BYTES).unwrap_or(bytes).utf8_chunks().next()?.valid())
-        });
-        let data = cells.iter().copied().chain(files.clone()).chain(files.flat_map(str::lines));
-        let data = data
-            .take(MAX_MASKED_CELLS)
-            .map(|value| &value[..value.floor_char_boundary(MAX_MASKED_VALUE_BYTES)]);
-        data.chain(captured).map(String::from).collect()
-    }
-
-    /// Removes the session's secrets and the request's private texts from a text of the response.
-    pub fn mask(&self, text: &str) -> String {
-        let private = SecretMask::new(self.private_texts().iter().map(String::as_str));
-        self.session.secrets.borrow().apply(&private, text)
-    }
-
     fn mark_filled(&self, file: &str, column: &str) {
-        let mut used = self.session.used_columns.borrow_mut();
-        let index = used
-            .iter()
-            .position(|known| known.0 == file && known.1 == column)
-            .unwrap_or_else(|| {
-                used.push((file.into(), column.into()));
-                used.len() - 1
-            });
+        let index = self.session.data_usage.column_number(file, column);
         self.filled_columns.update(|filled| filled | ColumnSet::rotate_left(1, index as u32));
     }
 
@@ -184,18 +136,14 @@ impl<'a> RequestValues<'a> {
                 self.rng.borrow_mut().zipf_below(row_count as u32, self.plan.keys.exponent) as usize
             }
             RowOrder::PerClient => self.identity.index() as usize % row_count,
-            RowOrder::Sequential => {
-                let mut next_rows = self.session.next_rows.borrow_mut();
-                let next = next_rows.entry(file.into()).or_default();
-                std::mem::replace(next, (*next + 1) % row_count)
-            }
+            RowOrder::Sequential => self.session.data_usage.take_next_row(file, row_count),
         }
     }
 }
 
 impl DynamicValues for RequestValues<'_> {
     fn generate(&self, value: &GeneratedValue) -> String {
-        let salt = if *value == GeneratedValue::Uuid { self.session.salt.get() } else { 0 };
+        let salt = if *value == GeneratedValue::Uuid { self.session.uuid_salt() } else { 0 };
         let text = value.generate(&|| self.rng.borrow_mut().next_u64() ^ salt, self.unix_time_ms);
         let mut unique_values = self.unique_values.borrow_mut();
         if value.is_unique()
@@ -217,7 +165,7 @@ impl DynamicValues for RequestValues<'_> {
         });
         let cell = table.cell(row, column)?;
         self.cells.borrow_mut().push(cell.text);
-        if !["", "null", "NULL"].contains(&cell.text.trim()) {
+        if !EMPTY_CELLS.contains(&cell.text.trim()) {
             self.mark_filled(file, column);
         }
         Some(cell)

@@ -6,13 +6,14 @@ use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::workload::RemainingReason;
 
-use super::created_items::{CompletedCreate, PoolItem, SharedPoolItem};
+use super::created_items::CompletedCreate;
+use super::pool_item::SharedPoolItem;
 use crate::consistency::history::{MAX_TRACKED_KEYS, WriteInProgress};
 use crate::consistency::linearizability::TimedOperation;
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::{GeneratedRequest, RequestGenerator};
-use crate::request::exchange::{Exchange, OperationRequest};
-use crate::request::unmeasured::RetryPolicy;
+use crate::load::request_generator::GeneratedRequest;
+use crate::request::exchange::Exchange;
+use crate::request::operation_request::OperationRequest;
 use crate::run_state::SharedRunState;
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
@@ -68,7 +69,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         };
         if self.plan.cleanup {
             let mut created = self.session.created.borrow_mut();
-            created.record_write_end(chosen.op, operation, &chosen.key, write_outcome(exchange));
+            created.record_write_end(chosen.op, operation, &chosen.key, exchange.write_outcome());
             if exchange.proven_outcome() == RequestOutcome::Ok {
                 created.record_deleted(self.protocol.operations(), chosen.op, &chosen.key);
             }
@@ -138,72 +139,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         items
     }
 
-    /// A key and a value for an operation outside the load. No other request has that value.
-    pub(crate) fn generate_unmeasured(&self, op: usize) -> GeneratedRequest {
-        // A number above those of the clients.
-        let client = self.workload.unmeasured_rng.borrow_mut().next_u64() as u32 | 1 << 31;
-        // It is the first identity's, which no fault revokes.
-        let owners = self.identities.owner_count();
-        self.generate_for_client(op, client - client % owners)
-    }
-
-    pub(crate) fn generate_for_client(&self, op: usize, client: u32) -> GeneratedRequest {
-        let mut chosen = GeneratedRequest::default();
-        chosen.op = op;
-        RequestGenerator::new(&self.plan, client, &self.run_id)
-            .with_owners(self.key_owners())
-            .fill_key_and_value(
-                self.protocol.operations(),
-                &self.workload.topic,
-                || self.clock.now(),
-                &mut chosen,
-            );
-        chosen
-    }
-
-    /// Sends and records an operation outside the load. Also returns the new items.
-    pub(crate) async fn send_unmeasured_operation(
-        &self,
-        chosen: &GeneratedRequest,
-        request: &OperationRequest<'_>,
-        node: u16,
-        policy: RetryPolicy,
-    ) -> (Exchange, Vec<SharedPoolItem>) {
-        let write = TimedOperation::new(true, chosen.op as u8, node, 0, self.clock.now());
-        let started = self.record_operation_start(chosen, request, write);
-        let mut exchange = self.send_unmeasured(request, node, policy).await;
-        let items = self.record_operation_end(chosen, request, write, &mut exchange);
-        self.record_in_journal(request, &chosen.key, &exchange, &items);
-        if started.is_some() {
-            let mut history = self.recording.history.borrow_mut();
-            let outcome = write_outcome(&exchange);
-            history.record_write_end(
-                request.operation,
-                chosen.history_key(),
-                started,
-                outcome,
-                exchange.node,
-                self.clock.now(),
-            );
-            if outcome == RequestOutcome::Ok {
-                history.value_locations.record_write(chosen.history_key(), &chosen.value);
-            }
-        }
-        (exchange, items)
-    }
-
-    /// A verified key as results show it.
-    pub fn label_for_key(&self, key: &str) -> String {
-        let items = self.workload.written_items.borrow();
-        let item = self.protocol.key_pools().find_map(|pool| items.get(&(pool, key.into())));
-        item.map_or_else(|| key.into(), |item| self.label_for_item(&item.borrow()))
-    }
-
-    /// An item's key as results show it.
-    pub(crate) fn label_for_item(&self, item: &PoolItem) -> String {
-        if item.is_cell { "…".into() } else { self.session.mask(&item.key) }
-    }
-
     /// The verification needs the captured values of each key that was written.
     fn remember_for_read_back(&self, operation: &Operation, item: &SharedPoolItem) {
         let mut items = self.workload.written_items.borrow_mut();
@@ -214,9 +149,4 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             items.insert((pool, item.borrow().history_key().into()), item.clone());
         }
     }
-}
-
-/// An earlier attempt without a response may still overwrite a later value.
-fn write_outcome(exchange: &Exchange) -> RequestOutcome {
-    if exchange.has_pending_attempt { RequestOutcome::Timeout } else { exchange.proven_outcome() }
 }

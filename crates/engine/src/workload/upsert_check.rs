@@ -4,17 +4,14 @@ use std::borrow::Cow;
 use std::cell::RefCell;
 
 use fwit_plan::protocol::ProtocolRequest;
-use fwit_run_file::count_format::format_count_with_noun;
 
-use super::created_items::{CreatedItems, MIN_REFUSALS, Permission, SharedPoolItem};
+use super::created_items::{CreatedItems, MIN_REFUSALS, Permission};
+use super::pool_item::SharedPoolItem;
 use crate::environment::{Clock, Transport};
 use crate::load::request_generator::GeneratedRequest;
-use crate::request::exchange::OperationRequest;
+use crate::request::operation_request::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
 use crate::run_state::SharedRunState;
-
-/// What to do if a create's IDs can't be proven to be new.
-pub(crate) const EXISTING_RECORDS_ADVICE: &str = "Check where its ID comes from, and give each record a unique value such as ${uuid}, or set “always_creates”";
 
 /// Ends an operation's repetition, also if it is cancelled.
 struct RepetitionGuard<'a> {
@@ -24,14 +21,14 @@ struct RepetitionGuard<'a> {
 
 impl<'a> RepetitionGuard<'a> {
     fn begin(items: &'a RefCell<CreatedItems>, op: usize) -> Self {
-        items.borrow_mut().repeating.push(op);
+        items.borrow_mut().begin_repetition(op);
         RepetitionGuard { items, op }
     }
 }
 
 impl Drop for RepetitionGuard<'_> {
     fn drop(&mut self) {
-        self.items.borrow_mut().repeating.retain(|op| *op != self.op);
+        self.items.borrow_mut().end_repetition(self.op);
     }
 }
 
@@ -42,7 +39,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let created = self.session.items.borrow();
         created.needs_repetition(operation)
             && created.permission_by_evidence(&item.borrow()) == Permission::Undecided
-            && !created.repeating.contains(&op)
+            && !created.is_repeating(op)
             && self.plan.deletes_items_of(operation)
     }
 
@@ -127,25 +124,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 self.send_additional_create(op, self.find_node_for_writes().await).await;
             }
         }
-    }
-
-    /// A warning for each operation whose requests the load has withheld.
-    pub fn describe_withheld_requests(&self) -> Vec<String> {
-        let describe = |((op, provider), count): (&(usize, usize), &u64)| {
-            let is_step = !self.plan.has_weight(*op);
-            let [op, provider] = [op, provider].map(|op| &self.protocol.operations()[*op].name);
-            if is_step {
-                return format!(
-                    "“{provider}” may return the IDs of existing records, so fwit ended {} before “{op}”. {EXISTING_RECORDS_ADVICE}.",
-                    format_count_with_noun(*count, "pass")
-                );
-            }
-            format!(
-                "“{provider}” may return the IDs of existing records, so it was sent in place of {} of “{op}”. {EXISTING_RECORDS_ADVICE}.",
-                format_count_with_noun(*count, "request")
-            )
-        };
-        self.session.items.borrow().withheld.iter().map(describe).collect()
     }
 }
 

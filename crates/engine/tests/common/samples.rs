@@ -1,6 +1,7 @@
 //! Requests as the engine records them, spread evenly over a run of ten minutes.
 
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_windows::RunWindows;
 use fwit_quantities::sample::{
     BodyByteCounts, HttpVersion, NetworkTiming, RequestOutcome, RequestSample,
 };
@@ -13,7 +14,12 @@ const RUN_DURATION: Micros = Micros(600_000_000);
 /// A recorder of nine operations, three nodes and 50 clients.
 pub fn ten_minute_recorder() -> Recorder {
     let names = |count: u32| (0..count).map(|i| i.to_string()).collect();
-    Recorder::new(names(9), names(3), 50, Micros::ZERO, (Micros::ZERO, RUN_DURATION))
+    Recorder::new(
+        names(9),
+        names(3),
+        50,
+        RunWindows { measured_to: RUN_DURATION, ..RunWindows::default() },
+    )
 }
 
 /// Records this many random requests.

@@ -61,8 +61,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         let needs_undo_request = can_undo && protocol_fault.is_some();
         let reserved_permit =
             if needs_undo_request { self.reserve_undo_connection(node).await } else { None };
-        let id = self.state.next_id.get();
-        self.state.next_id.set(id + 1);
+        let id = self.state.take_next_id();
         if can_undo {
             self.add_active_fault(id, &injection, reserved_permit);
         }
@@ -162,14 +161,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
 
     /// Adds a fault to the timeline, and records if another node still has one.
     fn begin_fault_entry(&self, rule_text: &str, message: &str, node: u16) -> usize {
-        let other = self
-            .state
-            .faulted_nodes
-            .borrow()
-            .iter()
-            .map(|(_, other)| *other)
-            .find(|other| *other != node);
-        if let Some(other) = other {
+        if let Some(other) = self.state.other_faulted_node(node) {
             self.state.record_result(
                 rule_text,
                 &FaultResult {
@@ -183,12 +175,12 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             message,
             self.run.clock.now(),
         );
-        self.state.faulted_nodes.borrow_mut().push((index, node));
+        self.state.add_faulted_node(index, node);
         index
     }
 
     pub(super) fn end_fault_entry(&self, timeline_index: usize, error: Option<&str>) {
-        self.state.faulted_nodes.borrow_mut().retain(|(index, _)| *index != timeline_index);
+        self.state.remove_faulted_node(timeline_index);
         self.run.recording.timeline.borrow_mut().end_entry(
             timeline_index,
             self.run.clock.now(),

@@ -1,5 +1,7 @@
 //! Injects the faults that a plan or the user requests during a run, and undoes them.
 
+mod client_removal;
+mod feasibility;
 mod injection;
 mod membership;
 mod requests;
@@ -20,12 +22,9 @@ use self::rolling::RollingFault;
 use super::fault_state::FaultState;
 use crate::environment::{Clock, Transport};
 use crate::run_state::SharedRunState;
-use crate::start_error::RunStartError;
 
 /// Timeout of the request that injects or undoes a fault.
 const FAULT_REQUEST_TIMEOUT: Micros = Micros(10_000_000);
-/// Maximum number of manual actions that the user is prompted for at a time.
-const MAX_PENDING_PROMPTS: usize = 20;
 
 /// Injects and undoes the faults of a run.
 pub(crate) struct FaultController<'a, T, C> {
@@ -87,7 +86,7 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             return;
         }
         match action {
-            ChaosAction::Prompt(message) => self.prompt_manual_action(message),
+            ChaosAction::Prompt(message) => self.state.manual_actions.prompt(message),
             ChaosAction::RevokeClient => Box::pin(self.run.revoke_client(rule_text, random)).await,
             ChaosAction::RemoveClient(duration) => self.remove_client(*duration).await,
             ChaosAction::Fault { fault, target: FaultTarget::Rolling(timeout), duration } => {
@@ -106,27 +105,6 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
     }
 
-    /// Without a `duration`, the client does not return.
-    async fn remove_client(&self, duration: Option<Micros>) {
-        let run = self.run;
-        let message = format!("a client removed{}", duration_suffix(duration));
-        let now = run.clock.now();
-        // No more clients can be removed than there are.
-        let max_removed = run.target_load().round() as u32;
-        self.state.removed_clients.update(|count| (count + 1).min(max_removed));
-        run.update_active_clients();
-        let Some(duration) = duration else {
-            return run.add_timeline_event(TimelineEventKind::Fault, &message);
-        };
-
-        let timeline = &run.recording.timeline;
-        let entry = timeline.borrow_mut().begin_entry(TimelineEventKind::Fault, &message, now);
-        run.clock.sleep_until(now + duration).await;
-        self.state.removed_clients.update(|count| count.saturating_sub(1));
-        run.update_active_clients();
-        timeline.borrow_mut().end_entry(entry, run.clock.now(), None);
-    }
-
     pub(crate) fn record_failed_fault(&self, rule_text: &str, error: &str) {
         let failed = FaultResult { failed: 1, error: Some(error.into()), ..Default::default() };
         self.state.record_result(rule_text, &failed);
@@ -142,56 +120,9 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         }
     }
 
-    /// Prompts the user for a manual action, unless the same prompt is already pending.
-    fn prompt_manual_action(&self, message: &str) {
-        let mut prompts = self.state.manual_actions.borrow_mut();
-        let pending_count = prompts.iter().flatten().count();
-        let is_pending = prompts.iter().flatten().any(|other| other == message);
-        if !is_pending && pending_count < MAX_PENDING_PROMPTS {
-            prompts.push(Some(message.to_string()));
-        }
-    }
-
-    /// The error message for the first fault in the plan that can't be injected with this
-    /// transport.
-    pub(crate) fn unsupported_fault_message(&self) -> Option<String> {
-        let can_undo = |name: &str| self.run.transport.fault_injector()?.can_undo(name);
-        self.run
-            .plan
-            .unsupported_fault_problems(can_undo)
-            .into_iter()
-            .next()
-            .map(|problem| problem.message)
-    }
-
-    /// The first fault of the plan that can't be injected, according to the nodes' statuses.
-    pub(crate) fn describe_impossible_fault(&self) -> Option<String> {
-        let cache = &self.run.routing.leader_cache;
-        self.run.plan.chaos.iter().find_map(|rule| {
-            let ChaosAction::Fault { fault, target, .. } = &rule.action else { return None };
-            let lacks_leader = matches!(target, FaultTarget::Leader | FaultTarget::Follower)
-                && cache.cached_leader().is_none();
-            let (ChaosSchedule::At(first) | ChaosSchedule::Every(first, _)) = rule.schedule;
-            let reason = match fault {
-                _ if first >= self.run.plan.load.total_duration() => {
-                    "The load ends before it.".into()
-                }
-                FaultId::Protocol(_) if self.state.is_unsupported.get() => {
-                    "The nodes offer no faults.".into()
-                }
-                _ if !lacks_leader => return None,
-                _ if cache.is_leader_unidentified() => {
-                    RunStartError::UnidentifiedLeader.to_string()
-                }
-                _ => "No node names the leader at present. Name a node instead.".into(),
-            };
-            Some(format!("“{}” can't be injected. {reason}", rule.text))
-        })
-    }
-
     /// Records that the user has performed a manual action.
     pub(crate) fn confirm_manual_action(&self, index: usize) {
-        let message = self.state.manual_actions.borrow_mut().get_mut(index).and_then(Option::take);
+        let message = self.state.manual_actions.finish(index);
         if let Some(message) = message {
             self.run.add_timeline_event(TimelineEventKind::Fault, &message);
         }

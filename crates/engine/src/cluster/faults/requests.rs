@@ -5,7 +5,7 @@ use fwit_plan::protocol::ProtocolRequest;
 
 use super::{FAULT_REQUEST_TIMEOUT, FaultController};
 use crate::environment::{Clock, Transport, TransportRequest, with_timeout};
-use crate::request::error_message::masked_excerpt;
+use crate::request::excerpt::masked_excerpt;
 
 /// Maximum number of characters shown of a rejection's body.
 const MAX_REJECTION_CHARS: usize = 80;

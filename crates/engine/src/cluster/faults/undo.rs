@@ -60,9 +60,8 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
         true
     }
 
-    /// Undoes all active faults at the end of the load. With `is_last_attempt`, reports those that
-    /// can't be undone.
-    pub(crate) async fn undo_all_faults(&self, is_last_attempt: bool) {
+    /// Undoes all active faults at the end of the load.
+    pub(crate) async fn undo_all_faults(&self) {
         let ids: Vec<u64> = self.state.active.borrow().iter().map(|active| active.id).collect();
         let is_external = |active: &ActiveFault| matches!(active.fault, FaultId::External(_));
         let has_external = self.state.active.borrow().iter().any(is_external);
@@ -72,10 +71,10 @@ impl<T: Transport, C: Clock> FaultController<'_, T, C> {
             ids.into_iter().map(|id| self.undo_fault(id)).collect();
         let all = async { while undoing.next().await.is_some() {} };
         with_timeout(&self.run.clock, timeout, all).await;
-        if !is_last_attempt {
-            return;
-        }
+    }
 
+    /// Reports the faults that even the last attempt has not undone.
+    pub(crate) async fn give_up_remaining_faults(&self) {
         if let Some(injector) = self.run.transport.fault_injector() {
             injector.wait_for_injections().await;
         }

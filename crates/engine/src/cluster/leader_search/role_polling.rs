@@ -8,7 +8,8 @@ use futures_util::stream::FuturesUnordered;
 use fwit_quantities::units::Micros;
 
 use super::ROLE_POLL_INTERVAL;
-use crate::environment::{Clock, Transport, next_or_never, with_timeout};
+use crate::environment::{Clock, Transport, with_timeout};
+use crate::future_list::next_or_never;
 use crate::run_state::SharedRunState;
 
 const ROLE_POLL_TIMEOUT: Micros = Micros(2_000_000);

@@ -63,7 +63,7 @@ impl OperationHistory {
             .map(|register| register.classify_read(found, read.began));
         if let (KeyPool::Values, ObservedValue::Value(value)) = (pool, found) {
             let guarantee = read_guarantee(operation, &read, verdict);
-            let event = TimedOperation::new(false, read.op, read.node, read.client, read.began);
+            let event = TimedOperation::read(read.op, read.node, read.client, read.began);
             self.linearizability.record_read(
                 read.key,
                 value,

@@ -9,8 +9,8 @@ use fwit_plan::protocol::{KeyPool, KeySelection, OperationKind};
 use super::{BACKOFF_FACTOR, KeyReadResult, MAX_ATTEMPTS, MAX_CONCURRENCY, parse_counter_value};
 use crate::consistency::register::ObservedValue;
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::counter_key;
 use crate::run_state::SharedRunState;
+use crate::workload::key_owners::counter_key;
 
 /// With fewer, reading the counters at a distant leader delays a small load by many seconds.
 const MIN_INITIAL_CONCURRENCY: usize = 16;
@@ -28,8 +28,8 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         // Any node can show that a counter exists, but only the leader has its newest value.
         let node = self.find_node_with_newest_values().await;
         let is_verified = node.is_some() && self.plan.verify;
-        let is_cluster_silent =
-            self.protocol.supports_leader_discovery() && !self.routing.any_node_responded.get();
+        let is_cluster_silent = self.protocol.supports_leader_discovery()
+            && !self.routing.status_responses.has_any_node_responded();
         if is_cluster_silent || !(is_verified || self.plan.cleanup) {
             return;
         }
@@ -45,9 +45,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// The leader, or a node that passes requests on to it. Any reachable node if the protocol has
     /// no leader, or it can't be identified.
     async fn find_node_with_newest_values(&self) -> Option<u16> {
-        let cache = &self.routing.leader_cache;
-        if self.protocol.supports_leader_discovery() && !cache.is_leader_unidentified() {
-            return cache.cached_leader().or(cache.first_non_member());
+        let reports = &self.routing.node_reports;
+        if self.protocol.supports_leader_discovery() && !reports.is_leader_unidentified() {
+            return self.routing.leader_cache.cached_leader().or(reports.first_non_member());
         }
         self.find_reachable_nodes().await.first().copied()
     }

@@ -1,15 +1,18 @@
 //! Describes a trial's request and its response, without secrets.
 
-use fwit_plan::protocol::{Operation, ProtocolRequest, SET_COOKIE};
+use fwit_plan::protocol::{Operation, SET_COOKIE};
 use fwit_plan::secret::is_secret_name;
 use fwit_quantities::sample::RequestOutcome;
 
+use super::preflight_reasons::preflight_reasons;
 use super::{Trial, TrialRequestResult};
-use crate::diagnostics::response_fields::{list_response_fields, mask_secret_fields};
+use crate::diagnostics::response_fields::list_response_fields;
+use crate::diagnostics::secret_fields::mask_secret_fields;
 use crate::environment::{Clock, Transport};
-use crate::request::error_message::{MaskFn, mask_beginning};
-use crate::request::exchange::{Exchange, OperationRequest};
-use crate::workload::created_items::SharedPoolItem;
+use crate::request::excerpt::{MaskFn, mask_beginning};
+use crate::request::exchange::Exchange;
+use crate::request::operation_request::OperationRequest;
+use crate::workload::pool_item::SharedPoolItem;
 
 /// Maximum number of characters shown of a text.
 pub(super) const MAX_EXCERPT_CHARS: usize = 600;
@@ -128,25 +131,4 @@ pub(super) fn text_excerpt(text: &str, mask: MaskFn) -> String {
         short.push('…');
     }
     short
-}
-
-/// The parts of a request that make a browser send a preflight (Fetch standard).
-pub(super) fn preflight_reasons(
-    request: &ProtocolRequest,
-    has_api_key: bool,
-    auth: Option<(&str, String)>,
-) -> Vec<String> {
-    let mut list = Vec::new();
-    let plain = ProtocolRequest { headers: ProtocolRequest::get("/").headers, ..request.clone() };
-    if !plain.is_cors_simple() {
-        list.push(format!("the method {}", request.method.name()));
-    }
-    if !request.headers.simple {
-        let headers = request.headers.list.iter();
-        list.extend(headers.map(|(name, value)| format!("the header {name}: {value}")));
-    }
-    if has_api_key && let Some((name, _)) = auth {
-        list.push(format!("the header {name}"));
-    }
-    list
 }

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 
 use super::{STATUS_TIMEOUT, Trial};
 use crate::environment::{Clock, Transport, with_timeout};
-use crate::request::exchange::OperationRequest;
+use crate::request::operation_request::OperationRequest;
 use crate::request::unmeasured::RetryPolicy;
 
 impl<T: Transport, C: Clock> Trial<'_, T, C> {

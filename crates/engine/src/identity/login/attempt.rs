@@ -6,13 +6,13 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::{LoginAttempt, LoginError};
+use crate::cluster::home_node::home_node;
 use crate::environment::{
     Clock, RedirectMode, Transport, TransportError, TransportRequest, TransportResponse,
     with_timeout,
 };
 use crate::identity::authenticator::Authenticator;
 use crate::identity::login_form::{LOGIN_FORM_AGAIN, is_login_form_again};
-use crate::load::client::home_node;
 use crate::request::error_message::failure_message;
 use crate::request::exchange::MAX_REDIRECTS;
 use crate::request::redirect_rules::{

@@ -1,8 +1,9 @@
 //! Identifies the bottleneck: what becomes slow or fails first above the capacity.
 
 use fwit_quantities::sample::RequestOutcome;
+use fwit_run_file::capacity::{Bottleneck, CapacityStep};
 
-use super::{Bottleneck, CapacityStep, to_rate_step_result};
+use super::to_rate_step_result;
 
 /// If requests are not sent in time, but the median latency grows by less than this factor, the
 /// client is the bottleneck.
@@ -32,6 +33,12 @@ pub(super) struct StepMeasurements {
     pub(super) ops: Vec<LatencyTotals>,
 }
 
+#[derive(Debug, Default)]
+pub(super) struct NodeInfo {
+    pub(super) name: String,
+    pub(super) leads: bool,
+}
+
 /// The steps on both sides of the capacity.
 struct StepsByCapacity<'a> {
     below: &'a [&'a StepMeasurements],
@@ -41,12 +48,11 @@ struct StepsByCapacity<'a> {
 /// Selects the totals of a step's nodes, or those of its operations.
 type PartsOf = fn(&StepMeasurements) -> &[LatencyTotals];
 
-/// What was late or failed in the steps above the capacity, and not in those below it. `node_info`
-/// returns a node's name, and whether it is the leader.
+/// What was late or failed in the steps above the capacity, and not in those below it.
 pub(super) fn find_bottleneck(
     steps_below_capacity: &[&StepMeasurements],
     steps_above_capacity: &[&StepMeasurements],
-    node_info: impl Fn(usize) -> (String, bool),
+    node_info: impl Fn(usize) -> NodeInfo,
     ops: &[String],
 ) -> Option<Bottleneck> {
     let steps = StepsByCapacity { below: steps_below_capacity, above: steps_above_capacity };
@@ -61,14 +67,15 @@ pub(super) fn find_bottleneck(
         return steps.most_frequent_error().map(Bottleneck::Errors);
     }
     let is_mostly_unsent = 2.0 * steps.sum_above(|measured| measured.unsent) > late;
-    if steps.has_cpu_become_overloaded() || is_mostly_unsent && steps.is_latency_unchanged() {
+    let is_held_back = is_mostly_unsent && steps.is_latency_unchanged();
+    if steps.has_cpu_become_overloaded() || is_held_back {
         return Some(Bottleneck::Client);
     }
 
     // A node can be the bottleneck even if it alone got requests, provided that the plan has
     // several nodes.
     if let Some(node) = steps.dominant_part(|measured| &measured.nodes, 1) {
-        let (name, leads) = node_info(node);
+        let NodeInfo { name, leads } = node_info(node);
         return Some(Bottleneck::Node { name, leads });
     }
     // An operation can only be the bottleneck if the mix has a second one.

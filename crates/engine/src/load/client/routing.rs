@@ -1,11 +1,12 @@
-//! Where and when a client sends its next request: its leader, failover, and pauses after failures.
+//! Which node gets the next request of a client.
 
 use fwit_plan::protocol::{Operation, OperationKind};
 use fwit_quantities::sample::{RequestOutcome, RequestSample};
 use fwit_quantities::units::Micros;
 
-use super::VirtualClient;
-use crate::cluster::failover::{ClientPauseReason, backoff_duration, failover_node};
+use super::{NotBefore, VirtualClient};
+use crate::cluster::client_pauses::ClientPauseReason;
+use crate::cluster::failover::failover_node;
 use crate::environment::{Clock, Transport};
 use crate::request::exchange::Exchange;
 
@@ -62,7 +63,10 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let response = exchange.reply();
         let now = sample.done;
         if let Some(pause) = response.and_then(|reply| reply.retry_after) {
-            self.not_before.set((now + pause.min(MAX_RETRY_AFTER), ClientPauseReason::RetryAfter));
+            self.not_before.set(NotBefore {
+                until: now + pause.min(MAX_RETRY_AFTER),
+                cause: ClientPauseReason::RetryAfter,
+            });
         }
         self.back_off_after_failure(exchange.node, outcome);
 
@@ -78,7 +82,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         // is the leader, so is any node that responds.
         let writes = operation.kind != OperationKind::Read;
         if outcome.is_success()
-            && (writes || !shared.routing.leader_cache.was_leader_ever_reported())
+            && (writes || !shared.routing.node_reports.was_leader_ever_reported())
         {
             self.leader_loss.set(None);
         }
@@ -102,40 +106,6 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         }
     }
 
-    /// Backs off after a failed connection and, if the protocol has no leader, abandons an
-    /// unreachable node. Also backs off when this machine has run out of a resource, to leave it to
-    /// other clients.
-    fn back_off_after_failure(&self, node: u16, outcome: RequestOutcome) {
-        let shared = &*self.shared;
-        let is_local_failure = outcome == RequestOutcome::Aborted;
-        if !is_local_failure
-            && !matches!(outcome, RequestOutcome::Network | RequestOutcome::Timeout)
-        {
-            self.consecutive_failures.set(0);
-            return;
-        }
-        if !is_local_failure && !shared.plan.load.failover {
-            return;
-        }
-        let now = shared.clock.now();
-        if outcome != RequestOutcome::Timeout {
-            self.consecutive_failures.set(self.consecutive_failures.get().saturating_add(1));
-            let pause = backoff_duration(
-                self.consecutive_failures.get(),
-                self.backoff_rng.borrow_mut().uniform_unit(),
-            );
-            self.not_before.set((now + pause, ClientPauseReason::Failure));
-        }
-        // Only a status request can show that an abandoned node is back.
-        if !is_local_failure
-            && !shared.protocol.supports_leader_discovery()
-            && shared.protocol.sends_status_requests()
-        {
-            self.abandoned_nodes.borrow_mut().insert(node, now);
-            shared.routing.unreachable_nodes.mark_unreachable(node);
-        }
-    }
-
     /// After a failure, a leader-sticky client looks for the leader before it continues. Returns
     /// the time without a leader, which is latency, because a user of the cluster would wait too.
     /// If the leader was well, the pause is fwit's own, and counts as waiting.
@@ -145,7 +115,7 @@ impl<T: Transport, C: Clock> VirtualClient<T, C> {
         let found = shared.find_leader(loss.at).await;
         let is_leader_well = match found {
             Some(_) => found == loss.leader,
-            None => shared.routing.leader_cache.is_leader_hidden(),
+            None => shared.routing.node_reports.is_leader_hidden(),
         };
         if found.is_some() {
             self.sticky_node.set(found);

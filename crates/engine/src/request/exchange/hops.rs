@@ -1,18 +1,16 @@
-//! Takes a request from node to node: authenticate, send, follow redirects, classify and capture.
-//! Responses are interpreted as they arrive, and only messages are masked.
+//! Takes a request from node to node, until it has a final response.
 
 use std::pin::pin;
 use std::rc::Rc;
 
 use futures_util::future::{Either, select};
-use fwit_plan::protocol::{Operation, OperationKind, SET_COOKIE};
+use fwit_plan::protocol::Operation;
 use fwit_quantities::sample::RequestOutcome;
 
-use super::{Exchange, Hop, HopObserver, MAX_REDIRECTS, MovedRequest, OperationRequest};
-use crate::consistency::history::may_have_taken_effect;
+use super::{Exchange, Hop, HopObserver, MAX_REDIRECTS, MovedRequest};
 use crate::environment::{Clock, RedirectMode, Transport, TransportRequest};
 use crate::identity::authenticator::Authenticator;
-use crate::request::error_message::{failure_message, protocol_mismatch_message};
+use crate::request::operation_request::OperationRequest;
 use crate::request::other_page::ReachedPage;
 use crate::request::redirect_rules::redirect_target_label;
 use crate::run_state::SharedRunState;
@@ -44,8 +42,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let (base, http) = moved
                 .as_ref()
                 .map_or((&*base, &request.http), |moved| (&moved.origin, &moved.http));
-            let is_followed =
-                self.session.followed_in_browser.borrow().get(&operation.name) == Some(&true);
+            let is_followed = self.session.followed_in_browser.is_followed(&operation.name);
             let call = TransportRequest {
                 address,
                 base,
@@ -84,10 +81,10 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             let next = exchange
                 .reply()
                 .filter(|_| redirects < MAX_REDIRECTS)
-                .and_then(|reply| self.moved_request((exchange.node, base), http, reply));
-            let next_node = if next.is_some()
-                || !is_followed && self.try_following_in_browser(request, &exchange)
-            {
+                .and_then(|reply| self.moved_request(exchange.node, base, http, reply));
+            let can_follow = next.is_some()
+                || (!is_followed && self.try_following_in_browser(request, &exchange));
+            let next_node = if can_follow {
                 let node = next.as_ref().map_or(exchange.node, |next| next.node);
                 moved = next;
                 exchange.was_redirected = true;
@@ -123,15 +120,9 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
             exchange.sent = hop.sent;
         }
 
-        if moved.is_some_and(|moved| moved.http.method != request.http.method) {
-            self.interpret_response_after_write(request, &mut exchange);
-        }
-        self.check_other_page(operation, &mut exchange);
-        if !operation.is_client_step
-            && let Some(revocation) = request.identity.revocation.borrow_mut().as_mut()
-        {
-            exchange.is_expected_refusal = revocation.record(operation, &exchange);
-        }
+        let has_changed_method =
+            moved.is_some_and(|moved| moved.http.method != request.http.method);
+        self.interpret_last_response(request, has_changed_method, &mut exchange);
         Some(exchange)
     }
 
@@ -170,29 +161,6 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         }
     }
 
-    /// A write that redirects to a GET has been executed, whatever the response to that GET says.
-    fn interpret_response_after_write(
-        &self,
-        request: &OperationRequest<'_>,
-        exchange: &mut Exchange,
-    ) {
-        if exchange.outcome != RequestOutcome::Ok && !may_have_taken_effect(exchange.outcome) {
-            exchange.is_token_rejected = false;
-            let message = self.error_message(request, exchange);
-            exchange.reject_response(format!("after a redirect: {message}"));
-        }
-    }
-
-    /// Decides whether a response from another page [is unproven](Exchange::is_unproven).
-    fn check_other_page(&self, operation: &Operation, exchange: &mut Exchange) {
-        let Some(page) = exchange.other_page() else { return };
-        let mut pages = self.session.pages_of_reads.borrow_mut();
-        if operation.kind == OperationKind::Read {
-            pages.add(page);
-        }
-        exchange.is_unproven = pages.contains(page) || exchange.has_reached_interstitial();
-    }
-
     fn base_url_for_hop(&self, operation: &Operation, node: u16, address: usize) -> Rc<str> {
         self.admin_base_url(operation, node)
             .unwrap_or_else(|| self.routing.topology.borrow().addresses[address].base.clone())
@@ -214,61 +182,5 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
         let Some(moved) = moved else { return self.node_name(node) };
         let own_origin = if node == first_node { moved.origin.as_str() } else { "" };
         redirect_target_label(&format!("{}{}", moved.origin, moved.http.path), own_origin)
-    }
-
-    /// Sets the outcome and the captured values, and requests a login if the response asks for one.
-    fn interpret_response(&self, request: &OperationRequest<'_>, exchange: &mut Exchange) {
-        let OperationRequest { operation, identity, .. } = *request;
-        exchange.outcome = match &exchange.response {
-            Ok(Some(reply)) => reply.outcome(&self.protocol, operation),
-            Ok(None) => RequestOutcome::Timeout,
-            Err(error) if error.is_client_side() => RequestOutcome::Aborted,
-            Err(_) => RequestOutcome::Network,
-        };
-        let Ok(Some(reply)) = &mut exchange.response else { return };
-        if exchange.outcome == RequestOutcome::Ok && operation.has_captures() {
-            // A cookie may be from an earlier response.
-            if operation.captures_cookie() {
-                let cookies = identity.cookies.borrow().list().into_iter();
-                reply.headers.extend(cookies.map(|cookie| (SET_COOKIE.into(), cookie)));
-            }
-            let random = || request.values.as_ref().map_or(0, |values| values.random_number());
-            exchange.captured = operation.capture(reply.text.as_deref(), &reply.headers, random);
-        } else if exchange.outcome.is_error()
-            && let Some(login) = self.auth_for(identity).login()
-            && login.is_token_rejection(&reply.as_protocol_response())
-        {
-            exchange.is_token_rejected = true;
-            if !identity.is_revoked() {
-                identity.token.record_unauthorized(exchange.sent, self.clock.now());
-            }
-        }
-    }
-
-    /// Why a request failed, without secrets.
-    pub(crate) fn error_message(
-        &self,
-        request: &OperationRequest<'_>,
-        exchange: &Exchange,
-    ) -> String {
-        let mask = |text: &str| self.mask_for_request(request, text);
-        match (&exchange.problem, exchange.reply()) {
-            (Some(problem), _) => problem.clone(),
-            _ if let Some(page) = exchange.other_page() => {
-                format!("redirected to {}, which says nothing about the record", mask(page))
-            }
-            (_, Some(reply)) if exchange.outcome == RequestOutcome::WrongAnswer => {
-                protocol_mismatch_message(reply, &mask)
-            }
-            _ if matches!(exchange.response, Ok(None)) => {
-                format!("no response within the timeout of {} (--timeout)", self.plan.load.timeout)
-            }
-            _ => failure_message(&exchange.response, &mask),
-        }
-    }
-
-    /// Removes the session's secrets and the request's own data from a text of its response.
-    pub(crate) fn mask_for_request(&self, request: &OperationRequest<'_>, text: &str) -> String {
-        request.values.as_ref().map_or_else(|| self.session.mask(text), |values| values.mask(text))
     }
 }

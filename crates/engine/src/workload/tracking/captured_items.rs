@@ -6,10 +6,11 @@ use std::rc::Rc;
 use fwit_plan::protocol::{CapturedValues, Operation, OperationKind, percent_decode};
 
 use crate::environment::{Clock, Transport};
-use crate::load::request_generator::GeneratedRequest;
-use crate::request::exchange::{Exchange, OperationRequest};
+use crate::load::request_generator::{GeneratedRequest, UNKNOWN_VERSION};
+use crate::request::exchange::Exchange;
+use crate::request::operation_request::OperationRequest;
 use crate::run_state::SharedRunState;
-use crate::workload::created_items::{ItemId, ItemOrigin, PoolItem, SharedPoolItem};
+use crate::workload::pool_item::{ItemId, ItemOrigin, PoolItem, SharedPoolItem};
 
 impl<T: Transport, C: Clock> SharedRunState<T, C> {
     /// Updates the item that the request addressed. Without one, returns new items.
@@ -62,7 +63,7 @@ impl<T: Transport, C: Clock> SharedRunState<T, C> {
                 },
                 is_duplicate: false,
                 is_cell: values.has_cell(key),
-                version: version.clone().unwrap_or_else(|| "0".into()),
+                version: version.clone().unwrap_or_else(|| UNKNOWN_VERSION.into()),
                 captured: all_values.clone(),
                 rows: if values.is_in_pass() { values.rows.borrow().clone() } else { rows.clone() },
             }

@@ -1,0 +1,103 @@
+//! Renews the tokens of a run while it works.
+//!
+//! Invariant: one task sends all logins of an identity, so several are in flight only while a
+//! renewal hangs.
+
+use std::future::poll_fn;
+use std::pin::pin;
+use std::task::Poll;
+
+use futures_util::StreamExt;
+use futures_util::future::{Either, select};
+use futures_util::stream::FuturesUnordered;
+use fwit_plan::protocol::Login;
+
+use super::{LoginAttempt, LoginError, TOKEN_POLL_INTERVAL};
+use crate::environment::{Clock, Transport, with_timeout};
+use crate::identity::authenticator::Authenticator;
+use crate::run_state::SharedRunState;
+
+const MAX_CONCURRENT_RENEWALS: usize = 3;
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Runs `work` while all tokens are renewed. If a login is rejected, `work` continues without.
+    pub(crate) async fn while_logged_in<F: Future>(
+        &self,
+        work: F,
+        on_rejected: impl FnOnce(),
+    ) -> F::Output {
+        if self.login().is_none() || self.session.login_result().error.is_some() {
+            return work.await;
+        }
+        // In a list of their own, so that the steps of the work don't poll them.
+        let identities = self.identities.with_own_token();
+        let mut renewals: FuturesUnordered<_> =
+            identities.map(|identity| self.auth_for(identity).keep_logged_in()).collect();
+        match select(pin!(work), renewals.next()).await {
+            Either::Left((output, _)) => output,
+            Either::Right((_, work)) => {
+                on_rejected();
+                // The others stay logged in, for their cleanup.
+                match select(work, pin!(renewals.count())).await {
+                    Either::Left((output, _)) => output,
+                    Either::Right((_, work)) => work.await,
+                }
+            }
+        }
+    }
+}
+
+impl<T: Transport, C: Clock> Authenticator<'_, T, C> {
+    /// Renews the token whenever that is due. Returns only if the server rejects a login.
+    async fn keep_logged_in(self) {
+        let Some(login) = self.login() else { return std::future::pending().await };
+        let state = &self.identity.token;
+        loop {
+            let due = state.next_renewal_at();
+            if self.identity.is_revoked() {
+                return std::future::pending().await;
+            }
+            if due.is_some_and(|due| due <= self.clock.now()) {
+                if let Some(LoginError { message, is_permanent: true }) =
+                    self.renew_token(login).await
+                {
+                    state.result.borrow_mut().error = Some(message);
+                    return;
+                }
+                continue;
+            }
+            let has_changed = poll_fn(|context| {
+                state.waker.register(context.waker());
+                if state.next_renewal_at() == due { Poll::Pending } else { Poll::Ready(()) }
+            });
+            match due {
+                Some(due) => {
+                    select(pin!(self.clock.sleep_until(due)), pin!(has_changed)).await;
+                }
+                None => has_changed.await,
+            }
+        }
+    }
+
+    /// Logs in again. If that hangs, further attempts go to the next nodes. The earlier ones are
+    /// not cancelled, because the server may only be slow.
+    async fn renew_token(&self, login: &Login) -> Option<LoginError> {
+        let state = &self.identity.token;
+        let mut attempts = FuturesUnordered::new();
+        for sent in 0.. {
+            if sent < MAX_CONCURRENT_RENEWALS {
+                attempts.push(self.attempt_login(login, attempts.len()));
+            }
+            let delay = state.renewal_retry_delay(self.clock.now()).max(TOKEN_POLL_INTERVAL);
+            while let Some(Some(LoginAttempt { error, .. })) =
+                with_timeout(self.clock, delay, attempts.next()).await
+            {
+                if attempts.is_empty() || error.is_none() {
+                    state.result.borrow_mut().retried += attempts.len() as u32;
+                    return error;
+                }
+            }
+        }
+        None
+    }
+}

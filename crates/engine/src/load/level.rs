@@ -1,0 +1,68 @@
+//! The current level of the load: its number of clients, or its rate.
+
+use fwit_plan::plan::LoadModel;
+use fwit_run_file::timeline::TimelineEventKind;
+
+use crate::environment::{Clock, Transport};
+use crate::run_state::SharedRunState;
+
+/// Highest rate that the user can set, requests per second.
+const MAX_RATE_PER_S: f64 = 100_000.0;
+/// A rate of 0 would have no next arrival.
+const MIN_RATE_PER_S: f64 = 0.01;
+/// Clients are created in advance. The user can raise their number to this multiple of the plan's,
+/// within the two bounds.
+const CLIENT_LIMIT_FACTOR: u32 = 4;
+const MIN_CLIENT_LIMIT: u32 = 100;
+const MAX_CLIENT_LIMIT: u32 = 10_000;
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Maximum number of clients in a run, including those that the user may add to a closed load.
+    pub fn max_clients(&self) -> u32 {
+        let clients = self.plan.load.clients;
+        let may_grow = matches!(self.plan.load.model, LoadModel::Closed { .. })
+            && self.plan.cluster.sim.is_none();
+        if !may_grow {
+            return clients;
+        }
+        let limit = clients.saturating_mul(CLIENT_LIMIT_FACTOR);
+        limit.clamp(MIN_CLIENT_LIMIT, MAX_CLIENT_LIMIT).max(clients)
+    }
+
+    /// The current target load, from the plan or the user: clients, or requests per second.
+    pub fn target_load(&self) -> f64 {
+        let start = self.recording.windows.get().start;
+        let planned = || self.plan.load.target_load_at(self.clock.now().since(start));
+        self.workload.load_override.get().unwrap_or_else(planned)
+    }
+
+    pub(super) fn set_load_level(&self, level: f64) {
+        if !level.is_finite() || level < 0.0 {
+            return;
+        }
+        let (level, message) = match self.plan.load.model {
+            LoadModel::Closed { .. } => {
+                let level = level.round().min(f64::from(self.max_clients()));
+                (level, format!("{level} clients"))
+            }
+            LoadModel::Open { .. } => {
+                let level = level.clamp(MIN_RATE_PER_S, MAX_RATE_PER_S);
+                (level, format!("{level} requests/s"))
+            }
+        };
+        self.workload.load_override.set(Some(level));
+        self.faults.removed_clients.set(0);
+        self.update_active_clients();
+        self.add_timeline_event(TimelineEventKind::Level, &message);
+    }
+
+    /// Activates as many clients as the current target load requires.
+    pub fn update_active_clients(&self) {
+        if matches!(self.plan.load.model, LoadModel::Closed { .. }) {
+            let target = self.target_load().round() as u32;
+            self.workload
+                .parking
+                .set_active_count(target.saturating_sub(self.faults.removed_clients.get()));
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! Sends one request of a setup or a teardown.
+
+use fwit_plan::protocol::{HttpMethod, Operation};
+use fwit_quantities::sample::RequestOutcome;
+
+use crate::environment::{Clock, Transport, TransportResponse};
+use crate::identity::login_form::{LOGIN_FORM_AGAIN, is_login_form_again};
+use crate::identity::state::Identity;
+use crate::request::exchange::Exchange;
+use crate::request::operation_request::OperationRequest;
+use crate::request::unmeasured::RetryPolicy;
+use crate::request::write_effect::may_have_taken_effect;
+use crate::run_state::SharedRunState;
+
+/// A setup or teardown request, and its result.
+#[derive(Debug)]
+pub(crate) struct StepResult<'a> {
+    pub request: OperationRequest<'a>,
+    pub result: Exchange,
+    pub error: Option<String>,
+}
+
+impl<T: Transport, C: Clock> SharedRunState<T, C> {
+    /// Sends a setup or teardown request, and keeps the values that it captures.
+    pub(crate) async fn send_step<'a>(
+        &'a self,
+        step: &'a Operation,
+        identity: &'a Identity,
+        node: u16,
+    ) -> StepResult<'a> {
+        let values = self.unmeasured_values(identity, None);
+        let http =
+            step.build_step_request(self.session.api_key.as_deref().unwrap_or_default(), &values);
+        if step.is_client_step {
+            values.keep_cells_secret();
+        }
+        let values = Some(Box::new(values));
+        let request = OperationRequest {
+            operation: step,
+            identity,
+            http,
+            values,
+            needs_text: true,
+            repeats: None,
+        };
+        let is_setup_of_client =
+            self.protocol.client_steps().setup.iter().any(|other| std::ptr::eq(other, step));
+        let is_read = matches!(request.http.method, HttpMethod::Get | HttpMethod::Head);
+        // Set before it is sent, because the wait for its response may be cancelled.
+        if is_setup_of_client && !is_read {
+            identity.setup.set_step_unconfirmed(true);
+        }
+        let is_idempotent =
+            request.http.method == HttpMethod::Delete || step.is_client_step && is_read;
+        let policy = if is_idempotent { RetryPolicy::Idempotent } else { RetryPolicy::AtMostOnce };
+        let result = self.send_unmeasured(&request, node, policy).await;
+        let error = self.store_step_result(&request, &result).err();
+        if is_setup_of_client {
+            let has_lost_value = result.outcome == RequestOutcome::Ok && result.captured.is_err();
+            let may_have_created = may_have_taken_effect(result.outcome) || has_lost_value;
+            identity.setup.set_step_unconfirmed(may_have_created && !is_read);
+            if error.is_none() {
+                identity.setup.record_completed_step();
+            }
+        }
+        StepResult { request, result, error }
+    }
+
+    /// Returns why the step has failed.
+    fn store_step_result(
+        &self,
+        request: &OperationRequest<'_>,
+        result: &Exchange,
+    ) -> Result<(), String> {
+        let step = request.operation;
+        let last_path = result.redirect_target().unwrap_or(&request.http.path);
+        let is_refused_login = |reply: &TransportResponse| {
+            is_login_form_again(&request.http, last_path, reply)
+                && !step.has_rule_for(&reply.as_protocol_response())
+        };
+        match (result.outcome, &result.captured) {
+            (RequestOutcome::Ok, _)
+                if step.is_client_step && result.reply().is_some_and(is_refused_login) =>
+            {
+                Err(LOGIN_FORM_AGAIN.into())
+            }
+            (RequestOutcome::Ok, Ok(captured)) if step.is_client_step => {
+                self.store_client_values(request.identity, &captured.values)
+            }
+            (RequestOutcome::Ok, Ok(captured)) => {
+                self.session.setup_values.borrow_mut().extend_from_slice(&captured.values);
+                Ok(())
+            }
+            (_, Err(error)) => Err(error.clone()),
+            // What should be deleted does not exist. But a client's setup has just created it, so
+            // the path may be wrong.
+            (RequestOutcome::NotFound, _) if !step.is_client_step || result.has_pending_attempt => {
+                Ok(())
+            }
+            _ => Err(self.error_message(request, result)),
+        }
+    }
+}
