@@ -4,27 +4,34 @@
 //! A warning means that the timing may be inaccurate. An event that does not affect accuracy, such
 //! as a hidden tab, is only an annotation.
 
+mod annotations;
+mod clocks;
 mod connections;
 mod details;
+mod finding;
 mod timing;
 mod unsent_load;
+mod wording;
 
 use std::collections::BTreeMap;
 
-use fwit_engine::cluster::failover::ClientPauseTotals;
+use fwit_engine::cluster::client_pauses::ClientPauseTotals;
 use fwit_engine::cluster::trust::OriginTrust;
 use fwit_engine::environment::ConcurrencyLimits;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_engine::recorder::Recorder;
-use fwit_engine::run_windows::RunWindows;
+use fwit_engine::run_windows::{RunWindows, TimeWindow};
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
-use fwit_run_file::count_format::format_integer;
-use fwit_run_file::health::{BrowserCalibration, DisturbanceKind, GeneratorHealth, HealthVerdict};
+use fwit_run_file::health::{
+    BrowserCalibration, DisturbanceKind, DisturbanceSpan, GeneratorHealth, HealthVerdict,
+};
 use fwit_run_file::measurements::{RequestCounts, RunPhase};
-use fwit_run_file::warning::{WarningKind, WarningLevel};
+use fwit_run_file::warning::WarningLevel;
 
-pub(crate) use self::unsent_load::limit_and_remedy;
+use self::finding::Finding;
+use self::wording::describe_finding;
+use crate::connection_limit::ConnectionLimit;
 
 /// Rates and fractions are not evaluated until this much time has been measured.
 const MIN_EVALUATION_TIME: Micros = Micros(3_000_000);
@@ -64,7 +71,7 @@ pub(crate) struct HealthInput<'a> {
 /// Evaluates the health of a run up to `input.now`.
 pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
     let mut health = GeneratorHealth {
-        annotations: details::disturbance_annotations(input),
+        annotations: annotations::disturbance_annotations(input),
         calibration: input.calibration.cloned(),
         own_delay_us: timing::client_delay_mean_and_p99(input.instrument.heartbeat_lag()),
         ..GeneratorHealth::default()
@@ -74,73 +81,63 @@ pub(crate) fn evaluate_health(input: &HealthInput) -> GeneratorHealth {
         return health;
     }
 
-    add_limits(&mut health, input);
-    add_warnings(&mut health, input);
+    for finding in find_limits(input) {
+        health.add_warning(WarningLevel::Limit, finding.kind(), describe_finding(finding));
+    }
+    for finding in find_warnings(input, &health.annotations) {
+        health.add_warning(WarningLevel::Warning, finding.kind(), describe_finding(finding));
+    }
     health.verdict = health.verdict_from_warnings();
     health.facts = details::labeled_diagnostics(input);
-    add_hints(&mut health, input);
+    for finding in find_hints(input) {
+        health.add_hint(finding.kind(), describe_finding(finding));
+    }
     health
 }
 
 /// The limits of the load generator that the run has reached.
-fn add_limits(health: &mut GeneratorHealth, input: &HealthInput) {
+fn find_limits<'a>(input: &HealthInput<'a>) -> Vec<Finding<'a>> {
+    let mut findings = Vec::new();
     for (reason, count) in input.resource_shortages {
-        let count = format_integer(*count);
-        let text = format!(
-            "{count} requests count as aborted, and not as the cluster's errors: {reason}."
-        );
-        health.add_warning(WarningLevel::Limit, WarningKind::ResourceLimit, text);
+        findings.push(Finding::ResourceShortage { reason, requests: *count });
     }
-    if let Some(text) = unsent_load::connection_limit_warning(input) {
-        health.add_warning(WarningLevel::Limit, WarningKind::ConnectionLimit, text);
+    if let Some(finding) = unsent_load::find_connection_limit(input) {
+        findings.push(finding);
     }
+    findings
 }
 
-fn add_warnings(health: &mut GeneratorHealth, input: &HealthInput) {
-    // In the order of importance.
-    let warnings = [
-        (WarningKind::UntrustedLeader, unsent_load::untrusted_leader_warning(input)),
-        (WarningKind::DroppedRequests, unsent_load::dropped_requests_warning(input)),
-        (WarningKind::RateNotSustained, unsent_load::rate_not_sustained_warning(input)),
-        (WarningKind::PageClock, timing::page_clock_warning(input)),
-        (WarningKind::Suspended, timing::suspension_warning(input)),
-        (WarningKind::LateTimers, timing::late_timers_warning(input)),
-        (WarningKind::SendDelay, timing::send_delay_warning(input)),
-        (WarningKind::NewConnections, connections::new_connections_warning(input)),
-        (WarningKind::CachedResponses, connections::cached_responses_warning(input)),
-        (WarningKind::BrowserOverhead, timing::browser_overhead_warning(input)),
-        (WarningKind::LittlesLaw, timing::littles_law_warning(input, &health.annotations)),
-        (WarningKind::CpuPressure, timing::cpu_pressure_warning(input)),
+/// In the order of importance.
+fn find_warnings<'a>(input: &HealthInput<'a>, annotations: &[DisturbanceSpan]) -> Vec<Finding<'a>> {
+    let findings = [
+        unsent_load::find_untrusted_leader(input),
+        unsent_load::find_dropped_requests(input),
+        unsent_load::find_rate_not_sustained(input),
+        clocks::find_page_clock(input),
+        clocks::find_suspension(input),
+        timing::find_late_timers(input),
+        timing::find_send_delay(input),
+        connections::find_new_connections(input),
+        connections::find_cached_responses(input),
+        timing::find_browser_overhead(input),
+        clocks::find_unaccounted_time(input, annotations),
+        timing::find_cpu_pressure(input),
     ];
-    for (kind, text) in warnings {
-        if let Some(text) = text {
-            health.add_warning(WarningLevel::Warning, kind, text);
-        }
-    }
+    findings.into_iter().flatten().collect()
 }
 
 /// Hints don't affect the verdict.
-fn add_hints(health: &mut GeneratorHealth, input: &HealthInput) {
-    if let Some(text) = unsent_load::client_backoff_hint(input) {
-        health.add_hint(WarningKind::ClientsPaused, text);
-    }
-    if let Some(text) = connections::connect_time_hint(input) {
-        health.add_hint(WarningKind::ConnectTime, text);
-    }
-    if let Some(text) = connections::resent_writes_hint(input) {
-        health.add_hint(WarningKind::RepeatedWrites, text);
-    }
-    if let Some(second) = input.recorder.first_second_with_dropped_latencies() {
-        let text = format!(
-            "From second {second} on, the run was too long to keep latencies second by second. \
-             Those of the whole run are complete."
-        );
-        health.add_hint(WarningKind::SeriesTruncated, text);
-    }
-    if input.is_too_short_to_evaluate() && input.now >= input.recorder.window_bounds().measured_to {
-        let text = "Less than 3 s were measured: too short to check timing accuracy.";
-        health.add_hint(WarningKind::TooShort, text);
-    }
+fn find_hints(input: &HealthInput) -> Vec<Finding<'static>> {
+    let truncated_from = input.recorder.first_second_with_dropped_latencies();
+    let has_ended = input.now >= input.recorder.window_bounds().measured_to;
+    let findings = [
+        unsent_load::find_client_backoff(input),
+        connections::find_connect_time(input),
+        connections::find_resent_writes(input),
+        truncated_from.map(|from_second| Finding::SeriesTruncated { from_second }),
+        (has_ended && input.is_too_short_to_evaluate()).then_some(Finding::TooShort),
+    ];
+    findings.into_iter().flatten().collect()
 }
 
 impl HealthInput<'_> {
@@ -157,14 +154,16 @@ impl HealthInput<'_> {
         counts.issued + counts.completed > 0
     }
 
-    fn measured_window(&self) -> (Micros, Micros) {
-        let RunWindows { measured_from: from, measured_to: to, .. } = self.recorder.window_bounds();
-        (from, self.now.min(to))
+    fn measured_window(&self) -> TimeWindow {
+        self.recorder.window_bounds().measured_until(self.now)
     }
 
     fn measured_duration(&self) -> Micros {
-        let (from, to) = self.measured_window();
-        to.since(from)
+        self.measured_window().duration()
+    }
+
+    fn connection_limit(&self) -> ConnectionLimit {
+        ConnectionLimit::find(self.plan, self.concurrency_limits)
     }
 
     /// The fraction of the measured window so far that this disturbance affected.

@@ -5,12 +5,11 @@
 //!
 //! `tests/` runs whole plans and experiments on virtual time.
 
-mod cluster_events;
+mod connection_limit;
 pub mod early_stop;
 pub mod experiment;
 mod health;
 mod littles_law;
 pub mod period;
 pub mod report;
-mod run_metrics;
 mod verification;

@@ -24,26 +24,35 @@ pub fn ratio_ending_at_second(recorder: &Recorder, second: usize) -> Option<f64>
 }
 
 fn recorded_to_counted_ratio(recorder: &Recorder, seconds: std::ops::Range<usize>) -> Option<f64> {
-    let (recorded, area) = seconds
-        .map(|s| recorder.littles_law_terms_for_second(s))
-        .fold((0.0, 0.0), |a, b| (a.0 + b.0, a.1 + b.1));
+    let (mut recorded, mut area) = (0.0, 0.0);
+    for time in seconds.map(|second| recorder.time_in_system_in_second(second)) {
+        recorded += time.recorded;
+        area += time.counted;
+    }
     (area > MIN_REQUEST_SECONDS).then(|| recorded / area)
 }
 
-/// The intervals (first second, ratio) up to `now` in which the law does not hold. All requests of
+/// [`INTERVAL_S`] seconds in which the law does not hold.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct ViolatingInterval {
+    pub first_second: usize,
+    /// Of recorded to counted time.
+    pub ratio: f64,
+}
+
+/// The intervals up to `now` in which the law does not hold. All requests of
 /// the run must have ended.
-pub fn violating_intervals(recorder: &Recorder, now: Micros) -> Vec<(usize, f64)> {
+pub fn violating_intervals(recorder: &Recorder, now: Micros) -> Vec<ViolatingInterval> {
     let RunWindows { start, measured_to: to, .. } = recorder.window_bounds();
     let complete_intervals = (now.min(to).since(start).0 / 1_000_000) as usize / INTERVAL_S;
     let interval_ratio = |i: usize| {
-        Some((
-            i * INTERVAL_S,
-            recorded_to_counted_ratio(recorder, i * INTERVAL_S..(i + 1) * INTERVAL_S)?,
-        ))
+        let first_second = i * INTERVAL_S;
+        let ratio = recorded_to_counted_ratio(recorder, first_second..first_second + INTERVAL_S)?;
+        Some(ViolatingInterval { first_second, ratio })
     };
     (0..complete_intervals)
         .filter_map(interval_ratio)
-        .filter(|(_, ratio)| (ratio - 1.0).abs() > TOLERANCE)
+        .filter(|interval| (interval.ratio - 1.0).abs() > TOLERANCE)
         .collect()
 }
 
@@ -70,8 +79,11 @@ mod tests {
             vec!["get".into()],
             vec!["n1".into()],
             1,
-            Micros(0),
-            (Micros(0), Micros(60 * SECOND_US)),
+            RunWindows {
+                start: Micros(0),
+                measured_from: Micros(0),
+                measured_to: Micros(60 * SECOND_US),
+            },
         );
         let mut at = 0;
         while at < 60 * SECOND_US {
@@ -145,8 +157,10 @@ mod tests {
     fn suspended_tab_violates_law() {
         let r = record_sequential_requests(0..0, 20..26, |t| t);
         assert!((overall_ratio(&r) - 54.0 / 60.0).abs() < 0.01, "{}", overall_ratio(&r));
-        let seconds: Vec<_> =
-            violating_intervals(&r, Micros(60 * SECOND_US)).into_iter().map(|(s, _)| s).collect();
+        let seconds: Vec<_> = violating_intervals(&r, Micros(60 * SECOND_US))
+            .into_iter()
+            .map(|interval| interval.first_second)
+            .collect();
         assert_eq!(seconds, [20, 25]);
     }
 }

@@ -69,8 +69,8 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
         run_id,
         environment.stop.clone(),
     );
-    run.calibration.replace(environment.calibration);
-    run.cleans_up.set(false);
+    run.set_calibration(environment.calibration);
+    run.defer_cleanup();
     run.shared
         .recording
         .history
@@ -102,9 +102,8 @@ pub async fn run_period<T: Transport, C: Clock + Clone>(
 
 /// The node that most recently reported itself as leader; `None` unless there is exactly one.
 fn sole_reported_leader<T: Transport, C: Clock>(run: &LiveRun<T, C>) -> Option<String> {
-    let leads = run.shared.routing.leader_claims.borrow();
     let topology = run.shared.routing.topology.borrow();
-    let mut leaders = leads.iter().zip(&topology.nodes).filter(|(l, _)| **l == Some(true));
-    let first = leaders.next()?.1.name.clone();
+    let mut leaders = topology.nodes.iter().filter(|node| node.leads == Some(true));
+    let first = leaders.next()?.name.clone();
     leaders.next().is_none().then_some(first)
 }

@@ -1,10 +1,11 @@
-//! Warnings about how requests travel: new connections, cached responses and resent writes.
+//! Finds problems in how requests use their connections.
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_quantities::units::Micros;
 
 use super::HealthInput;
+use super::finding::Finding;
 
 /// If a larger fraction of the requests opens a new connection, keep-alive is not working.
 const MAX_NEW_CONNECTION_FRACTION: f64 = 0.01;
@@ -12,19 +13,14 @@ const MAX_NEW_CONNECTION_FRACTION: f64 = 0.01;
 const TOLERATED_NEW_CONNECTIONS: u64 = 20;
 
 /// Any number of responses from the browser's cache causes a warning.
-pub(super) fn cached_responses_warning(input: &HealthInput) -> Option<String> {
+pub(super) fn find_cached_responses(input: &HealthInput) -> Option<Finding<'static>> {
     let cached: u64 = input.recorder.node_tallies().iter().map(|n| n.cached).sum();
-    (cached > 0).then(|| {
-        format!(
-            "{cached} responses came from the browser's cache instead of the nodes: with an API \
-             key the browser may cache responses. Send “Cache-Control: no-store”."
-        )
-    })
+    (cached > 0).then_some(Finding::CachedResponses(cached))
 }
 
-/// Warns about new connections beyond those that the load needed and those that replaced a
+/// New connections beyond those that the load needed and those that replaced a
 /// connection lost to a failed request, unless the plan asks for them.
-pub(super) fn new_connections_warning(input: &HealthInput) -> Option<String> {
+pub(super) fn find_new_connections(input: &HealthInput) -> Option<Finding<'static>> {
     if input.includes_connect_time || input.plan.cluster.protocol.has_closing_requests() {
         return None;
     }
@@ -37,43 +33,28 @@ pub(super) fn new_connections_warning(input: &HealthInput) -> Option<String> {
     let closed = new.saturating_sub(u64::from(input.connections_needed) + without_response);
     let is_excessive = closed > TOLERATED_NEW_CONNECTIONS
         && closed as f64 > MAX_NEW_CONNECTION_FRACTION * timed as f64;
-    is_excessive.then(|| {
-        format!(
-            "{new} of {timed} requests opened a new connection: something closes them (keep-alive \
-             off or short, a proxy, or WebKit on Linux, which opens one for every POST). Each one \
-             costs a round trip or more."
-        )
-    })
+    is_excessive.then_some(Finding::NewConnections { new, timed_requests: timed })
 }
 
 /// The time that `Connection: close` costs, and that latencies leave out.
-pub(super) fn connect_time_hint(input: &HealthInput) -> Option<String> {
+pub(super) fn find_connect_time(input: &HealthInput) -> Option<Finding<'static>> {
     if input.includes_connect_time || !input.plan.cluster.protocol.has_closing_requests() {
         return None;
     }
     let nodes = input.recorder.node_tallies();
     let count: u64 = nodes.iter().map(|node| node.new_connections).sum();
     let total_us: u64 = nodes.iter().map(|node| node.connect_time.0).sum();
-    Some(format!(
-        "A new connection took {} (mean), which the latencies leave out. --disable-keepalive includes it.",
-        Micros(total_us.checked_div(count)?)
-    ))
+    Some(Finding::ConnectTime(Micros(total_us.checked_div(count)?)))
 }
 
 /// Chromium resends a POST if its reused connection is reset before the response. A page cannot
 /// detect that.
-pub(super) fn resent_writes_hint(input: &HealthInput) -> Option<String> {
+pub(super) fn find_resent_writes(input: &HealthInput) -> Option<Finding<'static>> {
     let operations = input.plan.cluster.protocol.operations();
     let writes =
         |op: u8| operations.get(usize::from(op)).is_some_and(|o| o.kind != OperationKind::Read);
     let broken = input.recorder.errors.groups_by_frequency().into_iter();
     let broken = broken.filter(|(key, _)| key.outcome == RequestOutcome::Network && writes(key.op));
     let count: u64 = broken.map(|(_, tally)| tally.count).sum();
-    (count > 0 && input.in_browser).then(|| {
-        format!(
-            "{count} writes lost their connection. Chromium automatically resends a POST when a \
-             reused connection is reset, so the cluster may have executed more writes than were \
-             issued."
-        )
-    })
+    (count > 0 && input.in_browser).then_some(Finding::ResentWrites(count))
 }

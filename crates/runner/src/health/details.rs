@@ -1,51 +1,14 @@
-//! The details behind a verdict: when the load generator was disturbed, and diagnostic values.
+//! The diagnostic values behind a verdict, with their labels.
 
-use fwit_engine::run_windows::RunWindows;
 use fwit_quantities::units::{Micros, format_three_significant_digits};
 use fwit_run_file::health::{
-    BROWSER_STALL_FACT, BrowserCalibration, CALIBRATION_FACT, DisturbanceKind, DisturbanceSpan,
-    HEARTBEAT_LAG_FACT,
+    BROWSER_STALL_FACT, BrowserCalibration, CALIBRATION_FACT, DisturbanceKind, HEARTBEAT_LAG_FACT,
 };
-use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::measurements::RequestCounts;
-use hdrhistogram::Histogram;
 
 use super::HealthInput;
-use super::unsent_load::mean_pauses_by_reason;
-use crate::littles_law;
-
-/// The disturbances, with their times in seconds since the start.
-pub(super) fn disturbance_annotations(input: &HealthInput) -> Vec<DisturbanceSpan> {
-    let RunWindows { start, measured_to: to, .. } = input.recorder.window_bounds();
-    let end = input.now.min(to);
-    let mut list: Vec<DisturbanceSpan> = Vec::new();
-    for span in input.instrument.disturbance_spans(input.now) {
-        let from = span.from.max(start);
-        let until = span.until.min(end);
-        if from <= until && span.until >= start {
-            list.push(DisturbanceSpan {
-                at_s: round_to_three_decimals(from.since(start).as_secs()),
-                until_s: round_to_three_decimals(until.since(start).as_secs()),
-                kind: span.kind,
-                description: span.kind.label().into(),
-            });
-        }
-    }
-    let failing = if input.is_finished {
-        littles_law::violating_intervals(input.recorder, input.now)
-    } else {
-        Vec::new()
-    };
-    for (second, littles_law_ratio) in failing {
-        list.push(DisturbanceSpan {
-            at_s: second as f64,
-            until_s: (second + littles_law::INTERVAL_S) as f64,
-            kind: DisturbanceKind::NotClosed,
-            description: format!("{}: {littles_law_ratio:.2}", DisturbanceKind::NotClosed.label()),
-        });
-    }
-    list
-}
+use super::finding::DelayPercentiles;
+use super::wording::labeled_pauses;
 
 /// Diagnostic values for display, as label-value pairs.
 pub(super) fn labeled_diagnostics(input: &HealthInput) -> Vec<(String, String)> {
@@ -60,12 +23,12 @@ pub(super) fn labeled_diagnostics(input: &HealthInput) -> Vec<(String, String)> 
         (HEARTBEAT_LAG_FACT, input.instrument.heartbeat_lag()),
     ] {
         if !histogram.is_empty() {
-            list.push((label.into(), format_p50_p99(histogram)));
+            let DelayPercentiles { p50, p99 } = DelayPercentiles::of(histogram);
+            list.push((label.into(), format!("p50 {p50}, p99 {p99}")));
         }
     }
     list.extend(
-        mean_pauses_by_reason(input)
-            .into_iter()
+        labeled_pauses(input.paused)
             .map(|(time, reason)| (format!("pauses of a client {reason}"), time.to_string())),
     );
     let connections: u64 = input.recorder.node_tallies().iter().map(|n| n.new_connections).sum();
@@ -89,12 +52,6 @@ pub(super) fn labeled_diagnostics(input: &HealthInput) -> Vec<(String, String)> 
         list.push((CALIBRATION_FACT.into(), describe_calibration(calibration)));
     }
     list
-}
-
-fn format_p50_p99(histogram: &Histogram<u64>) -> String {
-    let p50 = Micros(histogram.value_at_quantile(0.5));
-    let p99 = Micros(histogram.value_at_quantile(0.99));
-    format!("p50 {p50}, p99 {p99}")
 }
 
 fn describe_calibration(calibration: &BrowserCalibration) -> String {

@@ -1,15 +1,14 @@
-//! Warnings that the measured times are inaccurate: coarse clocks, late timers, or a busy machine.
+//! Finds delays that the load generator has added to the measured times.
 
 use fwit_engine::cluster::addresses::CONNECTIONS_PER_ORIGIN;
 use fwit_plan::plan::{LoadModel, NodeConfig};
-use fwit_quantities::units::{Micros, format_three_significant_digits};
-use fwit_run_file::health::{DisturbanceKind, DisturbanceSpan};
+use fwit_quantities::units::Micros;
+use fwit_run_file::health::DisturbanceKind;
 use hdrhistogram::Histogram;
 
 use super::HealthInput;
+use super::finding::{DelayPercentiles, Finding};
 
-/// Warn if a larger fraction of the service times comes from the page's clock.
-const MAX_PAGE_CLOCK_FRACTION: f64 = 0.01;
 /// A client-side delay is significant if its p50 exceeds this fraction of the service p50.
 const MAX_DELAY_FRACTION_OF_P50: f64 = 0.1;
 /// A client-side delay is also significant if its p99 exceeds this fraction of the service p99.
@@ -31,8 +30,6 @@ const MAX_CPU_PRESSURE_FRACTION: f64 = 0.25;
 const MAX_CPU_PRESSURE_FRACTION_IF_ON_TIME: f64 = 0.75;
 /// Warn above this fraction of the browser's calibrated maximum rate.
 const MAX_FRACTION_OF_BROWSER_RATE: f64 = 0.5;
-/// Tolerance for Little's law over the whole window, because clocks are rounded.
-const LITTLES_LAW_TOLERANCE: f64 = 0.02;
 /// Number of timer samples needed to estimate the client-side delay.
 const MIN_DELAY_SAMPLES: u64 = 20;
 /// With fewer samples, the p99 of a delay is not evaluated.
@@ -59,74 +56,19 @@ impl HealthInput<'_> {
     }
 }
 
-/// Browsers occasionally lose a timing entry. For a node without `Timing-Allow-Origin`, all of them
-/// are missing.
-pub(super) fn page_clock_warning(input: &HealthInput) -> Option<String> {
-    let sources = input.recorder.measurements().time_sources;
-    let all = sources.page_clock + sources.wire;
-    let mut nodes = input.recorder.node_tallies().iter();
-    let advice = match nodes.any(|node| node.sources.page_clock > 0 && !node.timing_header) {
-        true => "Let every node send “Timing-Allow-Origin: *”.",
-        false => {
-            "Safari and other WebKit browsers don't time concurrent requests to one URL \
-                  separately; Chromium and Firefox do."
-        }
-    };
-    (sources.page_clock as f64 > MAX_PAGE_CLOCK_FRACTION * all as f64).then(|| {
-        format!(
-            "{} of {all} service times use JavaScript timing, so they include browser overhead. \
-             {advice}",
-            sources.page_clock,
-        )
-    })
-}
-
-pub(super) fn suspension_warning(input: &HealthInput) -> Option<String> {
-    let window = input.measured_window();
-    let frozen = input.instrument.disturbance_duration(DisturbanceKind::Frozen, window, input.now);
-    let suspended = input
-        .instrument
-        .disturbance_duration(DisturbanceKind::StoodStill, window, input.now)
-        .max(frozen);
-    let has_clock_step =
-        input.instrument.disturbance_spans(input.now).into_iter().any(|s| {
-            s.kind == DisturbanceKind::ClockStep && (window.0..=window.1).contains(&s.from)
-        });
-    if suspended > Micros::ZERO {
-        Some(format!(
-            "fwit was frozen for {suspended}, probably because the machine was overloaded or \
-             asleep. Latencies of requests in flight at that time are too high."
-        ))
-    } else if has_clock_step {
-        Some(
-            "The system clock changed, or the machine slept, during the run: see the marked times."
-                .into(),
-        )
-    } else {
-        None
-    }
-}
-
 /// Missed heartbeats are included, so a p99 above the limit means that for 1 % of the time a timer
 /// would have been late by more than the limit.
-pub(super) fn late_timers_warning(input: &HealthInput) -> Option<String> {
+pub(super) fn find_late_timers(input: &HealthInput) -> Option<Finding<'static>> {
     let lag = input.instrument.heartbeat_lag();
     let is_repeated = input.instrument.count_late_heartbeats(Micros(input.p50_delay_limit_us()))
         >= MIN_LATE_HEARTBEATS;
     (lag.len() >= MIN_HEARTBEATS && is_repeated && input.is_significant_delay(lag)).then(|| {
-        // Closed-model clients send fewer requests if responses are delivered late.
-        let rate = match input.plan.load.model {
-            LoadModel::Closed { .. } => ", and the throughput too low",
-            LoadModel::Open { .. } => "",
-        };
-        format!(
-            "The load generator was overloaded: latencies can be {} too long (p50), or {} \
-             (p99){rate}. The longest client-side delay was {}. Close other programs and run \
-             again.",
-            Micros(lag.value_at_quantile(0.5)),
-            Micros(lag.value_at_quantile(0.99)),
-            Micros(lag.max())
-        )
+        Finding::LateTimers {
+            delay: DelayPercentiles::of(lag),
+            max: Micros(lag.max()),
+            // Closed-model clients send fewer requests if responses are delivered late.
+            lowers_throughput: matches!(input.plan.load.model, LoadModel::Closed { .. }),
+        }
     })
 }
 
@@ -136,40 +78,28 @@ pub(super) fn client_delay_mean_and_p99(lag: &Histogram<u64>) -> Option<[u64; 2]
     (lag.len() >= MIN_DELAY_SAMPLES).then(|| delays.map(|us| us.saturating_sub(lag.min())))
 }
 
-pub(super) fn send_delay_warning(input: &HealthInput) -> Option<String> {
+pub(super) fn find_send_delay(input: &HealthInput) -> Option<Finding<'static>> {
     let stall = input.recorder.browser_stall_histogram();
     if stall.len() < MIN_SEND_DELAY_SAMPLES || !input.is_significant_delay(stall) {
         return None;
     }
 
-    let p50 = Micros(stall.value_at_quantile(0.5));
-    let p99 = Micros(stall.value_at_quantile(0.99));
+    let delay = DelayPercentiles::of(stall);
     if !input.in_browser {
-        return Some(format!(
-            "Requests waited for a new connection or a busy machine before they were sent: p50 \
-             {p50}, p99 {p99}. Service times do not include this wait."
-        ));
+        return Some(Finding::NativeSendDelay(delay));
     }
-    let proxy = proxy_limit_hint(&input.plan.cluster.nodes);
-    Some(format!(
-        "Requests waited inside the browser before they were sent: p50 {p50}, p99 {p99}. The cause \
-         is the browser's own queue, a preflight or a busy machine. Service times do not include \
-         this wait, but it lowers the rate.{proxy}"
-    ))
+    let exceeds_proxy_limit = exceeds_proxy_limit(&input.plan.cluster.nodes);
+    Some(Finding::BrowserSendDelay { delay, exceeds_proxy_limit })
 }
 
-fn proxy_limit_hint(nodes: &[NodeConfig]) -> &'static str {
+fn exceeds_proxy_limit(nodes: &[NodeConfig]) -> bool {
     let remote = nodes.iter().filter(|n| !n.url.is_loopback());
     let addresses: usize = remote.map(|node| node.request_target_urls().count()).sum();
-    if addresses * CONNECTIONS_PER_ORIGIN as usize > MAX_PROXY_CONNECTIONS {
-        " Through a proxy, the browser opens only 32 connections: let it reach the nodes directly."
-    } else {
-        ""
-    }
+    addresses * CONNECTIONS_PER_ORIGIN as usize > MAX_PROXY_CONNECTIONS
 }
 
 /// Compares the run with this browser's calibration against a no-op server.
-pub(super) fn browser_overhead_warning(input: &HealthInput) -> Option<String> {
+pub(super) fn find_browser_overhead(input: &HealthInput) -> Option<Finding<'static>> {
     let calibration = input.calibration?;
     if input.is_too_short_to_evaluate() || calibration.requests_per_s <= 0.0 {
         return None;
@@ -178,51 +108,23 @@ pub(super) fn browser_overhead_warning(input: &HealthInput) -> Option<String> {
         / input.measured_duration().as_secs();
     let overhead = calibration.overhead_p50_us;
     if rate > MAX_FRACTION_OF_BROWSER_RATE * calibration.requests_per_s {
-        Some(format!(
-            "{}/s is more than half of what this browser reaches against a no-op server ({}/s): \
-             the browser itself may be the bottleneck.",
-            format_three_significant_digits(rate),
-            format_three_significant_digits(calibration.requests_per_s)
-        ))
+        Some(Finding::NearBrowserRate {
+            rate_per_s: rate,
+            browser_per_s: calibration.requests_per_s,
+        })
     } else if input.service_p50_us > 0
         && overhead as f64 > MAX_DELAY_FRACTION_OF_P50 * input.service_p50_us as f64
     {
-        Some(format!(
-            "A request to a no-op server takes {} here, against a service p50 of {}: much of the \
-             latency may be browser overhead.",
-            Micros(overhead),
-            Micros(input.service_p50_us)
-        ))
+        Some(Finding::BrowserOverhead {
+            overhead: Micros(overhead),
+            service_p50: Micros(input.service_p50_us),
+        })
     } else {
         None
     }
 }
 
-pub(super) fn littles_law_warning(
-    input: &HealthInput,
-    annotations: &[DisturbanceSpan],
-) -> Option<String> {
-    let failing = annotations.iter().filter(|a| a.kind == DisturbanceKind::NotClosed).count();
-    let ratio = input
-        .recorder
-        .littles_law_ratio(input.now)
-        .filter(|_| input.is_finished && !input.is_too_short_to_evaluate());
-    let whole = ratio.filter(|ratio| (ratio - 1.0).abs() > LITTLES_LAW_TOLERANCE);
-    match (whole, failing) {
-        (Some(littles_law_ratio), _) => Some(format!(
-            "Some request time was not recorded correctly: the recorded latencies add up to \
-             {littles_law_ratio:.2} times the time that requests were in flight. The load \
-             generator may have been overloaded."
-        )),
-        (None, 1..) => Some(format!(
-            "Some request time was not recorded correctly in {failing} of the run's 5 s windows. \
-             See the marked times."
-        )),
-        _ => None,
-    }
-}
-
-pub(super) fn cpu_pressure_warning(input: &HealthInput) -> Option<String> {
+pub(super) fn find_cpu_pressure(input: &HealthInput) -> Option<Finding<'static>> {
     let share = input.disturbed_fraction(DisturbanceKind::Pressure);
     let lag = input.instrument.heartbeat_lag();
     // If timers were hardly late, the page itself kept up.
@@ -232,13 +134,8 @@ pub(super) fn cpu_pressure_warning(input: &HealthInput) -> Option<String> {
     } else {
         MAX_CPU_PRESSURE_FRACTION
     };
-    (share > max_fraction && !input.is_too_short_to_evaluate()).then(|| {
-        format!(
-            "The load generator's CPU was busy for {}% of the time: latencies can be too long. \
-             Close other programs and run again.",
-            format_three_significant_digits(100.0 * share)
-        )
-    })
+    (share > max_fraction && !input.is_too_short_to_evaluate())
+        .then_some(Finding::CpuPressure(share))
 }
 
 #[cfg(test)]
@@ -246,6 +143,7 @@ mod tests {
     use fwit_plan::plan::BaseUrl;
 
     use super::*;
+    use crate::health::wording::describe_finding;
 
     #[test]
     fn mentions_proxy_limit_above_32_remote_connections() {
@@ -262,8 +160,14 @@ mod tests {
                 count
             ]
         };
-        assert!(proxy_limit_hint(&nodes("db.example", 6)).contains("32 connections"));
-        assert_eq!(proxy_limit_hint(&nodes("db.example", 5)), "");
-        assert_eq!(proxy_limit_hint(&nodes("127.0.0.1:7101", 20)), "");
+        assert!(exceeds_proxy_limit(&nodes("db.example", 6)));
+        assert!(!exceeds_proxy_limit(&nodes("db.example", 5)));
+        assert!(!exceeds_proxy_limit(&nodes("127.0.0.1:7101", 20)));
+        let delay = DelayPercentiles { p50: Micros::ZERO, p99: Micros::ZERO };
+        let text = |exceeds_proxy_limit| {
+            describe_finding(Finding::BrowserSendDelay { delay, exceeds_proxy_limit })
+        };
+        assert!(text(true).contains("32 connections"));
+        assert!(!text(false).contains("proxy"));
     }
 }

@@ -1,5 +1,4 @@
-//! Converts the engine's data about nodes, clients, subscribers and requests into a run file's
-//! records.
+//! Converts the engine's tallies into the run file's records.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +8,9 @@ use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::events::ledger::EventStreamStatus;
 use fwit_engine::load::client::VirtualClient;
 use fwit_engine::recorder::{ClientTally, Recorder};
-use fwit_plan::plan::LoadModel;
 use fwit_quantities::sample::HttpVersion;
 use fwit_quantities::units::Micros;
-use fwit_run_file::format::{ClientOperationStats, ClientRecord, ConcurrencyStats, NodeRecord};
+use fwit_run_file::format::{ClientOperationStats, ClientRecord, NodeRecord};
 use fwit_run_file::histogram_codec::round_to_three_decimals;
 use fwit_run_file::measurements::Measurements;
 use fwit_run_file::slowest::SlowRequest;
@@ -48,21 +46,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                 parts.page_processing,
             ]
             .map(|part| part.0),
-        }
-    }
-
-    pub(super) fn concurrency_stats(&self, recorder: &Recorder, to: Micros) -> ConcurrencyStats {
-        let load = &self.run.shared.plan.load;
-        let (effective, waiting) = recorder.mean_in_flight_and_waiting(to);
-        ConcurrencyStats {
-            clients: load.clients,
-            effective: round_to_three_decimals(effective),
-            waiting: round_to_three_decimals(waiting),
-            littles_law_ratio: self.littles_law_ratio(recorder, to).map(round_to_three_decimals),
-            offered_per_s: self.offered_load_per_s(recorder, to).map(round_to_three_decimals),
-            dropped: self.run.dropped.get(),
-            due: matches!(load.model, LoadModel::Open { .. })
-                .then(|| self.run.shared.workload.due.get()),
         }
     }
 
@@ -118,7 +101,6 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
 
     pub(super) fn node_records(&self, recorder: &Recorder, to: Micros) -> Vec<NodeRecord> {
         let topology = self.run.shared.routing.topology.borrow();
-        let leads = self.run.shared.routing.leader_claims.borrow();
         let list = topology.nodes.iter().enumerate();
         list.map(|(i, node)| {
             let tally = recorder.node_tallies().get(i);
@@ -132,7 +114,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
                     .filter_map(|l| topology.addresses.get(*l))
                     .map(|l| self.run.shared.label_for_url(node, &l.url))
                     .collect(),
-                leads: leads.get(i).copied().flatten(),
+                leads: node.leads,
                 http_version: tally.map_or(HttpVersion::Unknown, |t| t.http_version).label().into(),
                 timing_header: with_responses.map(|t| t.timing_header),
                 in_flight: tally

@@ -3,16 +3,19 @@
 use std::ops::Range;
 
 use fwit_analysis::checks;
+use fwit_analysis::run::headline_warnings::{self, SecondActivity};
 use fwit_analysis::run::summary;
-use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, SubscriberResults};
+use fwit_analysis::run::view::{
+    ErrorGroup, LiveRunPhase, LiveSnapshot, StatsRow, SubscriberResults,
+};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::recorder::Recorder;
+use fwit_engine::run_windows::RunWindows;
 use fwit_plan::plan::LoadModel;
 use fwit_quantities::units::Micros;
 use fwit_run_file::format::NodeRecord;
 
 use super::RunReporter;
-use crate::cluster_events;
 
 const MAX_LIVE_ERROR_GROUPS: usize = 20;
 /// A second is reported this long after its end, so that its wire timings have arrived.
@@ -48,7 +51,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             LiveRunPhase::Starting => 0,
             _ => now.since(recorder.window_bounds().start).0,
         };
-        let (in_flight, waiting) = recorder.in_flight_and_waiting_gauges();
+        let (in_flight, waiting) = (recorder.in_flight_gauge(), recorder.waiting_gauge());
         LiveSnapshot {
             clients_by_node: (0..)
                 .zip(&view.file.nodes)
@@ -61,7 +64,7 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             in_flight: in_flight.value(),
             waiting: waiting.value(),
             events_received: shared.recording.ledger.borrow().total_received(),
-            pending_user_actions: cluster_events::pending_user_prompts(self.run),
+            pending_user_actions: shared.faults.manual_actions.pending(),
             target_load: shared.target_load(),
             lacks_faults: shared.faults.is_unsupported.get(),
             start_warning,
@@ -108,5 +111,31 @@ impl<T: Transport, C: Clock> RunReporter<'_, T, C> {
             LiveRunPhase::Draining => from..recorder.second_tallies().len(),
             _ => from..((now - WIRE_TIMING_DELAY).since(start).0 / 1_000_000) as usize,
         }
+    }
+
+    /// Warnings to show before all numbers, for the measured window so far.
+    pub(crate) fn headline_warnings(
+        &self,
+        recorder: &Recorder,
+        now: Micros,
+        total: &StatsRow,
+        errors: &[ErrorGroup],
+    ) -> Vec<String> {
+        let RunWindows { start, measured_from: from, measured_to: to } = recorder.window_bounds();
+        // Right after the warm-up, there may be no finished requests yet.
+        if now <= from || total.issued == 0 || total.successes() + total.errors() == 0 {
+            return Vec::new();
+        }
+
+        let (in_flight, waiting) = (recorder.in_flight_gauge(), recorder.waiting_gauge());
+        let second = |at: Micros| (at.since(start).0 / 1_000_000) as usize;
+        let cells = recorder.second_tallies();
+        let facts = (second(from)..second(now.min(to))).map(|s| SecondActivity {
+            t_s: s as u32,
+            successes: cells.get(s).map_or(0, |cell| cell.ops.iter().map(|op| op.successes).sum()),
+            pending_requests: (in_flight.mean_in_second(s) + waiting.mean_in_second(s)) as f32,
+        });
+        let facts: Vec<_> = facts.collect();
+        headline_warnings::build_headline_warnings(total, errors, &facts)
     }
 }

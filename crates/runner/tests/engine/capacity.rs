@@ -41,7 +41,7 @@ fn run_capacity_search(plan: Plan, options: &CapacityOptions) -> CapacityResult 
     let clock = transport.clock().clone();
     let run =
         TestRun::new(plan, transport, clock.clone(), "r1".into(), None, StopHandle::default());
-    run.capacity.replace(Some(Rc::new(search)));
+    run.set_capacity_search(Some(Rc::new(search)));
     let ended = clock.block_on(run.execute(|_| ())).unwrap().unwrap();
     let file = run.to_run_file(ended, &RunMetadata::default());
     let (again, view) =

@@ -33,7 +33,7 @@ fn run_with_user_actions(
     let clock = cluster.clock.clone();
     let run = TestRun::new(plan, cluster.clone(), clock, "r1".into(), None, StopHandle::default());
     let (mut sender, controls) = futures_channel::mpsc::channel(8);
-    run.controls.replace(Some(controls));
+    run.set_controls(Some(controls));
     let work = run.execute(|_| ());
     let acting = async {
         for (at, control) in actions {

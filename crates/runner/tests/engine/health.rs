@@ -80,7 +80,7 @@ fn hidden_tab_is_annotated_and_clock_step_is_a_warning() {
         None,
         StopHandle::default(),
     );
-    run.calibration.replace(Some(BrowserCalibration {
+    run.set_calibration(Some(BrowserCalibration {
         requests_per_s: 900.0,
         overhead_p50_us: 900,
         ..BrowserCalibration::default()
@@ -128,7 +128,7 @@ fn warns_when_near_calibrated_browser_limit() {
             None,
             StopHandle::default(),
         );
-        run.calibration.replace(Some(BrowserCalibration {
+        run.set_calibration(Some(BrowserCalibration {
             requests_per_s,
             overhead_p50_us,
             ..BrowserCalibration::default()

@@ -113,7 +113,7 @@ fn load_waits_for_scheduled_start() {
     let stop = StopHandle::default();
     let run = TestRun::new(read_only_plan(3), cluster.clone(), clock, "r1".into(), None, stop);
     let at = Micros::from_secs(7.0);
-    run.begin_at.set(Some(at));
+    run.set_earliest_start(Some(at));
     let ended = cluster.clock.block_on(run.execute(|_| ())).unwrap().unwrap();
     assert_eq!((ended, run.shared.recording.windows.get().start), (RunEndReason::Completed, at));
 }

@@ -117,7 +117,12 @@ fn replay_into_run_file(
     });
     let ops = plan.mix.iter().map(|(op, _)| op.clone()).collect();
     let nodes = plan.cluster.nodes.iter().map(|node| node.name.clone()).collect();
-    let mut r = Recorder::new(ops, nodes, run.clients.len(), Micros(0), (from, to));
+    let mut r = Recorder::new(
+        ops,
+        nodes,
+        run.clients.len(),
+        RunWindows { start: Micros(0), measured_from: from, measured_to: to },
+    );
     for (at, event) in events {
         let sample = |sample: &RequestSample| {
             Some(RequestSample { client: client_number_in_run(sample.client)?, ..*sample })

@@ -1,0 +1,43 @@
+//! What limits the requests in flight of a run.
+
+use fwit_engine::environment::ConcurrencyLimits;
+use fwit_plan::plan::Plan;
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum ConnectionLimit {
+    Simulation,
+    Browser,
+    OpenFiles,
+    Configured,
+}
+
+impl ConnectionLimit {
+    pub fn find(plan: &Plan, limits: ConcurrencyLimits) -> ConnectionLimit {
+        match plan.cluster.sim {
+            Some(_) => ConnectionLimit::Simulation,
+            None if limits == ConcurrencyLimits::BROWSER => ConnectionLimit::Browser,
+            None if limits.per_address == ConcurrencyLimits::UNBOUNDED.per_address => {
+                ConnectionLimit::OpenFiles
+            }
+            None => ConnectionLimit::Configured,
+        }
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            ConnectionLimit::Simulation => "the simulation's connection limit",
+            ConnectionLimit::Browser => "the browser's connection limit",
+            ConnectionLimit::OpenFiles => "this machine's open file limit",
+            ConnectionLimit::Configured => "the connection limit",
+        }
+    }
+
+    /// How to allow more requests, as the beginning of a sentence.
+    pub fn remedy(self) -> &'static str {
+        match self {
+            ConnectionLimit::Simulation | ConnectionLimit::Configured => "Raise it",
+            ConnectionLimit::Browser => "Give the nodes extra addresses",
+            ConnectionLimit::OpenFiles => "Raise it (`ulimit -n`)",
+        }
+    }
+}
