@@ -1,10 +1,11 @@
-//! Runs a plan, and sends its snapshots and checkpoints to the host.
+//! Runs a plan for a host.
 
-use std::cell::{Cell, RefCell};
+mod checkpoints;
+
+use std::cell::RefCell;
 use std::rc::Rc;
 
-use fwit_analysis::run::recovery::{CHECKPOINT_OVERLAP_S, RunCheckpoint};
-use fwit_analysis::run::view::{LiveRunPhase, LiveSnapshot, RunFile};
+use fwit_analysis::run::view::{LiveSnapshot, RunFile};
 use fwit_engine::environment::{Clock, Transport};
 use fwit_engine::live_run::LiveRun;
 use fwit_engine::load::capacity::CapacitySearch;
@@ -13,13 +14,10 @@ use fwit_plan::data::RunInputs;
 use fwit_plan::plan::Plan;
 use fwit_quantities::units::Micros;
 use fwit_runner::report::{RunMetadata, RunReporter};
-use fwit_worker_protocol::{FromWorker, RunFailure, SerializedRunCheckpoint, StartRequest};
+use fwit_worker_protocol::{FromWorker, RunFailure, StartRequest};
 
+use self::checkpoints::CheckpointSender;
 use crate::{HostRun, RunHandle, TaskHost};
-
-/// Time between two checkpoints of a run. They are sent with the next snapshot, which comes once
-/// per second.
-const CHECKPOINT_INTERVAL: Micros = Micros(4_500_000);
 
 /// A run whose plan and data files are valid.
 #[derive(Debug)]
@@ -56,7 +54,7 @@ impl RunTask {
         let id = start.run_id.clone();
         let stop = handle.stop.clone();
         let run = LiveRun::in_session(session, plan, transport, clock, id, stop);
-        run.capacity.replace(search);
+        run.set_capacity_search(search);
         (run, start)
     }
 
@@ -69,22 +67,20 @@ impl RunTask {
         let transport = host.connect_plan(&mut self.plan, &mut self.start.api_key)?;
         let clock = host.clock();
         let (run, start) = self.into_live_run(transport.clone(), clock.clone(), handle);
-        run.calibration.replace(start.calibration);
-        run.begin_at.set(start.begin_at_ms.map(|at| {
+        run.set_calibration(start.calibration);
+        run.set_earliest_start(start.begin_at_ms.map(|at| {
             clock.now() + Micros::from_millis((at - clock.unix_time_ms() as f64).max(0.0))
         }));
-        run.controls.replace(Some(handle.receive_controls()));
+        run.set_controls(Some(handle.receive_controls()));
         host.send_message(FromWorker::Started { run_id: start.run_id });
-        let checkpoints = CheckpointSender {
-            metadata: RefCell::new(RunMetadata {
+        let checkpoints = CheckpointSender::new(
+            RunMetadata {
                 started_at: start.started_at,
                 environment: start.environment,
                 finished_at: String::new(),
-            }),
-            has_load_started: Cell::new(false),
-            last_sent_at: Cell::new(clock.now()),
-            seconds_sent: Cell::new(0),
-        };
+            },
+            clock.now(),
+        );
         let thresholds = RefCell::default();
         let on_snapshot = |run: &HostRun<H>| {
             host.report_disturbances(
@@ -113,47 +109,4 @@ pub fn take_snapshot<T: Transport, C: Clock>(
     let live = RunReporter::new(run).live_snapshot(handle.seconds_sent.get());
     handle.seconds_sent.update(|sent| sent + live.view.seconds.len());
     live
-}
-
-/// The page saves the checkpoints for recovery.
-struct CheckpointSender {
-    metadata: RefCell<RunMetadata>,
-    has_load_started: Cell<bool>,
-    last_sent_at: Cell<Micros>,
-    /// Number of seconds that the page has.
-    seconds_sent: Cell<usize>,
-}
-
-impl CheckpointSender {
-    fn metadata(&self, host: &impl TaskHost) -> RunMetadata {
-        RunMetadata { finished_at: host.timestamp(Micros::ZERO), ..self.metadata.borrow().clone() }
-    }
-
-    fn send_if_due<H: TaskHost>(&self, host: &H, run: &HostRun<H>, handle: &RunHandle) {
-        let has_started = run.phase.get() != LiveRunPhase::Starting;
-        let now = run.shared.clock.now();
-        if has_started && !self.has_load_started.replace(true) {
-            // The start of the run's second 0, so that a node's log can be compared with the run.
-            let start = run.shared.recording.windows.get().start;
-            self.metadata.borrow_mut().started_at = host.timestamp(now.since(start));
-        }
-        let run_so_far = |from| RunReporter::new(run).to_recovery_file(&self.metadata(host), from);
-        host.record_progress(run.phase.get(), &run_so_far);
-        if !has_started || !host.has_page() {
-            return;
-        }
-        if handle.needs_full_checkpoint.take() {
-            self.seconds_sent.set(0);
-        } else if now.since(self.last_sent_at.get()) < CHECKPOINT_INTERVAL {
-            return;
-        }
-        self.last_sent_at.set(now);
-        let from = self.seconds_sent.get().saturating_sub(CHECKPOINT_OVERLAP_S);
-        let file = run_so_far(from);
-        self.seconds_sent.set(from + file.series.seconds.len());
-        let RunCheckpoint { head, seconds } = RunCheckpoint::from_run(file);
-        let checkpoint =
-            SerializedRunCheckpoint { head, part: seconds, starts_at_first_second: from == 0 };
-        host.send_message(FromWorker::RunCheckpoint(Box::new(checkpoint)));
-    }
 }
