@@ -1,4 +1,6 @@
 //! Paints a scene on a 2D canvas at the device's pixel ratio.
+//!
+//! Setting a transform or a composite operation does not throw, so these results are ignored.
 
 mod draw;
 

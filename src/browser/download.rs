@@ -77,3 +77,9 @@ pub fn download_png(name: &str, canvas: &HtmlCanvasElement) -> Result<(), JsValu
     });
     canvas.to_blob(on_encoded.unchecked_ref())
 }
+/// Saves text as a file, as if the user had clicked a download link.
+pub fn download_text_file(name: &str, mime: &str, text: &str) -> Result<(), String> {
+    download_text(name, text, mime).map_err(|error| {
+        format!("The browser could not save “{name}”: {}.", super::describe_js_error(&error))
+    })
+}

@@ -6,7 +6,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen_futures::JsFuture;
 use web_sys::{Blob, RequestCache, RequestCredentials, RequestInit, RequestMode, Response};
 
-use super::document::page_origin;
+use super::location::page_origin;
 
 /// Fetches a text of at most `max_bytes` bytes. The browser revalidates its cached copy with the
 /// server.

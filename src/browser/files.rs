@@ -1,11 +1,12 @@
-//! Files that the user picks or drops, and files that the page saves.
+//! A file that the user has given to the page. Its content stays in the browser until it is read.
 
 use fwit_import::MAX_SCANNED_FILES;
 use fwit_import::file_groups::{group_files_by_run, tar_header_and_padding};
 use js_sys::{Array, Uint8Array};
-use wasm_bindgen::prelude::*;
 use wasm_bindgen_futures::JsFuture;
-use web_sys::{Blob, DataTransfer, File, FileList};
+use web_sys::{Blob, File, FileList};
+
+const BEGINNING_BYTES: i32 = 8_192;
 
 /// A file with its name and size.
 #[derive(Clone, Debug)]
@@ -81,9 +82,11 @@ impl InputFile {
         Ok(Uint8Array::new(&buffer).to_vec())
     }
 
-    /// The first 8 kB as text; empty if they can't be read.
+    /// The first [`BEGINNING_BYTES`] as text; empty if they can't be read.
     pub async fn read_beginning(&self) -> String {
-        let Ok(head) = self.blob.slice_with_i32_and_i32(0, 8_192) else { return String::new() };
+        let Ok(head) = self.blob.slice_with_i32_and_i32(0, BEGINNING_BYTES) else {
+            return String::new();
+        };
         let bytes = InputFile::from_blob(&self.name, head).read_bytes().await;
         String::from_utf8_lossy(&bytes.unwrap_or_default()).into_owned()
     }
@@ -94,33 +97,6 @@ impl InputFile {
     }
 }
 
-/// Returns the dropped files, including those in folders. Must be called during the drop event,
-/// because the browser discards the transfer's data afterwards.
-pub fn collect_dropped_files(
-    transfer: &DataTransfer,
-) -> impl Future<Output = Vec<InputFile>> + use<> {
-    let entries = entries_of(transfer);
-    async move {
-        // If listing a folder fails, the files found so far are returned.
-        let list = files_of(&entries, MAX_SCANNED_FILES as u32).await;
-        list.iter()
-            .filter_map(|pair| {
-                let pair = pair.dyn_into::<Array>().ok()?;
-                let blob = pair.get(1).dyn_into::<Blob>().ok()?;
-                Some(InputFile::from_blob(&pair.get(0).as_string()?, blob))
-            })
-            .collect()
-    }
-}
-
-#[wasm_bindgen(module = "/src/browser/folder.js")]
-extern "C" {
-    #[wasm_bindgen(js_name = entriesOf)]
-    fn entries_of(transfer: &DataTransfer) -> Array;
-    #[wasm_bindgen(js_name = filesOf)]
-    async fn files_of(entries: &Array, max_files: u32) -> Array;
-}
-
 impl From<File> for InputFile {
     fn from(file: File) -> InputFile {
         // Files of a folder that the user picked have a path.
@@ -128,11 +104,4 @@ impl From<File> for InputFile {
         let path = path.and_then(|path| path.as_string()).filter(|path| !path.is_empty());
         InputFile::from_blob(&path.unwrap_or_else(|| file.name()), file.into())
     }
-}
-
-/// Saves text as a file, as if the user had clicked a download link.
-pub fn download_text_file(name: &str, mime: &str, text: &str) -> Result<(), String> {
-    super::download::download_text(name, text, mime).map_err(|error| {
-        format!("The browser could not save “{name}”: {}.", super::describe_js_error(&error))
-    })
 }

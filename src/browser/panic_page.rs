@@ -2,12 +2,14 @@
 
 use std::panic;
 
+use super::worker_link::terminate_all_workers;
+
 /// Installs the panic hook. It logs the stack to the console, and shows the message and advice in a
 /// box on the page.
 pub fn install_panic_hook() {
     panic::set_hook(Box::new(|info| {
         console_error_panic_hook::hook(info);
-        super::worker_link::terminate_all_workers();
+        terminate_all_workers();
         show_panic_message(&info.to_string());
         super::document::set_root_data_attribute("fwit", Some("error"));
     }));

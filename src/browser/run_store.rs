@@ -1,17 +1,23 @@
-//! Stores runs in IndexedDB. Each id has the text of the run file and a small summary card for
-//! lists. Runs in progress are checkpointed separately, as a head and numbered parts.
+//! The connection to the IndexedDB database that stores the runs.
 //!
 //! Related data is written in one transaction. Inside a transaction, only its own requests may be
 //! awaited; otherwise it would commit early.
+
+mod checkpoints;
+mod error;
+mod runs;
 
 use std::cell::Cell;
 use std::rc::Rc;
 
 use idb::{
-    Database, DatabaseEvent as _, Factory, KeyRange, ObjectStoreParams, Transaction,
-    TransactionMode, TransactionResult,
+    Database, DatabaseEvent as _, Factory, ObjectStoreParams, Transaction, TransactionResult,
 };
-use wasm_bindgen::{JsCast, JsValue};
+use wasm_bindgen::JsValue;
+
+pub use self::checkpoints::StoredCheckpoint;
+pub use self::error::RunStoreError;
+pub use self::runs::{RemovedRun, StoredCard, StoredRun, WriteMode};
 
 const DATABASE_NAME: &str = "fwit";
 const SCHEMA_VERSION: u32 = 2;
@@ -21,74 +27,6 @@ const CARDS_STORE: &str = "cards";
 const CHECKPOINT_HEADS_STORE: &str = "under_way";
 /// Parts of runs in progress, by id and number: `id/000001`.
 const CHECKPOINT_PARTS_STORE: &str = "under_way_parts";
-
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum RunStoreError {
-    /// The page has no IndexedDB.
-    #[error(
-        "This browser keeps no data for the page (private mode, or blocked): runs last until the \
-         page closes. Save them as files. ({0})"
-    )]
-    Unavailable(String),
-    /// There is already a run with this id.
-    #[error("There is another run of this id.")]
-    DuplicateId,
-    /// Another tab has upgraded the store for a newer fwit.
-    #[error(
-        "Another tab has a newer fwit, which has changed how runs are kept: reload this page to \
-         see them."
-    )]
-    NewerSchema,
-    #[error(
-        "The browser has no storage space left for this run: save it as a file, then delete old \
-         runs from the library."
-    )]
-    QuotaExceeded,
-    /// Anything else.
-    #[error("The browser's store failed: {0}.")]
-    Failed(String),
-}
-
-impl From<idb::Error> for RunStoreError {
-    fn from(error: idb::Error) -> RunStoreError {
-        let text = error.to_string();
-        // Only the debug text always has the name of the browser's exception.
-        if format!("{text}{error:?}").contains("QuotaExceeded") {
-            RunStoreError::QuotaExceeded
-        } else if text.contains("ConstraintError") {
-            RunStoreError::DuplicateId
-        } else if text.contains("VersionError") {
-            RunStoreError::NewerSchema
-        } else {
-            RunStoreError::Failed(text)
-        }
-    }
-}
-
-/// The saved data of a run in progress.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoredCheckpoint {
-    /// The latest head.
-    pub head: String,
-    /// The parts, in the order in which they were saved.
-    pub parts: Vec<String>,
-}
-
-/// A stored run: the text of its file, and its summary card.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StoredRun {
-    pub run: String,
-    pub card: String,
-}
-
-/// A run that was removed from the store and can be restored. Its data stays in JavaScript values
-/// and is not copied into WebAssembly memory.
-#[derive(Clone, Debug)]
-pub struct RemovedRun {
-    key: JsValue,
-    run: JsValue,
-    card: JsValue,
-}
 
 /// The open store. Dropping it closes it.
 #[derive(Debug)]
@@ -119,16 +57,7 @@ impl RunStore {
             .map_err(unavailable)?;
         request.on_upgrade_needed(|event| {
             if let Ok(database) = event.database() {
-                let existing = database.store_names();
-                let is_missing = |name: &&str| !existing.iter().any(|k| k.as_str() == *name);
-                for name in
-                    [RUNS_STORE, CARDS_STORE, CHECKPOINT_HEADS_STORE, CHECKPOINT_PARTS_STORE]
-                        .into_iter()
-                        .filter(is_missing)
-                {
-                    // If it can't be created, every later transaction fails with an error.
-                    let _ = database.create_object_store(name, ObjectStoreParams::new());
-                }
+                create_missing_stores(&database);
             }
         });
         request.on_blocked(|_| on_blocked());
@@ -153,215 +82,6 @@ impl RunStore {
     pub fn is_closed(&self) -> bool {
         self.closed.get()
     }
-
-    /// Updates a run in one transaction, so that other tabs cannot interfere. Returns the new data,
-    /// or `None` if there is no such run or `change` returned `None`.
-    pub async fn update_run(
-        &self,
-        id: &str,
-        change: impl FnOnce(&StoredRun) -> Option<StoredRun>,
-    ) -> Result<Option<StoredRun>, RunStoreError> {
-        let transaction =
-            self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let key = JsValue::from_str(id);
-        let runs = transaction.object_store(RUNS_STORE)?;
-        let cards = transaction.object_store(CARDS_STORE)?;
-        let run = runs.get(key.clone())?;
-        let card = cards.get(key.clone())?;
-        let text = |value: Option<JsValue>| value.and_then(|value| value.as_string());
-        let run = text(run.await?);
-        let card = text(card.await?);
-        let Some(run) = run else { return Ok(None) };
-        let before = StoredRun { run, card: card.unwrap_or_default() };
-        let Some(after) = change(&before) else { return Ok(None) };
-        if after.run != before.run {
-            runs.put(&JsValue::from_str(&after.run), Some(&key))?.await?;
-        }
-        cards.put(&JsValue::from_str(&after.card), Some(&key))?.await?;
-        wait_for_commit(transaction).await?;
-        Ok(Some(after))
-    }
-
-    /// Removes runs atomically and returns them for [`Self::restore_runs`]. Unknown ids are
-    /// ignored.
-    pub async fn remove_runs_for_undo(
-        &self,
-        ids: &[&str],
-    ) -> Result<Vec<RemovedRun>, RunStoreError> {
-        let transaction =
-            self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let runs = transaction.object_store(RUNS_STORE)?;
-        let cards = transaction.object_store(CARDS_STORE)?;
-        let mut removed = Vec::new();
-        for id in ids {
-            let key = JsValue::from_str(id);
-            let run = runs.get(key.clone())?;
-            let card = cards.get(key.clone())?;
-            let run = run.await?;
-            let card = card.await?;
-            runs.delete(key.clone())?.await?;
-            cards.delete(key.clone())?.await?;
-            if let (Some(run), Some(card)) = (run, card) {
-                removed.push(RemovedRun { key, run, card });
-            }
-        }
-        wait_for_commit(transaction).await?;
-        Ok(removed)
-    }
-
-    /// Restores removed runs atomically. If an id is in use again, the newer data is kept.
-    pub async fn restore_runs(&self, removed: &[RemovedRun]) -> Result<(), RunStoreError> {
-        let transaction =
-            self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let runs = transaction.object_store(RUNS_STORE)?;
-        let cards = transaction.object_store(CARDS_STORE)?;
-        for RemovedRun { key, run, card } in removed {
-            if runs.get(key.clone())?.await?.is_none() {
-                runs.put(run, Some(key))?.await?;
-                cards.put(card, Some(key))?.await?;
-            }
-        }
-        wait_for_commit(transaction).await
-    }
-
-    /// Saves a run's file text and card. With `is_new`, fails if the id exists.
-    ///
-    /// # Errors
-    /// [`RunStoreError::QuotaExceeded`] if the storage is full, [`RunStoreError::DuplicateId`] if
-    /// the id of a new run exists.
-    pub async fn save_run(
-        &self,
-        id: &str,
-        run: &str,
-        card: &str,
-        is_new: bool,
-    ) -> Result<(), RunStoreError> {
-        let transaction =
-            self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let key = JsValue::from_str(id);
-        let runs = transaction.object_store(RUNS_STORE)?;
-        let run = JsValue::from_str(run);
-        if is_new {
-            // Awaited at once, because the transaction ends if the id exists.
-            runs.add(&run, Some(&key))?.await?;
-        } else {
-            runs.put(&run, Some(&key))?.await?;
-        }
-        let card =
-            transaction.object_store(CARDS_STORE)?.put(&JsValue::from_str(card), Some(&key))?;
-        card.await?;
-        wait_for_commit(transaction).await
-    }
-
-    /// Checkpoints a run in progress: replaces its head and adds one part.
-    pub async fn save_checkpoint(
-        &self,
-        id: &str,
-        head: &str,
-        part_number: u32,
-        part: &str,
-    ) -> Result<(), RunStoreError> {
-        let transaction = self.database.transaction(
-            &[CHECKPOINT_HEADS_STORE, CHECKPOINT_PARTS_STORE],
-            TransactionMode::ReadWrite,
-        )?;
-        let key = JsValue::from_str(id);
-        let part_key = JsValue::from_str(&format!("{id}/{part_number:06}"));
-        let head = transaction
-            .object_store(CHECKPOINT_HEADS_STORE)?
-            .put(&JsValue::from_str(head), Some(&key))?;
-        let part = transaction
-            .object_store(CHECKPOINT_PARTS_STORE)?
-            .put(&JsValue::from_str(part), Some(&part_key))?;
-        head.await?;
-        part.await?;
-        wait_for_commit(transaction).await
-    }
-
-    /// Returns the ids of all runs that have a checkpoint.
-    pub async fn checkpoint_ids(&self) -> Result<Vec<String>, RunStoreError> {
-        let transaction =
-            self.database.transaction(&[CHECKPOINT_HEADS_STORE], TransactionMode::ReadOnly)?;
-        let keys =
-            transaction.object_store(CHECKPOINT_HEADS_STORE)?.get_all_keys(None, None)?.await?;
-        Ok(keys.iter().filter_map(JsValue::as_string).collect())
-    }
-
-    /// Returns a run's checkpoint with the parts from number `first_part` on, or `None` if it has
-    /// no checkpoint.
-    pub async fn load_checkpoint(
-        &self,
-        id: &str,
-        first_part: u32,
-    ) -> Result<Option<StoredCheckpoint>, RunStoreError> {
-        let transaction = self.database.transaction(
-            &[CHECKPOINT_HEADS_STORE, CHECKPOINT_PARTS_STORE],
-            TransactionMode::ReadOnly,
-        )?;
-        let head = transaction.object_store(CHECKPOINT_HEADS_STORE)?.get(JsValue::from_str(id))?;
-        let parts = transaction
-            .object_store(CHECKPOINT_PARTS_STORE)?
-            .get_all(Some(checkpoint_parts_key_range(id, first_part)?.into()), None)?;
-        let head = head.await?;
-        let parts = parts.await?;
-        let parts = parts.iter().filter_map(JsValue::as_string).collect();
-        let head = head.and_then(|head| head.as_string());
-        Ok(head.map(|head| StoredCheckpoint { head, parts }))
-    }
-
-    pub async fn delete_checkpoint(&self, id: &str) -> Result<(), RunStoreError> {
-        let transaction = self.database.transaction(
-            &[CHECKPOINT_HEADS_STORE, CHECKPOINT_PARTS_STORE],
-            TransactionMode::ReadWrite,
-        )?;
-        let head =
-            transaction.object_store(CHECKPOINT_HEADS_STORE)?.delete(JsValue::from_str(id))?;
-        let parts = transaction
-            .object_store(CHECKPOINT_PARTS_STORE)?
-            .delete(checkpoint_parts_key_range(id, 0)?)?;
-        head.await?;
-        parts.await?;
-        wait_for_commit(transaction).await
-    }
-
-    /// Returns the text of a run's file; `None` when there is no such run.
-    pub async fn load_run_text(&self, id: &str) -> Result<Option<String>, RunStoreError> {
-        let transaction = self.database.transaction(&[RUNS_STORE], TransactionMode::ReadOnly)?;
-        let value = transaction.object_store(RUNS_STORE)?.get(JsValue::from_str(id))?.await?;
-        Ok(value.and_then(|v| v.as_string()))
-    }
-
-    /// Returns ids and cards of all runs, in no particular order.
-    pub async fn load_cards(&self) -> Result<Vec<(String, String)>, RunStoreError> {
-        let transaction = self.database.transaction(&[CARDS_STORE], TransactionMode::ReadOnly)?;
-        let store = transaction.object_store(CARDS_STORE)?;
-        let keys = store.get_all_keys(None, None)?;
-        let values = store.get_all(None, None)?;
-        let keys = keys.await?;
-        let values = values.await?;
-        let text =
-            |v: &JsValue| v.dyn_ref::<js_sys::JsString>().map(String::from).unwrap_or_default();
-        Ok(keys.iter().map(text).zip(values.iter().map(text)).collect())
-    }
-
-    pub async fn delete_run(&self, id: &str) -> Result<(), RunStoreError> {
-        let transaction =
-            self.database.transaction(&[RUNS_STORE, CARDS_STORE], TransactionMode::ReadWrite)?;
-        let key = JsValue::from_str(id);
-        let run = transaction.object_store(RUNS_STORE)?.delete(key.clone())?;
-        let card = transaction.object_store(CARDS_STORE)?.delete(key)?;
-        run.await?;
-        card.await?;
-        wait_for_commit(transaction).await
-    }
-}
-
-/// Returns the key range of a run's checkpoint parts, from number `first_part` on.
-fn checkpoint_parts_key_range(id: &str, first_part: u32) -> Result<KeyRange, RunStoreError> {
-    // "0" is the character after "/".
-    let from = format!("{id}/{first_part:06}");
-    let to = format!("{id}0");
-    Ok(KeyRange::bound(&from.into(), &to.into(), None, Some(true))?)
 }
 
 async fn wait_for_commit(transaction: Transaction) -> Result<(), RunStoreError> {
@@ -376,4 +96,14 @@ async fn wait_for_commit(transaction: Transaction) -> Result<(), RunStoreError> 
         Some(error) => RunStoreError::Failed(error.message()),
         None => RunStoreError::Failed("the transaction was aborted".into()),
     })
+}
+
+fn create_missing_stores(database: &Database) {
+    let existing = database.store_names();
+    for name in [RUNS_STORE, CARDS_STORE, CHECKPOINT_HEADS_STORE, CHECKPOINT_PARTS_STORE] {
+        if !existing.iter().any(|known| known == name) {
+            // If it can't be created, every later transaction fails with an error.
+            let _ = database.create_object_store(name, ObjectStoreParams::new());
+        }
+    }
 }

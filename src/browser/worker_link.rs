@@ -7,54 +7,27 @@
 //!
 //! The native engine gets the same messages over a WebSocket. Its load outlives the link.
 
+mod channel;
+mod error;
+
 use std::cell::{Cell, RefCell};
 use std::collections::HashMap;
 use std::rc::{Rc, Weak};
 
 use futures_channel::{mpsc, oneshot};
-use fwit_worker_protocol::native::MAX_MESSAGE_BYTES;
-use fwit_worker_protocol::{FromWorker, MessageCodecError, QueryReply, ToWorker, WorkerQuery};
-use js_sys::{Array, Uint8Array};
+use fwit_worker_protocol::{FromWorker, QueryReply, ToWorker, WorkerQuery};
+use js_sys::Uint8Array;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Blob, ErrorEvent, Event, MessageEvent, Worker, WorkerOptions, WorkerType};
 
+use self::channel::Channel;
+pub use self::channel::terminate_all_workers;
+pub use self::error::WorkerLinkError;
 use super::listener::EventListener;
-use super::{native_engine, worker_module};
+use super::{native_socket, worker_module};
 
 /// The worker's loader, in the folder of the page's glue code.
 const LOADER_FILE: &str = "worker_loader.js";
-
-/// A failure to start a worker or to communicate with it.
-#[derive(Debug, thiserror::Error)]
-pub enum WorkerLinkError {
-    /// The browser could not create the worker.
-    #[error("The browser could not start fwit's worker: {0}. Reload the page.")]
-    Spawn(String),
-    /// The worker's module could not be loaded, or it stopped with an error.
-    #[error(
-        "fwit's worker stopped: {0}. Reload the page. If that does not help, some of its files may \
-         be of another build: publish all files of one build again."
-    )]
-    Died(String),
-    /// A message could not be encoded or decoded.
-    #[error(transparent)]
-    Message(#[from] MessageCodecError),
-    /// The browser could not transfer a message.
-    #[error("The browser could not hand a message over between page and worker. Reload the page.")]
-    Transfer,
-    #[error(
-        "The page can't connect to fwit on this machine. If fwit was started again, open the \
-         address that it has printed."
-    )]
-    NotConnected,
-    #[error(
-        "The connection to fwit on this machine was lost. If fwit is still running, so is its \
-         load: reload the page to reconnect."
-    )]
-    Disconnected,
-    #[error("The plan is too large for fwit on this machine: move long bodies into data files.")]
-    TooLarge,
-}
 
 /// Called with each message of a worker, or with the error that ends the link.
 type MessageCallback = Rc<dyn Fn(Result<FromWorker, WorkerLinkError>)>;
@@ -64,23 +37,6 @@ type MessageCallback = Rc<dyn Fn(Result<FromWorker, WorkerLinkError>)>;
 pub struct WorkerLink {
     shared: Rc<WorkerLinkInner>,
     _listeners: Vec<EventListener>,
-}
-
-enum Channel {
-    Worker(Worker),
-    Socket(mpsc::UnboundedSender<Vec<u8>>),
-}
-
-impl Channel {
-    fn close(&self) {
-        match self {
-            Channel::Worker(worker) => {
-                LIVE_WORKERS.with(|alive| alive.borrow_mut().retain(|other| other != worker));
-                worker.terminate();
-            }
-            Channel::Socket(sender) => sender.close_channel(),
-        }
-    }
 }
 
 struct WorkerLinkInner {
@@ -117,8 +73,7 @@ impl WorkerLink {
         let loader = worker_module::asset_url(LOADER_FILE).map_err(|error| spawn_error(&error))?;
         let worker =
             Worker::new_with_options(&loader, &options).map_err(|error| spawn_error(&error))?;
-        LIVE_WORKERS.with(|alive| alive.borrow_mut().push(worker.clone()));
-        let shared = WorkerLinkInner::new(Channel::Worker(worker.clone()));
+        let shared = WorkerLinkInner::new(Channel::for_worker(&worker));
         let callback: MessageCallback = Rc::new(on_message);
         let start = send_module(worker.clone(), Rc::downgrade(&shared), callback.clone());
         wasm_bindgen_futures::spawn_local(start);
@@ -139,7 +94,7 @@ impl WorkerLink {
             let receive = |bytes: &[u8]| {
                 link.upgrade().inspect(|link| link.handle_message(bytes, &callback));
             };
-            native_engine::exchange_messages(outgoing, receive).await;
+            native_socket::exchange_messages(outgoing, receive).await;
             let Some(link) = link.upgrade() else { return };
             let error = match *link.state.borrow() {
                 LinkState::Starting(_) => WorkerLinkError::NotConnected,
@@ -239,20 +194,6 @@ fn listen_to_worker(
     vec![message, error, message_error]
 }
 
-thread_local! {
-    /// All workers, so that a panic in the page can stop a running load.
-    static LIVE_WORKERS: RefCell<Vec<Worker>> = const { RefCell::new(Vec::new()) };
-}
-
-/// Terminates every worker. Called after a panic in the page.
-pub fn terminate_all_workers() {
-    LIVE_WORKERS.with(|alive| {
-        if let Ok(alive) = alive.try_borrow() {
-            alive.iter().for_each(Worker::terminate);
-        }
-    });
-}
-
 impl Drop for WorkerLink {
     fn drop(&mut self) {
         self.shared.channel.close();
@@ -273,29 +214,7 @@ impl WorkerLinkInner {
         if matches!(*self.state.borrow(), LinkState::Failed) {
             return Err(WorkerLinkError::Died("it is gone".into()));
         }
-        let worker = match &self.channel {
-            Channel::Worker(worker) => worker,
-            Channel::Socket(sender) => {
-                return message.into_chunks().into_iter().try_for_each(|part| {
-                    let bytes = fwit_worker_protocol::encode_message(&part)?;
-                    if bytes.len() > MAX_MESSAGE_BYTES {
-                        return Err(WorkerLinkError::TooLarge);
-                    }
-                    sender.unbounded_send(bytes).map_err(|_| WorkerLinkError::Disconnected)
-                });
-            }
-        };
-        let buffer =
-            Uint8Array::from(fwit_worker_protocol::encode_message(&message)?.as_slice()).buffer();
-        let transferred = Array::of1(&buffer);
-        let sent = match file {
-            Some(file) => {
-                let both = Array::of2(&buffer, file);
-                worker.post_message_with_transfer(&both, &transferred)
-            }
-            None => worker.post_message_with_transfer(&buffer, &transferred),
-        };
-        sent.map_err(|_| WorkerLinkError::Transfer)
+        self.channel.post(message, file)
     }
 
     fn handle_message(&self, bytes: &[u8], callback: &MessageCallback) {
@@ -336,6 +255,7 @@ impl WorkerLinkInner {
         if !matches!(self.state.replace(LinkState::Failed), LinkState::Failed) {
             self.channel.close();
             for (_, send) in self.pending_requests.take() {
+                // The view that sent the request may no longer exist.
                 let _ = send.send(Err(error.to_string()));
             }
             callback(Err(error));

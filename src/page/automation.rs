@@ -1,10 +1,15 @@
 //! `window.fwit`, the API for scripts, headless browsers and CI jobs. It performs the same actions
 //! as the buttons. Its names and shapes are stable and documented in docs/reference/automation.md.
 
+mod calibrate;
 mod convert;
-mod diagnostics;
+mod data_files;
+mod errors;
+mod extra_addresses;
+mod import;
 mod library;
 mod options;
+mod progress;
 mod runs;
 
 use fwit_engine::load::controls::RunControl;
@@ -13,14 +18,13 @@ use js_sys::{Error, Function, JSON, Object, Promise, Reflect};
 use leptos::prelude::expect_context;
 use wasm_bindgen::prelude::*;
 
-use self::diagnostics::{calibrate_browser, find_extra_addresses};
-use self::library::{
-    combine_experiments, compare_runs, import_blob, load_saved_run, open_fwit_file,
-};
-use self::options::with_data_files;
-use self::runs::{
-    extend_experiment, live_summary_to_js, load_checkpoint, start_experiment, start_run,
-};
+use self::calibrate::calibrate_browser;
+use self::data_files::with_data_files;
+use self::extra_addresses::find_extra_addresses;
+use self::import::{import_blob, open_fwit_file};
+use self::library::{combine_experiments, compare_runs, load_saved_run};
+use self::progress::{live_summary_to_js, load_checkpoint};
+use self::runs::{extend_experiment, start_experiment, start_run};
 use super::actions::PageActions;
 use super::state::{EngineClient, RunLibrary};
 

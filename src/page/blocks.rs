@@ -1,18 +1,22 @@
-//! Renders a document's blocks in the page, and adds sorting, menus and interactive charts.
+//! Renders a document's blocks in the page.
 //!
 //! When the document changes, blocks that keep their kind and position keep their DOM elements.
 //! This preserves the focus, the scroll position and expanded sections.
 
+mod chart_panel;
 mod table;
 
 use std::mem::{Discriminant, discriminant};
 use std::sync::Arc;
 
-use fwit_view_model::document::{Block, ChartPanel, ChartSync, PageControl, StatusNote, html};
+use fwit_view_model::document::{Block, PageControl, StatusNote, html};
 use leptos::prelude::*;
 
+pub use self::chart_panel::render_chart_panel;
+use self::chart_panel::render_charts;
 use self::table::render_table;
-use super::chart::{ChartFigure, SelectedRange};
+use super::chart::SelectedRange;
+use super::memo::memo_without_eq;
 
 /// The controls and shared chart state that a view adds to its document.
 #[derive(Clone, Copy, Default)]
@@ -25,13 +29,6 @@ pub struct DocumentInteraction {
     pub range: Option<SelectedRange>,
     /// Called with the index of a run whose point was clicked.
     pub open_run: Option<Callback<usize>>,
-}
-
-/// Creates a memo for a value without `PartialEq`. It notifies on every recomputation.
-pub fn memo_without_eq<T: Send + Sync + 'static>(
-    make: impl Fn() -> T + Send + Sync + 'static,
-) -> Memo<T> {
-    Memo::new_with_compare(move |_| make(), |_, _| true)
 }
 
 /// Blocks with the same key are rendered by the same elements.
@@ -172,37 +169,4 @@ fn render_selectable_blocks(
         {render_blocks(Arc::new(selected_blocks), interaction)}
     }
     .into_any()
-}
-
-fn render_charts(panels: Memo<Vec<ChartPanel>>, interaction: DocumentInteraction) -> AnyView {
-    let slot = move |index: usize| {
-        render_chart_panel(memo_without_eq(move || panels.read().get(index).cloned()), interaction)
-    };
-    view! { <div class="charts"><For each=move || 0..panels.read().len() key=|index| *index children=slot /></div> }.into_any()
-}
-
-/// Without a chart, its note takes its place.
-pub fn render_chart_panel(
-    panel: Memo<Option<ChartPanel>>,
-    interaction: DocumentInteraction,
-) -> AnyView {
-    let chart = memo_without_eq(move || panel.read().as_ref()?.chart.clone().ok().flatten());
-    let shape =
-        Memo::new(move |_| panel.read().as_ref().map(|panel| (panel.link, chart.read().is_some())));
-    let height =
-        Memo::new(move |_| panel.read().as_ref().map(ChartPanel::css_height).unwrap_or_default());
-    let note = move || {
-        panel.read().as_ref().map(|panel| panel.chart.clone().err().unwrap_or(panel.note.clone()))
-    };
-    let figure = move |(link, _): (ChartSync, bool)| {
-        let Some(first) = chart.get_untracked() else {
-            return view! { <p class="no-chart" style:height=height>{note}</p> }.into_any();
-        };
-        let chart = Signal::derive(move || chart.get().unwrap_or_else(|| first.clone()));
-        let DocumentInteraction { cursor, time_range, range, .. } =
-            if link == ChartSync::Time { interaction } else { DocumentInteraction::default() };
-        let on_pick = interaction.open_run.filter(|_| link == ChartSync::Runs);
-        view! { <div><ChartFigure chart height cursor time_range range on_pick /> <p class="hint chart-note">{note}</p></div> }.into_any()
-    };
-    (move || shape.get().map(figure)).into_any()
 }

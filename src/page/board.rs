@@ -4,8 +4,9 @@ use fwit_view_model::document::html::render_tiles;
 use fwit_view_model::document::{BoardColumn, Document};
 use leptos::prelude::*;
 
-use super::blocks::{DocumentInteraction, memo_without_eq, render_chart_panel};
-use super::components::Icon;
+use super::blocks::{DocumentInteraction, render_chart_panel};
+use super::components::{Icon, IconName};
+use super::memo::memo_without_eq;
 
 pub(super) fn enlarge_button_id(column: usize) -> String {
     format!("enlarge-{column}")
@@ -43,7 +44,7 @@ pub(super) fn render_board(
                     hidden=move || !column.read().has_chart()
                     on:click=move |_| enlarge.run(index)
                 >
-                    <Icon name="enlarge" />
+                    <Icon name=IconName::Enlarge />
                 </button>
         };
         view! {

@@ -4,9 +4,7 @@
 use std::sync::Arc;
 
 use fwit_analysis::run::compare::ControlRun;
-use fwit_analysis::run::compare::{RunComparison, build_run_comparison};
 use fwit_analysis::run::intervals::ComparisonIntervals;
-use fwit_analysis::run::intervals::add_intervals_to_comparison;
 use fwit_analysis::run::view::Measure;
 use fwit_view_model::charts::time_series_measure;
 use fwit_worker_protocol::OpenedRun;
@@ -104,7 +102,7 @@ impl ConfidenceIntervalComputation {
             ComparisonUpdate::Progress(done) => {
                 self.state.try_set(IntervalComputationStatus::InProgress(done));
             }
-            ComparisonUpdate::Intervals(intervals, is_final) => {
+            ComparisonUpdate::Intervals { intervals, is_final } => {
                 self.latest.try_set(Some(intervals));
                 if is_final {
                     self.state.try_set(IntervalComputationStatus::Done);
@@ -127,25 +125,4 @@ impl ConfidenceIntervalComputation {
 /// Returns a run of the library as a control.
 pub fn control_from_saved_run(run: &OpenedRun) -> ControlRun {
     ControlRun { run: None, id: run.view.file.id.clone(), name: run.view.file.name.clone() }
-}
-
-/// The comparison of whole runs with its final confidence intervals, as its view ends up showing it.
-pub async fn compare_with_intervals(
-    library: RunLibrary,
-    runs: &[Arc<OpenedRun>],
-    names: &[String],
-) -> Result<(RunComparison, Arc<ComparisonIntervals>), String> {
-    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let mut comparison = build_run_comparison(&views, names, Measure::Cluster);
-    let mut control = comparison.control.clone();
-    let mut all = runs.to_vec();
-    if control.is_none()
-        && let Some(run) = library.find_run_with_same_settings(runs).await
-    {
-        control = Some(control_from_saved_run(&run));
-        all.push(run);
-    }
-    let intervals = library.compute_final_intervals(all, comparison.measure).await?;
-    add_intervals_to_comparison(&mut comparison, &intervals, control);
-    Ok((comparison, intervals))
 }

@@ -8,7 +8,7 @@ use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
 pub use self::dialog::TagsAndNoteDialog;
-use super::components::Icon;
+use super::components::{Icon, IconName};
 use super::state::{CurrentRoute, RunLibrary, navigate_to};
 
 /// Tags as buttons that search for them.
@@ -63,7 +63,7 @@ pub fn TagsAndNoteLine(id: String) -> impl IntoView {
                     class="button-quiet"
                     on:click=move |_| editing.set(Some(id.clone()))
                 >
-                    <Icon name="tag" />
+                    <Icon name=IconName::Tag />
                     {move || if labels.with(UserLabels::is_empty) { "Add tags or a note" } else { "Tags and note" }}
                 </button>
             </p>

@@ -1,7 +1,10 @@
-//! The library view, which lists this browser's runs: search, sort, open, compare, combine, rename,
-//! tag, delete, export and import.
+//! The library view, which lists this browser's runs.
 
 mod bulk_actions;
+mod cells;
+mod compare_buttons;
+mod entries;
+mod group_headline;
 mod group_row;
 mod row;
 mod search;
@@ -9,23 +12,24 @@ mod select_all;
 mod storage;
 mod table;
 
-use fwit_view_model::library::LibraryCard;
-use fwit_view_model::library::groups::{ListEntry, folder_path, list_entries};
+use fwit_view_model::library::groups::ListEntry;
 use fwit_view_model::library::labels::describe_library;
-use fwit_view_model::library::search::LibraryQuery;
 use leptos::prelude::*;
 
-use self::bulk_actions::{BulkActionBar, CompareOrCombineButton, TrendButton};
+use self::bulk_actions::BulkActionBar;
+use self::compare_buttons::{CompareOrCombineButton, TrendButton};
+use self::entries::{deselect_hidden_rows, find_entries};
 pub(super) use self::search::SEARCH_FIELD_ID;
 use self::search::{LibrarySearchBar, NoSearchResults};
-use self::storage::StorageItem;
+use self::storage::{StorageItem, StorageWarnings};
 use self::table::LibraryTable;
 use super::actions::PageActions;
 use super::components::{DropdownMenu, FilePicker, MenuItem};
 use super::labels::TagsAndNoteDialog;
 use super::published::PublishedRunsSection;
+use super::row_id::library_row_id;
 use super::state::{CurrentRoute, LibraryListState, RunLibrary};
-use crate::browser::document;
+use crate::browser::focus;
 
 #[component]
 pub fn LibraryView() -> impl IntoView {
@@ -34,20 +38,7 @@ pub fn LibraryView() -> impl IntoView {
     let route = expect_context::<CurrentRoute>();
     list.load_groups();
     let search = Memo::new(move |_| route.library_search_text());
-    // A search lists single runs, because a group's result is that of all its runs.
-    let entries = Memo::new(move |_| {
-        let groups = list.groups.read();
-        let cards = library.cards.read();
-        let query = LibraryQuery::parse(&search.read());
-        let matches =
-            |card: &&LibraryCard| query.matches_in_folder(card, &folder_path(&groups, &card.id));
-        let mut found = Vec::from_iter(cards.iter().flatten().filter(matches));
-        list.order.get().sort_cards(&mut found);
-        list_entries(
-            found.into_iter().map(|card| card.id.clone()).collect(),
-            if search.read().trim().is_empty() { &groups } else { &[] },
-        )
-    });
+    let entries = Memo::new(move |_| find_entries(library, list, search));
     let visible_ids =
         Memo::new(move |_| Vec::from_iter(entries.read().iter().flat_map(ListEntry::ids).cloned()));
     let count = Memo::new(move |_| library.cards.with(|cards| cards.as_ref().map(Vec::len)));
@@ -61,7 +52,7 @@ pub fn LibraryView() -> impl IntoView {
         move || labelling.get(),
         |now, before, _| {
             if let (None, Some(Some(id))) = (now, before) {
-                document::focus_when_rendered(&format!("row-{id}"));
+                focus::focus_when_rendered(&library_row_id(id));
             }
         },
         false,
@@ -105,41 +96,6 @@ pub fn LibraryView() -> impl IntoView {
         </div>
         <PublishedRunsSection />
         <TagsAndNoteDialog editing=labelling />
-    }
-}
-
-/// Actions apply to the selection, so it has only rows that are shown. A closed group's row stands
-/// for all its runs, or for none. Tracks which groups are open.
-fn deselect_hidden_rows(list: LibraryListState, entries: &[ListEntry]) {
-    let open_groups = list.open_groups.read();
-    list.selection.update(|selection| {
-        let is_shown = |entry: &&ListEntry| {
-            let ids = entry.ids();
-            ids.iter().any(|id| open_groups.contains(id))
-                || ids.iter().all(|id| selection.contains(id))
-        };
-        let shown = entries.iter().filter(is_shown).flat_map(ListEntry::ids);
-        let shown = Vec::from_iter(shown.map(String::as_str));
-        selection.retain(&shown);
-    });
-}
-
-/// Shows storage errors, and the runs that were deleted to free space.
-#[component]
-fn StorageWarnings() -> impl IntoView {
-    let library = expect_context::<RunLibrary>();
-    let eviction_message = move || {
-        let names = library.evicted_names.get();
-        (!names.is_empty()).then(|| {
-            let names = names.join("”, “");
-            format!("Deleted old recovered runs to free space: “{names}”.")
-        })
-    };
-    view! {
-        <div role="status">
-            {move || library.store_error.get().map(|text| view! { <p class="note note-warn">{text}</p> })}
-            {move || eviction_message().map(|text| view! { <p class="note note-warn">{text}</p> })}
-        </div>
     }
 }
 

@@ -27,11 +27,15 @@ mod experiment;
 mod filter_bar;
 mod frame;
 mod import;
+mod import_progress;
 mod intervals;
 mod labels;
+mod latest;
 mod library;
 mod live;
 mod live_controls;
+mod manual_steps;
+mod memo;
 mod notices;
 mod plan_form;
 #[cfg(feature = "split")]
@@ -39,11 +43,14 @@ mod preview;
 mod published;
 mod resource;
 mod result;
+mod row_id;
+mod select_menu;
 mod share;
 mod stage;
 mod state;
 mod trend;
 mod watch;
+mod whole_comparison;
 
 /// Mounts the page.
 #[cfg(not(feature = "split"))]

@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::components::Icon;
+use super::components::{Icon, IconName};
 use super::state::{Notice, NoticeKind, NoticeQueue};
 
 #[component]
@@ -61,7 +61,7 @@ fn NoticeCard(notices: NoticeQueue, notice: Notice) -> impl IntoView {
                 aria-label="Close"
                 on:click=move |_| notices.close(id)
             >
-                <Icon name="close" />
+                <Icon name=IconName::Close />
             </button>
         </div>
     }

@@ -13,22 +13,23 @@ use fwit_analysis::run::time_buckets::{CommonTimeAxis, bucket_width_s, build_tim
 use fwit_analysis::run::view::{RunFile, RunView};
 use fwit_chart::viewport::Viewport;
 use fwit_view_model::comparison::compared_runs::{ComparedRuns, RunSource};
-use fwit_view_model::document::ChartSync;
 use fwit_view_model::document::comparison::preview_board;
 use fwit_view_model::document::run::first_screen_document;
-use fwit_view_model::document::{Document, Headline, MetricTile, RunFilters, frame_html};
+use fwit_view_model::document::{
+    ChartSync, Document, Headline, MetricTile, RunFilters, frame_html,
+};
 use fwit_view_model::page::route::Route;
 use fwit_view_model::page::view_state::ResultViewState;
 
-use crate::browser::document;
 use crate::browser::static_chart::{paint_chart_once, set_height};
+use crate::browser::{document, location};
 
 const LOADING_HEADLINE: &str = "Loading…";
 
 /// Shows the runs that are encoded in the URL, until the full page replaces them. Errors are left
 /// to the full page.
 pub fn show_link_preview() -> Option<()> {
-    let hash = document::location_hash();
+    let hash = location::location_hash();
     let state = ResultViewState::from_fragment(&hash);
     let preview = match Route::parse(&hash) {
         // The code of an enlarged chart is in the second download.

@@ -1,9 +1,8 @@
-//! The Share button of results and comparisons, and its dialog with a link, a file, Markdown and a
-//! picture.
+//! The Share button of a result, with its dialog.
 
 mod link;
+mod save_items;
 
-use fwit_export::ExportFormat;
 use fwit_plan::plan::BaseUrl;
 use fwit_view_model::document::{BuiltTabs, Document};
 use fwit_view_model::page::share_link_messages::{describe_link_contents, describe_link_length};
@@ -11,42 +10,16 @@ use fwit_view_model::page::view_state::ResultViewState;
 use leptos::prelude::*;
 
 use self::link::LinkRequest;
-pub use self::link::{RunLink, with_file_paths};
+pub use self::link::{LinkedComparison, RunLink, with_file_paths};
+pub use self::save_items::SaveDocumentItems;
 use super::actions::PageActions;
-use super::components::{Icon, MenuItem};
+use super::components::{Icon, IconName};
 use super::frame::DocumentSource;
-use super::state::{CurrentRoute, NoticeQueue, RunLibrary};
-use crate::browser::{clipboard, document, files, picture};
+use super::state::{CurrentRoute, RunLibrary};
+use crate::browser::{clipboard, location, picture};
 
 fn whole_document(source: DocumentSource) -> Document {
     untrack(|| source.run(BuiltTabs::All))
-}
-
-/// Menu items that download a document as an HTML report or as Markdown. `name` is the file name
-/// without its extension, and `files` returns the JSON files that the report contains.
-#[component]
-pub fn SaveDocumentItems(
-    source: DocumentSource,
-    name: &'static str,
-    files: Callback<(), Vec<String>>,
-) -> impl IntoView {
-    let actions = expect_context::<PageActions>();
-    let notices = expect_context::<NoticeQueue>();
-    let save_report =
-        move |_| actions.save_html_report(name, &whole_document(source), files.run(()));
-    let save_markdown = move |_| {
-        let text = fwit_export::render_markdown_summary(&whole_document(source));
-        let name = format!("{name}{}", ExportFormat::Markdown.file_suffix());
-        notices.ok_or_show_error(files::download_text_file(
-            &name,
-            ExportFormat::Markdown.mime_type(),
-            &text,
-        ));
-    };
-    view! {
-        <MenuItem label="Save report (HTML)" about="One file, which this page can open again" on_click=save_report />
-        <MenuItem label="Save Markdown" about="A summary for a pull request" on_click=save_markdown />
-    }
 }
 
 /// The dialog's state, and the actions of its buttons.
@@ -125,7 +98,7 @@ impl ShareDialog {
     fn copy_picture(self) {
         let enlarged = match self.link.get_value() {
             Some(link) => link.filters.enlarged.get_untracked(),
-            None => ResultViewState::from_fragment(&document::location_hash()).enlarged,
+            None => ResultViewState::from_fragment(&location::location_hash()).enlarged,
         };
         let canvas = picture::draw_first_screen(&whole_document(self.source), enlarged);
         let copied = clipboard::copy_canvas(canvas);
@@ -169,7 +142,7 @@ pub fn ShareButton(
     let ShareDialog { element, url, is_summary, .. } = dialog;
     let has_failed = move || !has_link || matches!(*url.read(), Some(Err(_)));
     let is_loopback =
-        BaseUrl::parse(&document::page_origin()).is_ok_and(|origin| origin.is_loopback());
+        BaseUrl::parse(&location::page_origin()).is_ok_and(|origin| origin.is_loopback());
     view! {
         <button type="button" class="button" class:button-main=is_primary on:click=move |_| dialog.open()>
             "Share"
@@ -198,7 +171,7 @@ pub fn ShareButton(
                     "Copy link"
                 </button>
                 <button type="button" class="button" class:button-main=move || is_loopback || has_failed() on:click=move |_| dialog.save_report(name, files)>
-                    <Icon name="down" />
+                    <Icon name=IconName::Down />
                     "Save as one file"
                 </button>
                 <button type="button" class="button" on:click=move |_| dialog.copy_markdown()>"Copy Markdown"</button>

@@ -9,11 +9,12 @@ use fwit_view_model::page::view_state::EnlargedView;
 use fwit_view_model::run::selection::round_out_to_seconds;
 use leptos::prelude::*;
 
-use super::blocks::{DocumentInteraction, memo_without_eq, render_chart_panel};
+use super::blocks::{DocumentInteraction, render_chart_panel};
 use super::board::{column_name, column_of, enlarge_button_id, pick_button_id};
 use super::chart::SelectedRange;
-use super::components::{Icon, RadioSwitch};
-use crate::browser::document::{focus_when_rendered, try_focus};
+use super::components::{Icon, IconName, RadioSwitch};
+use super::memo::memo_without_eq;
+use crate::browser::focus::{focus_when_rendered, try_focus};
 
 type EnlargedSignal = RwSignal<Option<EnlargedView>>;
 
@@ -73,7 +74,7 @@ pub(super) fn render_stage(
                 >
                     "Zoom to range"
                 </button>
-                <button type="button" class="button-quiet" on:click=close><Icon name="shrink" />"All charts"</button>
+                <button type="button" class="button-quiet" on:click=close><Icon name=IconName::Shrink />"All charts"</button>
             </div>
             {render_chart_panel(panel, DocumentInteraction { range: Some(range), ..interaction })}
         </div>

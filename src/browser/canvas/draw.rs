@@ -1,4 +1,7 @@
 //! Draws the items of a scene with the calls of a 2D context.
+//!
+//! The errors of these calls are ignored: an item that the browser rejects is left out, and the
+//! rest of the chart is still drawn.
 
 use fwit_chart::color::{ColorName, Fill};
 use fwit_chart::scene::{

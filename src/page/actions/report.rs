@@ -5,7 +5,7 @@ use fwit_view_model::document::Document;
 use fwit_view_model::page::view_state::ResultViewState;
 
 use super::PageActions;
-use crate::browser::files;
+use crate::browser::{download, location};
 
 impl PageActions {
     /// Downloads a document as an HTML report that contains these run or experiment files. `name`
@@ -16,7 +16,7 @@ impl PageActions {
         document: &Document,
         json_files: Vec<String>,
     ) {
-        let state = ResultViewState::from_fragment(&crate::browser::document::location_hash());
+        let state = ResultViewState::from_fragment(&location::location_hash());
         let report = fwit_export::embed_view_state_in_report(
             &fwit_export::render_html_report(document),
             &state,
@@ -28,7 +28,7 @@ impl PageActions {
             }
             let report = fwit_export::embed_files_in_report(&report, &packed);
             let format = ExportFormat::HtmlReport;
-            files::download_text_file(
+            download::download_text_file(
                 &format!("{name}{}", format.file_suffix()),
                 format.mime_type(),
                 &report,

@@ -10,10 +10,8 @@ use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use super::PageActions;
-use super::RunOptions;
-use crate::page::state::LibraryItem;
-use crate::page::state::RunOutcome;
+use super::{PageActions, RunOptions};
+use crate::page::state::{LibraryItem, RunOutcome};
 
 /// The saved run that the next run is compared with when it ends.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -8,7 +8,8 @@ use fwit_view_model::page::route::Route;
 use fwit_view_model::run::messages::existing_records_warning;
 
 use super::confirm::StartGuard;
-use super::{PageActions, RetryWithTrustedOrigins, RunOptions, validate_api_key};
+use super::run_options::validate_api_key;
+use super::{PageActions, RetryWithTrustedOrigins, RunOptions};
 use crate::page::state::{ProgressCheckpoint, RunStartOptions, navigate_to};
 
 impl PageActions {

@@ -13,8 +13,9 @@ use fwit_worker_protocol::native::QueuedRun;
 use leptos::prelude::*;
 
 use super::confirm::StartGuard;
-use super::{PageActions, RunOptions, validate_api_key};
-use crate::browser::environment::new_run_id;
+use super::run_options::validate_api_key;
+use super::{PageActions, RunOptions};
+use crate::browser::run_id::new_run_id;
 use crate::page::state::{LibraryItem, NativeStart, RunOutcome, navigate_to};
 
 #[derive(Clone)]

@@ -5,7 +5,7 @@ use leptos::prelude::*;
 
 use super::help::show_help_dialog;
 use crate::page::actions::PageActions;
-use crate::page::components::{FilePicker, Icon};
+use crate::page::components::{FilePicker, Icon, IconName};
 use crate::page::published::PublishedList;
 use crate::page::state::{
     CurrentRoute, EngineClient, EngineStatus, RunLibrary, Theme, ThemeSetting,
@@ -35,9 +35,9 @@ pub(super) fn AppHeader() -> impl IntoView {
     let count = move || library.cards.with(|c| c.as_ref().map(Vec::len)).filter(|n| *n > 0);
     let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
     let theme_icon = move || match theme.get() {
-        Theme::System => view! { <Icon name="auto" /> },
-        Theme::Light => view! { <Icon name="sun" /> },
-        Theme::Dark => view! { <Icon name="moon" /> },
+        Theme::System => view! { <Icon name=IconName::Auto /> },
+        Theme::Light => view! { <Icon name=IconName::Sun /> },
+        Theme::Dark => view! { <Icon name=IconName::Moon /> },
     };
     let theme_label = move || match theme.get() {
         Theme::System => "Colours: as the system. Switch to light",

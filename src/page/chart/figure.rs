@@ -1,92 +1,23 @@
-//! The chart component: plot, legend, pointer and keyboard cursor, value readout, data table and
-//! export.
+//! The chart component, which puts the parts of a figure together.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use fwit_chart::figure::Chart;
 use fwit_chart::viewport::{ChartInput, Viewport};
-use leptos::html;
 use leptos::prelude::*;
-use wasm_bindgen::JsValue;
 
+use super::canvases::PlotCanvases;
 use super::input::PlotInput;
 use super::legend::ChartLegend;
-use super::plot::{CanvasPlot, FigureSignals, MountedPlotHolder};
+use super::plot::CanvasPlot;
 use super::state::{FigureState, SelectedRange, SharedChartState};
 use super::table::PaginatedTable;
 use super::tooltip::render_cursor_tooltip;
-use crate::browser::describe_js_error;
 use crate::page::components::{DropdownMenu, MenuItem};
 
 /// Makes the ids of the figures' elements unique in the document.
 static NEXT_ID: AtomicU32 = AtomicU32::new(0);
-
-/// The plot's elements, and the drawing on them once they are in the page.
-#[derive(Clone, Copy)]
-struct PlotCanvases {
-    host: NodeRef<html::Div>,
-    data: NodeRef<html::Canvas>,
-    overlay: NodeRef<html::Canvas>,
-    signals: FigureSignals,
-    plot: MountedPlotHolder,
-    /// Why the chart could not be drawn or saved.
-    failure: RwSignal<Option<String>>,
-}
-
-impl PlotCanvases {
-    fn new(signals: FigureSignals) -> PlotCanvases {
-        let canvases = PlotCanvases {
-            host: NodeRef::new(),
-            data: NodeRef::new(),
-            overlay: NodeRef::new(),
-            signals,
-            plot: StoredValue::new_local(None),
-            failure: RwSignal::new(None),
-        };
-        Effect::new(move |_| canvases.mount());
-        Effect::new(move |_| canvases.request_redraw());
-        canvases
-    }
-
-    /// Tracks the elements.
-    fn mount(self) {
-        let (Some(host), Some(data), Some(overlay)) =
-            (self.host.get(), self.data.get(), self.overlay.get())
-        else {
-            return;
-        };
-        match untrack(|| CanvasPlot::mount(&host, &data, &overlay, self.signals, self.plot)) {
-            Ok(plot) => self.plot.set_value(Some(plot)),
-            Err(error) => {
-                let reason = describe_js_error(&error);
-                self.failure.set(Some(format!("The chart cannot be drawn: {reason}")));
-            }
-        }
-    }
-
-    /// Tracks everything that the picture depends on.
-    fn request_redraw(self) {
-        self.signals.chart.track();
-        self.signals.view.track();
-        self.signals.size.track();
-        self.signals.theme_version.track();
-        self.plot.with_value(|plot| {
-            if let Some(plot) = plot {
-                plot.request_redraw();
-            }
-        });
-    }
-
-    fn export(self, save: fn(&CanvasPlot, FigureSignals) -> Result<(), JsValue>) {
-        let result =
-            self.plot.with_value(|plot| plot.as_ref().map(|plot| save(plot, self.signals)));
-        if let Some(Err(error)) = result {
-            let reason = describe_js_error(&error);
-            self.failure.set(Some(format!("The picture could not be saved: {reason}")));
-        }
-    }
-}
 
 /// A figure with any chart. `height` is the CSS height of the plot. Charts with the same
 /// `cursor` signal share their cursor on the x axis.

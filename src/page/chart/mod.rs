@@ -7,6 +7,7 @@
 //!
 //! The reducer, scenes and texts are tested natively in `fwit_chart`, the components in a browser.
 
+mod canvases;
 mod figure;
 mod hidden_series;
 mod input;
@@ -16,6 +17,6 @@ mod state;
 mod table;
 mod tooltip;
 
-pub use figure::ChartFigure;
-pub use hidden_series::HiddenSeries;
-pub use state::SelectedRange;
+pub use self::figure::ChartFigure;
+pub use self::hidden_series::HiddenSeries;
+pub use self::state::SelectedRange;

@@ -1,12 +1,13 @@
-//! A figure's two canvases (data and overlay), and their redrawing in animation frames.
+//! Draws a figure on its two canvases: one for the data, and an overlay for the cursor.
+
+mod export;
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
 use fwit_chart::figure::{Chart, DrawnChart};
 use fwit_chart::scale::PlotFrame;
-use fwit_chart::scene::{ChartSize, Scene};
-use fwit_chart::svg;
+use fwit_chart::scene::ChartSize;
 use fwit_chart::viewport::Viewport;
 use leptos::prelude::*;
 use wasm_bindgen::JsValue;
@@ -15,7 +16,14 @@ use web_sys::{Element, HtmlCanvasElement};
 use crate::browser::canvas::{CanvasPainter, CanvasSurface, device_pixel_ratio};
 use crate::browser::frame_scheduler::FrameScheduler;
 use crate::browser::observers::ResizeWatcher;
-use crate::browser::{download, theme};
+use crate::browser::theme_watcher;
+
+/// The size of the plot's element, in CSS pixels.
+#[derive(Clone, Copy)]
+pub struct PlotSize {
+    pub width: f64,
+    pub height: f64,
+}
 
 /// The state of a figure, as signals.
 #[derive(Clone, Copy)]
@@ -24,8 +32,8 @@ pub struct FigureSignals {
     /// Zoom, cursor and hidden series. If the chart has no cursor of its own, this holds the shared
     /// one.
     pub view: Signal<Viewport>,
-    /// Size of the plot in CSS pixels; `None` until it is known.
-    pub size: RwSignal<Option<(f64, f64)>>,
+    /// `None` until it is known.
+    pub size: RwSignal<Option<PlotSize>>,
     /// Incremented when the colours change.
     pub theme_version: RwSignal<u32>,
     /// Maps values to pixels in the current drawing.
@@ -41,7 +49,7 @@ pub struct CanvasPlot {
     overlay: CanvasSurface,
     scheduler: FrameScheduler,
     _resize: ResizeWatcher,
-    _theme: theme::ThemeWatcher,
+    _theme: theme_watcher::ThemeWatcher,
     last_drawing: RefCell<Option<CachedDrawing>>,
 }
 
@@ -74,10 +82,10 @@ impl CanvasPlot {
         let scheduler = FrameScheduler::new(move || {
             cell.try_with_value(|plot| plot.iter().for_each(|plot| plot.draw(signals)));
         });
-        let resize = ResizeWatcher::new(host, move |w, h| {
-            signals.size.try_set(Some((w, h)));
+        let resize = ResizeWatcher::new(host, move |width, height| {
+            signals.size.try_set(Some(PlotSize { width, height }));
         })?;
-        let watch = theme::ThemeWatcher::new(move || {
+        let watch = theme_watcher::ThemeWatcher::new(move || {
             signals.theme_version.try_update(|n| *n = n.wrapping_add(1));
         })?;
         let plot = Self {
@@ -92,7 +100,9 @@ impl CanvasPlot {
         };
         // Draw immediately, because there is no frame between `beforeprint` and the printed page.
         let size = host.get_bounding_client_rect();
-        signals.size.set((size.width() > 0.0).then(|| (size.width(), size.height())));
+        signals.size.set(
+            (size.width() > 0.0).then(|| PlotSize { width: size.width(), height: size.height() }),
+        );
         plot.draw(signals);
         Ok(plot)
     }
@@ -104,7 +114,7 @@ impl CanvasPlot {
 
     fn draw(&self, signals: FigureSignals) {
         let drawn = &mut *self.last_drawing.borrow_mut();
-        let (Some(chart), Some(view), Some(Some((w, h))), Some(theme)) = (
+        let (Some(chart), Some(view), Some(Some(size)), Some(theme)) = (
             signals.chart.try_get_untracked(),
             signals.view.try_get_untracked(),
             signals.size.try_get_untracked(),
@@ -112,7 +122,7 @@ impl CanvasPlot {
         ) else {
             return;
         };
-        let size = ChartSize::new(w, h);
+        let size = ChartSize::new(size.width, size.height);
         let ratio = device_pixel_ratio();
         let measure = |text: &str, size| self.painter.measure_text_width(text, size);
         if drawn.as_ref().is_some_and(|d| d.theme != theme) {
@@ -146,55 +156,4 @@ impl CanvasPlot {
             self.painter.paint(&self.overlay, &overlay, ratio);
         }
     }
-
-    fn build_scene(&self, signals: FigureSignals) -> Option<Scene> {
-        let (w, h) = signals.size.get_untracked()?;
-        let chart = signals.chart.get_untracked();
-        let view = signals.view.get_untracked();
-        Some(
-            chart
-                .draw(&view, ChartSize::new(w, h), &|text, size| {
-                    self.painter.measure_text_width(text, size)
-                })
-                .scene,
-        )
-    }
-
-    /// Saves the picture without its cursor as SVG.
-    pub fn save_svg(&self, signals: FigureSignals) -> Result<(), JsValue> {
-        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
-        let chart = signals.chart.get_untracked();
-        let text = svg::render_document(
-            &scene,
-            &self.painter.palette(),
-            chart.title(),
-            &chart.summary_text(),
-        );
-        download::download_text(&file_name_from_title(chart.title(), "svg"), &text, "image/svg+xml")
-    }
-
-    /// Saves the picture without its cursor as PNG, with two pixels per CSS pixel.
-    pub fn save_png(&self, signals: FigureSignals) -> Result<(), JsValue> {
-        let scene = self.build_scene(signals).ok_or("the chart has no size yet")?;
-        let document = self.host.owner_document().ok_or("no document")?;
-        let canvas: HtmlCanvasElement =
-            wasm_bindgen::JsCast::unchecked_into(document.create_element("canvas")?);
-        let surface = CanvasSurface::new(&canvas)?;
-        self.painter.paint_opaque(&surface, &scene, 2.0);
-        download::download_png(
-            &file_name_from_title(signals.chart.get_untracked().title(), "png"),
-            surface.canvas(),
-        )
-    }
-}
-
-/// Returns a file name for a title: lower case, with words joined by hyphens.
-fn file_name_from_title(title: &str, extension: &str) -> String {
-    let title_parts: Vec<String> = title
-        .split(|c: char| !c.is_alphanumeric())
-        .filter(|w| !w.is_empty())
-        .map(str::to_ascii_lowercase)
-        .collect();
-    let name = if title_parts.is_empty() { "chart".to_owned() } else { title_parts.join("-") };
-    format!("{}.{extension}", name.chars().take(80).collect::<String>())
 }

@@ -4,7 +4,7 @@ use fwit_chart::viewport::Viewport;
 use fwit_view_model::document::html::render_tooltip;
 use leptos::prelude::*;
 
-use super::plot::FigureSignals;
+use super::plot::{FigureSignals, PlotSize};
 
 /// In a narrower chart, a tooltip does not fit on either side of the cursor.
 const MIN_WIDTH_FOR_SIDES_PX: f64 = 640.0;
@@ -17,7 +17,7 @@ pub(super) fn render_cursor_tooltip(
 ) -> Option<impl IntoView> {
     let cursor = own_view.read().cursor?;
     let frame = signals.frame.get()?;
-    let (width, height) = signals.size.get()?;
+    let PlotSize { width, height } = signals.size.get()?;
     let tooltip = signals.chart.read().tooltip(&signals.view.read(), &frame);
     if tooltip.heading.is_empty() && tooltip.rows.is_empty() {
         return None;

@@ -7,7 +7,7 @@ use fwit_analysis::run::select::{ComparedPart, RunSelection};
 use leptos::prelude::*;
 
 use crate::page::intervals::OpenedComparisonRuns;
-use crate::page::resource::compute_latest;
+use crate::page::latest::compute_latest;
 use crate::page::state::{CurrentRoute, ResultFilters, RunLibrary};
 
 #[derive(Clone, Copy)]

@@ -1,12 +1,16 @@
 //! The comparison view for two or more runs. The URL holds their ids in order, baseline first,
 //! and the style of each.
 
+mod actions;
 mod body;
 mod filtered_runs;
-mod grouping;
+mod grouping_menu;
+mod groups;
 mod model;
+mod open_row;
 mod operation_pairing;
 mod run_list;
+mod status;
 
 use std::sync::Arc;
 
@@ -16,7 +20,7 @@ use fwit_view_model::document::frame_html::render_keys;
 use leptos::prelude::*;
 
 use self::body::ComparisonBody;
-pub use self::grouping::group_runs;
+pub use self::groups::group_runs;
 use self::run_list::ComparedRunList;
 use super::actions::PageActions;
 use super::chart::HiddenSeries;
@@ -46,7 +50,8 @@ pub fn CompareView() -> impl IntoView {
                 run
             }));
             let runs: Result<Vec<_>, _> = runs.await.into_iter().collect();
-            runs.map(|runs| (locations.into_iter().map(|(id, _)| id).collect(), Arc::new(runs)))
+            let ids = locations.into_iter().map(|(id, _)| id).collect();
+            runs.map(|runs| OpenedRuns { ids, runs: Arc::new(runs) })
         }
     });
     let opened = Signal::derive(move || loaded.get().and_then(Result::ok).unwrap_or_default());
@@ -79,6 +84,13 @@ pub fn CompareView() -> impl IntoView {
     }
 }
 
+#[derive(Clone, Default)]
+struct OpenedRuns {
+    /// The ids in the URL that the runs were opened for.
+    ids: Vec<String>,
+    runs: OpenedComparisonRuns,
+}
+
 /// What the comparison view currently shows.
 #[derive(Clone, PartialEq)]
 enum CompareViewState {
@@ -91,12 +103,11 @@ enum CompareViewState {
 #[component]
 fn ComparisonLayout(
     compared_runs: Memo<ComparedRuns>,
-    /// The opened runs, and the ids in the URL that they were opened for.
-    opened: Signal<(Vec<String>, OpenedComparisonRuns)>,
+    opened: Signal<OpenedRuns>,
 ) -> impl IntoView {
     let filters = ResultFilters::synced_with_url();
     provide_context(HiddenSeries(filters.hidden));
-    let runs = Signal::derive(move || opened.get().1);
+    let runs = Signal::derive(move || opened.get().runs);
     let choice = Memo::new(move |_| compared_runs.read().grouping.clone());
     let grouping = Memo::new(move |_| group_runs(&runs.read(), &choice.read()));
     let names = Memo::new(move |_| {
@@ -104,7 +115,7 @@ fn ComparisonLayout(
     });
     // The order of the styles changes only once all runs are open.
     let styles = Memo::new(move |before: Option<&Vec<RunStyle>>| match before {
-        Some(before) if compared_runs.read().ids() != opened.read().0 => before.clone(),
+        Some(before) if compared_runs.read().ids() != opened.read().ids => before.clone(),
         _ => compared_runs.read().styles_with_default_names(&names.read()),
     });
     let legend = Signal::derive(move || {

@@ -12,7 +12,7 @@ use fwit_view_model::run::table_cells::StatColumn;
 use leptos::prelude::*;
 
 use super::filtered_runs::FilteredRuns;
-use super::grouping::group_runs;
+use super::groups::group_runs;
 use crate::page::intervals::{ConfidenceIntervalComputation, OpenedComparisonRuns};
 use crate::page::state::{CurrentRoute, ResultFilters};
 

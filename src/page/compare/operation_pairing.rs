@@ -9,6 +9,9 @@ use leptos::prelude::*;
 use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::CurrentRoute;
 
+/// More menus than this are folded at first.
+const MAX_UNFOLDED_MENUS: usize = 4;
+
 /// Renders one menu per operation that the baseline lacks. `runs` must have their original
 /// operation names.
 pub(super) fn operation_pairing_menus(runs: &OpenedComparisonRuns) -> AnyView {
@@ -56,7 +59,7 @@ pub(super) fn operation_pairing_menus(runs: &OpenedComparisonRuns) -> AnyView {
             </select>
         }
     };
-    let is_short = unpaired.len() <= 4;
+    let is_short = unpaired.len() <= MAX_UNFOLDED_MENUS;
     view! {
         {suggestion}
         <details open=is_short>

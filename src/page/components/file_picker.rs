@@ -2,7 +2,7 @@
 
 use leptos::prelude::*;
 
-use super::Icon;
+use super::{Icon, IconName};
 use crate::browser::files::InputFile;
 
 #[component]
@@ -32,7 +32,7 @@ pub fn FilePicker(
                 }
             }
         >
-            {(!about.is_empty()).then(|| view! { <Icon name="down" /> })}
+            {(!about.is_empty()).then(|| view! { <Icon name=IconName::Down /> })}
             <span>{label}</span>
             {(!about.is_empty()).then(|| view! { <small>{about}</small> })}
         </button>

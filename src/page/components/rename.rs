@@ -18,6 +18,7 @@ pub fn RenameForm(
     let input = NodeRef::<leptos::html::Input>::new();
     Effect::new(move |_| {
         if let Some(input) = input.get() {
+            // If the browser can't focus the field, the focus stays where it is.
             let _ = input.focus();
             input.select();
         }

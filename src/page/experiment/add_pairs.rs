@@ -1,113 +1,74 @@
-//! Controls for adding pairs to a finished experiment, with a suggestion of how many it needs.
+//! The controls that run more pairs of a finished experiment.
 
 use std::sync::Arc;
 
-use fwit_analysis::experiment::view::ReportedVerdict;
+use fwit_analysis::experiment::view::ExperimentView;
 use fwit_plan::plan::{PlanDraft, validate_plan};
 use fwit_quantities::units::parse_decimal;
 use fwit_view_model::statistical_methods::POWER;
 use fwit_worker_protocol::OpenedExperiment;
 use leptos::prelude::*;
 
-use crate::page::actions::{PageActions, RunOptions};
-use crate::page::components::{Icon, Popover, StatisticalMethodLink};
+use super::pairs_offer::PairsOffer;
+use crate::page::actions::{PageActions, RunOptions, to_pair_count};
+use crate::page::components::{Icon, IconName, Popover, StatisticalMethodLink};
 use crate::page::plan_form::ApiKeyField;
-use crate::page::state::{EngineClient, EngineStatus, NoticeQueue};
+use crate::page::state::EngineStatus;
 
-/// Maximum number of pairs that are proposed at once.
-const MAX_SUGGESTED_PAIRS: u64 = 40;
-/// Proposed if the result does not tell how many pairs are needed.
-const DEFAULT_EXTRA_PAIRS: u64 = 10;
-/// Far more pairs than an experiment may have. Smaller numbers convert to `u32` exactly.
-const PAIRS_LIMIT: f64 = 1e6;
+/// Runs more pairs of one saved experiment.
+#[derive(Clone, Copy)]
+struct PairRunner {
+    actions: PageActions,
+    id: StoredValue<String>,
+    is_busy: Memo<bool>,
+}
+
+impl PairRunner {
+    fn new(id: String) -> PairRunner {
+        let actions = expect_context::<PageActions>();
+        let status = actions.engine.status;
+        let is_busy = Memo::new(move |_| status.with(EngineStatus::is_busy));
+        PairRunner { actions, id: StoredValue::new(id), is_busy }
+    }
+
+    fn resume(self) {
+        self.extend_by(0);
+    }
+
+    fn add_typed_pairs(self, text: &str) {
+        match parse_decimal(text).and_then(to_pair_count) {
+            Some(pairs @ 1..) => self.extend_by(pairs),
+            _ => self.actions.notices.show_error("Pairs to add: give a whole number, 1 or more."),
+        }
+    }
+
+    fn extend_by(self, extra_pairs: u32) {
+        let actions = self.actions;
+        let id = self.id.get_value();
+        leptos::task::spawn_local(async move {
+            let options = RunOptions::with_key(actions.api_key_for_experiment(&id).await);
+            let started = actions.extend_experiment(&id, extra_pairs, options).await;
+            actions.notices.ok_or_show_error(started);
+        });
+    }
+}
 
 /// The buttons "Resume" (for an interrupted experiment) and "Add pairs".
 #[component]
 pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
     let view = &opened.view;
-    let engine = expect_context::<EngineClient>();
-    let actions = expect_context::<PageActions>();
-    let notices = expect_context::<NoticeQueue>();
-    let plans = view
-        .variants
-        .iter()
-        .filter_map(|variant| Some(&variant.run.as_ref()?.file.plan))
-        .chain([&view.plan]);
-    let drafts =
-        Vec::from_iter(plans.flat_map(validate_plan).map(|plan| PlanDraft::from_plan(&plan)));
+    let PairsOffer { missing_pairs, is_extendable, suggested_pairs } = PairsOffer::find(view)?;
+    let drafts = drafts_of(view);
     let key_field =
         (!view.is_simulated()).then(|| view! { <ApiKeyField drafts=Signal::stored(drafts) /> });
-    let primary_metrics = || view.comparisons.iter().flat_map(|c| &c.primaries);
-    let is_inconclusive = primary_metrics().any(|m| m.verdict == ReportedVerdict::Inconclusive);
-    let needed =
-        primary_metrics().filter_map(|m| m.more_pairs).filter(|n| *n <= MAX_SUGGESTED_PAIRS).max();
-    let missing_pairs = view.pairs.saturating_sub(view.pairs_used);
-    let was_interrupted = view.ended.is_some() && missing_pairs > 0 && !view.periods.is_empty();
-    let pairs = RwSignal::new(needed.unwrap_or(DEFAULT_EXTRA_PAIRS).to_string());
-    let busy = Memo::new(move |_| engine.status.with(EngineStatus::is_busy));
-    let id = StoredValue::new(view.id.clone());
-    let extend = move |extra_pairs: u32| {
-        let id = id.get_value();
-        leptos::task::spawn_local(async move {
-            let key = actions.api_key_for_experiment(&id).await;
-            let started =
-                actions.extend_experiment(&id, extra_pairs, RunOptions::with_key(key)).await;
-            notices.ok_or_show_error(started);
-        });
-    };
-    let add = move |_| match parse_decimal(&pairs.get_untracked()) {
-        Some(n) if n >= 1.0 && n.fract() == 0.0 && n < PAIRS_LIMIT => extend(n as u32),
-        _ => notices.show_error("Pairs to add: give a whole number, 1 or more.".to_string()),
-    };
-    let is_extendable = view.extendable;
-    let has_no_pairs = view.pairs_used == 0;
-    if !is_inconclusive && !was_interrupted && !is_extendable {
-        return None;
-    }
-    let resume_button = move || {
-        view! {
-            <button
-                type="button"
-                class=if has_no_pairs { "button" } else { "button button-main" }
-                disabled=move || busy.get()
-                on:click=move |_| extend(0)
-            >
-                <Icon name="play" />
-                {match missing_pairs {
-                    1 => "Resume: 1 pair is missing".to_string(),
-                    _ => format!("Resume: {missing_pairs} pairs are missing"),
-                }}
-            </button>
-        }
-    };
-    let add_fields = move || {
-        view! {
-            <div class="field">
-                <label for="pairs-to-add">"Pairs to add"</label>
-                <input
-                    id="pairs-to-add"
-                    inputmode="numeric"
-                    prop:value=move || pairs.get()
-                    on:input:target=move |event| pairs.set(event.target().value())
-                />
-            </div>
-            <button
-                type="button"
-                class="button"
-                disabled=move || busy.get()
-                on:click=add
-            >
-                <Icon name="add" />
-                "Add pairs"
-            </button>
-        }
-    };
+    let runner = PairRunner::new(view.id.clone());
+    let has_pairs = view.pairs_used > 0;
+    let resume = missing_pairs.map(|missing| render_resume_button(runner, missing, has_pairs));
+    let add_fields = is_extendable.then(|| render_add_fields(runner, suggested_pairs));
+    let summary = if missing_pairs.is_some() { "Resume" } else { "More pairs" };
     Some(view! {
-        <Popover class="more-pairs" summary=if was_interrupted { "Resume" } else { "More pairs" }.into_any()>
-            <div class="row">
-                {was_interrupted.then(resume_button)}
-                {is_extendable.then(add_fields)}
-            </div>
+        <Popover class="more-pairs" summary=summary.into_any()>
+            <div class="row">{resume} {add_fields}</div>
             {key_field}
             <p class="hint">
                 {describe_period_order(is_extendable)}
@@ -115,6 +76,47 @@ pub fn AddPairsPanel(opened: Arc<OpenedExperiment>) -> impl IntoView {
             </p>
         </Popover>
     })
+}
+
+/// The plans whose origins an API key is entered for.
+fn drafts_of(view: &ExperimentView) -> Vec<PlanDraft> {
+    let runs = view.variants.iter().filter_map(|variant| variant.run.as_ref());
+    let plans = runs.map(|run| &run.file.plan).chain([&view.plan]);
+    plans.flat_map(validate_plan).map(|plan| PlanDraft::from_plan(&plan)).collect()
+}
+
+fn render_resume_button(runner: PairRunner, missing_pairs: u32, is_primary: bool) -> impl IntoView {
+    let class = if is_primary { "button button-main" } else { "button" };
+    let label = match missing_pairs {
+        1 => "Resume: 1 pair is missing".to_string(),
+        _ => format!("Resume: {missing_pairs} pairs are missing"),
+    };
+    view! {
+        <button type="button" class=class disabled=move || runner.is_busy.get() on:click=move |_| runner.resume()>
+            <Icon name=IconName::Play />
+            {label}
+        </button>
+    }
+}
+
+fn render_add_fields(runner: PairRunner, suggested_pairs: u64) -> impl IntoView {
+    let pairs = RwSignal::new(suggested_pairs.to_string());
+    let add = move |_| runner.add_typed_pairs(&pairs.get_untracked());
+    view! {
+        <div class="field">
+            <label for="pairs-to-add">"Pairs to add"</label>
+            <input
+                id="pairs-to-add"
+                inputmode="numeric"
+                prop:value=move || pairs.get()
+                on:input:target=move |event| pairs.set(event.target().value())
+            />
+        </div>
+        <button type="button" class="button" disabled=move || runner.is_busy.get() on:click=add>
+            <Icon name=IconName::Add />
+            "Add pairs"
+        </button>
+    }
 }
 
 fn describe_period_order(is_extendable: bool) -> &'static str {

@@ -47,6 +47,7 @@ impl LabelsForm {
         self.original.set(card.labels);
         self.problem.set(None);
         if !dialog.open() {
+            // Fails only if the dialog is not in the page.
             let _ = dialog.show_modal();
         }
     }

@@ -2,57 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use fwit_analysis::grouping::GroupingChoice;
-use fwit_analysis::run::compare::build_run_comparison;
-use fwit_analysis::run::select::RunSelection;
-use fwit_analysis::run::view::{Measure, Percentile};
-use fwit_view_model::comparison::compared_runs::ComparedRuns;
-use fwit_view_model::document::BuiltTabs;
-use fwit_view_model::document::comparison::{ComparisonInput, comparison_document};
-use fwit_view_model::library::groups::fingerprint;
 use fwit_view_model::page::route::{Route, TrendQuery};
-use fwit_view_model::page::view_state::ResultTab;
 use leptos::prelude::*;
 
-use super::row::{LibraryRow, render_headline, render_start_time};
+use super::cells::{render_headline, render_start_time};
+use super::group_headline::track_headline;
+use super::row::LibraryRow;
 use super::select_all::SelectAllCheckbox;
 use crate::page::actions::PageActions;
-use crate::page::compare::group_runs;
 use crate::page::components::{DropdownMenu, MenuItem};
-use crate::page::intervals::compare_with_intervals;
-use crate::page::state::{EngineClient, LibraryListState, RunLibrary, navigate_to};
+use crate::page::state::{LibraryListState, RunLibrary, navigate_to};
 
-/// The headline that the comparison of these runs shows.
-async fn compute_headline(library: RunLibrary, ids: Vec<String>) -> Result<String, String> {
-    let mut runs = Vec::new();
-    for id in &ids {
-        runs.push(library.open_run(id).await?);
-    }
-    let views = Vec::from_iter(runs.iter().map(|run| &run.view));
-    let grouping = group_runs(&runs, &GroupingChoice::default());
-    let names = grouping.run_names(&views);
-    // Groups are judged by their repeats, so their single runs need not be compared.
-    let (comparison, intervals) = match grouping.is_by_single_run {
-        true => compare_with_intervals(library, &runs, &names)
-            .await
-            .map(|(comparison, intervals)| (comparison, Some(intervals)))?,
-        false => (build_run_comparison(&views[..1], &names, Measure::Cluster), None),
-    };
-    let document = comparison_document(ComparisonInput {
-        comparison: &comparison,
-        runs: &views,
-        whole_runs: &views,
-        styles: &ComparedRuns::from(ids).styles_with_default_names(&names),
-        intervals: intervals.as_deref(),
-        selection: &RunSelection::default(),
-        percentile: Percentile::P50,
-        grouping: Some(&grouping),
-        tabs: BuiltTabs::Only(ResultTab::Summary),
-    });
-    Ok(document.headline.text)
-}
-
-/// `ids` are in the list's order.
+/// `ids` are in the list's order. There is at least one.
 #[component]
 pub(super) fn GroupRows(
     ids: Vec<String>,
@@ -61,7 +22,7 @@ pub(super) fn GroupRows(
 ) -> impl IntoView {
     let library = expect_context::<RunLibrary>();
     let list = expect_context::<LibraryListState>();
-    let engine = expect_context::<EngineClient>();
+
     let actions = expect_context::<PageActions>();
     let ids = Signal::stored(ids);
     let group = Memo::new(move |_| {
@@ -78,33 +39,7 @@ pub(super) fn GroupRows(
         Vec::from_iter(group.read().ids.iter().filter_map(|id| Some((*by_id.get(id)?).clone())))
     });
     let compared = move || Vec::from_iter(cards.read().iter().map(|card| card.id.clone()));
-    let headline = Memo::new(move |_| {
-        group
-            .get()
-            .headline
-            .filter(|(known, _)| *known == fingerprint(&cards.read()))
-            .map(|(_, text)| text)
-    });
-    // The computation would take time from a load.
-    let is_needed =
-        Memo::new(move |_| headline.read().is_none() && !engine.status.read().is_busy());
-    Effect::new(move |_| {
-        let fingerprint = fingerprint(&cards.read());
-        let compared = compared();
-        if !is_needed.get() || compared.len() < 2 {
-            return;
-        }
-        leptos::task::spawn_local(async move {
-            let first = compared[0].clone();
-            let Ok(text) = compute_headline(library, compared).await else { return };
-            list.edit_groups(|groups| {
-                groups
-                    .iter_mut()
-                    .filter(|group| group.ids.contains(&first))
-                    .for_each(|group| group.headline = Some((fingerprint, text.clone())));
-            });
-        });
-    });
+    let headline = track_headline(group, cards);
     let name = Memo::new(move |_| group.read().name(&cards.read()));
     // Deleting or sorting a run builds this row anew.
     let key = StoredValue::new(group.read_untracked().ids.first().cloned().unwrap_or_default());

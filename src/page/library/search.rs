@@ -3,7 +3,7 @@
 use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
-use crate::browser::document;
+use crate::browser::focus;
 use crate::page::state::{CurrentRoute, navigate_to};
 
 pub(in crate::page) const SEARCH_FIELD_ID: &str = "runs-search";
@@ -54,7 +54,7 @@ pub(super) fn NoSearchResults() -> impl IntoView {
                     class="button"
                     on:click=move |_| {
                         navigate_to(&Route::LIBRARY);
-                        document::try_focus(SEARCH_FIELD_ID);
+                        focus::try_focus(SEARCH_FIELD_ID);
                     }
                 >
                     "Clear the search"

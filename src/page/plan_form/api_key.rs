@@ -8,26 +8,36 @@ use leptos::prelude::*;
 
 use crate::page::state::PlanFormState;
 
-/// The field's label, and what it takes.
-fn describe_key(protocol: Option<&Protocol>) -> (&'static str, &'static str) {
-    match protocol.and_then(Protocol::login).map(Login::credentials) {
-        Some(LoginCredentials::UserAndPassword) => ("Credentials", "user:password"),
-        Some(LoginCredentials::UserPasswordAndSecret) => {
-            ("Credentials", "user:password:client_secret")
-        }
-        Some(LoginCredentials::Key) => ("Credentials", "the login's secret"),
-        Some(LoginCredentials::None) => ("Credentials", "the login needs none"),
-        None if protocol.is_some_and(Protocol::signs_requests) => ("API key", "ACCESS_KEY:SECRET"),
-        None if protocol.is_some_and(Protocol::has_optional_login) => {
-            ("API key", "token or user:password")
-        }
-        None if protocol
-            .and_then(|protocol| protocol.source_file().auth.as_ref())
-            .is_some_and(|auth| auth.prefix == "Bearer ") =>
-        {
-            ("API key", "sent as a Bearer token")
-        }
-        None => ("API key", ""),
+#[derive(Clone, Copy, PartialEq)]
+struct KeyLabels {
+    label: &'static str,
+    /// Says what the field takes.
+    placeholder: &'static str,
+}
+
+fn describe_key(protocol: Option<&Protocol>) -> KeyLabels {
+    let Some(credentials) = protocol.and_then(Protocol::login).map(Login::credentials) else {
+        return KeyLabels { label: "API key", placeholder: protocol.map_or("", describe_api_key) };
+    };
+    let placeholder = match credentials {
+        LoginCredentials::UserAndPassword => "user:password",
+        LoginCredentials::UserPasswordAndSecret => "user:password:client_secret",
+        LoginCredentials::Key => "the login's secret",
+        LoginCredentials::None => "the login needs none",
+    };
+    KeyLabels { label: "Credentials", placeholder }
+}
+
+/// For a protocol without a login.
+fn describe_api_key(protocol: &Protocol) -> &'static str {
+    if protocol.signs_requests() {
+        "ACCESS_KEY:SECRET"
+    } else if protocol.has_optional_login() {
+        "token or user:password"
+    } else if protocol.source_file().auth.as_ref().is_some_and(|auth| auth.prefix == "Bearer ") {
+        "sent as a Bearer token"
+    } else {
+        ""
     }
 }
 
@@ -42,12 +52,12 @@ pub fn ApiKeyField(drafts: Signal<Vec<PlanDraft>>) -> impl IntoView {
     let problem = Memo::new(move |_| invalid_api_key_message(key.read().trim()));
     view! {
         <div class="field field-key" class:field-wrong=move || problem.read().is_some()>
-            <label for="f-api-key">{move || labels.get().0}</label>
+            <label for="f-api-key">{move || labels.get().label}</label>
             <input
                 type="password"
                 id="f-api-key"
                 autocomplete="off"
-                placeholder=move || labels.get().1
+                placeholder=move || labels.get().placeholder
                 aria-describedby="f-api-key-hint"
                 aria-invalid=move || problem.read().is_some().to_string()
                 prop:value=key

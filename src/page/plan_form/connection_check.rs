@@ -7,6 +7,7 @@ use fwit_plan::plan::PlanDraft;
 use fwit_quantities::units::Micros;
 use leptos::prelude::*;
 
+use super::check_findings::CheckFindings;
 use crate::page::components::{Badge, BadgeTone, ManualLink};
 use crate::page::state::{ConnectionCheckState, EngineClient, PlanFormState};
 
@@ -59,29 +60,24 @@ fn badge_tone_for_severity(severity: FindingSeverity) -> BadgeTone {
     }
 }
 
-fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> impl IntoView {
-    let addresses = || nodes.iter().flat_map(|n| &n.addresses);
-    let worst =
-        addresses().map(AddressProbeResult::worst_severity).max().unwrap_or(FindingSeverity::Bad);
-    let count = addresses().count();
-    let is_native = addresses().any(|address| address.is_native);
-    let leaders = addresses().filter(|a| a.role.as_deref() == Some("leader")).count();
-    let summary = match worst {
-        FindingSeverity::Good if count == 1 => "The address is ready.".into(),
-        FindingSeverity::Limited if count == 1 => "The address can be loaded, with a limit.".into(),
-        FindingSeverity::Good => format!("All {count} addresses are ready."),
-        FindingSeverity::Limited => {
+fn describe_findings(findings: &CheckFindings) -> String {
+    match (findings.worst, findings.address_count) {
+        (FindingSeverity::Good, 1) => "The address is ready.".into(),
+        (FindingSeverity::Limited, 1) => "The address can be loaded, with a limit.".into(),
+        (FindingSeverity::Good, count) => format!("All {count} addresses are ready."),
+        (FindingSeverity::Limited, count) => {
             format!("All {count} addresses can be loaded, some with a limit.")
         }
-        FindingSeverity::Bad => {
-            let is_bad = |node: &&NodeConnectionCheck| {
-                node.addresses.iter().any(|a| a.worst_severity() == FindingSeverity::Bad)
-            };
-            let names: Vec<&str> = nodes.iter().filter(is_bad).map(|n| n.name.as_str()).collect();
-            format!("fwit can't send requests to {}.", names.join(", "))
+        (FindingSeverity::Bad, _) => {
+            format!("fwit can't send requests to {}.", findings.unusable_nodes.join(", "))
         }
-    };
-    let no_leader = (finds_leader && worst != FindingSeverity::Bad && leaders == 0).then(|| {
+    }
+}
+
+fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> impl IntoView {
+    let findings = CheckFindings::find(&nodes, finds_leader);
+    let summary = describe_findings(&findings);
+    let no_leader = findings.lacks_leader.then(|| {
         view! {
             <p class="hint">
                 "No node says that it leads: writes will fail until there is a leader."
@@ -95,7 +91,7 @@ fn render_check_report(nodes: Vec<NodeConnectionCheck>, finds_leader: bool) -> i
         <ul class="check-list">
             {nodes.into_iter().map(|n| view! { <li>{render_node_check(n)}</li> }).collect_view()}
         </ul>
-        {(worst == FindingSeverity::Bad && !is_native)
+        {findings.may_need_cors
             .then(|| {
                 view! {
                     <p>

@@ -1,4 +1,4 @@
-//! Searches for extra addresses automatically, and shows the result.
+//! Decides when to search for extra addresses of the nodes.
 
 use std::time::Duration;
 
@@ -6,12 +6,10 @@ use futures_channel::oneshot;
 use fwit_page_forms::address_messages::describe_address_search;
 use fwit_page_forms::extra_addresses::AddressSearchTrigger;
 use fwit_plan::plan::PlanDraft;
-use fwit_view_model::page::plan_form::is_loopback_host;
 use leptos::leptos_dom::helpers::TimeoutHandle;
 use leptos::prelude::*;
 
-use crate::browser::document;
-use crate::page::components::Icon;
+use crate::browser::location;
 use crate::page::state::{EngineClient, EngineStatus, NoticeQueue, PlanFormState};
 
 /// How long a node's address must stay unchanged in the form before the node is probed.
@@ -31,6 +29,7 @@ fn find_extra_addresses(
         let key = form.entered_api_key().filter(|_| trigger == AddressSearchTrigger::UserRequest);
         let on_probed = move |checks: &[_]| {
             form.add_found_addresses(trigger, checks);
+            // The caller may have dropped the future.
             let _ = done.send(());
         };
         engine.search_extra_addresses(&probe_plan, key, Box::new(on_probed));
@@ -93,7 +92,7 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
             return;
         }
         let on_debounced = move || {
-            if may_probe && is_loopback_host(&document::page_host_and_port()) {
+            if may_probe && location::has_loopback_host() {
                 drop(find_extra_addresses(form, engine, AddressSearchTrigger::AddressEntered));
             } else {
                 form.fit_extra_addresses_to_plan();
@@ -102,57 +101,4 @@ pub fn auto_find_extra_addresses(form: PlanFormState, engine: EngineClient) {
         timer.set_value(set_timeout_with_handle(on_debounced, PROBE_DEBOUNCE).ok());
     });
     on_cleanup(clear);
-}
-
-/// The buttons for the extra addresses of all nodes.
-#[component]
-pub fn ExtraAddressButtons(form: PlanFormState) -> impl IntoView {
-    let engine = expect_context::<EngineClient>();
-    let can_add = Memo::new(move |_| {
-        form.plan_for_address_search(AddressSearchTrigger::UserRequest).is_some()
-    });
-    let can_remove = Memo::new(move |_| {
-        form.draft
-            .with(|d| d.nodes.iter().any(|n| n.extra_addresses.split_whitespace().count() > 1))
-    });
-    let busy =
-        move || engine.is_searching_addresses.get() || engine.status.with(EngineStatus::is_busy);
-    view! {
-        <button
-            type="button"
-            class="button"
-            title="Asks the nodes of this machine under names such as l1.localhost, and writes as \
-                   many addresses as the clients need"
-            disabled=move || busy() || !can_add.get()
-            on:click=move |_| drop(find_addresses_on_user_request(form, engine))
-        >
-            <Icon name="add" />
-            "Find extra addresses"
-        </button>
-        <button
-            type="button"
-            class="button"
-            title="One address per node"
-            disabled=move || !can_remove.get()
-            on:click=move |_| form.remove_extra_addresses()
-        >
-            "Remove extra addresses"
-        </button>
-    }
-}
-
-/// The result of the search.
-#[component]
-pub fn ExtraAddressNotes(form: PlanFormState) -> impl IntoView {
-    let engine = expect_context::<EngineClient>();
-    let notes = Memo::new(move |_| {
-        let plan = form.browser_plan()?;
-        Some(form.address_cache.with(|cache| describe_address_search(&plan, cache)))
-    });
-    view! {
-        <div class="lane-notes" aria-live="polite">
-            {move || engine.is_searching_addresses.get().then(|| view! { <p class="busy">"Looking for extra addresses…"</p> })}
-            {move || notes.get().into_iter().flatten().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
-        </div>
-    }
 }

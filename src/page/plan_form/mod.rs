@@ -3,42 +3,60 @@
 //! The rules and the messages are in `fwit_page_forms`, with their tests. The screen is tested in
 //! tests/e2e.
 
+mod address_controls;
 mod api_key;
+mod check_findings;
 mod connection_check;
+mod data_file;
 mod engine_switch;
 mod examples;
 mod extra_addresses;
 mod field;
+mod flow_row;
 mod http_api_inputs;
+mod k6_export;
+mod key_status;
 mod load_fields;
 mod network_access;
+mod network_notes;
+mod node_check;
 mod node_settings;
 mod node_status;
 mod operation_chooser;
+mod operation_mix;
 mod plan_actions;
 mod protocol;
+mod protocol_editor;
+mod request_editor;
 mod request_rows;
+mod section_fields;
 mod settings;
+mod simulated_cluster;
 mod start;
+mod start_bar;
 mod target;
+mod text_box;
 mod trial;
-
-pub use api_key::ApiKeyField;
-pub use engine_switch::EngineSwitch;
-pub use examples::ExampleMenu;
-pub use extra_addresses::find_addresses_on_user_request;
-pub use http_api_inputs::HttpApiInputs;
-pub use start::check_nodes_then;
+mod trial_report;
+mod trial_step;
+mod weights;
 
 use fwit_plan::plan::{Plan, PlanDraft};
 use fwit_view_model::page::plan_form::{control_id, has_leader};
 use fwit_view_model::page::route::PlanPrefill;
 use leptos::prelude::*;
 
-use self::start::{RunStarter, StartBar};
+pub use self::api_key::ApiKeyField;
+pub use self::engine_switch::EngineSwitch;
+pub use self::examples::ExampleMenu;
+pub use self::extra_addresses::find_addresses_on_user_request;
+pub use self::http_api_inputs::HttpApiInputs;
+pub use self::node_check::check_nodes_then;
+use self::start::RunStarter;
+use self::start_bar::StartBar;
 use super::actions::PageActions;
 use super::state::{BOX_FIELD, BoxStatus, EngineClient, NoticeQueue, PlanFormState};
-use crate::browser::document;
+use crate::browser::{dialog, focus};
 
 #[component]
 pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
@@ -52,7 +70,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
     // This also works if no field has the focus.
     let key_listener = window_event_listener(leptos::ev::keydown, move |event| {
         let is_enter = event.key() == "Enter" && (event.ctrl_key() || event.meta_key());
-        if is_enter && !document::has_open_dialog() {
+        if is_enter && !dialog::has_open_dialog() {
             event.prevent_default();
             starter.submit();
         }
@@ -95,7 +113,7 @@ pub fn PlanFormView(prefill: PlanPrefill) -> impl IntoView {
                 </div>
             </form>
             <connection_check::ConnectionCheckReport />
-            <trial::ProtocolTrialReport />
+            <trial_report::ProtocolTrialReport />
             <examples::Examples />
         </div>
     }
@@ -113,7 +131,7 @@ fn plan_or_show_problems(form: PlanFormState) -> Option<Plan> {
         Err(_) => form.validation.problems.read_untracked().first()?.field.clone(),
     };
     form.validation.submit_attempted.set(true);
-    request_animation_frame(move || document::reveal_and_focus(&control_id(&field)));
+    request_animation_frame(move || focus::reveal_and_focus(&control_id(&field)));
     None
 }
 

@@ -1,5 +1,4 @@
-//! Shows which addresses the browser lets this page access, and triggers the browser's permission
-//! prompt before the load starts.
+//! Finds out which of the form's addresses the browser lets this page access.
 
 use std::pin::pin;
 
@@ -10,22 +9,21 @@ use fwit_page_forms::reachability::{
 };
 use fwit_plan::plan::{BaseUrl, PlanDraft};
 use gloo_timers::future::TimeoutFuture;
-use leptos::prelude::*;
 
-use crate::browser::{document, fetch, permissions};
-use crate::page::state::{NoticeQueue, PlanFormState};
+use crate::browser::{fetch, location, permissions};
+use crate::page::state::NoticeQueue;
 
 /// How long an unresponsive node may delay the start.
 const PERMISSION_PROBE_TIMEOUT_MS: u32 = 30_000;
 
 /// The browser's permissions for access to this machine and to the local network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-struct NetworkPermissions {
+pub(super) struct NetworkPermissions {
     loopback: Option<BrowserPermissionState>,
     local: Option<BrowserPermissionState>,
 }
 
-async fn query_network_permissions() -> NetworkPermissions {
+pub(super) async fn query_network_permissions() -> NetworkPermissions {
     let state_of = async |space: IpAddressSpace| {
         permissions::first_supported_permission_state(space.browser_permission_names())
             .await
@@ -37,8 +35,11 @@ async fn query_network_permissions() -> NetworkPermissions {
     }
 }
 
-fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> ReachabilityReport {
-    let Ok(page) = BaseUrl::parse(&document::page_origin()) else {
+pub(super) fn evaluate_reachability(
+    draft: &PlanDraft,
+    permissions: NetworkPermissions,
+) -> ReachabilityReport {
+    let Ok(page) = BaseUrl::parse(&location::page_origin()) else {
         return ReachabilityReport::default();
     };
     if draft.is_simulated() || draft.native.is_some() {
@@ -49,7 +50,7 @@ fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> 
     });
     let addresses: Vec<BaseUrl> = addresses.filter_map(|a| BaseUrl::parse(a).ok()).collect();
     let mut report =
-        predict_browser_reachability(&page, document::is_secure_context(), &addresses, |space| {
+        predict_browser_reachability(&page, location::is_secure_context(), &addresses, |space| {
             match space {
                 IpAddressSpace::Loopback => permissions.loopback,
                 IpAddressSpace::Local => permissions.local,
@@ -59,32 +60,6 @@ fn evaluate_reachability(draft: &PlanDraft, permissions: NetworkPermissions) -> 
     let user_agent = crate::browser::environment::user_agent();
     report.notes.extend(safari_loopback_warning(&page, &addresses, &user_agent));
     report
-}
-
-/// Shows which requests the browser will allow.
-#[component]
-pub fn NetworkAccessNotes(form: PlanFormState) -> impl IntoView {
-    let permissions = RwSignal::new(NetworkPermissions::default());
-    leptos::task::spawn_local(async move {
-        let granted = query_network_permissions().await;
-        permissions.try_set(granted);
-    });
-    let access =
-        Memo::new(move |_| form.draft.with(|d| evaluate_reachability(d, permissions.get())));
-    view! {
-        <div aria-live="polite">
-            {move || {
-                let ReachabilityReport { blocked, notes, .. } = access.get();
-                view! {
-                    {blocked
-                        .into_iter()
-                        .map(|text| view! { <p class="note note-warn">{text}</p> })
-                        .collect_view()}
-                    {notes.into_iter().map(|text| view! { <p class="hint">{text}</p> }).collect_view()}
-                }
-            }}
-        </div>
-    }
 }
 
 /// Triggers the browser's permission prompt if necessary, and waits for the user's decision. If the

@@ -8,9 +8,9 @@ use fwit_plan::plan::{NodeDraft, PlanDraft};
 use fwit_plan::protocol::CUSTOM_PROTOCOL;
 use leptos::prelude::*;
 
-use super::extra_addresses::{ExtraAddressButtons, ExtraAddressNotes};
+use super::address_controls::{ExtraAddressButtons, ExtraAddressNotes};
 use super::field::{TextAreaField, TextField};
-use super::protocol::ProtocolJsonEditor;
+use super::protocol_editor::ProtocolJsonEditor;
 use super::{ApiKeyField, own_drafts};
 use crate::page::components::ManualLink;
 use crate::page::state::PlanFormState;

@@ -8,14 +8,13 @@ use futures_util::future::join_all;
 use fwit_engine::diagnostics::connection_check::AddressProbeResult;
 use fwit_page_forms::node_list::NodeProbeState;
 use fwit_plan::plan::{NodeConfig, PlanDraft, serialization};
-use fwit_view_model::page::plan_form::is_loopback_host;
 use fwit_worker_protocol::IdentifyNode;
 use gloo_timers::callback::Timeout;
 use leptos::prelude::*;
 
 use super::extra_addresses::PROBE_DEBOUNCE;
 use crate::browser::click_guard::after_click;
-use crate::browser::document;
+use crate::browser::location;
 use crate::page::state::{BoxStatus, EngineClient, EngineStatus, PlanFormState};
 
 /// Probes each node whose state passes `should_probe`, independently of the others. The future
@@ -65,6 +64,7 @@ pub fn probe_nodes(
                     form.node_statuses
                         .write()
                         .record_result(&protocol, &url, probe_id, with_key, facts);
+                    // The caller may have dropped the future.
                     let _ = done.send(());
                 });
             },
@@ -96,7 +96,7 @@ pub fn auto_probe_nodes(form: PlanFormState, engine: EngineClient) {
         // user dismissed.
         let should_probe = |state: Option<_>| {
             state.is_some_and(|state| {
-                state == NodeProbeState::Ready || is_loopback_host(&document::page_host_and_port())
+                state == NodeProbeState::Ready || location::has_loopback_host()
             })
         };
         if form.may_probe.get_untracked() {

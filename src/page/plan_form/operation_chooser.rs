@@ -21,20 +21,22 @@ pub fn OperationChooser(form: PlanFormState) -> impl IntoView {
         };
         all.iter()
             .enumerate()
-            .filter(|(_, (choice, _))| matches(choice))
-            .map(|(index, (choice, _))| (index, choice.clone()))
+            .filter(|(_, listed)| matches(&listed.operation))
+            .map(|(index, listed)| (index, listed.operation.clone()))
             .collect::<Vec<_>>()
     });
     let chosen = move || {
         choices
             .read()
             .iter()
-            .filter(|(_, is_chosen)| *is_chosen)
-            .map(|(choice, _)| choice.label.clone())
+            .filter(|listed| listed.is_chosen)
+            .map(|listed| listed.operation.label.clone())
             .collect::<Vec<_>>()
     };
     let set_chosen = move |index: usize, is_chosen: bool| {
-        choices.update(|all| all.get_mut(index).into_iter().for_each(|entry| entry.1 = is_chosen));
+        choices.update(|all| {
+            all.get_mut(index).into_iter().for_each(|entry| entry.is_chosen = is_chosen);
+        });
     };
     // Dangerous operations can only be chosen one by one.
     let set_matching = move |is_chosen: bool| {
@@ -49,7 +51,7 @@ pub fn OperationChooser(form: PlanFormState) -> impl IntoView {
             <label class="radio">
                 <input
                     type="checkbox"
-                    prop:checked=move || choices.read().get(index).is_some_and(|entry| entry.1)
+                    prop:checked=move || choices.read().get(index).is_some_and(|entry| entry.is_chosen)
                     on:change:target=move |event| set_chosen(index, event.target().checked())
                 />
                 <code>{choice.label}</code>

@@ -1,12 +1,12 @@
-//! Actions on the plan, under More settings: check its nodes, try it, share, save and export it.
+//! The row of buttons that act on the plan, under More settings.
 
 use fwit_plan::plan::{Plan, PlanDraft, serialization};
 use fwit_view_model::run::{browser_overhead, messages};
-use fwit_worker_protocol::ExportK6Script;
 use leptos::prelude::*;
 
+use super::k6_export::{K6ExportNote, export_k6_script};
 use super::plan_or_show_problems;
-use crate::browser::{document, files};
+use crate::browser::{download, focus, location};
 use crate::page::actions::PageActions;
 use crate::page::state::{ConnectionCheckState, TrialState};
 
@@ -27,11 +27,11 @@ pub fn PlanActions() -> impl IntoView {
     };
     let check = move |plan: Plan| {
         engine.check_connections(&plan, form.entered_api_key());
-        request_animation_frame(|| document::reveal_and_focus("check"));
+        request_animation_frame(|| focus::reveal_and_focus("check"));
     };
     let calibrate = move |plan: Plan| {
         let is_allowed =
-            browser_overhead::check_calibration_allowed(&document::page_host_and_port());
+            browser_overhead::check_calibration_allowed(&location::page_host_and_port());
         if notices.ok_or_show_error(is_allowed).is_some() {
             engine.calibrate(&plan, Box::new(|_| {}));
         }
@@ -45,25 +45,14 @@ pub fn PlanActions() -> impl IntoView {
     };
     let save = move |plan: Plan| {
         let name = fwit_view_model::library::run_file_name(&plan.name, "plan");
-        notices.ok_or_show_error(files::download_text_file(
+        notices.ok_or_show_error(download::download_text_file(
             &name,
             "application/json",
             &serialization::plan_to_json(&plan),
         ));
     };
     let exported = RwSignal::new(None);
-    let export_k6 = move |plan: Plan| {
-        engine.send_request(
-            ExportK6Script { plan_json: serialization::plan_to_json(&plan) },
-            move |reply| {
-                let saved = reply.and_then(|(file, omissions)| {
-                    files::download_text_file(&file.name, &file.mime, &file.text)
-                        .map(|()| (file.name, omissions))
-                });
-                exported.try_set(notices.ok_or_show_error(saved));
-            },
-        );
-    };
+    let export_k6 = move |plan: Plan| export_k6_script(actions, &plan, exported);
     view! {
         <div class="plan-actions">
             <div class="row">
@@ -78,24 +67,4 @@ pub fn PlanActions() -> impl IntoView {
             <K6ExportNote exported />
         </div>
     }
-}
-
-/// Explains how to run the exported k6 script, and what it omits.
-#[component]
-fn K6ExportNote(exported: RwSignal<Option<(String, Vec<String>)>>) -> impl IntoView {
-    let note = move |(name, omissions): (String, Vec<String>)| {
-        let command = format!("k6 run --out json=results.json.gz {name}");
-        let omissions = omissions.into_iter().map(|text| view! { <li>{text}</li> });
-        view! {
-            <div class="note">
-                <p>"Run it, then open results.json.gz here: " <code>{command}</code></p>
-                <p>"k6 does not do all that fwit does:"</p>
-                <ul>{omissions.collect_view()}</ul>
-                <button type="button" class="button" on:click=move |_| exported.set(None)>
-                    "Close"
-                </button>
-            </div>
-        }
-    };
-    view! { <div aria-live="polite">{move || exported.get().map(note)}</div> }
 }

@@ -1,22 +1,20 @@
-//! Start, the sentence beside it, and the checks that come before any load.
+//! Starts the form's load when the user submits it.
 
 use fwit_page_forms::load::PlannedLoad;
-use fwit_page_forms::node_list::NodeProbeState;
-use fwit_plan::plan::PlanDraft;
 use fwit_plan::plan::field_labels::field_label;
-use fwit_view_model::page::route::Route;
 use leptos::prelude::*;
 
-use super::{extra_addresses, network_access, node_status, plan_or_show_problems};
-use crate::browser::document;
+use super::node_check::check_nodes_then;
+use super::plan_or_show_problems;
+use crate::browser::focus;
 use crate::page::actions::PageActions;
-use crate::page::state::{BoxStatus, EngineClient, NoticeQueue, PlanFormState};
+use crate::page::state::{BoxStatus, NoticeQueue, PlanFormState};
 
 #[derive(Clone, Copy)]
 pub(super) struct RunStarter {
-    actions: PageActions,
+    pub actions: PageActions,
     /// What Start would send, or why it can't.
-    sentence: Memo<Result<String, String>>,
+    pub sentence: Memo<Result<String, String>>,
     /// Ignores further clicks during the preparation. It is disposed with the form's view.
     is_preparing: StoredValue<bool>,
     waits_for_box: StoredValue<bool>,
@@ -102,7 +100,7 @@ impl RunStarter {
         let order_seed = js_sys::Math::random().to_bits();
         let load =
             form.load.read_untracked().plan_load(&form.draft.read_untracked(), plan, order_seed);
-        load.inspect_err(|_| document::reveal_and_focus("start-sentence")).ok()
+        load.inspect_err(|_| focus::reveal_and_focus("start-sentence")).ok()
     }
 
     fn start_without(self, nodes: &[String]) {
@@ -116,70 +114,5 @@ impl RunStarter {
         };
         form.save_as_last_plan(&plan);
         actions.notices.ok_or_show_error(actions.start_load(load, form.entered_api_key()));
-    }
-}
-
-/// Gets the browser's permission and probes the nodes of `drafts`, or else of the form. If one can't
-/// be used, asks first, because its errors would affect all metrics. `start` gets the names of the
-/// nodes to leave out.
-pub async fn check_nodes_then(
-    actions: PageActions,
-    drafts: Option<Vec<PlanDraft>>,
-    start: impl Fn(Vec<String>) + Clone + Send + Sync + 'static,
-) {
-    let PageActions { plan_form: form, engine, notices, .. } = actions;
-    let is_form = drafts.is_none();
-    let drafts = drafts.unwrap_or_else(|| vec![form.draft.get_untracked()]);
-    for draft in &drafts {
-        if !network_access::ensure_network_access(draft, notices).await {
-            return;
-        }
-        if is_form {
-            extra_addresses::find_addresses_before_start(form, engine, notices).await;
-        }
-        node_status::probe_nodes(form, engine, draft, |state| state != Some(NodeProbeState::Ready))
-            .await;
-    }
-    let statuses = form.node_statuses.get_untracked();
-    let Some((draft, problem)) =
-        drafts.iter().find_map(|draft| Some((draft, statuses.describe_problems(draft)?)))
-    else {
-        return start(Vec::new());
-    };
-    let choice = |label: &str, without: Vec<String>| {
-        let start = start.clone();
-        (label.to_string(), Callback::new(move |()| start(without.clone())))
-    };
-    let unusable = statuses.node_names_in_state(draft, NodeProbeState::Unusable);
-    let can_leave_out = is_form && (1..draft.nodes.len()).contains(&unusable.len());
-    let mut choices = Vec::from_iter(
-        can_leave_out.then(|| choice(&format!("Start without {}", unusable.join(", ")), unusable)),
-    );
-    choices.extend([choice("Start anyway", Vec::new()), ("Cancel".into(), Callback::new(|()| {}))]);
-    notices.show_question(format!("{problem} Starting anyway sends the whole load."), choices);
-}
-
-#[component]
-pub(super) fn StartBar(starter: RunStarter) -> impl IntoView {
-    let engine = expect_context::<EngineClient>();
-    let is_busy = Memo::new(move |_| engine.status.read().is_busy());
-    let is_wrong = move || {
-        starter.sentence.read().is_err()
-            && starter.actions.plan_form.validation.submit_attempted.get()
-    };
-    let sentence = move || match is_busy.get() {
-        true => {
-            view! { "A run is in progress. " <a href=Route::Live.to_string()>"See it live"</a> }
-                .into_any()
-        }
-        false => starter.sentence.get().unwrap_or_else(|problem| problem).into_any(),
-    };
-    view! {
-        <div class="start-bar">
-            <button type="submit" class="button button-main" disabled=move || is_busy.get() || engine.calibration.read().running title="Ctrl + Enter" aria-describedby="start-sentence">
-                "Start"
-            </button>
-            <p id="start-sentence" tabindex="-1" class:wrong=is_wrong>{sentence}</p>
-        </div>
     }
 }

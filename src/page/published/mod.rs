@@ -1,16 +1,19 @@
 //! The first view of a hosted page that has published results: what fwit is, the leading result, the
 //! others, and a way to start.
 
+mod index;
 mod lead;
+mod lead_document;
 mod list;
 
 use fwit_view_model::library::published::{PublishedRunEntry, leading_entries};
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use leptos::prelude::*;
 
+pub use self::index::PublishedList;
 use self::lead::LeadingResult;
+pub use self::list::PublishedRunsSection;
 use self::list::render_rows;
-pub use self::list::{PublishedList, PublishedRunsSection};
 use super::plan_form::ExampleMenu;
 use super::state::{CurrentRoute, PlanFormState, navigate_to};
 

@@ -1,24 +1,18 @@
-//! The buttons and the More menu of a run's result.
+//! The buttons beside the headline of a run's result.
 
 use std::sync::Arc;
 
 use fwit_engine::load::capacity::CapacityOptions;
 use fwit_plan::plan::{Plan, validate_plan};
-use fwit_view_model::library::{LibraryCard, run_file_name};
-use fwit_view_model::page::route::Route;
 use fwit_view_model::run::stickiness::opposite_stickiness;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use super::compare_items::{CompareWithPreviousItem, compare_with_any_item};
-use super::export::ExportItems;
-use super::linked::{KeepLinkedRunItems, UnsavedRunMarker};
-use crate::browser::files;
+use super::more_menu::more_menu;
 use crate::page::actions::{PageActions, RunOptions};
-use crate::page::components::{DropdownMenu, MenuItem};
 use crate::page::frame::DocumentSource;
 use crate::page::share::{RunLink, ShareButton};
-use crate::page::state::{EngineStatus, ResultFilters, RunLibrary, RunStartOptions, navigate_to};
+use crate::page::state::{EngineStatus, ResultFilters, RunStartOptions};
 
 #[component]
 pub(super) fn RunActionButtons(run: Arc<OpenedRun>, source: DocumentSource) -> impl IntoView {
@@ -90,54 +84,4 @@ fn run_again_callback(actions: PageActions, run: &OpenedRun, plan: Plan) -> Call
         };
         notices.ok_or_show_error(actions.start_run(plan.clone(), options));
     })
-}
-
-fn more_menu(
-    actions: PageActions,
-    run: Arc<OpenedRun>,
-    plan: Option<Plan>,
-    run_again: Option<Callback<()>>,
-) -> impl IntoView {
-    let library = expect_context::<RunLibrary>();
-    let is_in_library = use_context::<UnsavedRunMarker>().is_none();
-    let busy = move || actions.engine.status.with(EngineStatus::is_busy);
-    let run = StoredValue::new(run);
-    let save = move |_| leptos::task::spawn_local(save_json(actions, library, run.get_value()));
-    let delete = move |_| {
-        let run = run.get_value();
-        actions.delete_with_undo(vec![LibraryCard::from_run(&run.view, run.json.len() as u64)]);
-        navigate_to(&Route::LIBRARY);
-    };
-    view! {
-        <DropdownMenu label="More">
-            {run_again.map(|start| view! {
-                <MenuItem label="Run again" disabled=Signal::derive(busy) on_click=move |_| start.run(()) />
-            })}
-            <KeepLinkedRunItems run=run.get_value() />
-            <CompareWithPreviousItem run=run.get_value() />
-            {compare_with_any_item(run.get_value(), is_in_library)}
-            <MenuItem label="Save JSON" about="The complete run, which this page can open again" on_click=save />
-            <ExportItems run=run.get_value() />
-            {plan.map(|plan| plan_items(actions, plan))}
-            {is_in_library.then(|| view! { <MenuItem label="Delete" on_click=delete /> })}
-        </DropdownMenu>
-    }
-}
-
-fn plan_items(actions: PageActions, plan: Plan) -> impl IntoView {
-    let used = plan.clone();
-    view! {
-        <MenuItem label="Use this plan" on_click=move |_| actions.plan_form.open_with_plan(&used) />
-        <MenuItem label="Copy plan link" on_click=move |_| actions.copy_plan_link(&plan) />
-    }
-}
-
-/// The stored file has the current tags and note. If the run was deleted, the opened file is saved
-/// instead.
-async fn save_json(actions: PageActions, library: RunLibrary, run: Arc<OpenedRun>) {
-    let file = &run.view.file;
-    let stored = library.load_json_preferring_store(&file.id).await;
-    let json = stored.unwrap_or_else(|_| run.json.clone());
-    let name = run_file_name(&file.name, &file.id);
-    actions.notices.ok_or_show_error(files::download_text_file(&name, "application/json", &json));
 }

@@ -8,7 +8,7 @@ use fwit_view_model::run::import_source::has_start_time;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use crate::browser::environment::format_local_date_time;
+use crate::browser::local_time::format_local_date_time;
 use crate::page::components::MenuItem;
 use crate::page::state::{RunLibrary, navigate_to};
 

@@ -6,7 +6,7 @@ use fwit_export::ExportFormat;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use crate::browser::files;
+use crate::browser::download;
 use crate::page::components::MenuItem;
 use crate::page::state::{NoticeQueue, RunLibrary};
 
@@ -24,8 +24,9 @@ pub fn ExportItems(run: Arc<OpenedRun>) -> impl IntoView {
             let run = run.clone();
             leptos::task::spawn_local(async move {
                 let file = library.analysis_client().export_run(&run, format.name()).await;
-                let saved = file
-                    .and_then(|file| files::download_text_file(&file.name, &file.mime, &file.text));
+                let saved = file.and_then(|file| {
+                    download::download_text_file(&file.name, &file.mime, &file.text)
+                });
                 notices.ok_or_show_error(saved);
             });
         };

@@ -6,7 +6,7 @@ use fwit_view_model::page::route::Route;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use crate::browser::document;
+use crate::browser::location;
 use crate::page::actions::PageActions;
 use crate::page::components::MenuItem;
 use crate::page::state::{CurrentRoute, NoticeQueue, ResultFilters, RunLibrary, navigate_to};
@@ -45,7 +45,7 @@ pub(super) fn KeepLinkedRunItems(run: Arc<OpenedRun>) -> impl IntoView {
             if route.matches_untracked(|route| matches!(route, Route::Linked(_))) {
                 let address =
                     untrack(|| filters.view_state()).apply_to_fragment(&saved.to_string());
-                document::navigate_to_hash(&address);
+                location::navigate_to_hash(&address);
             }
         });
     };

@@ -7,9 +7,14 @@
 mod buttons;
 mod compare_items;
 mod controls;
+mod expiry;
 mod export;
-mod header;
 mod linked;
+mod more_menu;
+mod name;
+mod reimport;
+mod remedies;
+mod trace_viewer;
 
 use std::sync::Arc;
 
@@ -20,13 +25,15 @@ use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use self::buttons::RunActionButtons;
-use self::header::{EditableRunName, RecoveredRunExpiryNotice};
+use self::expiry::RecoveredRunExpiryNotice;
 use self::linked::UnsavedRunMarker;
+use self::name::EditableRunName;
 use super::blocks::DocumentInteraction;
 use super::chart::HiddenSeries;
 use super::filter_bar::FilterBar;
 use super::frame::{FrameParts, render_frame};
-use super::resource::{compute_latest, run_to_completion_resource};
+use super::latest::compute_latest;
+use super::resource::run_to_completion_resource;
 use super::state::{NoticeQueue, ResultFilters, RunLibrary};
 
 /// Opens a saved run by its id and shows it.
@@ -84,7 +91,7 @@ fn RunResultBody(run: Arc<OpenedRun>, renamed: Callback<Arc<OpenedRun>>) -> impl
     provide_context(filters);
     provide_context(HiddenSeries(filters.hidden));
     let run = StoredValue::new(run);
-    let viewer = controls::trace_viewer_url_signal();
+    let viewer = trace_viewer::trace_viewer_url_signal();
     let library = expect_context::<RunLibrary>();
     let notices = expect_context::<NoticeQueue>();
     let is_outdated =

@@ -12,7 +12,7 @@ use fwit_view_model::page::view_state::ResultViewState;
 use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
-use crate::browser::document;
+use crate::browser::location;
 use crate::page::intervals::OpenedComparisonRuns;
 use crate::page::state::{CurrentRoute, ResultFilters, RunLibrary, file_path, published_url};
 
@@ -27,7 +27,15 @@ pub struct RunLink {
     pub filters: ResultFilters,
     /// The kind of latency that is shown.
     pub measure: Signal<Measure>,
-    pub comparison: Option<(Memo<Vec<RunStyle>>, Memo<Grouping>)>,
+    /// `None` for a single run.
+    pub comparison: Option<LinkedComparison>,
+}
+
+/// How the page shows the compared runs.
+#[derive(Clone, Copy)]
+pub struct LinkedComparison {
+    pub styles: Memo<Vec<RunStyle>>,
+    pub grouping: Memo<Grouping>,
 }
 
 /// The runs' files, with the paths that decide their groups.
@@ -58,7 +66,7 @@ impl LinkRequest {
     pub fn new(link: RunLink, route: CurrentRoute) -> LinkRequest {
         let RunLink { runs, filters, measure, comparison } = link;
         let state = ResultViewState { measure: measure.get(), ..filters.view_state() };
-        let Some((styles, grouping)) = comparison else {
+        let Some(LinkedComparison { styles, grouping }) = comparison else {
             return LinkRequest { runs, state, compared: None, is_grouped: false, has_rows: false };
         };
         let grouping = grouping.get();
@@ -81,7 +89,7 @@ impl LinkRequest {
             (None, Some(run)) => shareable_run(library, run, &self.state).await?,
             _ => self.comparison_route(library, is_summary).await?,
         };
-        Ok(document::url_without_hash() + &self.state.apply_to_fragment(&route.to_string()))
+        Ok(location::url_without_hash() + &self.state.apply_to_fragment(&route.to_string()))
     }
 
     /// A sweep is always summarized, and other groups only if they don't fit otherwise.

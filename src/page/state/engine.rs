@@ -1,80 +1,57 @@
-//! The page's client of the engine worker: start, stop, connection checks, calibration and
-//! snapshots.
+//! The page's client of the engine, which runs the load in a worker or in a native process.
 //!
-//! Snapshots are written to signals at most once per frame.
+//! This file has its state. Each of its tasks has a module.
 
+mod address_search;
+mod calibration;
 mod checkpoint;
+mod choice;
+mod commands;
+mod connection_check;
+mod finish;
 mod inputs;
 mod messages;
 mod native;
-mod requests;
+mod pending_start;
+mod run_locks;
+mod snapshots;
 mod start;
+mod status;
+mod trial;
 mod watchdog;
+mod worker;
 
-use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::rc::Rc;
 use std::sync::Arc;
 
 use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
-use fwit_analysis::run::view::{BrowserCalibration, LiveSnapshot, PerSecondView};
-use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
+use fwit_analysis::run::view::{LiveSnapshot, PerSecondView};
 use fwit_engine::load::capacity::CapacityOptions;
-use fwit_engine::load::controls::RunControl;
 use fwit_plan::plan::Plan;
-use fwit_view_model::page::snapshot_buffer::{SnapshotBuffer, extend_history};
+use fwit_worker_protocol::RunFailure;
 use fwit_worker_protocol::native::NativeStatus;
-use fwit_worker_protocol::{RunFailure, ToWorker, WorkerQuery};
 use leptos::prelude::*;
 
-pub use self::checkpoint::{
-    ProgressCheckpoint, run_id_from_lock, run_lock_name, run_name_from_lock,
-};
+use self::address_search::AddressSearch;
+use self::calibration::CalibrationCallback;
+pub use self::calibration::CalibrationState;
+pub use self::checkpoint::ProgressCheckpoint;
+pub use self::connection_check::ConnectionCheckState;
 pub use self::inputs::read_data_file;
 use self::native::NativeConnection;
 pub use self::native::NativeStart;
-use self::requests::AddressSearch;
-pub use self::requests::{CalibrationState, ConnectionCheckState, TrialState};
+use self::pending_start::PendingStart;
+pub use self::run_locks::{run_id_from_lock, run_lock_name, run_name_from_lock};
+use self::snapshots::SnapshotFeed;
+pub use self::status::EngineStatus;
+pub use self::trial::TrialState;
 use self::watchdog::WorkerWatchdog;
 use super::item::LibraryItem;
-use crate::browser::frame_scheduler::FrameScheduler;
 use crate::browser::listener::EventListener;
 use crate::browser::locks::WebLockGuard;
 use crate::browser::page_lifecycle::PageLifecycleWatcher;
-use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
-use crate::browser::{environment, native_engine};
-
-/// The state of the engine.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum EngineStatus {
-    /// Nothing was started yet.
-    Idle,
-    Starting,
-    /// A run is in progress.
-    Running,
-    Stopping,
-    /// The last run ended normally, and has this id.
-    Done(String),
-    /// The last run failed to start or to continue, with these errors.
-    Failed(Vec<String>),
-}
-
-impl EngineStatus {
-    /// Returns whether a run is in progress.
-    pub fn is_busy(&self) -> bool {
-        matches!(self, EngineStatus::Starting | EngineStatus::Running | EngineStatus::Stopping)
-    }
-
-    /// Returns the value of the root element's `data-fwit`.
-    pub fn data_attribute_value(&self) -> &'static str {
-        match self {
-            EngineStatus::Idle => "idle",
-            EngineStatus::Starting | EngineStatus::Running | EngineStatus::Stopping => "running",
-            EngineStatus::Done(_) => "done",
-            EngineStatus::Failed(_) => "error",
-        }
-    }
-}
+use crate::browser::worker_link::WorkerLink;
+use crate::browser::{clock, native_token};
 
 /// How a plan is run: its start time, and whether it is a capacity search.
 #[derive(Clone, Debug, Default)]
@@ -94,12 +71,6 @@ type RunFinishedCallback = Box<dyn FnOnce(RunOutcome)>;
 
 /// Called with each checkpoint of the run in progress, to save it.
 type CheckpointCallback = Box<dyn Fn(&ProgressCheckpoint)>;
-
-/// Called with the result of a calibration.
-type CalibrationCallback = Box<dyn FnOnce(Result<BrowserCalibration, String>)>;
-
-/// Called with the probe results of a search for extra addresses.
-type AddressSearchCallback = Box<dyn FnOnce(&[NodeConnectionCheck])>;
 
 /// An experiment in progress.
 #[derive(Clone, Debug, PartialEq)]
@@ -147,20 +118,12 @@ pub struct EngineClient {
     inner: StoredValue<EngineClientInner, LocalStorage>,
 }
 
-/// A start that waits for the check whether another tab is running a load.
-struct PendingStart {
-    previous_status: EngineStatus,
-    /// Whether the user has pressed Stop in the meantime.
-    was_stopped: bool,
-}
-
 struct EngineClientInner {
     link: Option<WorkerLink>,
     native: NativeConnection,
     /// Whether the native engine has the current or last run.
     is_native_run: bool,
-    inbox: Rc<RefCell<SnapshotBuffer>>,
-    scheduler: FrameScheduler,
+    snapshots: SnapshotFeed,
     on_end: Option<RunFinishedCallback>,
     on_checkpoint: Option<CheckpointCallback>,
     pending_start: Option<PendingStart>,
@@ -182,8 +145,6 @@ struct EngineClientInner {
     lifecycle: Option<PageLifecycleWatcher>,
     /// Makes the browser ask before the user leaves the page during a run.
     unload_guard: Option<EventListener>,
-    /// Requests an update when a hidden tab is shown again.
-    _visible: Option<EventListener>,
 }
 
 impl EngineClient {
@@ -191,27 +152,11 @@ impl EngineClient {
     pub fn new() -> EngineClient {
         let live = RwSignal::new(LiveSnapshot::default());
         let history = RwSignal::new(Vec::new());
-        let inbox = Rc::new(RefCell::new(SnapshotBuffer::default()));
-        let read = inbox.clone();
-        let scheduler = FrameScheduler::new(move || {
-            let update = read.borrow_mut().take_update();
-            if let Some(update) = update {
-                // Most snapshots have no new second. Then the charts over time need no update.
-                if !update.seconds.is_empty() {
-                    history.update(|h| extend_history(h, update.seconds));
-                }
-                live.set(update.live);
-            }
-        });
-        let again = scheduler.clone();
-        let visible =
-            EventListener::on_document("visibilitychange", move |_| again.request_frame());
         let inner = EngineClientInner {
             link: None,
             native: NativeConnection::default(),
             is_native_run: false,
-            inbox,
-            scheduler,
+            snapshots: SnapshotFeed::new(live, history),
             on_end: None,
             on_checkpoint: None,
             pending_start: None,
@@ -224,13 +169,12 @@ impl EngineClient {
             address_searches: VecDeque::new(),
             lifecycle: None,
             unload_guard: None,
-            _visible: visible,
         };
         EngineClient {
             status: RwSignal::new(EngineStatus::Idle),
-            native: RwSignal::new(native_engine::stored_token().map(|_| NativeStatus::default())),
+            native: RwSignal::new(native_token::stored_token().map(|_| NativeStatus::default())),
             save_error: RwSignal::new(None),
-            prefers_browser: RwSignal::new(native::stored_browser_preference()),
+            prefers_browser: RwSignal::new(choice::stored_browser_preference()),
             plan: RwSignal::new(None),
             experiment: RwSignal::new(None),
             live,
@@ -253,142 +197,11 @@ impl EngineClient {
 
     /// Returns the wall-clock seconds since the run was started.
     pub fn elapsed_s(self) -> f64 {
-        environment::monotonic_now_s() - self.started_s.get_value()
+        clock::monotonic_now_s() - self.started_s.get_value()
     }
 
     /// Returns the id of the current or last run.
     pub fn run_id(self) -> String {
         self.inner.with_value(|inner| inner.run_id.clone())
-    }
-
-    /// Ends the run now, and keeps what was measured. Does nothing without a run.
-    pub fn stop(self) {
-        let pending = self.inner.try_update_value(|inner| {
-            inner.pending_start.as_mut().map(|pending| pending.was_stopped = true)
-        });
-        if pending.flatten().is_some() {
-            return;
-        }
-        if matches!(self.status.get_untracked(), EngineStatus::Starting | EngineStatus::Running) {
-            self.status.set(EngineStatus::Stopping);
-            self.force_stop_if_unresponsive();
-            if let Err(error) = self.send_message(ToWorker::Stop) {
-                self.finish_run(Err(error.to_string().into()));
-            }
-        }
-    }
-
-    /// Sends a user's control command to the current run. Does nothing without a run.
-    pub fn send_control(self, control: RunControl) {
-        if self.status.get_untracked() == EngineStatus::Running {
-            // If the worker has ended, the watchdog reports that.
-            let _ = self.send_message(ToWorker::Control(control));
-        }
-    }
-
-    /// Records that the run with this id has finished, and whether it was saved in the browser's
-    /// store.
-    pub fn mark_run_finished(self, id: &str, is_saved: bool) {
-        if is_saved {
-            self.inner.update_value(|inner| inner.unload_guard = None);
-        }
-        self.inner.update_value(|inner| inner.finished_runs.push(id.to_string()));
-        self.status.set(EngineStatus::Done(id.to_string()));
-        self.unlock_and_terminate_idle_worker();
-    }
-
-    /// Returns whether this page has executed this run since it was loaded.
-    pub fn was_run_in_this_tab(self, id: &str) -> bool {
-        self.inner.with_value(|inner| inner.finished_runs.iter().any(|run| run == id))
-    }
-
-    /// Records that the run failed to start or to continue.
-    pub fn mark_run_failed(self, messages: Vec<String>) {
-        self.inner.update_value(|inner| inner.unload_guard = None);
-        self.status.set(EngineStatus::Failed(messages));
-        self.unlock_and_terminate_idle_worker();
-    }
-
-    /// Starts the worker in advance, so that a load does not wait for it.
-    pub fn prestart_worker(self) {
-        // If it can't be started, the next request tries again and reports the error.
-        let _ = self.ensure_worker_started();
-    }
-
-    fn ensure_worker_started(self) -> Result<(), WorkerLinkError> {
-        let has_link = self.inner.with_value(|inner| inner.link.is_some());
-        if !has_link {
-            let link = WorkerLink::spawn("fwit engine", move |message| {
-                if message.is_err() {
-                    // The link can't be dropped inside one of its own listeners.
-                    leptos::task::spawn_local(async move { self.terminate_worker() });
-                }
-                if !self.is_native_run() {
-                    self.handle_worker_message(message);
-                }
-            })?;
-            self.inner.update_value(|inner| inner.link = Some(link));
-        }
-        Ok(())
-    }
-
-    /// Sends a message to the engine of the current run.
-    fn send_message(self, message: ToWorker) -> Result<(), WorkerLinkError> {
-        if self.is_native_run() {
-            return self.native_link().send(message);
-        }
-        self.ensure_worker_started()?;
-        self.inner.with_value(|inner| inner.link.as_ref().map_or(Ok(()), |link| link.send(message)))
-    }
-
-    /// Sends a request to the worker. `on_response` is called once, with the response or an error.
-    pub fn send_request<Q: WorkerQuery + 'static>(
-        self,
-        request: Q,
-        on_response: impl FnOnce(Result<Q::Reply, String>) + 'static,
-    ) {
-        let started = self.ensure_worker_started().map_err(|error| error.to_string());
-        let response = self
-            .inner
-            .with_value(|inner| inner.link.as_ref().map(|link| link.send_request(request)));
-        leptos::task::spawn_local(async move {
-            on_response(match response {
-                Some(response) => response.await,
-                None => Err(started.err().unwrap_or_default()),
-            });
-        });
-    }
-
-    /// Requests that the next [`ProgressCheckpoint`] contain the whole run so far.
-    pub fn request_full_checkpoint(self) {
-        // If the worker has ended, the run ends with an error.
-        let _ = self.send_message(ToWorker::RequestFullCheckpoint);
-    }
-
-    fn terminate_worker(self) {
-        self.inner.update_value(|inner| inner.link = None);
-    }
-
-    /// Releases the run's locks, and terminates the worker if it has no pending requests, because
-    /// only that frees its memory. A new worker is started when needed.
-    fn unlock_and_terminate_idle_worker(self) {
-        self.inner.update_value(|inner| inner.locks.clear());
-        let has_pending_requests = self
-            .inner
-            .with_value(|inner| inner.link.as_ref().is_some_and(WorkerLink::has_pending_requests));
-        if !has_pending_requests {
-            self.terminate_worker();
-        }
-    }
-
-    fn finish_run(self, outcome: RunOutcome) {
-        self.stop_watchdog();
-        let on_end = self.inner.try_update_value(|inner| {
-            inner.lifecycle = None;
-            inner.on_end.take()
-        });
-        if let Some(on_end) = on_end.flatten() {
-            on_end(outcome);
-        }
     }
 }

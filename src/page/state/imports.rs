@@ -1,20 +1,19 @@
-//! Imports files in separate workers, so that an import can be cancelled immediately
-//! and the browser frees its memory afterwards.
+//! Runs imports one after another, until the user cancels them.
 
-use std::cell::RefCell;
+mod ambiguous;
+mod reader;
+
 use std::collections::VecDeque;
 use std::rc::Rc;
 
-use futures_channel::mpsc::{Receiver, channel};
-use futures_util::StreamExt;
 use futures_util::lock::Mutex;
-use fwit_worker_protocol::{FromWorker, OpenedItem, ToWorker};
+use fwit_worker_protocol::OpenedItem;
 use leptos::prelude::*;
 
-use super::without_worker::{MAX_MAIN_THREAD_FILE_BYTES, open_first_run_without_worker};
+pub use self::ambiguous::AmbiguousImportFile;
+use self::reader::FileReader;
 use crate::browser::files::InputFile;
-use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
-use crate::browser::worker_module;
+use crate::browser::worker_link::WorkerLink;
 
 /// The progress of the import.
 #[derive(Clone, Debug, PartialEq)]
@@ -38,24 +37,8 @@ pub struct ImportItemResult {
     pub item: Result<OpenedItem, String>,
 }
 
-/// Larger than the number of items and unrelated files in an archive, so that no message is dropped.
-const CHANNEL_CAPACITY: usize =
-    fwit_import::MAX_IMPORTED_ITEMS + fwit_import::MAX_SCANNED_FILES + 100;
-
 /// The workers take turns, so that one reads the next file while the page saves a run.
 const WORKER_COUNT: usize = 2;
-/// The browser frees the memory for a file only when its worker ends. So a larger file is read
-/// alone, by a worker that ends after it.
-const MAX_SHARED_FILE_BYTES: u64 = 8_000_000;
-
-type WorkerMessages = Receiver<Result<FromWorker, WorkerLinkError>>;
-
-/// A worker that is running.
-struct WorkerTurn {
-    messages: WorkerMessages,
-    /// The last file that it was given.
-    file_index: usize,
-}
 
 #[derive(Clone, Copy)]
 pub struct ImportQueue {
@@ -72,18 +55,6 @@ struct ImportQueueInner {
     import_lock: Rc<Mutex<()>>,
     /// Files that can be imported with other options, oldest first.
     ambiguous_files: VecDeque<AmbiguousImportFile>,
-}
-
-const MAX_AMBIGUOUS_FILES: usize = 50;
-
-/// A file that can be imported with other options, and the runs that it produced.
-#[derive(Clone, Debug)]
-pub struct AmbiguousImportFile {
-    pub file: InputFile,
-    /// The import options that the user has chosen.
-    pub import_options: Vec<String>,
-    /// Ids of its runs.
-    pub ids: Vec<String>,
 }
 
 impl ImportQueue {
@@ -104,28 +75,6 @@ impl ImportQueue {
         });
     }
 
-    pub fn remember_ambiguous_file(self, file: AmbiguousImportFile) {
-        self.inner.update_value(|inner| {
-            inner.ambiguous_files.push_back(file);
-            if inner.ambiguous_files.len() > MAX_AMBIGUOUS_FILES {
-                inner.ambiguous_files.pop_front();
-            }
-        });
-    }
-
-    /// Returns the ambiguous file that a run came from, if it was imported since the page was
-    /// loaded.
-    pub fn ambiguous_source_file(self, run_id: &str) -> Option<AmbiguousImportFile> {
-        self.inner.with_value(|inner| {
-            inner
-                .ambiguous_files
-                .iter()
-                .rev()
-                .find(|file| file.ids.iter().any(|run| run == run_id))
-                .cloned()
-        })
-    }
-
     fn cancel_count(self) -> u32 {
         self.inner.with_value(|inner| inner.cancel_count)
     }
@@ -143,140 +92,12 @@ impl ImportQueue {
         let import_lock = self.inner.with_value(|inner| inner.import_lock.clone());
         let _guard = import_lock.lock().await;
         let is_cancelled = || self.cancel_count() != initial_cancel_count;
-        let is_small = |index: usize| {
-            files.get(index).is_some_and(|file| (1..=MAX_SHARED_FILE_BYTES).contains(&file.size))
-        };
-        let mut turns = <[Option<WorkerTurn>; WORKER_COUNT]>::default();
-        for (file_index, file) in files.iter().enumerate().take_while(|_| !is_cancelled()) {
-            let result = |item| ImportItemResult { file_index, name: file.name.clone(), item };
-            if file.size == 0 {
-                on_item(result(Err(fwit_import::ImportError::empty_file().to_string()))).await;
-                continue;
-            }
-            self.progress.set(Some(FileImportProgress {
-                name: file.name.clone(),
-                bytes_read: 0,
-                size: file.size,
-                file_index,
-                file_count: files.len(),
-            }));
-            let worker = file_index % WORKER_COUNT;
-            if turns[worker].is_none()
-                && let Some(run) = open_without_worker(file).await
-            {
-                on_item(result(Ok(run))).await;
-                continue;
-            }
-            let mut outcome = self.send_file(&mut turns[worker], file_index, file, import_options);
-            let next = file_index + 1;
-            if is_small(file_index) && is_small(next) {
-                // A failure shows again when it is that file's turn.
-                let next_turn = &mut turns[next % WORKER_COUNT];
-                let _ = self.send_file(next_turn, next, &files[next], import_options);
-            }
-            if let (Ok(()), Some(turn)) = (&outcome, &mut turns[worker]) {
-                outcome =
-                    receive_items(&mut turn.messages, file_index, &is_cancelled, &mut on_item)
-                        .await;
-            }
-            if outcome.is_err() || !is_small(file_index) {
-                turns[worker] = None;
-                self.inner.update_value(|inner| inner.links[worker] = None);
-            }
-            if let Err(error) = outcome {
-                on_item(result(Err(error))).await;
-            }
+        let mut reader = FileReader::new(self, &files, import_options);
+        for file_index in (0..files.len()).take_while(|_| !is_cancelled()) {
+            reader.read_file(file_index, &is_cancelled, &mut on_item).await;
         }
         self.inner.update_value(|inner| inner.links = Default::default());
         self.progress.set(None);
         is_cancelled()
-    }
-
-    /// Gives a file to the worker whose turn it is, unless it already has it.
-    fn send_file(
-        self,
-        turn: &mut Option<WorkerTurn>,
-        file_index: usize,
-        file: &InputFile,
-        import_options: &[String],
-    ) -> Result<(), String> {
-        if turn.as_ref().is_some_and(|turn| turn.file_index == file_index) {
-            return Ok(());
-        }
-        let worker = file_index % WORKER_COUNT;
-        let messages = match turn.take() {
-            Some(turn) => turn.messages,
-            None => self.spawn_worker(worker).map_err(|error| error.to_string())?,
-        };
-        let message =
-            ToWorker::Import { name: file.name.clone(), readings: import_options.to_vec() };
-        let sent = self.inner.with_value(|inner| {
-            inner.links[worker]
-                .as_ref()
-                .map(|link| link.send_with_file(message, Some(file.to_blob())))
-        });
-        sent.transpose().map_err(|error| error.to_string())?;
-        *turn = Some(WorkerTurn { messages, file_index });
-        Ok(())
-    }
-
-    /// Returns the channel of the worker's messages, which closes when the worker ends.
-    fn spawn_worker(self, worker: usize) -> Result<WorkerMessages, WorkerLinkError> {
-        let (sender, receiver) = channel(CHANNEL_CAPACITY);
-        let sender = Rc::new(RefCell::new(sender));
-        let link = WorkerLink::spawn("fwit import", move |message| {
-            if let Ok(FromWorker::ImportProgress { bytes_read: read }) = message {
-                self.progress.update(|progress| {
-                    let is_current = |progress: &&mut FileImportProgress| {
-                        progress.file_index % WORKER_COUNT == worker
-                    };
-                    if let Some(progress) = progress.as_mut().filter(is_current) {
-                        progress.bytes_read = read.min(progress.size);
-                    }
-                });
-                return;
-            }
-            // Fails if nothing receives the messages any more.
-            let _ = sender.borrow_mut().try_send(message);
-        })?;
-        self.inner.update_value(|inner| inner.links[worker] = Some(link));
-        Ok(receiver)
-    }
-}
-
-/// The first small run need not wait for the workers' module.
-async fn open_without_worker(file: &InputFile) -> Option<OpenedItem> {
-    if worker_module::is_loaded() || file.size > MAX_MAIN_THREAD_FILE_BYTES as u64 {
-        return None;
-    }
-    open_first_run_without_worker(&file.read_bytes().await.ok()?)
-}
-
-/// Passes on the items of one file.
-async fn receive_items(
-    messages: &mut WorkerMessages,
-    file_index: usize,
-    is_cancelled: &dyn Fn() -> bool,
-    on_item: &mut impl AsyncFnMut(ImportItemResult),
-) -> Result<(), String> {
-    loop {
-        let message = messages.next().await;
-        // After a cancellation, the remaining items are dropped.
-        if is_cancelled() {
-            return Ok(());
-        }
-        match message.ok_or("Its worker stopped before the end. Open it once more.")? {
-            Ok(FromWorker::Imported { name, item }) => {
-                on_item(ImportItemResult { file_index, name, item }).await;
-            }
-            Ok(FromWorker::ImportFinished) => return Ok(()),
-            Ok(FromWorker::Failed(failure)) => return Err(failure.messages.join(" ")),
-            Ok(_) => {}
-            Err(error) => {
-                return Err(format!(
-                    "{error} The file may need more memory than the browser gives a page."
-                ));
-            }
-        }
     }
 }

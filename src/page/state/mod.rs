@@ -9,6 +9,7 @@
 
 mod analysis;
 mod engine;
+mod file_paths;
 mod form_validation;
 mod imports;
 mod item;
@@ -28,6 +29,7 @@ pub use self::engine::{
     RunStartOptions, TrialState, read_data_file, run_id_from_lock, run_lock_name,
     run_name_from_lock,
 };
+pub use self::file_paths::{file_path, remember_file_path};
 pub use self::form_validation::FormValidation;
 pub use self::imports::{AmbiguousImportFile, FileImportProgress, ImportItemResult, ImportQueue};
 pub use self::item::LibraryItem;
@@ -38,8 +40,6 @@ pub use self::navigation::{CurrentRoute, navigate_to, with_current_filters};
 pub use self::notices::{Notice, NoticeKind, NoticeQueue};
 pub use self::plan_form::PlanFormState;
 pub use self::plan_form::target_box::{BOX_FIELD, BoxStatus};
-pub use self::published_urls::{
-    file_path, published_url, remember_file_path, remember_published_url,
-};
+pub use self::published_urls::{published_url, remember_published_url};
 pub use self::result_filters::ResultFilters;
 pub use self::theme::{Theme, ThemeSetting};

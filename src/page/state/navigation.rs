@@ -5,7 +5,7 @@ use fwit_view_model::page::route::{Route, TrendQuery};
 use fwit_view_model::page::view_state::ResultViewState;
 use leptos::prelude::*;
 
-use crate::browser::document;
+use crate::browser::location;
 
 /// The route that the page shows.
 #[derive(Clone, Copy)]
@@ -14,12 +14,12 @@ pub struct CurrentRoute(RwSignal<Route>);
 impl CurrentRoute {
     /// Parses the route from the URL.
     pub fn new() -> CurrentRoute {
-        CurrentRoute(RwSignal::new(Route::parse(&document::location_hash())))
+        CurrentRoute(RwSignal::new(Route::parse(&location::location_hash())))
     }
 
     /// Parses the URL again after the browser has changed it.
     pub fn sync_from_url(self) {
-        self.0.set(Route::parse(&document::location_hash()));
+        self.0.set(Route::parse(&location::location_hash()));
     }
 
     /// Returns the route, and tracks it.
@@ -69,23 +69,23 @@ impl CurrentRoute {
     /// Changes the runs of the current comparison, or their styles, and keeps its filters.
     pub fn replace_compared_runs(self, runs: ComparedRuns) {
         let route = Route::Compare(runs);
-        document::replace_hash(&with_current_filters(&route));
+        location::replace_hash(&with_current_filters(&route));
         self.0.set(route);
     }
 
     /// Replaces the current route, without a new entry in the browser's history.
     pub fn replace_route(self, route: Route) {
-        document::replace_hash(&route.to_string());
+        location::replace_hash(&route.to_string());
         self.0.set(route);
     }
 }
 
 /// Navigates to a route and adds a history entry.
 pub fn navigate_to(route: &Route) {
-    document::navigate_to_hash(&route.to_string());
+    location::navigate_to_hash(&route.to_string());
 }
 
 /// Returns the URL fragment of a route, with the filters of the current URL.
 pub fn with_current_filters(route: &Route) -> String {
-    ResultViewState::from_fragment(&document::location_hash()).apply_to_fragment(&route.to_string())
+    ResultViewState::from_fragment(&location::location_hash()).apply_to_fragment(&route.to_string())
 }

@@ -1,14 +1,12 @@
-//! Remembers where runs were opened from. Links name URLs instead of embedding the runs, and
-//! comparisons group by folders and file names.
+//! Remembers the URLs that runs were opened from, so that links need not embed these runs.
 
-use fwit_analysis::grouping::source_path;
 use fwit_plan::plan::BaseUrl;
 use fwit_run_file::format::RunFile;
 
-use crate::browser::{document, prefs};
+use crate::browser::{document, location, prefs};
 
 /// The times tell the run from another one that later gets its id.
-fn preference_name(run: &RunFile) -> String {
+pub(super) fn preference_name(run: &RunFile) -> String {
     format!("url.{}.{}.{}", run.id, run.started_at, run.finished_at)
 }
 
@@ -20,31 +18,15 @@ pub fn published_url(run: &RunFile) -> Option<String> {
 fn is_served_by_fwit_open(url: &str) -> bool {
     let index_and_name = url.strip_prefix("./files/").and_then(|rest| rest.split_once('/'));
     index_and_name.is_some_and(|(index, _)| index.parse::<usize>().is_ok())
-        && BaseUrl::parse(&document::page_origin()).is_ok_and(|origin| origin.is_loopback())
+        && BaseUrl::parse(&location::page_origin()).is_ok_and(|origin| origin.is_loopback())
 }
 
 /// Ignores URLs that others can't use or should not see: those with a query or user name may
 /// contain credentials, and relative ones last only on a hosted page.
 pub fn remember_published_url(run: &RunFile, url: &str) {
     let is_absolute = url.starts_with("https://") || url.starts_with("http://");
-    let is_hosted_file = !url.contains(':') && document::meta_content("fwit-runs").is_some();
+    let is_hosted_file = !url.contains(':') && document::published_index_url().is_some();
     if (is_absolute || is_hosted_file) && !url.contains(['?', '@', '#']) {
         prefs::set_preference(&preference_name(run), Some(url));
     }
-}
-
-/// Empty if it is not known.
-pub fn file_path(run: &RunFile) -> String {
-    let remembered = || {
-        prefs::get_preference(&format!("path.{}", preference_name(run)))
-            .filter(|_| run.left_out.is_empty())
-    };
-    source_path(run, &published_url(run).or_else(remembered).unwrap_or_default()).into()
-}
-
-pub fn remember_file_path(run: &RunFile, opened: &str) {
-    prefs::set_preference(
-        &format!("path.{}", preference_name(run)),
-        Some(source_path(run, opened)),
-    );
 }

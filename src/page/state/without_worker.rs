@@ -1,4 +1,5 @@
-//! Reads small runs on the main thread, so that a link shows its result before the workers' module has loaded.
+//! Reads small runs on the main thread, so that a link shows its result before the workers' module
+//! has loaded.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 

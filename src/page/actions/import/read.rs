@@ -10,7 +10,7 @@ use fwit_run_file::relabel::replace_name_in_json;
 use fwit_view_model::page::route::{PlanPrefill, Route};
 use fwit_worker_protocol::{OpenedItem, OpenedRun};
 
-use super::ImportOutcome;
+use super::{ImportOutcome, LooseFile, RunPart};
 use crate::browser::files::InputFile;
 use crate::page::actions::PageActions;
 use crate::page::state::{AmbiguousImportFile, ImportItemResult, LibraryItem, remember_file_path};
@@ -46,7 +46,7 @@ impl ImportBatch {
 
         let path = entry_path(self.files.get(file_index).map_or("", |file| &file.name), &name);
         match item {
-            OpenedItem::Part(json) => self.outcome.parts.push((path, json)),
+            OpenedItem::Part(json) => self.outcome.parts.push(RunPart { path, json }),
             OpenedItem::Plan(text) => match self.actions.load_plan_into_form(&name, &text) {
                 Ok(route) => self.outcome.routes.push(route),
                 Err(error) => self.outcome.errors.push((name, error)),
@@ -128,8 +128,10 @@ impl PageActions {
     }
 
     pub(super) async fn save_joined_parts(self, mut outcome: ImportOutcome) -> ImportOutcome {
-        let (paths, files): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut outcome.parts).into_iter().unzip();
+        let (paths, files): (Vec<_>, Vec<_>) = std::mem::take(&mut outcome.parts)
+            .into_iter()
+            .map(|RunPart { path, json }| (path, json))
+            .unzip();
         let Some(first_path) = paths.first().filter(|_| !outcome.cancelled) else { return outcome };
         let runs = self.library.join_parts(files).await.unwrap_or_else(|error| {
             outcome.errors.push((first_path.clone(), error));
@@ -166,7 +168,7 @@ impl PageActions {
             let (folder, _) = path.rsplit_once('/').unwrap_or_default();
             outcome.folders.insert(route.to_string(), folder.into());
             if folder.is_empty() {
-                outcome.loose_files.push((id.clone(), path.into()));
+                outcome.loose_files.push(LooseFile { run_id: id.clone(), name: path.into() });
             }
         }
         outcome.routes.push(route.clone());

@@ -1,17 +1,14 @@
-//! What follows an import: its notices, its groups in the library, and the view that shows it.
+//! Reports the outcome of an import to the user.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use fwit_import::error::{describe_errors, describe_skipped_files};
 use fwit_view_model::comparison::compared_runs::MAX_COMPARED_RUNS;
-use fwit_view_model::library::groups::{add_group, group_by_folder, group_sweep_files};
 use fwit_view_model::page::route::Route;
 
-use super::{ImportOutcome, run_ids_of};
+use super::ImportOutcome;
 use crate::page::actions::PageActions;
-
-/// Begins the name of the folder in an exported library.
-const EXPORT_FOLDER: &str = "fwit-runs";
+use crate::page::actions::export::EXPORT_FOLDER;
 
 /// `None` if a route is not that of a single run.
 fn run_ids_if_only_runs(routes: &[Route]) -> Option<Vec<String>> {
@@ -37,10 +34,7 @@ impl PageActions {
         let mut seen = BTreeSet::new();
         routes.retain(|route| seen.insert(route.to_string()));
         self.remember_folders(&routes, &folders);
-        let file_names = loose_files.iter().map(|(id, name)| (id.clone(), name.as_str()));
-        for group in group_sweep_files(file_names) {
-            self.list.edit_groups(|groups| add_group(groups, group));
-        }
+        self.remember_sweeps(&loose_files);
 
         if routes.len() <= 1 {
             return routes.pop();
@@ -68,16 +62,6 @@ impl PageActions {
         }
         for line in lines {
             self.notices.show_error(line);
-        }
-    }
-
-    /// The library lists the runs of each top-level folder as one row.
-    fn remember_folders(self, routes: &[Route], folders: &BTreeMap<String, String>) {
-        let paths = routes.iter().filter_map(|route| {
-            Some((run_ids_of(route).pop()?, folders.get(&route.to_string())?.as_str()))
-        });
-        for group in group_by_folder(paths.filter(|(_, path)| !path.starts_with(EXPORT_FOLDER))) {
-            self.list.edit_groups(|groups| add_group(groups, group));
         }
     }
 }

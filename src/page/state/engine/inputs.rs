@@ -1,4 +1,4 @@
-//! The data files and the confirmed origins of this tab. They are kept in memory only.
+//! What the user supplies to a plan in this tab. It is kept in memory only.
 
 use std::collections::BTreeMap;
 
@@ -10,10 +10,17 @@ use leptos::prelude::*;
 use super::EngineClient;
 use crate::browser::files::InputFile;
 
+const MAX_DATA_FILE_MIB: u64 = MAX_DATA_FILE_BYTES / (1024 * 1024);
+
+struct PickedFile {
+    sha256: String,
+    file: SuppliedFile,
+}
+
 #[derive(Default)]
 pub struct UserInputs {
-    /// Files picked in the form, by name, with their hashes.
-    picked: BTreeMap<String, (String, SuppliedFile)>,
+    /// Files picked in the form, by name.
+    picked: BTreeMap<String, PickedFile>,
     /// Files that a script has passed for its next start.
     from_script: Vec<SuppliedFile>,
     confirmed_origins: Vec<String>,
@@ -23,7 +30,10 @@ impl UserInputs {
     /// A plan gets a picked file only if it has that file's hash, so a stranger's plan never gets
     /// one.
     fn picked_file(&self, name: &str, entry: &DataFileEntry) -> Option<&SuppliedFile> {
-        self.picked.get(name).filter(|(hash, _)| *hash == entry.sha256).map(|(_, file)| file)
+        self.picked
+            .get(name)
+            .filter(|picked| picked.sha256 == entry.sha256)
+            .map(|picked| &picked.file)
     }
 
     pub fn has_file(&self, name: &str, entry: &DataFileEntry) -> bool {
@@ -38,7 +48,7 @@ impl UserInputs {
 /// Reads a data file into memory.
 pub async fn read_data_file(name: &str, file: &InputFile) -> Result<SuppliedFile, String> {
     let bytes = match file.size > MAX_DATA_FILE_BYTES {
-        true => Err("It is larger than 512 MiB: use a part of it.".into()),
+        true => Err(format!("It is larger than {MAX_DATA_FILE_MIB} MiB: use a part of it.")),
         false => file.read_bytes().await,
     };
     let bytes = bytes.map_err(|error| {
@@ -62,7 +72,10 @@ impl EngineClient {
             });
             if let Ok(entry) = &entry {
                 self.inputs.update(|inputs| {
-                    drop(inputs.picked.insert(file.name.clone(), (entry.sha256.clone(), file)));
+                    drop(inputs.picked.insert(
+                        file.name.clone(),
+                        PickedFile { sha256: entry.sha256.clone(), file },
+                    ));
                 });
             }
             on_done(entry);

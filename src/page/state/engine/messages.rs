@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use fwit_view_model::page::snapshot_buffer::SnapshotBuffer;
 use fwit_worker_protocol::{FromWorker, RunFailure};
 use leptos::prelude::*;
 
-use super::{EngineClient, EngineStatus, ProgressCheckpoint};
+use super::checkpoint::ProgressCheckpoint;
+use super::{EngineClient, EngineStatus};
 use crate::browser::worker_link::WorkerLinkError;
 use crate::page::state::LibraryItem;
 
@@ -14,10 +14,9 @@ impl EngineClient {
     pub(super) fn handle_worker_message(self, message: Result<FromWorker, WorkerLinkError>) {
         self.record_worker_activity();
         match message {
-            Ok(FromWorker::Snapshot(snapshot)) => self.inner.with_value(|inner| {
-                inner.inbox.borrow_mut().push_snapshot(*snapshot);
-                inner.scheduler.request_frame();
-            }),
+            Ok(FromWorker::Snapshot(snapshot)) => {
+                self.inner.with_value(|inner| inner.snapshots.push(*snapshot));
+            }
             Ok(FromWorker::Started { .. }) => {
                 if self.status.get_untracked() == EngineStatus::Starting {
                     self.status.set(EngineStatus::Running);
@@ -25,8 +24,7 @@ impl EngineClient {
             }
             Ok(FromWorker::PeriodStarted(progress)) => {
                 // Each period has its own seconds.
-                self.inner
-                    .with_value(|inner| *inner.inbox.borrow_mut() = SnapshotBuffer::default());
+                self.inner.with_value(|inner| inner.snapshots.clear());
                 self.history.set(Vec::new());
                 self.experiment.update(|e| {
                     if let Some(e) = e {

@@ -1,20 +1,17 @@
-//! The choice between the browser and the native engine, and the connection to the latter.
-//! Simulations, and all work that sends no request, stay in the browser.
+//! The connection to the native engine.
 
 use std::rc::Rc;
 
 use futures_channel::oneshot;
-use fwit_plan::plan::Plan;
+use fwit_worker_protocol::FromWorker;
 use fwit_worker_protocol::native::{NativeLoad, QueuedRun};
-use fwit_worker_protocol::{FromWorker, WorkerQuery};
 use leptos::prelude::*;
 
-use super::{ConnectionCheckState, EngineClient, TrialState};
+use super::EngineClient;
 use crate::browser::worker_link::{WorkerLink, WorkerLinkError};
-use crate::browser::{native_engine, prefs};
+use crate::browser::{native_token, prefs};
 
 const FOLLOWED_RUN_KEY: &str = "native-run";
-const PREFERS_BROWSER_KEY: &str = "prefers-browser";
 
 /// What a start asks of the native engine.
 #[derive(Clone, Debug, Default)]
@@ -33,37 +30,18 @@ pub(super) struct NativeConnection {
     on_connected: Option<oneshot::Sender<Result<Option<NativeLoad>, String>>>,
 }
 
-pub(super) fn stored_browser_preference() -> bool {
-    prefs::get_session_value(PREFERS_BROWSER_KEY)
-        .is_some_and(|value| Some(value) == native_engine::stored_token())
-}
-
 /// After a reload, the tab takes this run over, even if its old connection still seems open.
 pub(super) fn remember_followed_run(id: &str) {
     prefs::set_session_value(FOLLOWED_RUN_KEY, id);
 }
 
+fn forget_followed_run() {
+    prefs::set_session_value(FOLLOWED_RUN_KEY, "");
+}
+
 impl EngineClient {
-    /// Tracks the choice.
-    pub fn sends_natively(self) -> bool {
-        self.native.read().is_some() && !self.prefers_browser.get()
-    }
-
-    pub fn runs_natively(self, plan: &Plan) -> bool {
-        plan.cluster.sim.is_none() && untrack(|| self.sends_natively())
-    }
-
     pub fn is_native_run(self) -> bool {
         self.inner.with_value(|inner| inner.is_native_run)
-    }
-
-    /// The choice lasts as long as the token, so a new process is preselected again.
-    pub fn select_engine(self, is_native: bool) {
-        let token = native_engine::stored_token().filter(|_| !is_native);
-        prefs::set_session_value(PREFERS_BROWSER_KEY, &token.unwrap_or_default());
-        self.prefers_browser.set(!is_native);
-        self.check.set(ConnectionCheckState::NotStarted);
-        self.trial.set(TrialState::NotStarted);
     }
 
     /// Connects to the native engine, if there is one. Returns the load that this tab should show.
@@ -75,26 +53,13 @@ impl EngineClient {
         self.inner.update_value(|inner| inner.native.on_connected = Some(on_connected));
         self.native_link();
         let load = connected.await.unwrap_or(Ok(None));
-        if load.is_err() && native_engine::forget_token_of_earlier_server().await {
+        if load.is_err() && native_token::forget_token_of_earlier_server().await {
             self.native.set(None);
             return Ok(None);
         }
         let followed = prefs::get_session_value(FOLLOWED_RUN_KEY).unwrap_or_default();
         Ok(load?
             .filter(|load| load.is_unattended || load.runs.iter().any(|run| run.id == followed)))
-    }
-
-    /// Like [`EngineClient::send_request`], for a request that contacts the nodes.
-    pub fn send_to_selected_engine<Q: WorkerQuery + 'static>(
-        self,
-        request: Q,
-        on_response: impl FnOnce(Result<Q::Reply, String>) + 'static,
-    ) {
-        if !untrack(|| self.sends_natively()) {
-            return self.send_request(request, on_response);
-        }
-        let response = self.native_link().send_request(request);
-        leptos::task::spawn_local(async move { on_response(response.await) });
     }
 
     /// Connects if necessary.
@@ -111,6 +76,7 @@ impl EngineClient {
     pub(super) fn handle_native_message(self, message: Result<FromWorker, WorkerLinkError>) {
         let report = |result| {
             let waiting = self.inner.try_update_value(|inner| inner.native.on_connected.take());
+            // The caller may no longer wait.
             let _ = waiting.flatten().map(|on_connected| on_connected.send(result));
         };
         match message {
@@ -120,7 +86,7 @@ impl EngineClient {
             }
             Ok(
                 FromWorker::Finished(_) | FromWorker::ExperimentFinished(_) | FromWorker::Failed(_),
-            ) => remember_followed_run(""),
+            ) => forget_followed_run(),
             Err(ref error) => {
                 report(Err(error.to_string()));
                 self.inner.update_value(|inner| inner.native.link = None);

@@ -4,19 +4,18 @@ use fwit_analysis::experiment::Experiment;
 use fwit_analysis::experiment::format::PeriodRecord;
 use fwit_analysis::run::view::LiveSnapshot;
 use fwit_plan::plan::{Plan, serialization};
-use fwit_view_model::page::snapshot_buffer::SnapshotBuffer;
 use fwit_worker_protocol::{StartRequest, ToWorker};
 use leptos::prelude::*;
 
-use super::checkpoint::acquire_run_locks;
-use super::native::{self, NativeStart};
+use super::native::NativeStart;
+use super::run_locks::acquire_run_locks;
 use super::{
-    CheckpointCallback, ConnectionCheckState, EngineClient, EngineStatus, PendingStart,
-    RunFinishedCallback, RunStartOptions, RunningExperiment,
+    CheckpointCallback, ConnectionCheckState, EngineClient, EngineStatus, RunFinishedCallback,
+    RunStartOptions, RunningExperiment, native,
 };
 use crate::browser::listener::EventListener;
 use crate::browser::page_lifecycle::PageLifecycleWatcher;
-use crate::browser::{document, environment};
+use crate::browser::{clock, environment, run_id};
 
 impl EngineClient {
     /// Starts a run. `on_end` is called once, at its end.
@@ -71,7 +70,7 @@ impl EngineClient {
         };
         let mut start = self.new_start_request(json, &plan, api_key);
         if let Some((id, started_at)) = resumed {
-            start.since_start_s = environment::seconds_since(&started_at).unwrap_or_default();
+            start.since_start_s = clock::seconds_since(&started_at).unwrap_or_default();
             start.run_id = id;
             start.started_at = started_at;
         }
@@ -104,8 +103,8 @@ impl EngineClient {
             plan_json,
             api_key,
             inputs: self.take_inputs_for(plan),
-            run_id: environment::new_run_id(),
-            started_at: environment::now_rfc3339(),
+            run_id: run_id::new_run_id(),
+            started_at: clock::now_rfc3339(),
             environment: environment::describe_environment(),
             calibration: self.calibration.with_untracked(|c| c.latest.clone()),
             ..StartRequest::default()
@@ -136,7 +135,7 @@ impl EngineClient {
         // A native load does not depend on the page.
         let lifecycle = (!is_native).then(|| self.forward_disturbances());
         self.inner.update_value(|inner| {
-            *inner.inbox.borrow_mut() = SnapshotBuffer::default();
+            inner.snapshots.clear();
             inner.on_end = Some(on_end);
             inner.on_checkpoint = None;
             inner.run_id = run_id;
@@ -146,7 +145,7 @@ impl EngineClient {
                 EventListener::on_window("beforeunload", |event| event.prevent_default())
                     .filter(|_| !is_native);
         });
-        self.started_s.set_value(environment::monotonic_now_s());
+        self.started_s.set_value(clock::monotonic_now_s());
         self.live.set(LiveSnapshot::default());
         self.history.set(Vec::new());
         self.plan.set(Some(plan));
@@ -162,28 +161,6 @@ impl EngineClient {
             // If the worker has terminated, the disturbance no longer matters.
             let _ = self.send_message(ToWorker::Disturbance { kind, is_active });
         })
-    }
-
-    /// Shows the status `Starting` before the check for loads of other tabs has ended, so that
-    /// scripts see the run at once.
-    pub fn show_pending_start(self) {
-        let pending =
-            PendingStart { previous_status: self.status.get_untracked(), was_stopped: false };
-        self.inner.update_value(|inner| inner.pending_start = Some(pending));
-        self.status.set(EngineStatus::Starting);
-        document::set_root_data_attribute(
-            "fwit",
-            Some(EngineStatus::Starting.data_attribute_value()),
-        );
-    }
-
-    /// Ends the pending start after the check of other tabs, and restores the previous status.
-    /// Returns whether the user has pressed Stop in the meantime.
-    pub fn take_pending_start_cancelled(self) -> bool {
-        let pending = self.inner.try_update_value(|inner| inner.pending_start.take()).flatten();
-        let Some(pending) = pending else { return false };
-        self.status.set(pending.previous_status);
-        pending.was_stopped
     }
 }
 

@@ -7,8 +7,8 @@ use fwit_analysis::run::view::LiveRunPhase;
 use fwit_worker_protocol::ToWorker;
 use leptos::prelude::*;
 
-use super::{EngineClient, EngineStatus};
-use crate::browser::environment::monotonic_now_s;
+use super::EngineClient;
+use crate::browser::clock::monotonic_now_s;
 use crate::browser::worker_link::WorkerLinkError;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -27,10 +27,10 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 /// The watchdog's state. Times are seconds on the page's monotonic clock.
 #[derive(Default)]
 pub(super) struct WorkerWatchdog {
-    pub(super) last_message_s: f64,
-    pub(super) last_poll_s: f64,
+    last_message_s: f64,
+    last_poll_s: f64,
     /// Set while the watchdog is active.
-    pub(super) poll_timer: Option<IntervalHandle>,
+    poll_timer: Option<IntervalHandle>,
 }
 
 impl EngineClient {
@@ -98,11 +98,9 @@ impl EngineClient {
 
     /// Terminates the current run's worker. The run's checkpoint is preserved.
     pub fn force_stop(self) {
-        if !matches!(
-            self.status.get_untracked(),
-            EngineStatus::Idle | EngineStatus::Done(_) | EngineStatus::Failed(_)
-        ) {
+        if self.status.get_untracked().is_busy() {
             if self.is_native_run() {
+                // The connection is given up whether or not this arrives.
                 let _ = self.send_message(ToWorker::Stop);
                 return self.handle_native_message(Err(WorkerLinkError::Disconnected));
             }

@@ -12,7 +12,7 @@ use fwit_worker_protocol::OpenedRun;
 use leptos::prelude::*;
 
 use super::RunLibrary;
-use crate::browser::run_store::{RunStore, RunStoreError, StoredRun};
+use crate::browser::run_store::{RunStore, RunStoreError, StoredRun, WriteMode};
 use crate::page::state::LibraryItem;
 
 /// Why an item was not changed.
@@ -38,7 +38,7 @@ impl RunLibrary {
         self.open_run(id).await
     }
 
-    /// Keeps a recovered item, which would otherwise be deleted after 30 days.
+    /// Keeps a recovered item, which would otherwise be deleted when it expires.
     pub async fn keep_recovered_item_permanently(self, id: &str) -> Result<(), LibraryEditError> {
         self.edit_name_or_labels(id, LibraryEdit::default()).await
     }
@@ -139,7 +139,9 @@ impl RunLibrary {
         };
         let saved = store.update_run(&card.id, replace).await?;
         if saved.is_none() {
-            store.save_run(&card.id, item.file_json(), &card.to_json(), false).await?;
+            store
+                .save_run(&card.id, item.file_json(), &card.to_json(), WriteMode::Overwrite)
+                .await?;
         }
         Ok(written)
     }

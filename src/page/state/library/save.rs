@@ -4,7 +4,7 @@ use fwit_view_model::library::{LibraryCard, next_card_to_evict, sort_newest_firs
 use leptos::prelude::*;
 
 use super::RunLibrary;
-use crate::browser::run_store::RunStoreError;
+use crate::browser::run_store::{RunStoreError, WriteMode};
 use crate::page::state::LibraryItem;
 
 /// What happens if the store already has an item with the same id.
@@ -45,7 +45,7 @@ impl RunLibrary {
         loop {
             let result = if if_exists == IfIdExists::Fail {
                 store
-                    .save_run(&card.id, item.file_json(), &card.to_json(), true)
+                    .save_run(&card.id, item.file_json(), &card.to_json(), WriteMode::Add)
                     .await
                     .map(|()| item.clone())
             } else {

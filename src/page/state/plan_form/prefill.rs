@@ -9,7 +9,7 @@ use fwit_view_model::page::route::{PlanPrefill, Route};
 use leptos::prelude::*;
 
 use super::PlanFormState;
-use crate::browser::{document, native_engine};
+use crate::browser::{location, native_token};
 use crate::page::state::NoticeQueue;
 
 impl PlanFormState {
@@ -52,12 +52,12 @@ impl PlanFormState {
             self.save_as_last_plan(&plan);
         }
         // CORS does not restrict the native engine, so a stranger's link must not make it send anything.
-        if native_engine::stored_token().is_some() {
+        if native_token::stored_token().is_some() {
             self.may_probe.set(self.own_link.get_value() == Some(Route::Plan(prefill.clone())));
         } else if prefill.plan.is_some() || !prefill.nodes.is_empty() {
             self.may_probe.set(true);
         }
-        document::replace_hash("#/");
+        location::replace_hash("#/");
     }
 
     fn use_linked_nodes(self, prefill: &PlanPrefill) {

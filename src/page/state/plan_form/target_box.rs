@@ -27,7 +27,13 @@ pub enum BoxStatus {
     Failed(String),
 }
 
-/// The text without its secrets, and the choice that goes with it.
+/// An operation of an OpenAPI document.
+pub struct ListedOperation {
+    pub operation: OperationChoice,
+    pub is_chosen: bool,
+}
+
+/// The text without its secrets, and the choice that goes with it. It is stored as a JSON array.
 pub(super) type StoredBox = (String, ProtocolChoice);
 
 #[derive(Clone, Copy)]
@@ -37,8 +43,7 @@ pub struct TargetBox {
     /// Until the user pastes or leaves the box, an address may be half typed.
     pub is_typing: RwSignal<bool>,
     pub notes: RwSignal<Vec<String>>,
-    /// The operations of an OpenAPI document, and whether each is chosen.
-    pub operations: RwSignal<Vec<(OperationChoice, bool)>>,
+    pub operations: RwSignal<Vec<ListedOperation>>,
     pub choice: RwSignal<ProtocolChoice>,
     /// Whether commands or a recording become one flow.
     pub is_in_order: RwSignal<bool>,
@@ -181,7 +186,7 @@ impl PlanFormState {
                         operations.iter().filter(|operation| operation.risk.is_none()).count();
                     let with_default = |operation: OperationChoice| {
                         let is_chosen = harmless <= MAX_OPERATIONS && operation.risk.is_none();
-                        (operation, is_chosen)
+                        ListedOperation { operation, is_chosen }
                     };
                     target.operations.set(operations.into_iter().map(with_default).collect());
                     target.status.set(BoxStatus::Choosing);

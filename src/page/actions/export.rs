@@ -1,66 +1,25 @@
-//! Bulk actions on the library: delete, tag and export.
+//! Exports items of the library as one zip file.
 
 use fwit_import::MAX_RESULT_FILES;
 use fwit_import::zip_export::{ZipExportError, ZipPacker};
-use fwit_run_file::labels::UserLabels;
-use fwit_view_model::library::edit::LibraryEdit;
-use fwit_view_model::library::labels;
-use fwit_view_model::library::{LibraryCard, run_file_name};
+use fwit_view_model::library::{LibraryCard, labels, run_file_name};
 use leptos::prelude::*;
 
 use super::PageActions;
-use crate::browser::document;
+use crate::browser::clock::today_in_utc;
 use crate::browser::download::ChunkedDownload;
-use crate::browser::environment::now_rfc3339;
 use crate::page::state::ExportProgress;
 
+/// Begins the name of an exported library, and so that of the folder that it is unpacked to.
+pub(super) const EXPORT_FOLDER: &str = "fwit-runs";
+
+struct PackedRuns {
+    archive: ChunkedDownload,
+    /// An error message for each run that could not be read.
+    missing: Vec<String>,
+}
+
 impl PageActions {
-    /// Deletes runs and experiments atomically, and offers to undo it.
-    pub fn delete_with_undo(self, cards: Vec<LibraryCard>) {
-        let PageActions { library, notices, .. } = self;
-        if cards.is_empty() {
-            return;
-        }
-        leptos::task::spawn_local(async move {
-            let Some(deletion_id) = notices.ok_or_show_error(library.delete_items(&cards).await)
-            else {
-                return;
-            };
-            let undo = Callback::new(move |()| {
-                leptos::task::spawn_local(self.undo_deletion(deletion_id));
-            });
-            notices.show_success_with_undo(labels::deleted_message(&cards), undo);
-        });
-    }
-
-    async fn undo_deletion(self, deletion_id: u32) {
-        let restored = self.library.restore_deleted(deletion_id).await;
-        let ids = self.notices.ok_or_show_error(restored).unwrap_or_default();
-        if let Some(id) = ids.first() {
-            // This has no effect unless the list is shown.
-            document::focus_when_rendered(&format!("row-{id}"));
-        }
-    }
-
-    /// Adds the tags that the user typed to runs and experiments. Stops at the first failure.
-    pub async fn add_tags(self, cards: Vec<LibraryCard>, tags: &str) -> Result<(), String> {
-        for LibraryCard { id, name, labels, .. } in cards {
-            let error_message = |error: String| format!("“{name}” was not tagged. {error}");
-            let tagged = UserLabels::from_user_input(
-                &format!("{},{tags}", labels.comma_separated_tags()),
-                &labels.note,
-            )
-            .map_err(error_message)?;
-            let edit =
-                LibraryEdit { name: None, labels: Some(tagged), expected_labels: Some(labels) };
-            self.library
-                .edit_name_or_labels(&id, edit)
-                .await
-                .map_err(|error| error_message(error.to_string()))?;
-        }
-        Ok(())
-    }
-
     /// Downloads runs and experiments as one zip file. Setting `progress`
     /// to `None` cancels the export. Only one run at a time is in WebAssembly memory; the packed
     /// data is held in JavaScript.
@@ -92,7 +51,9 @@ impl PageActions {
             if !cancelled {
                 progress.set(None);
             }
-            let Some((archive, missing)) = notices.ok_or_show_error(packed) else { return };
+            let Some(PackedRuns { archive, missing }) = notices.ok_or_show_error(packed) else {
+                return;
+            };
             if cancelled {
                 return notices.show_success("The export was cancelled: nothing was saved.");
             }
@@ -103,7 +64,7 @@ impl PageActions {
     /// `missing` has an error message for each run that is not in the archive.
     fn download_zip(self, archive: &ChunkedDownload, run_count: usize, missing: &[String]) {
         let notices = self.notices;
-        let name = format!("fwit-runs-{}.zip", now_rfc3339().get(..10).unwrap_or_default());
+        let name = format!("{EXPORT_FOLDER}-{}.zip", today_in_utc());
         if let Err(error) = archive.download(&name, "application/zip") {
             let reason = crate::browser::describe_js_error(&error);
             return notices.show_error(format!("The browser could not save “{name}”: {reason}."));
@@ -116,13 +77,12 @@ impl PageActions {
         }
     }
 
-    /// Returns the archive, and an error message for each run that could not be read.
     async fn build_zip(
         self,
         cards: &[LibraryCard],
         progress: RwSignal<Option<ExportProgress>>,
         should_continue: &impl Fn() -> bool,
-    ) -> Result<(ChunkedDownload, Vec<String>), String> {
+    ) -> Result<PackedRuns, String> {
         let archive = ChunkedDownload::default();
         let mut missing = Vec::new();
         let mut packer = ZipPacker::new();
@@ -145,6 +105,6 @@ impl PageActions {
             }
         }
         archive.push(&packer.finish().map_err(|error| error.to_string())?);
-        Ok((archive, missing))
+        Ok(PackedRuns { archive, missing })
     }
 }

@@ -1,41 +1,15 @@
-//! The functions of `window.fwit` that prepare a run: the calibration, and the search for extra
-//! addresses.
+//! `window.fwit.findLanes`, which searches for extra addresses of the nodes.
 
-use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::cluster::addresses;
 use fwit_engine::diagnostics::connection_check::NodeConnectionCheck;
-use fwit_plan::plan::PlanDraft;
-use js_sys::{JSON, Promise};
+use js_sys::Promise;
 use leptos::prelude::*;
 use wasm_bindgen::JsValue;
 
-use super::convert::{js_error, js_error_from_problems, plan_from_js, plan_to_js, settle};
+use super::convert::{plan_from_js, plan_to_js};
+use super::errors::{js_error, settle};
 use super::options::ScriptOptions;
-use crate::page::state::{EngineClient, EngineStatus, PlanFormState};
-
-/// Measures how fast this browser is. Without a plan, uses the one in the plan form.
-pub(super) fn calibrate_browser(
-    engine: EngineClient,
-    plan_form: PlanFormState,
-    plan: &JsValue,
-) -> Promise {
-    let parsed = if plan.is_undefined() || plan.is_null() {
-        plan_form.draft.with_untracked(PlanDraft::to_plan).map_err(|p| js_error_from_problems(&p))
-    } else {
-        plan_from_js(plan)
-    };
-    let plan = match parsed {
-        Ok(plan) => plan,
-        Err(error) => return Promise::reject(&error),
-    };
-    Promise::new(&mut move |resolve, reject| {
-        let on_done = move |result: Result<BrowserCalibration, String>| {
-            let json = result.map(|calibration| fwit_plan::json::to_compact_string(&calibration));
-            settle(json.map_err(js_error).and_then(|json| JSON::parse(&json)), &resolve, &reject);
-        };
-        engine.calibrate(&plan, Box::new(on_done));
-    })
-}
+use crate::page::state::{EngineClient, EngineStatus};
 
 /// Searches for extra addresses of a plan's nodes. Returns a promise of the plan with the addresses
 /// that were found.
@@ -53,12 +27,12 @@ pub(super) fn find_extra_addresses(
         let message = "A run is in progress: it would measure the search for addresses as well.";
         return Promise::reject(&js_error(message.into()));
     }
-    Promise::new(&mut move |resolve, _| {
+    Promise::new(&mut move |resolve, reject| {
         let Some(probe_plan) =
             addresses::address_probe_plan(&plan, |node| node.extra_addresses.is_empty())
                 .filter(|_| !engine.runs_natively(&plan))
         else {
-            let _ = resolve.call1(&JsValue::NULL, &plan_to_js(&plan));
+            settle(Ok(plan_to_js(&plan)), &resolve, &reject);
             return;
         };
         let mut plan = plan.clone();
@@ -69,7 +43,7 @@ pub(super) fn find_extra_addresses(
                     node.extra_addresses = addresses;
                 }
             }
-            let _ = resolve.call1(&JsValue::NULL, &plan_to_js(&plan));
+            settle(Ok(plan_to_js(&plan)), &resolve, &reject);
         };
         engine.search_extra_addresses(&probe_plan, api_key.clone(), Box::new(on_done));
     })

@@ -1,0 +1,32 @@
+//! The Start button, with the sentence that says what it would send.
+
+use fwit_view_model::page::route::Route;
+use leptos::prelude::*;
+
+use super::start::RunStarter;
+use crate::page::state::EngineClient;
+
+#[component]
+pub(super) fn StartBar(starter: RunStarter) -> impl IntoView {
+    let engine = expect_context::<EngineClient>();
+    let is_busy = Memo::new(move |_| engine.status.read().is_busy());
+    let is_wrong = move || {
+        starter.sentence.read().is_err()
+            && starter.actions.plan_form.validation.submit_attempted.get()
+    };
+    let sentence = move || match is_busy.get() {
+        true => {
+            view! { "A run is in progress. " <a href=Route::Live.to_string()>"See it live"</a> }
+                .into_any()
+        }
+        false => starter.sentence.get().unwrap_or_else(|problem| problem).into_any(),
+    };
+    view! {
+        <div class="start-bar">
+            <button type="submit" class="button button-main" disabled=move || is_busy.get() || engine.calibration.read().running title="Ctrl + Enter" aria-describedby="start-sentence">
+                "Start"
+            </button>
+            <p id="start-sentence" tabindex="-1" class:wrong=is_wrong>{sentence}</p>
+        </div>
+    }
+}
