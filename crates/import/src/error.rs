@@ -1,11 +1,15 @@
 //! The error type for imports.
 
-use fwit_run_file::count_format::{format_count_with_noun, format_integer};
+use fwit_run_file::count_format::format_integer;
 
+use crate::truncation::truncate_to_line;
+
+/// Maximum number of files with results in a folder or an archive.
+pub const MAX_RESULT_FILES: usize = 2_000;
+
+/// How the messages of the errors for unrelated files begin.
 const UNKNOWN_FORMAT: &str = "fwit does not know this kind of file:";
 const NO_RESULTS: &str = "It has no results to read.";
-/// The errors of further files are only counted.
-const MAX_LISTED_ERRORS: usize = 5;
 
 /// Why a file, or a file in an archive, can't be opened.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -58,6 +62,12 @@ impl ImportError {
         matches!(self, ImportError::UnknownFormat { .. } | ImportError::Unrelated(_))
     }
 
+    /// [`Self::is_unrelated`] for an error of which only the message is left, as when it comes from
+    /// the page's worker.
+    pub(crate) fn is_unrelated_message(message: &str) -> bool {
+        message.starts_with(UNKNOWN_FORMAT) || message.starts_with(NO_RESULTS)
+    }
+
     pub fn empty_file() -> ImportError {
         ImportError::UnknownFormat { reason: "it is empty".into(), advice: String::new() }
     }
@@ -95,41 +105,3 @@ impl ImportError {
         ImportError::Empty { format: format.into(), reason: reason.into() }
     }
 }
-
-/// A file that was not opened, and the message of its error.
-pub type SkippedFile = (String, String);
-
-/// One line for all unrelated files, if there are any, and lines for the other errors.
-pub fn describe_skipped_files(skipped: &[SkippedFile]) -> (Option<String>, Vec<String>) {
-    let (unrelated, others): (Vec<_>, Vec<_>) = skipped
-        .iter()
-        .partition(|(_, error)| error.starts_with(UNKNOWN_FORMAT) || error.starts_with(NO_RESULTS));
-    let summary = unrelated.first().map(|(name, _)| {
-        let count = format_count_with_noun(unrelated.len() as u64, "file");
-        format!("Skipped {count} without results that fwit reads, such as “{name}”.")
-    });
-    (summary, describe_errors(others.into_iter()))
-}
-
-pub fn describe_errors<'a>(mut errors: impl Iterator<Item = &'a SkippedFile>) -> Vec<String> {
-    let listed = errors.by_ref().take(MAX_LISTED_ERRORS);
-    let mut lines =
-        Vec::from_iter(listed.map(|(name, error)| format!("“{name}” was not opened. {error}")));
-    if let more @ 1.. = errors.count() {
-        lines.push(format!(
-            "Not opened either: {}.",
-            format_count_with_noun(more as u64, "further file")
-        ));
-    }
-    lines
-}
-
-/// Shortens a text to one line of at most 200 characters, without a trailing full stop.
-pub fn truncate_to_line(text: &str) -> String {
-    let line: String =
-        text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(200).collect();
-    line.trim().trim_end_matches('.').to_string()
-}
-
-/// Of a folder or an archive.
-pub const MAX_RESULT_FILES: usize = 2_000;

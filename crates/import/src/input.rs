@@ -8,12 +8,15 @@ use std::io::{BufRead, BufReader, Cursor, Read};
 
 use crate::error::ImportError;
 use crate::overrides::ImportOverrides;
+use crate::read_error::convert_io_error;
 
 /// Size of the start of a file that importers may inspect to detect its format.
 pub const HEAD_BYTES: usize = 64 * 1024;
 pub const MAX_LINE_BYTES: usize = 16 * 1024 * 1024;
 /// Maximum size of a text that is read as a whole.
 pub const MAX_TEXT_BYTES: u64 = 256 * 1024 * 1024;
+
+const UTF8_BOM: &[u8] = b"\xef\xbb\xbf";
 
 /// The text of one file.
 pub struct ImportInput<'a> {
@@ -41,8 +44,8 @@ impl<'a> ImportInput<'a> {
             .take(HEAD_BYTES as u64)
             .read_to_end(&mut head)
             .map_err(|e| convert_io_error(&e))?;
-        if head.starts_with(b"\xef\xbb\xbf") {
-            head.drain(..3);
+        if head.starts_with(UTF8_BOM) {
+            head.drain(..UTF8_BOM.len());
         }
         let all: Box<dyn Read + 'a> = Box::new(Cursor::new(head.clone()).chain(reader));
         Ok(ImportInput {
@@ -145,60 +148,6 @@ impl<'a> ImportInput<'a> {
     pub fn is_line_terminated(&self) -> bool {
         self.line_terminated
     }
-}
-
-/// Produces a byte stream chunk by chunk.
-pub(crate) trait ChunkSource {
-    /// Appends the next chunk, which may be empty. Returns `false` at the end of the stream.
-    fn next_chunk(&mut self, out: &mut Vec<u8>) -> std::io::Result<bool>;
-}
-
-/// Adapts a [`ChunkSource`] to [`Read`].
-#[derive(Debug)]
-pub(crate) struct ChunkReader<S> {
-    source: S,
-    ready: Cursor<Vec<u8>>,
-}
-
-impl<S: ChunkSource> ChunkReader<S> {
-    pub(crate) fn new(source: S) -> ChunkReader<S> {
-        ChunkReader { source, ready: Cursor::default() }
-    }
-}
-
-impl<S: ChunkSource> Read for ChunkReader<S> {
-    fn read(&mut self, out: &mut [u8]) -> std::io::Result<usize> {
-        loop {
-            let read = self.ready.read(out)?;
-            if read > 0 || out.is_empty() {
-                return Ok(read);
-            }
-            self.ready.set_position(0);
-            self.ready.get_mut().clear();
-            if !self.source.next_chunk(self.ready.get_mut())? {
-                return Ok(0);
-            }
-        }
-    }
-}
-
-/// Converts an I/O error. [`cancellation_error`] becomes [`ImportError::Cancelled`].
-pub fn convert_io_error(error: &std::io::Error) -> ImportError {
-    if error.kind() == std::io::ErrorKind::Interrupted || error.to_string() == CANCELLED_MESSAGE {
-        return ImportError::Cancelled;
-    }
-    let text = error.to_string();
-    if error.kind() == std::io::ErrorKind::UnexpectedEof || text.contains("incomplete deflate") {
-        return ImportError::Read("it is cut off. Copy or download it again".into());
-    }
-    ImportError::Read(crate::error::truncate_to_line(&text))
-}
-
-const CANCELLED_MESSAGE: &str = "cancelled by the user";
-
-/// The error that a reader returns when the user has cancelled.
-pub fn cancellation_error() -> std::io::Error {
-    std::io::Error::other(CANCELLED_MESSAGE)
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@
 
 use std::io::Read;
 
-use crate::input::ChunkSource;
+use crate::chunk_reader::ChunkSource;
 
 const CHUNK_BYTES: usize = 64 * 1024;
 
@@ -148,7 +148,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::input::ChunkReader;
+    use crate::chunk_reader::ChunkReader;
 
     fn extract_json_lines(text: &str) -> String {
         let mut all = String::new();

@@ -11,6 +11,7 @@
 //! The integration tests in `tests/` use fixtures that the real tools produced.
 
 pub mod benchmark;
+mod chunk_reader;
 mod csv_cells;
 mod csv_normalization;
 pub mod csv_rows;
@@ -25,14 +26,18 @@ mod json_extraction;
 mod log_cleanup;
 mod open;
 mod overrides;
+mod read_error;
+mod record_limit;
 mod request_classification;
-mod run_file;
 mod script_results;
-mod time_series;
+pub mod skipped_files;
+mod time_span;
 pub mod tools;
+mod truncation;
 pub mod units;
 mod unpack;
 mod unsupported_formats;
+mod url;
 pub mod zip_export;
 
 pub use error::ImportError;

@@ -5,7 +5,7 @@
 
 use std::io::Read;
 
-use crate::input::{ChunkReader, ChunkSource};
+use crate::chunk_reader::{ChunkReader, ChunkSource};
 
 const CHUNK_BYTES: usize = 64 * 1024;
 const MAX_PREFIX_BYTES: usize = 300;

@@ -86,6 +86,10 @@ impl ImportOverrides {
     }
 }
 
+pub(crate) fn chosen_time_unit_warning(unit: TimeUnit) -> String {
+    format!("Times were read as {}, as you chose: the file does not say their unit.", unit.name)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

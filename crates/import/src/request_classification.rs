@@ -1,37 +1,10 @@
-//! Classifies a single request in the same way for all importers: its URL's origin, read or write,
-//! and its outcome.
-//!
-//! Covered by the importers' tests.
+//! Classifies a single request in the same way for all importers.
 
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
-/// The `http://host:port` part of a URL. A URL without a scheme keeps its host. If the URL has
-/// credentials, they are removed together with the scheme.
-pub fn url_origin(url: &str) -> &str {
-    let after = url.find("://").map_or(0, |at| at + 3);
-    let end = url.get(after..).and_then(|rest| rest.find(['/', '?', '#']));
-    let origin = end.and_then(|end| url.get(..after + end)).unwrap_or(url);
-    // A user name and a password must not get into the run's file.
-    match (origin.get(after..).and_then(|host| host.rfind('@')), after) {
-        (Some(at), _) => origin.get(after + at + 1..).unwrap_or(origin),
-        (None, _) => origin,
-    }
-}
-
-/// The host and port of a URL.
-pub fn url_host(url: &str) -> &str {
-    let origin = url_origin(url);
-    origin.split_once("://").map_or(origin, |(_, host)| host)
-}
-
-/// The path of a URL. The query is removed because it may contain secrets, or differ between
-/// requests.
-pub fn url_path(url: &str) -> &str {
-    let without_query = url.split(['?', '#']).next().unwrap_or_default();
-    let rest = without_query.split_once("://").map_or(without_query, |(_, rest)| rest);
-    rest.find('/').and_then(|at| rest.get(at..)).unwrap_or("/")
-}
+/// The operation of requests that have neither a name nor a URL.
+pub const UNNAMED_OPERATION: &str = "request";
 
 /// Classifies an HTTP method as a read or a write.
 pub fn kind_from_method(method: &str) -> OperationKind {
@@ -71,4 +44,12 @@ pub fn classify_failure(status: u16, text: &str) -> RequestOutcome {
         RequestOutcome::Network if mentions_timeout() => RequestOutcome::Timeout,
         other => other,
     }
+}
+
+/// The kind of an operation of which only the name is known: a read, unless its name begins with a
+/// method that writes.
+pub(crate) fn kind_from_op_name(name: &str) -> OperationKind {
+    let first = name.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default();
+    let writes = ["POST", "PUT", "PATCH", "DELETE"].iter().any(|m| first.eq_ignore_ascii_case(m));
+    if writes { OperationKind::Write } else { OperationKind::Read }
 }

@@ -13,7 +13,7 @@ use fwit_plan::plan::{Plan, validate_plan};
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::format::RunFile;
 
-use crate::request_classification::url_host;
+use crate::url::url_host;
 
 /// Maximum number of nodes that are counted here. It is higher than a draft's limit.
 const MAX_TRACKED_NODES: usize = 100;

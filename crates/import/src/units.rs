@@ -17,6 +17,8 @@ pub const MILLISECONDS: TimeUnit = TimeUnit { name: "ms", length_us: 1e3 };
 pub const MICROSECONDS: TimeUnit = TimeUnit { name: "µs", length_us: 1.0 };
 pub const NANOSECONDS: TimeUnit = TimeUnit { name: "ns", length_us: 1e-3 };
 
+/// Longest accepted run, s: a year.
+pub(crate) const MAX_DURATION_S: f64 = 366.0 * 86_400.0;
 /// One week.
 pub const MAX_LATENCY_US: f64 = 7.0 * 86_400.0 * 1e6;
 

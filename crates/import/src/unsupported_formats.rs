@@ -2,7 +2,8 @@
 //! instead.
 
 use crate::detection::all_importers;
-use crate::error::{ImportError, truncate_to_line};
+use crate::error::ImportError;
+use crate::truncation::truncate_to_line;
 
 const FWIT_EXPORT_ADVICE: &str =
     "This is a table that fwit exported. Open the run's own file, which “Save JSON” writes.";

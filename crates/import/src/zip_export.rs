@@ -11,7 +11,7 @@ use std::rc::Rc;
 use zip::write::{SimpleFileOptions, StreamWriter, ZipWriter};
 
 use crate::error::MAX_RESULT_FILES;
-use crate::error::truncate_to_line;
+use crate::truncation::truncate_to_line;
 
 /// Maximum length of an entry's name without its extension.
 const MAX_NAME_CHARS: usize = 150;

@@ -168,3 +168,18 @@ fn a_gatling_report_is_one_run_and_its_assets_do_not_count() {
         ["a/js/stats.json", "b/js/stats.json"]
     );
 }
+
+#[test]
+fn file_stem_strips_only_known_extensions() {
+    for (file, expected) in [
+        ("shop-v1.2.jtl", "shop-v1.2"),
+        ("runs/shop-v1.3.csv.gz", "shop-v1.3"),
+        ("shop-v1.2", "shop-v1.2"),
+        ("C:\\runs\\api.example.com.JSON", "api.example.com"),
+        ("2026-11-27 10.30 (1).jtl", "2026-11-27 10.30 (1)"),
+        ("run.2026.11.27.tar.gz", "run.2026.11.27"),
+        (".json", ".json"),
+    ] {
+        assert_eq!(fwit_run_file::import_source::file_stem(file), expected, "{file}");
+    }
+}

@@ -1,7 +1,8 @@
 //! Divides a benchmark's output into the numbers of known tools and other lines.
 
+use super::line::{Line, split_lines};
+use super::pattern::Pattern;
 use super::split::split_runs;
-use super::text::{Line, Pattern, split_lines};
 use super::tools::{TOOLS, ToolNumbers, WRK};
 
 /// An output, without the lines that are compared or are known to be settings.

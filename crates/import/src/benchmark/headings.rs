@@ -2,7 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use super::text::{Line, LineUse, Pattern};
+use super::line::{Line, LineUse};
+use super::pattern::Pattern;
 
 /// From the outermost level to the innermost.
 const HEADINGS: [&str; 9] = [

@@ -5,11 +5,17 @@
 //! The fixtures in tests/benchmarks are the output of the real programs.
 
 mod classify;
+mod field_values;
 mod headings;
+mod line;
 mod lines;
+mod list_markup;
 mod metric;
+mod pattern;
+mod run_starts;
 mod runs;
 mod split;
+mod terminal_codes;
 mod text;
 mod tools;
 mod units;
@@ -18,6 +24,6 @@ pub use classify::{ClassifiedOutput, classify_output};
 pub use lines::{MetricLineParser, ParsedLines};
 pub use metric::{MEDIAN_QUANTILE, MetricValue};
 pub(crate) use runs::{TEXT_IMPORTERS, WRK_IMPORTER};
-pub use text::strip_terminal_codes;
+pub use terminal_codes::strip_terminal_codes;
 pub use tools::ToolNumbers;
 pub use units::CommaUse;

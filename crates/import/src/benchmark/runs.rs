@@ -3,15 +3,18 @@
 use fwit_run_file::import_source::file_stem;
 
 use super::headings::name_by_headings;
+use super::line::split_lines;
+use super::list_markup::without_list_markup;
 use super::split::split_runs;
-use super::text::{split_lines, strip_terminal_codes};
+use super::terminal_codes::strip_terminal_codes;
 use super::tools::{
     APACHE_BENCH, HEY, K6, OHA, PGBENCH, REDIS_BENCHMARK, SYSBENCH, Tool, WRK, is_wrk_output,
 };
 use crate::draft::RunDraft;
-use crate::error::{ImportError, truncate_to_line};
+use crate::error::ImportError;
 use crate::importer::{Importer, MAX_RUNS_PER_FILE, RecordLayout};
 use crate::input::ImportInput;
+use crate::truncation::truncate_to_line;
 
 /// Hours of progress lines are much shorter.
 const MAX_OUTPUT_BYTES: usize = 32 * 1024 * 1024;
@@ -52,7 +55,10 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
     let format = format!("{} output", tool.name);
     let text = input.read_remaining_text()?;
     if text.len() > MAX_OUTPUT_BYTES {
-        return Err(ImportError::TooLarge(format!("{format} of more than 32 MB")));
+        return Err(ImportError::TooLarge(format!(
+            "{format} of more than {} MB",
+            MAX_OUTPUT_BYTES / 1024 / 1024
+        )));
     }
     let text = strip_terminal_codes(&text);
     // pgbench prints list items itself.
@@ -104,21 +110,6 @@ fn read_runs(tool: &Tool, input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         without_results.iter().for_each(|loss| draft.warn_of_loss(loss));
     }
     Ok(drafts)
-}
-
-/// People turn the lines of an output into a Markdown list or headings, and make some of them bold.
-fn without_list_markup(text: &str) -> String {
-    let plain = text.lines().map(|line| {
-        let item =
-            ["- ", "* ", "<!-- "].iter().find_map(|bullet| line.trim_start().strip_prefix(bullet));
-        let heading = line.trim_start_matches(['#', ' ']);
-        let is_output = ["This is ApacheBench", "Finished ", "Percentage of the requests"]
-            .iter()
-            .any(|start| heading.starts_with(start));
-        let item = item.or(is_output.then_some(heading));
-        item.map_or_else(|| line.into(), |item| item.replace("**", ""))
-    });
-    Vec::<String>::from_iter(plain).join("\n")
 }
 
 /// One output of redis-benchmark has several tests.

@@ -14,13 +14,14 @@ use std::io::{BufRead, Read};
 use self::cells::NumberFormat;
 use self::columns::{ColumnKind, ColumnKinds};
 use self::inference::NumberEvidence;
+use crate::chunk_reader::{ChunkReader, ChunkSource};
 use crate::csv_cells::strip_thousands_separators;
-use crate::csv_rows::{RecordBudgetHandle, RecordLimitedReader};
 use crate::detection::detect_importer;
 use crate::draft::RunDraft;
 use crate::importer::Importer;
-use crate::input::{ChunkReader, ChunkSource, HEAD_BYTES};
+use crate::input::HEAD_BYTES;
 use crate::overrides::{ImportOverrides, ValueInterpretation};
+use crate::record_limit::{RecordBudgetHandle, RecordLimitedReader};
 
 const MAX_LINES_BEFORE_HEADER: usize = 12;
 /// The delimiters that are tried, in this order.

@@ -3,26 +3,48 @@
 use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
+use fwit_run_file::format::{ClientOperationStats, ClientRecord};
+use fwit_run_file::histogram_codec::round_to_three_decimals;
 
 use super::{MAX_CLIENTS, OpNodeIndex, RequestSample, RunDraft};
+use crate::truncation::truncate_to_line;
 
-/// The home of a client that sent requests to several nodes. No node has this index.
-const SEVERAL_NODES: usize = usize::MAX;
+/// The nodes that have answered a client's requests successfully.
+#[derive(Clone, Copy, Debug, Default)]
+enum UsedNodes {
+    #[default]
+    None,
+    One(usize),
+    Several,
+}
 
-/// Count, mean and variance (Welford) of the latencies of a client's successful requests for one
+/// Running statistics (Welford) of the latencies of a client's successful requests for one
 /// operation.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct ClientOpStats {
-    pub count: u64,
-    pub mean_us: f64,
-    pub m2: f64,
+struct ClientOpStats {
+    count: u64,
+    mean_us: f64,
+    /// The sum of squared differences from the mean.
+    m2: f64,
+}
+
+impl ClientOpStats {
+    fn to_record(self) -> ClientOperationStats {
+        let sd_us = if self.count > 1 { (self.m2 / (self.count - 1) as f64).sqrt() } else { 0.0 };
+        ClientOperationStats {
+            count: self.count,
+            mean_us: round_to_three_decimals(self.mean_us),
+            sd_us: round_to_three_decimals(sd_us),
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ClientStats {
-    pub ops: BTreeMap<usize, ClientOpStats>,
-    pub errors: u64,
-    pub home: Option<usize>,
+pub(super) struct ClientStats {
+    name: String,
+    ops: BTreeMap<usize, ClientOpStats>,
+    errors: u64,
+    nodes: UsedNodes,
 }
 
 impl ClientStats {
@@ -33,8 +55,11 @@ impl ClientStats {
         op.mean_us += delta / op.count as f64;
         op.m2 += delta * (latency_us as f64 - op.mean_us);
 
-        let is_at_home = self.home.is_none_or(|home| home == op_node.node);
-        self.home = Some(if is_at_home { op_node.node } else { SEVERAL_NODES });
+        self.nodes = match self.nodes {
+            UsedNodes::None => UsedNodes::One(op_node.node),
+            UsedNodes::One(node) if node == op_node.node => UsedNodes::One(node),
+            _ => UsedNodes::Several,
+        };
     }
 }
 
@@ -51,13 +76,13 @@ impl RunDraft {
                 return None;
             }
             None => {
-                self.clients
-                    .push((crate::error::truncate_to_line(client_name), ClientStats::default()));
+                let name = truncate_to_line(client_name);
+                self.clients.push(ClientStats { name, ..ClientStats::default() });
                 self.client_indexes.insert(client_name.to_string(), self.clients.len() - 1);
                 self.clients.len() - 1
             }
         };
-        let (_, client) = self.clients.get_mut(index)?;
+        let client = self.clients.get_mut(index)?;
         Some((u32::try_from(index).unwrap_or(u32::MAX), client))
     }
 
@@ -96,5 +121,24 @@ impl RunDraft {
         if let Some((_, client)) = self.client_entry(client_name) {
             client.errors = client.errors.saturating_add(error_count);
         }
+    }
+
+    pub(super) fn build_client_records(&self) -> Vec<ClientRecord> {
+        let record = |client: &ClientStats| {
+            let home = match client.nodes {
+                UsedNodes::One(node) => Some(node),
+                UsedNodes::None | UsedNodes::Several => (self.node_count() == 1).then_some(0),
+            };
+            let ops =
+                client.ops.iter().map(|(op, stats)| (self.op_name_at(*op), stats.to_record()));
+            ClientRecord {
+                name: client.name.clone(),
+                home: home.and_then(|node| self.known_node_name(node)).unwrap_or_default(),
+                sticky_node: None,
+                errors: client.errors,
+                ops: ops.collect(),
+            }
+        };
+        self.clients.iter().map(record).collect()
     }
 }

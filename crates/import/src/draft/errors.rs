@@ -4,7 +4,8 @@ use fwit_analysis::run::view::{ErrorGroup, ErrorSample};
 use fwit_quantities::sample::RequestOutcome;
 
 use super::{OpNodeIndex, RequestSample, RunDraft};
-use crate::error::truncate_to_line;
+use crate::time_span::TimeSpan;
+use crate::truncation::truncate_to_line;
 
 /// Beyond this number of groups, new messages are replaced by [`OVERFLOW_TEXT`].
 const MAX_ERROR_GROUPS: usize = 200;
@@ -13,11 +14,10 @@ const MAX_SAMPLES_PER_GROUP: usize = 5;
 
 /// An error group while the start of the run is still unknown.
 #[derive(Clone, Debug)]
-pub(crate) struct TimedErrorGroup {
+pub(super) struct TimedErrorGroup {
     pub group: ErrorGroup,
-    /// On the same clock as the samples. Both are 0 if the tool reports no times.
-    pub first_us: i64,
-    pub last_us: i64,
+    /// On the same clock as the samples. Both ends are 0 if the tool reports no times.
+    pub span: TimeSpan,
 }
 
 impl RunDraft {
@@ -43,7 +43,14 @@ impl RunDraft {
             status: s.status,
             took_us: took,
         });
-        self.add_to_error_group(op_node, s.outcome, &text, 1, Some((at_us, at_us)), sample);
+        self.add_to_error_group(
+            op_node,
+            s.outcome,
+            &text,
+            1,
+            Some(TimeSpan::instant(at_us)),
+            sample,
+        );
     }
 
     /// Adds `count` failures with the same message, and their first and last timestamp if the tool
@@ -54,9 +61,9 @@ impl RunDraft {
         outcome: RequestOutcome,
         message: &str,
         count: u64,
-        span_us: Option<(i64, i64)>,
+        span: Option<TimeSpan>,
     ) {
-        self.add_to_error_group(op_node, outcome, message, count, span_us, None);
+        self.add_to_error_group(op_node, outcome, message, count, span, None);
     }
 
     fn add_to_error_group(
@@ -65,7 +72,7 @@ impl RunDraft {
         outcome: RequestOutcome,
         text: &str,
         count: u64,
-        span_us: Option<(i64, i64)>,
+        span: Option<TimeSpan>,
         sample: Option<ErrorSample>,
     ) {
         let op = self.op_name(op_node);
@@ -85,7 +92,7 @@ impl RunDraft {
             index = find_group(&text);
         }
 
-        let (first_us, last_us) = span_us.unwrap_or_default();
+        let span = span.unwrap_or_default();
         let index = index.unwrap_or_else(|| {
             let group = ErrorGroup {
                 last_node: None,
@@ -98,16 +105,31 @@ impl RunDraft {
                 last_us: 0,
                 samples: Vec::new(),
             };
-            self.errors.push(TimedErrorGroup { group, first_us, last_us });
+            self.errors.push(TimedErrorGroup { group, span });
             self.errors.len() - 1
         });
 
         let timed = &mut self.errors[index];
-        timed.first_us = timed.first_us.min(first_us);
-        timed.last_us = timed.last_us.max(last_us);
+        timed.span = span.union(Some(timed.span));
         timed.group.count = timed.group.count.saturating_add(count);
         if timed.group.samples.len() < MAX_SAMPLES_PER_GROUP {
             timed.group.samples.extend(sample);
         }
+    }
+
+    /// The error groups, the most frequent first, with their times counted from `start_us`.
+    pub(super) fn build_error_groups(&self, start_us: i64) -> Vec<ErrorGroup> {
+        let since_start = |us: i64| us.saturating_sub(start_us).max(0).unsigned_abs();
+        let mut groups = Vec::with_capacity(self.errors.len());
+        for TimedErrorGroup { mut group, span } in self.errors.iter().cloned() {
+            group.first_us = since_start(span.first_us);
+            group.last_us = since_start(span.last_us).max(group.first_us);
+            for sample in &mut group.samples {
+                sample.at_us = since_start(i64::try_from(sample.at_us).unwrap_or(i64::MAX));
+            }
+            groups.push(group);
+        }
+        groups.sort_by_key(|group| std::cmp::Reverse(group.count));
+        groups
     }
 }

@@ -6,7 +6,7 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::slowest::SlowRequest;
 use fwit_stats::slowest::SLOWEST_PER_OPERATION;
 
-use crate::draft::{OpNodeIndex, RequestSample, RunDraft};
+use super::{OpNodeIndex, RequestSample, RunDraft};
 
 #[derive(Clone, Debug)]
 struct SlowSample {
@@ -19,10 +19,10 @@ struct SlowSample {
 
 /// The slowest requests of each operation, slowest first.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct SlowestByOperation(BTreeMap<usize, Vec<SlowSample>>);
+pub(super) struct SlowestByOperation(BTreeMap<usize, Vec<SlowSample>>);
 
 impl SlowestByOperation {
-    pub(crate) fn record_if_slow(
+    pub(super) fn record_if_slow(
         &mut self,
         op_node: OpNodeIndex,
         sample: &RequestSample<'_>,
@@ -41,14 +41,14 @@ impl SlowestByOperation {
 
 impl RunDraft {
     /// The entries for a run's file. The run began at `start_us`.
-    pub(crate) fn build_slow_requests(&self, start_us: i64, nodes: &[String]) -> Vec<SlowRequest> {
+    pub(super) fn build_slow_requests(&self, start_us: i64) -> Vec<SlowRequest> {
         let all = self.slowest.0.iter().flat_map(|(op, list)| list.iter().map(move |s| (op, s)));
         let entry = |(op, slow): (&usize, &SlowSample)| SlowRequest {
             op: self.op_name_at(*op),
             at_us: slow.began_us.saturating_sub(start_us).max(0).unsigned_abs(),
             took_us: slow.took_us,
             client: slow.client,
-            node: nodes.get(slow.node).cloned().unwrap_or_default(),
+            node: self.node_name(slow.node),
             responding_node: String::new(),
             key: String::new(),
             outcome: slow.outcome,

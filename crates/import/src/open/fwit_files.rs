@@ -1,14 +1,13 @@
 //! Recognizes and reads fwit's own files: runs, experiments, plans and HTML reports.
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD as BASE64;
-use fwit_plan::plan::source::{self, WrittenKind};
-use fwit_run_file::{RunFileError, gzip};
+use fwit_plan::plan::source;
+use fwit_plan::plan::source::WrittenKind;
+use fwit_run_file::RunFileError;
 
+use super::html_report::{extract_files_from_report, is_fwit_html_report};
 use super::{ImportedItem, ItemResult, starts_with_json_object};
 use crate::error::ImportError;
-use crate::importer::MAX_RUNS_PER_FILE;
-use crate::input::{ImportInput, MAX_TEXT_BYTES};
+use crate::input::ImportInput;
 
 /// How much of a file is searched for the name of its format.
 const SIGNATURE_BYTES: usize = 4096;
@@ -41,7 +40,7 @@ pub(super) fn read_saved_file(
         let kind = FwitFileKind::from_whole_file(&bytes).unwrap_or(guess);
         return Ok(Some(vec![kind.parse_item(bytes)]));
     }
-    if is_fwit_html_report(input.head()) {
+    if is_fwit_html_report(signature_part(input.head())) {
         let files = extract_files_from_report(&input.read_remaining_bytes()?)?;
         let parse = |file: Vec<u8>| {
             FwitFileKind::from_first_field(&file).unwrap_or(FwitFileKind::Run).parse_item(file)
@@ -53,38 +52,6 @@ pub(super) fn read_saved_file(
 
 fn signature_part(head: &[u8]) -> &[u8] {
     head.get(..SIGNATURE_BYTES).unwrap_or(head)
-}
-
-fn is_fwit_html_report(head: &[u8]) -> bool {
-    let head = String::from_utf8_lossy(signature_part(head));
-    head.starts_with("<!doctype html>") && head.contains("name=\"generator\" content=\"fwit ")
-}
-
-/// Extracts the run and experiment files that are embedded in an HTML report.
-fn extract_files_from_report(report: &[u8]) -> Result<Vec<Vec<u8>>, ImportError> {
-    let text = String::from_utf8_lossy(report);
-    let mut files = Vec::new();
-    let mut bytes_left = MAX_TEXT_BYTES as usize;
-    for template in text.split("<template id=\"fwit-run").skip(1).take(MAX_RUNS_PER_FILE + 1) {
-        let location = format!("its run {}", files.len() + 1);
-        let broken = |reason: String| ImportError::malformed("fwit report", &location, reason);
-        let data = template.split_once('>').and_then(|(_, rest)| rest.split_once("</template>"));
-        let (data, _) = data.ok_or_else(|| broken("the file is truncated".into()))?;
-        let packed = BASE64.decode(data.trim()).map_err(|error| broken(error.to_string()))?;
-        let file = gzip::decompress_gzip(&packed, bytes_left)
-            .map_err(|error| broken(error.to_string()))?;
-        bytes_left = bytes_left.saturating_sub(file.len());
-        files.push(file);
-    }
-    if files.is_empty() {
-        return Err(ImportError::Unsupported(
-            "This report has no run in it: it is truncated, or an earlier release wrote it. Open the runs' own files.".into(),
-        ));
-    }
-    if !text.contains("</html>") {
-        return Err(ImportError::malformed("fwit report", "its end", "the file is truncated"));
-    }
-    Ok(files)
 }
 
 /// fwit's own files.

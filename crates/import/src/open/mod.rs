@@ -1,8 +1,12 @@
 //! Opens a file of any kind and reports each item in it.
 
 mod content;
+mod embedded_json;
 mod fwit_files;
+mod html_report;
 mod progress;
+mod run_importer;
+mod unknown_format;
 
 use std::io::Read;
 

@@ -2,7 +2,7 @@
 
 use std::io::{Read, Seek, SeekFrom};
 
-use crate::input::cancellation_error;
+use crate::read_error::cancellation_error;
 
 const PROGRESS_INTERVAL_BYTES: u64 = 1024 * 1024;
 

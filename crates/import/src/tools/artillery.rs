@@ -16,11 +16,18 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
-use super::{Importer, RecordLayout};
-use crate::draft::{RunDraft, SourceInfo, outcome_from_status};
+use super::json_document::{is_json_object_containing, parse_json_document};
+use super::json_numbers::{
+    parse_count, parse_finite_number, parse_latency_us, parse_rounded_latency_us,
+};
+use super::reported_latency::ReportedLatency;
+use super::status_counts::{add_status_count, add_transport_failures};
+use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
+use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::outcome_from_status;
+use crate::truncation::truncate_to_line;
 
 pub const REPORT_IMPORTER: Importer = Importer {
     tool: "Artillery",
@@ -38,11 +45,8 @@ const MAX_PERIOD_MS: i64 = 60_000;
 
 fn is_artillery_report(head: &[u8]) -> bool {
     let keys = ["\"aggregate\"", "\"counters\"", "\"firstCounterAt\""];
-    json_summary::is_json_object_containing(head, &keys)
-        || json_summary::is_json_object_containing(
-            head,
-            &["\"aggregate\"", "\"counters\"", "\"vusers.created\""],
-        )
+    is_json_object_containing(head, &keys)
+        || is_json_object_containing(head, &["\"aggregate\"", "\"counters\"", "\"vusers.created\""])
 }
 
 #[derive(Deserialize)]
@@ -106,7 +110,7 @@ impl PeriodMetrics {
     }
 
     fn counter(&self, name: &str) -> u64 {
-        self.counters.get(name).and_then(json_summary::parse_count).unwrap_or_default()
+        self.counters.get(name).and_then(parse_count).unwrap_or_default()
     }
 
     /// Requests without a response count as errors.
@@ -135,13 +139,13 @@ impl PeriodMetrics {
         let mut all: BTreeMap<&str, OutcomeCounts> = BTreeMap::new();
         for (name, n) in &self.counters {
             let Some(rest) = name.strip_prefix(prefix) else { continue };
-            let Some(n) = json_summary::parse_count(n).filter(|n| *n > 0) else { continue };
+            let Some(n) = parse_count(n).filter(|n| *n > 0) else { continue };
             if let Some((endpoint, code)) = rest.rsplit_once("codes.") {
                 if let Ok(code) = code.parse::<u16>() {
                     *all.entry(endpoint).or_default().codes.entry(code).or_default() += n;
                 }
             } else if let Some((endpoint, text)) = rest.split_once("errors.") {
-                let text = crate::error::truncate_to_line(text);
+                let text = truncate_to_line(text);
                 *all.entry(endpoint).or_default().errors.entry(text).or_default() += n;
             }
         }
@@ -151,7 +155,7 @@ impl PeriodMetrics {
 
 fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let mut file: ArtilleryReport =
-        json_summary::parse_json_document(FORMAT_NAME, &input.read_remaining_text()?)?;
+        parse_json_document(FORMAT_NAME, &input.read_remaining_text()?)?;
     std::iter::once(&mut file.aggregate)
         .chain(&mut file.intermediate)
         .for_each(PeriodMetrics::normalize_metric_names);
@@ -161,8 +165,10 @@ fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
         unit: "ms",
         carries: LatencyDetail::Percentiles,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from sending a request to the first byte of its response; responses of any status, \
-                  each hop of a redirect by itself",
+        latency: LatencyDefinition::new(
+            "from sending a request to the first byte of its response",
+            "responses of any status, each hop of a redirect by itself",
+        ),
     });
     let all = &file.aggregate;
     if all.counter("http.requests") == 0 && all.counter("http.responses") == 0 {
@@ -188,9 +194,7 @@ fn parse_artillery_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, 
 
 /// Wall-clock time in ms, if it is between 1970 and 2201.
 fn parse_timestamp_ms(value: &Value) -> Option<i64> {
-    json_summary::parse_finite_number(value)
-        .filter(|ms| (0.0..7.3e12).contains(ms))
-        .map(|ms| ms as i64)
+    parse_finite_number(value).filter(|ms| (0.0..7.3e12).contains(ms)).map(|ms| ms as i64)
 }
 
 /// Counts requests by endpoint, and those that belong to no endpoint.
@@ -211,14 +215,14 @@ fn add_counts_by_endpoint(draft: &mut RunDraft, all: &PeriodMetrics) {
             let left = rest.codes.entry(*code).or_default();
             let n = (*n).min(*left);
             *left -= n;
-            json_summary::add_status_count(draft, op_node, *code, n);
+            add_status_count(draft, op_node, *code, n);
         }
         for (text, n) in &outcomes.errors {
             let left = rest.errors.entry(text.clone()).or_default();
             let n = (*n).min(*left).min(unanswered);
             *left -= n;
             unanswered -= n;
-            json_summary::add_transport_failures(draft, op_node, text, n);
+            add_transport_failures(draft, op_node, text, n);
         }
         if let Some(times) = all.latency_summary(&format!("{ENDPOINT_LATENCY_PREFIX}{name}")) {
             times.to_reported_latency().add_for_operation(draft, op_node);
@@ -243,16 +247,16 @@ fn add_requests_without_endpoint(
     let name = if hops { "redirects" } else { "other requests" };
     let op_node = draft.op_node_index(name, OperationKind::Read, "");
     for (code, n) in &rest.codes {
-        json_summary::add_status_count(draft, op_node, *code, *n);
+        add_status_count(draft, op_node, *code, *n);
     }
     let mut scenarios = 0_u64;
     for (text, n) in &rest.errors {
         let of_requests = (*n).min(unanswered);
         unanswered -= of_requests;
         scenarios = scenarios.saturating_add(*n - of_requests);
-        json_summary::add_transport_failures(draft, op_node, text, of_requests);
+        add_transport_failures(draft, op_node, text, of_requests);
     }
-    json_summary::add_transport_failures(draft, op_node, "no response", unanswered);
+    add_transport_failures(draft, op_node, "no response", unanswered);
     if scenarios > 0 {
         draft.warn(format!(
             "Artillery counts {scenarios} scenario errors that are not failed requests: they are \
@@ -273,12 +277,11 @@ impl LatencySummary {
             (99.0, &self.p99),
             (99.9, &self.p999),
         ];
-        let percentile =
-            |(p, value)| Some((p, json_summary::parse_rounded_latency_us(value, 1e3)?));
+        let percentile = |(p, value)| Some((p, parse_rounded_latency_us(value, 1e3)?));
         ReportedLatency {
-            count: json_summary::parse_count(&self.count).unwrap_or_default(),
-            mean_us: json_summary::parse_latency_us(&self.mean, 1e3),
-            max_us: json_summary::parse_rounded_latency_us(&self.max, 1e3),
+            count: parse_count(&self.count).unwrap_or_default(),
+            mean_us: parse_latency_us(&self.mean, 1e3),
+            max_us: parse_rounded_latency_us(&self.max, 1e3),
             percentiles: list.into_iter().filter_map(percentile).collect(),
             ..ReportedLatency::default()
         }
@@ -310,8 +313,8 @@ fn spread_periods_over_seconds(
         let seconds = (last.min(first + MAX_PERIOD_MS) - first).max(0) / 1_000 + 1;
         let (successes, errors) = period.count_successes_and_errors();
         let times = period.latency_summary("http.response_time");
-        let p50 = times.and_then(|t| json_summary::parse_rounded_latency_us(&t.median, 1e3));
-        let p99 = times.and_then(|t| json_summary::parse_rounded_latency_us(&t.p99, 1e3));
+        let p50 = times.and_then(|t| parse_rounded_latency_us(&t.median, 1e3));
+        let p99 = times.and_then(|t| parse_rounded_latency_us(&t.p99, 1e3));
         for i in 0..seconds {
             let began_us = (first + i * 1_000) * 1_000;
             let part = |sum: u64| {

@@ -16,12 +16,18 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
-use super::{Importer, RecordLayout};
-use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
+use super::json_document::{is_json_object_containing, parse_json_documents};
+use super::json_numbers::{
+    parse_count, parse_duration_s, parse_latency_us, parse_rounded_latency_us,
+};
+use super::reported_latency::ReportedLatency;
+use super::status_counts::{add_status_count, add_transport_failures};
+use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
+use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::units::parse_rfc3339_to_epoch_us;
+use crate::url::op_name_from_url;
 
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "autocannon",
@@ -36,7 +42,7 @@ const MAX_CONNECTIONS: u64 = 1_000_000;
 
 fn is_autocannon_json(head: &[u8]) -> bool {
     let keys = ["\"non2xx\"", "\"pipelining\"", "\"timeouts\"", "\"latency\"", "\"throughput\""];
-    json_summary::is_json_object_containing(head, &keys)
+    is_json_object_containing(head, &keys)
 }
 
 #[derive(Default, Deserialize)]
@@ -77,10 +83,8 @@ struct SentRequestCount {
 
 fn parse_autocannon_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     // Several runs (`--forever`) are one document per line.
-    let (files, parse_warning) = json_summary::parse_json_documents::<AutocannonResult>(
-        "autocannon JSON",
-        &input.read_remaining_text()?,
-    )?;
+    let (files, parse_warning) =
+        parse_json_documents::<AutocannonResult>("autocannon JSON", &input.read_remaining_text()?)?;
     let mut drafts: Vec<RunDraft> = files.iter().map(build_draft).collect();
     if let (Some(last), Some(parse_warning)) = (drafts.last_mut(), parse_warning) {
         last.warn(parse_warning);
@@ -95,16 +99,18 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
         unit: "ms, whole",
         carries: LatencyDetail::Percentiles,
         corrected: OmissionCorrection::Unknown,
-        latency: "from sending a request to the end of its response; responses of any status",
+        latency: LatencyDefinition::new(
+            "from sending a request to the end of its response",
+            "responses of any status",
+        ),
     });
     draft.name = file.title.as_str().unwrap_or_default().to_string();
-    draft.duration_s = json_summary::parse_duration_s(&file.duration, 1.0);
+    draft.duration_s = parse_duration_s(&file.duration, 1.0);
     draft.started_us = file.start.as_str().and_then(parse_rfc3339_to_epoch_us);
-    let connections =
-        json_summary::parse_count(&file.connections).filter(|n| *n <= MAX_CONNECTIONS);
+    let connections = parse_count(&file.connections).filter(|n| *n <= MAX_CONNECTIONS);
     draft.clients_planned = connections.and_then(|n| u32::try_from(n).ok());
-    let pipelining = json_summary::parse_count(&file.pipelining).unwrap_or_default();
-    let workers = json_summary::parse_count(&file.workers).unwrap_or_default();
+    let pipelining = parse_count(&file.pipelining).unwrap_or_default();
+    let workers = parse_count(&file.workers).unwrap_or_default();
     for (label, n) in [("pipelining", pipelining), ("workers", workers)] {
         if n > 0 {
             draft.environment.push((label.to_string(), n.to_string()));
@@ -115,20 +121,19 @@ fn build_draft(file: &AutocannonResult) -> RunDraft {
             .warn("The requests went to several addresses, which autocannon does not distinguish.");
         ""
     });
-    let op_node =
-        draft.op_node_index(json_summary::op_name_from_url(url), OperationKind::Read, url);
+    let op_node = draft.op_node_index(op_name_from_url(url), OperationKind::Read, url);
     let responses = add_status_counts(&mut draft, op_node, file);
-    let timeouts = json_summary::parse_count(&file.timeouts).unwrap_or_default();
+    let timeouts = parse_count(&file.timeouts).unwrap_or_default();
     // Its errors are failed connections and timeouts.
-    let errors = json_summary::parse_count(&file.errors).unwrap_or_default();
-    json_summary::add_transport_failures(&mut draft, op_node, "timeout", timeouts);
-    json_summary::add_transport_failures(
+    let errors = parse_count(&file.errors).unwrap_or_default();
+    add_transport_failures(&mut draft, op_node, "timeout", timeouts);
+    add_transport_failures(
         &mut draft,
         op_node,
         "connection failed",
         errors.saturating_sub(timeouts),
     );
-    if let Some(sent) = json_summary::parse_count(&file.requests.sent) {
+    if let Some(sent) = parse_count(&file.requests.sent) {
         let ended = responses.all.saturating_add(errors.max(timeouts));
         // Requests that were in flight at the end.
         let rest = sent.saturating_sub(ended);
@@ -162,7 +167,7 @@ fn warn_of_uncounted_problems(draft: &mut RunDraft, file: &AutocannonResult) {
         (&file.mismatches, "responses did not have the expected body; they count as successful"),
         (&file.resets, "times the request pipeline was reset"),
     ] {
-        if let Some(n) = json_summary::parse_count(value).filter(|n| *n > 0) {
+        if let Some(n) = parse_count(value).filter(|n| *n > 0) {
             draft.warn(format!("{n} {text}."));
         }
     }
@@ -186,22 +191,22 @@ fn add_status_counts(
         (&file.status_4xx, 400),
         (&file.status_5xx, 500),
     ];
-    let status_2xx = json_summary::parse_count(&file.status_2xx).unwrap_or_default();
+    let status_2xx = parse_count(&file.status_2xx).unwrap_or_default();
     let mut listed = BTreeMap::new();
     let mut sum = 0_u64;
     for (code, stats) in file.statuses.iter().take(MAX_LIST_ENTRIES) {
         let n = stats.get("count").cloned().unwrap_or_default();
-        sum = sum.saturating_add(json_summary::parse_count(&n).unwrap_or_default());
+        sum = sum.saturating_add(parse_count(&n).unwrap_or_default());
         listed.insert(code.clone(), n);
     }
-    let counts = hundreds.map(|(n, code)| (json_summary::parse_count(n).unwrap_or_default(), code));
+    let counts = hundreds.map(|(n, code)| (parse_count(n).unwrap_or_default(), code));
     let all = counts.iter().fold(0_u64, |sum, (n, _)| sum.saturating_add(*n));
     if sum > 0 {
-        json_summary::add_status_counts(draft, op_node, &listed);
+        add_status_counts(draft, op_node, &listed);
         return ResponseCounts { all: sum, status_2xx };
     }
     for (n, code) in counts {
-        json_summary::add_status_count(draft, op_node, code, n);
+        add_status_count(draft, op_node, code, n);
     }
     ResponseCounts { all, status_2xx }
 }
@@ -212,7 +217,7 @@ fn add_latency_summary(
     file: &AutocannonResult,
     responses: &ResponseCounts,
 ) {
-    let total_count = file.latency.get("totalCount").and_then(json_summary::parse_count);
+    let total_count = file.latency.get("totalCount").and_then(parse_count);
     draft.source_info.corrected = match total_count {
         // autocannon has added latencies of requests that it would have sent in the meantime.
         Some(latency_count) if latency_count > responses.all => OmissionCorrection::Corrected,
@@ -234,17 +239,15 @@ fn add_latency_summary(
         draft.warn("The latencies are of 2xx responses only (--excludeErrorStats).");
     }
     let named = |(key, value): (&String, &Value)| {
-        Some((parse_percentile_key(key)?, json_summary::parse_rounded_latency_us(value, 1e3)?))
+        Some((parse_percentile_key(key)?, parse_rounded_latency_us(value, 1e3)?))
     };
     let value_of = |key: &str| file.latency.get(key);
-    let lowest = value_of("min")
-        .and_then(|v| json_summary::parse_rounded_latency_us(v, 1e3))
-        .map(|us| (0.0, us));
+    let lowest = value_of("min").and_then(|v| parse_rounded_latency_us(v, 1e3)).map(|us| (0.0, us));
     let mean = value_of("mean").or_else(|| value_of("average"));
     let reported = ReportedLatency {
         count: total_count.unwrap_or(responses.all),
-        mean_us: mean.and_then(|v| json_summary::parse_latency_us(v, 1e3)),
-        max_us: value_of("max").and_then(|v| json_summary::parse_rounded_latency_us(v, 1e3)),
+        mean_us: mean.and_then(|v| parse_latency_us(v, 1e3)),
+        max_us: value_of("max").and_then(|v| parse_rounded_latency_us(v, 1e3)),
         percentiles: lowest.into_iter().chain(file.latency.iter().filter_map(named)).collect(),
         ..ReportedLatency::default()
     };

@@ -18,12 +18,20 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
-use super::{Importer, RecordLayout};
-use crate::draft::{OpNodeIndex, RunDraft, SourceInfo};
-use crate::error::{ImportError, truncate_to_line};
+use super::json_document::{is_json_object_containing, parse_json_document};
+use super::json_numbers::{
+    parse_count, parse_duration_s, parse_finite_number, parse_latency_us, parse_rate,
+    parse_rounded_latency_us,
+};
+use super::reported_latency::ReportedLatency;
+use super::status_counts::{add_status_count, add_transport_failures};
+use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
+use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
+use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::truncation::truncate_to_line;
 use crate::units::{parse_go_duration_us, parse_rfc3339_to_epoch_us};
+use crate::url::op_name_from_url;
 
 /// Nighthawk writes its counts as strings, which distinguishes its files from Fortio's.
 pub const JSON_IMPORTER: Importer = Importer {
@@ -39,7 +47,7 @@ pub const JSON_IMPORTER: Importer = Importer {
 const MIN_NANOSECOND_DURATION: f64 = 1e6;
 
 fn is_fortio_json(head: &[u8]) -> bool {
-    json_summary::is_json_object_containing(
+    is_json_object_containing(
         head,
         &["\"DurationHistogram\"", "\"ActualQPS\"", "\"ActualDuration\""],
     )
@@ -92,8 +100,7 @@ struct PercentileEntry {
 }
 
 fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let file: FortioResult =
-        json_summary::parse_json_document("Fortio JSON", &input.read_remaining_text()?)?;
+    let file: FortioResult = parse_json_document("Fortio JSON", &input.read_remaining_text()?)?;
     let histogram = file.duration_histogram.unwrap_or_default();
     let is_nighthawk = histogram.count.is_string();
     let mut draft = RunDraft::new(SourceInfo {
@@ -106,32 +113,33 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
         } else {
             OmissionCorrection::Uncorrected
         },
-        latency: "from sending a request to the end of its response; all requests, failed ones too",
+        latency: LatencyDefinition::new(
+            "from sending a request to the end of its response",
+            "all requests, failed ones too",
+        ),
     });
     let text = |value: &Value| value.as_str().map(truncate_to_line).filter(|text| !text.is_empty());
     draft.version = text(&file.version);
     draft.name = text(&file.labels).unwrap_or_default();
     draft.started_us =
         file.start_time.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
-    let unit = match json_summary::parse_finite_number(&file.actual_duration) {
+    let unit = match parse_finite_number(&file.actual_duration) {
         Some(n) if n < MIN_NANOSECOND_DURATION => 1.0,
         _ => 1e-9,
     };
     let requested_s = || parse_go_duration_us(file.requested_duration.as_str()?).map(|us| us / 1e6);
-    draft.duration_s =
-        json_summary::parse_duration_s(&file.actual_duration, unit).or_else(requested_s);
-    let threads = json_summary::parse_count(&file.num_threads).filter(|n| *n <= 1_000_000);
+    draft.duration_s = parse_duration_s(&file.actual_duration, unit).or_else(requested_s);
+    let threads = parse_count(&file.num_threads).filter(|n| *n <= 1_000_000);
     draft.clients_planned = threads.and_then(|n| u32::try_from(n).ok());
     // “max” is not a rate.
-    draft.offered_per_s = json_summary::parse_rate(&file.requested_qps);
+    draft.offered_per_s = parse_rate(&file.requested_qps);
     for (label, value) in [("kind of run", &file.run_type), ("rate asked for", &file.requested_qps)]
     {
         draft.environment.extend(text(value).map(|text| (label.to_string(), text)));
     }
     let url = file.url.as_str().or_else(|| file.destination.as_str()).unwrap_or_default();
-    let op_node =
-        draft.op_node_index(json_summary::op_name_from_url(url), OperationKind::Read, url);
-    let latency_count = json_summary::parse_count(&histogram.count).unwrap_or_default();
+    let op_node = draft.op_node_index(op_name_from_url(url), OperationKind::Read, url);
+    let latency_count = parse_count(&histogram.count).unwrap_or_default();
     let codes = file.ret_codes.unwrap_or_default();
     let counted = add_return_code_counts(&mut draft, op_node, &codes, latency_count);
     if counted != latency_count {
@@ -139,7 +147,7 @@ fn parse_fortio_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
             "It counts {counted} responses by their status and {latency_count} latencies."
         ));
     }
-    if let (Some(rate), Some(s)) = (json_summary::parse_rate(&file.actual_qps), draft.duration_s)
+    if let (Some(rate), Some(s)) = (parse_rate(&file.actual_qps), draft.duration_s)
         && (rate * s / counted.max(latency_count).max(1) as f64 - 1.0).abs() > 0.05
     {
         draft.warn("Its rate, its duration and its requests are inconsistent.");
@@ -157,30 +165,25 @@ fn add_return_code_counts(
 ) -> u64 {
     let mut all = 0_u64;
     for (code, n) in codes.iter().take(MAX_LIST_ENTRIES) {
-        let Some(n) = json_summary::parse_count(n) else {
+        let Some(n) = parse_count(n) else {
             draft.warn_of_loss("Statuses without a count were left out.");
             continue;
         };
         all = all.saturating_add(n);
         match code.parse::<i64>() {
             Ok(status @ 1..1_000) => {
-                json_summary::add_status_count(
-                    draft,
-                    op_node,
-                    u16::try_from(status).unwrap_or_default(),
-                    n,
-                );
+                add_status_count(draft, op_node, u16::try_from(status).unwrap_or_default(), n);
             }
-            Ok(_) => json_summary::add_transport_failures(draft, op_node, "connection failed", n),
+            Ok(_) => add_transport_failures(draft, op_node, "connection failed", n),
             Err(_) if matches!(code.as_str(), "SERVING" | "OK") => {
-                json_summary::add_status_count(draft, op_node, 200, n);
+                add_status_count(draft, op_node, 200, n);
             }
-            Err(_) => json_summary::add_transport_failures(draft, op_node, code, n),
+            Err(_) => add_transport_failures(draft, op_node, code, n),
         }
     }
     if codes.is_empty() && latency_count > 0 {
         draft.warn("It does not say how requests ended: all count as done.");
-        json_summary::add_status_count(draft, op_node, 200, latency_count);
+        add_status_count(draft, op_node, 200, latency_count);
         return latency_count;
     }
     all
@@ -193,20 +196,20 @@ fn add_latency_summary(
     latency_count: u64,
     is_nighthawk: bool,
 ) {
-    let lowest = json_summary::parse_rounded_latency_us(&histogram.min, 1e6).map(|us| (0.0, us));
+    let lowest = parse_rounded_latency_us(&histogram.min, 1e6).map(|us| (0.0, us));
     let percentiles = histogram.percentiles.iter().flatten().take(MAX_LIST_ENTRIES);
     // Nighthawk's percentiles are fractions of 1.
     let scale = if is_nighthawk { 100.0 } else { 1.0 };
     let percentiles = percentiles.filter_map(|p| {
         Some((
-            json_summary::parse_finite_number(&p.percentile)? * scale,
-            json_summary::parse_rounded_latency_us(&p.value, 1e6)?,
+            parse_finite_number(&p.percentile)? * scale,
+            parse_rounded_latency_us(&p.value, 1e6)?,
         ))
     });
     let mut bucket_points: Vec<(f64, u64)> = Vec::new();
     for bucket in histogram.data.iter().flatten().take(MAX_LIST_ENTRIES) {
-        let point = json_summary::parse_finite_number(&bucket.percent)
-            .zip(json_summary::parse_rounded_latency_us(&bucket.end, 1e6));
+        let point =
+            parse_finite_number(&bucket.percent).zip(parse_rounded_latency_us(&bucket.end, 1e6));
         // Skips buckets without a percentage or an end.
         let Some((percent, us)) = point else { continue };
         if bucket_points.last().is_none_or(|(_, last)| *last < us) {
@@ -215,8 +218,8 @@ fn add_latency_summary(
     }
     let reported = ReportedLatency {
         count: latency_count,
-        mean_us: json_summary::parse_latency_us(&histogram.avg, 1e6),
-        max_us: json_summary::parse_rounded_latency_us(&histogram.max, 1e6)
+        mean_us: parse_latency_us(&histogram.avg, 1e6),
+        max_us: parse_rounded_latency_us(&histogram.max, 1e6)
             .or_else(|| bucket_points.last().map(|(_, us)| *us)),
         percentiles: lowest.into_iter().chain(percentiles).collect(),
         histogram_points: bucket_points,

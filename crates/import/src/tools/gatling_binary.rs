@@ -2,27 +2,26 @@
 //! <https://github.com/gatling/gatling>, `LogFileDataWriter` and `LogFileReader`. The tests write
 //! logs according to that source; none was produced by Gatling.
 //!
-//! Numbers are big-endian. A record starts with its type. A string is its length, its bytes, and 0
-//! for Latin-1 or 1 for UTF-16. Most strings are written once with a number, and later referred to
-//! by the negative of that number. Times are milliseconds since the start of the run.
+//! A record starts with its type. Times are milliseconds since the start of the run.
 //!
 //! - Imported: every request with its start and end, and when users started and ended.
 //! - Ignored: groups and their times, which are sums of requests and pauses; assertions; script
 //!   errors.
 //! - Not in the file: methods and URLs.
 
-use std::collections::HashMap;
-use std::io::{BufRead, ErrorKind, Read};
+use std::io::BufRead;
 
 use fwit_run_file::import_source::LatencyDetail;
 
 use super::gatling::{
     LoggedRequest, gatling_source_info, operation_name, plausible_epoch_ms_to_us,
 };
+use super::gatling_records::{MAX_LIST_LENGTH, RecordError, RecordReader};
 use super::{Importer, RecordLayout};
 use crate::draft::RunDraft;
 use crate::error::ImportError;
-use crate::input::{ImportInput, convert_io_error};
+use crate::input::ImportInput;
+use crate::read_error::convert_io_error;
 
 pub const BINARY_LOG_IMPORTER: Importer = Importer {
     tool: "Gatling",
@@ -31,10 +30,6 @@ pub const BINARY_LOG_IMPORTER: Importer = Importer {
     recognizes: is_binary_log,
     read: parse_binary_log,
 };
-
-const MAX_STRING_BYTES: u32 = 16 * 1024 * 1024;
-/// Maximum number of nested groups, scenarios or assertions.
-const MAX_LIST_LENGTH: u32 = 100_000;
 
 /// The first byte of each kind of record.
 const RUN_RECORD: u8 = 0;
@@ -50,98 +45,6 @@ fn is_binary_log(head: &[u8]) -> bool {
     let length = head.get(1..5).and_then(|b| <[u8; 4]>::try_from(b).ok()).map(u32::from_be_bytes);
     let digit = head.get(5).is_some_and(u8::is_ascii_digit);
     head.first() == Some(&RUN_RECORD) && length.is_some_and(|n| (3..40).contains(&n)) && digit
-}
-
-/// Why a record was not read.
-enum RecordError {
-    /// The file ends inside the record.
-    Truncated,
-    Invalid(String),
-    Io(std::io::Error),
-}
-
-impl From<std::io::Error> for RecordError {
-    fn from(error: std::io::Error) -> RecordError {
-        if error.kind() == ErrorKind::UnexpectedEof {
-            RecordError::Truncated
-        } else {
-            RecordError::Io(error)
-        }
-    }
-}
-
-struct RecordReader<R> {
-    inner: R,
-    /// Texts by their numbers.
-    cached_strings: HashMap<i32, String>,
-}
-
-impl<R: BufRead> RecordReader<R> {
-    fn read_array<const N: usize>(&mut self) -> Result<[u8; N], RecordError> {
-        let mut bytes = [0; N];
-        self.inner.read_exact(&mut bytes)?;
-        Ok(bytes)
-    }
-
-    fn read_i32(&mut self) -> Result<i32, RecordError> {
-        self.read_array().map(i32::from_be_bytes)
-    }
-
-    fn read_bool(&mut self) -> Result<bool, RecordError> {
-        Ok(self.read_array::<1>()? != [0])
-    }
-
-    /// Reads a length or a count, which must not exceed `max`.
-    fn read_length(&mut self, max: u32) -> Result<u32, RecordError> {
-        let size = self.read_i32()?;
-        let fits = u32::try_from(size).ok().filter(|size| *size <= max);
-        fits.ok_or_else(|| RecordError::Invalid(format!("a length of {size}")))
-    }
-
-    fn read_string(&mut self) -> Result<String, RecordError> {
-        let length = self.read_length(MAX_STRING_BYTES)?;
-        if length == 0 {
-            return Ok(String::new());
-        }
-        let mut bytes = Vec::new();
-        let read = (&mut self.inner).take(u64::from(length)).read_to_end(&mut bytes)?;
-        if read < length as usize {
-            return Err(RecordError::Truncated);
-        }
-        let text = match self.read_array::<1>()? {
-            [0] => bytes.iter().copied().map(char::from).collect(),
-            // In the byte order of the machine that wrote the log: x86 and ARM are little-endian.
-            [1] => {
-                let units =
-                    bytes.chunks_exact(2).map(|pair| u16::from(pair[0]) | u16::from(pair[1]) << 8);
-                String::from_utf16_lossy(&units.collect::<Vec<_>>())
-            }
-            [other] => {
-                return Err(RecordError::Invalid(format!(
-                    "a text in the unknown encoding {other}"
-                )));
-            }
-        };
-        Ok(text.replace(['\n', '\r', '\t'], " "))
-    }
-
-    /// Reads a string that is written once, and later referred to by its number.
-    fn read_cached_string(&mut self) -> Result<String, RecordError> {
-        let number = self.read_i32()?;
-        if number > 0 {
-            let text = self.read_string()?;
-            self.cached_strings.insert(number, text.clone());
-            return Ok(text);
-        }
-        let known = number.checked_neg().and_then(|number| self.cached_strings.get(&number));
-        known
-            .cloned()
-            .ok_or_else(|| RecordError::Invalid(format!("a text with the unknown number {number}")))
-    }
-
-    fn read_group_path(&mut self) -> Result<Vec<String>, RecordError> {
-        (0..self.read_length(MAX_LIST_LENGTH)?).map(|_| self.read_cached_string()).collect()
-    }
 }
 
 /// What is known of the run apart from its requests.
@@ -173,8 +76,7 @@ fn read_run_header<R: BufRead>(
         records.read_string()?;
     }
     for _ in 0..records.read_length(MAX_LIST_LENGTH)? {
-        let length = u64::from(records.read_length(MAX_STRING_BYTES)?);
-        std::io::copy(&mut (&mut records.inner).take(length), &mut std::io::sink())?;
+        records.skip_bytes()?;
     }
     Ok(RunStartAndUsers { start_ms: start, ..RunStartAndUsers::default() })
 }
@@ -185,7 +87,7 @@ fn read_record<R: BufRead>(
     run: &mut RunStartAndUsers,
     draft: &mut RunDraft,
 ) -> Result<bool, RecordError> {
-    if records.inner.fill_buf()?.is_empty() {
+    if records.is_at_end()? {
         return Ok(false);
     }
     match records.read_array::<1>()? {
@@ -242,7 +144,7 @@ fn read_request_record<R: BufRead>(
 fn parse_binary_log(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
     let format = "Gatling simulation.log";
     let mut draft = RunDraft::new(gatling_source_info("simulation.log", LatencyDetail::Samples));
-    let mut records = RecordReader { inner: input.reader_mut(), cached_strings: HashMap::new() };
+    let mut records = RecordReader::new(input.reader_mut());
     let mut run = read_run_header(&mut records, &mut draft).map_err(|stop| match stop {
         RecordError::Truncated => ImportError::malformed(format, "its beginning", "it is cut off"),
         RecordError::Invalid(reason) => {

@@ -9,10 +9,11 @@
 
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::response_csv::{self, ResponseColumnNames};
+use super::csv_header::header_has_columns;
+use super::response_csv::ResponseColumnNames;
 use super::skipped_rows::SkippedRows;
-use super::{Importer, RecordLayout, header_has_columns};
-use crate::draft::{RunDraft, SourceInfo};
+use super::{Importer, RecordLayout, response_csv};
+use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
 
@@ -37,8 +38,11 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
         unit: "s, four decimals",
         carries: LatencyDetail::Samples,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from the start of a request, connecting included, to the last byte of its response; \
-                  only requests with a response",
+        latency: LatencyDefinition::new(
+            "from the start of a request, connecting included, to the last byte of its \
+                  response",
+            "only requests with a response",
+        ),
     });
     let names =
         ResponseColumnNames { began: "offset", latency: "response-time", status: "status-code" };
@@ -52,7 +56,7 @@ fn parse_hey_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             "there is no column “status-code”",
         ));
     };
-    skipped.add_warnings(&mut draft, "it has no time or no status");
+    skipped.warn_with_reason(&mut draft, "it has no time or no status");
     if stats.is_truncated {
         draft.warn("The file is cut off in its last line.");
     }

@@ -16,10 +16,11 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
 use super::percentile_table::{PercentileTable, is_percentile_header};
 use super::{Importer, MAX_RUNS_TO_PARSE, RecordLayout};
-use crate::draft::{RunDraft, SourceInfo};
+use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::overrides::ValueInterpretation;
+use crate::overrides::{ValueInterpretation, chosen_time_unit_warning};
+use crate::request_classification::UNNAMED_OPERATION;
 use crate::units::{MICROSECONDS, MILLISECONDS, NANOSECONDS, SECONDS, TimeUnit};
 
 pub const PERCENTILES_IMPORTER: Importer = Importer {
@@ -118,7 +119,7 @@ fn build_draft(
         return None;
     }
     let (unit, reason) = match chosen_unit.filter(|_| stated_unit.is_none()) {
-        Some(unit) => (unit, super::chosen_time_unit_warning(unit)),
+        Some(unit) => (unit, chosen_time_unit_warning(unit)),
         None => infer_unit(table, stated_unit),
     };
     let mut draft = RunDraft::new(SourceInfo {
@@ -127,9 +128,11 @@ fn build_draft(
         unit: unit.name,
         carries: LatencyDetail::Histogram,
         corrected: OmissionCorrection::Unknown,
-        latency: "whatever was recorded: the file does not say what",
+        latency: LatencyDefinition::without_scope(
+            "whatever was recorded: the file does not say what",
+        ),
     });
-    let op_node = draft.op_node_index("request", OperationKind::Read, "");
+    let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
     draft.add_requests(op_node, RequestOutcome::Ok, table.total_count());
     draft.warn(reason);
     if stated_unit.is_none() {

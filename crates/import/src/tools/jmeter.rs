@@ -1,6 +1,6 @@
-//! Imports JMeter's results (JTL) as CSV, with or without a header, and has the code that CSV and
-//! XML share. Format: <https://jmeter.apache.org/usermanual/listeners.html>. Fixtures: `jmeter -n
-//! -t plan.jmx -l FILE`, version 2.13 (Debian).
+//! Imports JMeter's results (JTL) as CSV, with or without a header. Format:
+//! <https://jmeter.apache.org/usermanual/listeners.html>. Fixtures: `jmeter -n -t plan.jmx -l
+//! FILE`, version 2.13 (Debian).
 //!
 //! - Imported: timeStamp, elapsed, label, responseCode, responseMessage, threadName, success,
 //!   failureMessage, allThreads, URL.
@@ -14,22 +14,18 @@
 //!   not. A transaction whose samples are not in the file counts as one request.
 //! - Not in the file: the method, unless the label begins with it; redirects that JMeter followed.
 
-use std::collections::HashMap;
-
-use fwit_quantities::sample::RequestOutcome;
-use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
-
+use super::jmeter_columns::{default_columns, parse_header_row};
 use super::jmeter_profile::JtlFileProfile;
-use super::jmeter_sample::{JtlSample, default_columns, parse_header_row};
-use super::jmeter_sub_samples::SubSampleStatus;
-use super::jmeter_transactions::transaction_sample_count;
-use super::timestamps::{self, DayMonthOrder, TimestampQuality, TimestampUnwrapper};
-use super::{Importer, MAX_RUNS_PER_FILE, RecordLayout, kind_from_op_name};
-use crate::csv_rows::{CsvRowReader, SkippedLineCounter};
-use crate::draft::{MAX_CLIENTS, RequestSample, RunDraft, SourceInfo, classify_failure};
+use super::jmeter_run::{JmeterRun, JtlFormat, runs_into_drafts, try_start_next_run};
+use super::jmeter_sample::JtlSample;
+use super::skipped_rows::SkippedRows;
+use super::timestamps::DayMonthOrder;
+use super::{Importer, RecordLayout, timestamps};
+use crate::csv_rows::CsvRowReader;
+use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::overrides::ValueInterpretation;
+use crate::overrides::{ValueInterpretation, chosen_time_unit_warning};
 use crate::units::MILLISECONDS;
 
 pub const CSV_IMPORTER: Importer = Importer {
@@ -62,298 +58,6 @@ fn jtl_has_header_row(head: &[u8]) -> Option<bool> {
     let success = rows.cell_text(Some(7));
     let plain = is_time && number(1) && (success == "true" || success == "false");
     plain.then_some(false)
-}
-
-/// The last sample of a thread.
-struct PreviousSample {
-    label: String,
-    began_us: i64,
-    ended_us: i64,
-}
-
-/// How far the end of a sample may be off: both its start and its latency are rounded.
-fn rounding_error_us(resolution_us: i64) -> i64 {
-    2 * resolution_us
-}
-
-pub(super) struct JmeterRun {
-    pub(super) draft: RunDraft,
-    /// Number of transactions whose samples are in the file.
-    pub(super) skipped_transactions: u64,
-    /// Number of transactions whose samples are not.
-    counted_transactions: u64,
-    invalid_samples: SkippedLineCounter,
-    /// What the positions in `invalid_samples` refer to: `line` or `sample`.
-    position_unit: &'static str,
-    last_by_thread: HashMap<String, PreviousSample>,
-    /// Number of sub-samples: redirect hops and a page's embedded resources.
-    sub_samples: u64,
-    /// Number of samples with neither a success flag nor a response code.
-    unclassified: u64,
-    /// Makes timestamps without a date continuous.
-    unwrapper: TimestampUnwrapper,
-    /// Number of samples that began before the last one of their thread had ended.
-    overlaps: u64,
-    /// The distinct timestamp qualities found in the file.
-    timestamp_qualities: Vec<TimestampQuality>,
-}
-
-impl JmeterRun {
-    pub(super) fn new(format: &'static str) -> JmeterRun {
-        let about = SourceInfo {
-            tool: "JMeter",
-            format,
-            unit: "ms",
-            carries: LatencyDetail::Samples,
-            corrected: OmissionCorrection::Uncorrected,
-            latency: "elapsed: from just before sending, connecting included, to the last byte of \
-                      the response; failed requests too",
-        };
-        JmeterRun {
-            draft: RunDraft::new(about),
-            skipped_transactions: 0,
-            counted_transactions: 0,
-            invalid_samples: SkippedLineCounter::default(),
-            position_unit: if format == "XML" { "sample" } else { "line" },
-            last_by_thread: HashMap::new(),
-            sub_samples: 0,
-            unclassified: 0,
-            unwrapper: TimestampUnwrapper::default(),
-            overlaps: 0,
-            timestamp_qualities: Vec::new(),
-        }
-    }
-
-    /// `line` is the sample's position, for warnings.
-    pub(super) fn add_sample(&mut self, row: &JtlSample, line: u64, profile: &JtlFileProfile) {
-        let time = profile.parse_timestamp(&row.started);
-        let latency_us = profile.parse_latency_us(&row.elapsed);
-        if row.success.is_none() && row.code.is_empty() {
-            self.unclassified += 1;
-        }
-        let success = parse_success(row);
-        let (Some((began, kind)), Some(latency), Some(success)) = (time, latency_us, success)
-        else {
-            self.invalid_samples.record_skipped_line(line);
-            return;
-        };
-        if !self.timestamp_qualities.contains(&kind) {
-            self.timestamp_qualities.push(kind);
-        }
-        let began = began.map(|began| self.unwrapper.make_continuous(began, kind.wraparound_us()));
-        let span = began.map(|began| (began, began.saturating_add_unsigned(latency)));
-        if profile.transactions.is_transaction(row) {
-            if transaction_sample_count(row) == Some(0)
-                || self.file_has_transaction_children(row, span, profile)
-            {
-                self.skipped_transactions += 1;
-                return;
-            }
-            self.counted_transactions += 1;
-        } else if self.is_sub_sample(row, span, profile) {
-            self.sub_samples += 1;
-            return;
-        }
-
-        let draft = &mut self.draft;
-        let status = row.code.parse::<u16>().ok().filter(|s| (100..1000).contains(s));
-        let status = status.unwrap_or_default();
-        if let Ok(threads) = row.active_threads.parse::<u32>() {
-            draft.clients_planned = draft.clients_planned.max(Some(threads));
-        }
-        draft.add_sample(&RequestSample {
-            op: &row.label,
-            kind: kind_from_op_name(&row.label),
-            url: if row.url.contains("://") { &row.url } else { "" },
-            began_us: began,
-            latency_us: Some(latency),
-            outcome: classify_sample(row, success, status),
-            redirected: row.redirected || (300..400).contains(&status),
-            client: Some(row.thread.as_str()).filter(|name| !name.is_empty()),
-            status,
-            error: error_message(row),
-        });
-        let Some((began, ended)) = span else { return };
-        if let Ok(threads) = row.active_threads.parse::<f64>() {
-            draft.set_users_at_time(ended, threads);
-        }
-        self.track_thread_overlap(row, (began, ended), profile.resolution_us);
-    }
-
-    fn is_sub_sample(
-        &self,
-        row: &JtlSample,
-        span: Option<(i64, i64)>,
-        profile: &JtlFileProfile,
-    ) -> bool {
-        match profile.sub_samples.classify_label(&row.label) {
-            SubSampleStatus::Yes => true,
-            SubSampleStatus::No => false,
-            SubSampleStatus::IfWithinParent => span.is_none_or(|span| {
-                self.is_within_previous_sample(row, span, profile.resolution_us)
-            }),
-        }
-    }
-
-    /// Whether the file has the samples of a transaction. JMeter writes them before it.
-    fn file_has_transaction_children(
-        &self,
-        row: &JtlSample,
-        span: Option<(i64, i64)>,
-        profile: &JtlFileProfile,
-    ) -> bool {
-        if let Some(known) = profile.transactions.has_child_samples_in_file(&row.label) {
-            return known;
-        }
-        let Some((began, _)) = span else { return !self.draft.is_empty() };
-        let is_inside = |previous: &PreviousSample| {
-            let ended_us =
-                previous.ended_us.saturating_sub(rounding_error_us(profile.resolution_us));
-            began <= previous.began_us || began < ended_us
-        };
-        self.last_by_thread
-            .get(&row.thread)
-            .map_or(self.last_by_thread.len() >= MAX_CLIENTS, is_inside)
-    }
-
-    /// Whether a sample lies within its thread's previous sample, and its label extends that
-    /// sample's label.
-    fn is_within_previous_sample(
-        &self,
-        row: &JtlSample,
-        (began, ended): (i64, i64),
-        step_us: i64,
-    ) -> bool {
-        self.last_by_thread.get(&row.thread).is_some_and(|previous| {
-            let extends_label =
-                row.label.len() > previous.label.len() && row.label.starts_with(&previous.label);
-            let latest_end_us = previous.ended_us.saturating_add(rounding_error_us(step_us));
-            extends_label && began >= previous.began_us && ended <= latest_end_us
-        })
-    }
-
-    /// Remembers a thread's last sample, and counts overlaps: a thread sends one request at a time.
-    fn track_thread_overlap(&mut self, row: &JtlSample, (began, ended): (i64, i64), step_us: i64) {
-        if let Some(previous) = self.last_by_thread.get_mut(&row.thread) {
-            if began < previous.ended_us.saturating_sub(rounding_error_us(step_us)) {
-                self.overlaps += 1;
-            }
-            previous.label.clone_from(&row.label);
-            previous.began_us = began;
-            previous.ended_us = ended;
-        } else if self.last_by_thread.len() < MAX_CLIENTS {
-            let sample =
-                PreviousSample { label: row.label.clone(), began_us: began, ended_us: ended };
-            self.last_by_thread.insert(row.thread.clone(), sample);
-        }
-    }
-
-    fn into_draft(self) -> Option<RunDraft> {
-        let mut draft = self.draft;
-        if draft.is_empty() {
-            return None;
-        }
-        if self.counted_transactions > 0 {
-            draft.warn(format!(
-                "Transactions whose samples are not in the file count as one request each: {}.",
-                self.counted_transactions
-            ));
-        }
-        if self.skipped_transactions > 0 {
-            draft.warn(format!(
-                "Rows of transaction controllers are not requests and were left out: {}.",
-                self.skipped_transactions
-            ));
-        }
-        if self.sub_samples > 0 {
-            draft.warn(format!(
-                "Parts of samples (redirects, a page's resources) are not requests and were left \
-                 out: {}.",
-                self.sub_samples
-            ));
-        }
-        self.invalid_samples.add_warning(
-            &mut draft,
-            "Samples without a valid time or result",
-            self.position_unit,
-        );
-        if self.unclassified > 0 {
-            draft.warn("It does not say which requests failed: all count as successful.");
-        }
-        // A few overlaps may be caused by a clock adjustment.
-        if self.overlaps > 2 && self.overlaps * 10 > draft.latency_count() {
-            draft.warn(
-                "Its times may be the ends of samples (a thread's next begins before its last has \
-                 ended): they were taken as starts, so that charts over time are off by a latency.",
-            );
-        }
-        let has_wrong_order = self.timestamp_qualities.contains(&TimestampQuality::WrongDateOrder);
-        let kinds = self
-            .timestamp_qualities
-            .iter()
-            .filter(|kind| **kind != TimestampQuality::AmbiguousDateOrder || !has_wrong_order);
-        kinds.filter_map(|kind| kind.warning_message()).for_each(|text| draft.warn(text));
-        Some(draft)
-    }
-}
-
-/// `None` if the success flag is invalid. Without one, the response code and the assertions decide.
-fn parse_success(row: &JtlSample) -> Option<bool> {
-    let Some(flag) = &row.success else {
-        let has_good_code = row.code.is_empty() || row.code.starts_with(['2', '3']);
-        return Some(has_good_code && row.failure.trim().is_empty());
-    };
-    match flag.to_ascii_lowercase().as_str() {
-        "true" | "1" | "yes" => Some(true),
-        "false" | "0" | "no" => Some(false),
-        _ => None,
-    }
-}
-
-/// `status` is 0 if the response code is no HTTP status, but the name of an exception.
-fn classify_sample(row: &JtlSample, is_success: bool, status: u16) -> RequestOutcome {
-    match (is_success, status) {
-        (true, status) => crate::request_classification::classify_success(status),
-        (false, 0) => classify_failure(0, &format!("{} {}", row.code, row.message)),
-        (false, status) => classify_failure(status, ""),
-    }
-}
-
-fn error_message(row: &JtlSample) -> &str {
-    match row.failure.trim() {
-        "" => row.message.trim_start_matches("Non HTTP response message: "),
-        failure => failure,
-    }
-}
-
-/// The drafts of all runs that have samples.
-pub(super) fn runs_into_drafts(
-    format: &str,
-    runs: Vec<JmeterRun>,
-) -> Result<Vec<RunDraft>, ImportError> {
-    let drafts: Vec<RunDraft> = runs.into_iter().filter_map(JmeterRun::into_draft).collect();
-    if drafts.is_empty() {
-        return Err(ImportError::no_requests(format, "no sample in it has a time and a result"));
-    }
-    Ok(drafts)
-}
-
-/// Begins another run, and drops the last one if it has no samples. Returns `false` if there are
-/// too many runs.
-pub(super) fn try_start_next_run(runs: &mut Vec<JmeterRun>, format: &'static str) -> bool {
-    if runs.last().is_some_and(|run| run.draft.is_empty()) {
-        runs.pop();
-    }
-    if runs.len() < MAX_RUNS_PER_FILE {
-        runs.push(JmeterRun::new(format));
-        return true;
-    }
-    if let Some(run) = runs.last_mut() {
-        run.draft.warn_of_loss(format!(
-            "The file has more than {MAX_RUNS_PER_FILE} runs: the rest was left out."
-        ));
-    }
-    false
 }
 
 const CSV_FORMAT_NAME: &str = "JMeter CSV";
@@ -404,10 +108,10 @@ fn read_csv_rows(
     profile: &mut JtlFileProfile,
 ) -> Result<CsvContent, ImportError> {
     let mut rows = CsvRowReader::new(input.reader_mut(), b',');
-    let mut runs = vec![JmeterRun::new("CSV")];
+    let mut runs = vec![JmeterRun::new(JtlFormat::Csv)];
     let mut columns: Option<Vec<String>> = None;
     let mut sample_count_column = None;
-    let mut short_rows = SkippedLineCounter::default();
+    let mut short_rows = SkippedRows::default();
     let mut line = 1;
     let mut row = JtlSample::default();
     let mut has_aggregated_rows = false;
@@ -418,7 +122,7 @@ fn read_csv_rows(
             && rows.cell_text(Some(0)).parse::<f64>().is_err()
             && let Some(header) = parse_header_row(&rows)
         {
-            if columns.is_some() && !try_start_next_run(&mut runs, "CSV") {
+            if columns.is_some() && !try_start_next_run(&mut runs, JtlFormat::Csv) {
                 break;
             }
             sample_count_column = header.iter().position(|name| name == "SampleCount");
@@ -449,7 +153,7 @@ fn read_csv_rows(
         if short_rows.take_truncated_last_line(line) {
             run.draft.warn("The file is cut off in its last row: the run may be longer.");
         }
-        short_rows.add_warning(&mut run.draft, "Rows with too few columns", "line");
+        short_rows.warn_with_subject(&mut run.draft, "Rows with too few columns", "line");
     }
     Ok(CsvContent { runs, has_aggregated_rows })
 }
@@ -480,9 +184,7 @@ fn assumed_day_first(
     if chosen.is_some() && !profile.is_order_detected {
         return chosen;
     }
-    let is_ambiguous = runs.iter().flat_map(|run| &run.timestamp_qualities).any(|quality| {
-        matches!(quality, TimestampQuality::AmbiguousDateOrder | TimestampQuality::WrongDateOrder)
-    });
+    let is_ambiguous = runs.iter().any(JmeterRun::has_doubtful_date_order);
     is_ambiguous.then_some(profile.order == Some(DayMonthOrder::DayFirst))
 }
 
@@ -490,7 +192,7 @@ fn assumed_day_first(
 fn apply_latency_unit(draft: &mut RunDraft, profile: &JtlFileProfile) {
     draft.source_info.unit = profile.unit.name;
     if profile.unit != MILLISECONDS {
-        draft.warn(super::chosen_time_unit_warning(profile.unit));
+        draft.warn(chosen_time_unit_warning(profile.unit));
     } else if profile.has_fractional_latencies {
         draft.warn("Its latencies were read as ms, though they have fractions, which JMeter does not write.");
     } else {

@@ -1,12 +1,17 @@
 //! Properties of a JMeter file that must be known before its first row is imported. They are
 //! inferred from the start of the file.
 
-use super::jmeter_sample::{JtlSample, default_columns, parse_header_row};
+use super::jmeter_columns::{default_columns, parse_header_row};
+use super::jmeter_sample::JtlSample;
 use super::jmeter_sub_samples::{FileHeadSample, SubSampleDetector};
 use super::jmeter_transactions::{TransactionDetector, transaction_sample_count};
-use super::timestamps::{self, DayMonthOrder, TimestampQuality, TimestampUnwrapper};
+use super::timestamp_quality::TimestampQuality;
+use super::timestamp_unwrapper::TimestampUnwrapper;
+use super::timestamps;
+use super::timestamps::DayMonthOrder;
 use crate::csv_cells::strip_thousands_separators;
 use crate::csv_rows::CsvRowReader;
+use crate::truncation::truncate_to_line;
 use crate::units::{MILLISECONDS, TimeUnit, to_micros};
 
 const SECOND_US: i64 = 1_000_000;
@@ -158,7 +163,7 @@ fn describe_unusable_timestamps(
     {
         return Some(format!(
             "Its times, such as “{}”, can't be read: the run has no charts over time.",
-            crate::error::truncate_to_line(&row.started)
+            truncate_to_line(&row.started)
         ));
     }
     are_wrapping_timestamps_unordered(times).then(|| {

@@ -1,70 +1,12 @@
-//! One sample of a JMeter result file (JTL), and the columns of its CSV format.
+//! One sample of a JMeter result file (JTL).
 
 use std::io::BufRead;
 
-use crate::csv_cells::is_same_column_name;
-use crate::csv_rows::{CsvRowReader, truncate_name};
+use fwit_quantities::sample::RequestOutcome;
 
-/// The default columns of JMeter up to 2.13, which writes no header.
-const LEGACY_COLUMNS: [&str; 12] = [
-    "timeStamp",
-    "elapsed",
-    "label",
-    "responseCode",
-    "responseMessage",
-    "threadName",
-    "dataType",
-    "success",
-    "bytes",
-    "grpThreads",
-    "allThreads",
-    "Latency",
-];
-
-/// The default columns of JMeter since 5.0.
-const CURRENT_COLUMNS: [&str; 17] = [
-    "timeStamp",
-    "elapsed",
-    "label",
-    "responseCode",
-    "responseMessage",
-    "threadName",
-    "dataType",
-    "success",
-    "failureMessage",
-    "bytes",
-    "sentBytes",
-    "grpThreads",
-    "allThreads",
-    "URL",
-    "Latency",
-    "IdleTime",
-    "Connect",
-];
-
-/// The canonical column names of a header row, which may also be spelled `response_code` or
-/// `Response Code`. Returns `None` if the row is not a header.
-pub(super) fn parse_header_row<R: BufRead>(rows: &CsvRowReader<R>) -> Option<Vec<String>> {
-    let all = rows.all_cells();
-    if !all.iter().any(|name| is_same_column_name(name, "elapsed")) {
-        return None;
-    }
-    let all: Vec<String> = all.iter().map(|name| canonical_column_name(name)).collect();
-    let has = |names: &[&str]| names.iter().all(|name| all.iter().any(|known| known == name));
-    let is_header = has(&["elapsed", "timeStamp"])
-        || has(&["elapsed", "label", "success"])
-        || has(&["elapsed", "label", "responseCode"]);
-    is_header.then_some(all)
-}
-
-/// A column's name as JMeter writes it.
-fn canonical_column_name(name: &str) -> String {
-    let known = [&LEGACY_COLUMNS[..], &CURRENT_COLUMNS[..]]
-        .concat()
-        .into_iter()
-        .find(|known| is_same_column_name(known, name));
-    known.unwrap_or(name).to_string()
-}
+use crate::csv_rows::CsvRowReader;
+use crate::request_classification::classify_failure;
+use crate::truncation::truncate_name;
 
 /// One CSV row or XML sample element, with its fields as text.
 #[derive(Clone, Debug, Default)]
@@ -97,17 +39,6 @@ impl JtlSample {
     }
 }
 
-/// The column names of a file without a header, inferred from the number of columns.
-pub(super) fn default_columns(column_count: usize) -> Vec<String> {
-    let plain = if column_count == CURRENT_COLUMNS.len() {
-        &CURRENT_COLUMNS[..]
-    } else {
-        &LEGACY_COLUMNS[..]
-    };
-    let known = if column_count == plain.len() { plain.len() } else { 8 };
-    plain.iter().take(known).map(ToString::to_string).collect()
-}
-
 impl JtlSample {
     pub(super) fn fill_from_csv_row<R: BufRead>(
         &mut self,
@@ -134,5 +65,34 @@ impl JtlSample {
             redirected: false,
             idle: text("IdleTime"),
         };
+    }
+}
+
+/// `None` if the success flag is invalid. Without one, the response code and the assertions decide.
+pub(super) fn parse_success(row: &JtlSample) -> Option<bool> {
+    let Some(flag) = &row.success else {
+        let has_good_code = row.code.is_empty() || row.code.starts_with(['2', '3']);
+        return Some(has_good_code && row.failure.trim().is_empty());
+    };
+    match flag.to_ascii_lowercase().as_str() {
+        "true" | "1" | "yes" => Some(true),
+        "false" | "0" | "no" => Some(false),
+        _ => None,
+    }
+}
+
+/// `status` is 0 if the response code is no HTTP status, but the name of an exception.
+pub(super) fn classify_sample(row: &JtlSample, is_success: bool, status: u16) -> RequestOutcome {
+    match (is_success, status) {
+        (true, status) => crate::request_classification::classify_success(status),
+        (false, 0) => classify_failure(0, &format!("{} {}", row.code, row.message)),
+        (false, status) => classify_failure(status, ""),
+    }
+}
+
+pub(super) fn error_message(row: &JtlSample) -> &str {
+    match row.failure.trim() {
+        "" => row.message.trim_start_matches("Non HTTP response message: "),
+        failure => failure,
     }
 }

@@ -14,17 +14,17 @@
 use quick_xml::Reader;
 use quick_xml::events::{BytesStart, Event};
 
-use super::jmeter::{JmeterRun, runs_into_drafts, try_start_next_run};
 use super::jmeter_profile::JtlFileProfile;
+use super::jmeter_run::{JmeterRun, JtlFormat, runs_into_drafts, try_start_next_run};
 use super::jmeter_sample::JtlSample;
 use super::jmeter_transactions::has_transaction_marker;
 use super::{Importer, RecordLayout};
-use crate::csv_rows::{
-    RecordLimitedReader, is_record_too_long, record_too_long_error, truncate_name,
-};
 use crate::draft::RunDraft;
-use crate::error::{ImportError, truncate_to_line};
-use crate::input::{ImportInput, convert_io_error};
+use crate::error::ImportError;
+use crate::input::ImportInput;
+use crate::read_error::convert_io_error;
+use crate::record_limit::{RecordLimitedReader, is_record_too_long, record_too_long_error};
+use crate::truncation::{truncate_name, truncate_to_line};
 
 pub const XML_IMPORTER: Importer = Importer {
     tool: "JMeter",
@@ -101,7 +101,7 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
     let (bounded, budget) = RecordLimitedReader::new(input.reader_mut());
     let mut xml = Reader::from_reader(bounded);
     let mut buffer = Vec::new();
-    let mut runs = vec![JmeterRun::new("XML")];
+    let mut runs = vec![JmeterRun::new(JtlFormat::Xml)];
     let mut state = XmlParserState::default();
     let mut samples = 0_u64;
     let problem = loop {
@@ -111,7 +111,7 @@ fn parse_jtl_xml(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportErr
             Ok(Event::Eof) => break (state.depth > 0).then(|| "it ends in an element".to_string()),
             Ok(Event::Start(e)) => {
                 if state.depth == 0 && samples > 0 && e.name().as_ref() == b"testResults" {
-                    if !try_start_next_run(&mut runs, "XML") {
+                    if !try_start_next_run(&mut runs, JtlFormat::Xml) {
                         break None;
                     }
                     samples = 0;
@@ -213,7 +213,7 @@ impl XmlParserState {
         self.depth = self.depth.saturating_sub(1);
         let (Some(sample), Some(run)) = (ended, runs.last_mut()) else { return 0 };
         if sample.has_requests {
-            run.skipped_transactions += 1;
+            run.skip_transaction();
         } else {
             run.add_sample(&sample.row, sample.number, &JtlFileProfile::default());
         }

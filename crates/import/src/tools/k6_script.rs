@@ -1,5 +1,4 @@
-//! Imports k6's results for a script that fwit exported (`fwit_export::k6`): the JSON lines, and
-//! the summary that the script's `handleSummary` writes.
+//! Imports k6's JSON lines for a script that fwit exported (`fwit_export::k6`).
 //!
 //! - Imported: the `fwit_…` metrics with their tags. A point of `fwit_requests` or `fwit_cluster`
 //!   is one request, with the outcome that the script determined, however many hops it took.
@@ -8,21 +7,19 @@
 //! - Ignored: `fwit_errors`, which repeats the outcomes. Warm-up requests (tag `phase`) are only
 //!   counted.
 
+use fwit_plan::plan::LoadModel;
 use fwit_plan::plan::serialization::PlanFile;
-use fwit_plan::plan::{LoadModel, Plan};
 use fwit_quantities::sample::{Measure, RequestOutcome};
-use serde::Deserialize;
-use serde_json::Value;
 
-use super::k6_metric::{K6MetricMap, trend_to_summary};
-use super::kind_from_op_name;
-use crate::draft::{RequestSample, RunDraft};
+use crate::draft::{LatencyDefinition, RequestSample, RunDraft};
+use crate::request_classification::kind_from_op_name;
 use crate::script_results::ScriptPlanAndHopCounts;
 use crate::units::millis_to_micros;
 
 /// What the script measures as latency.
-const LATENCY_DESCRIPTION: &str =
-    "the hops of each request that got a response, without connecting";
+const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::without_scope(
+    "the hops of each request that got a response, without connecting",
+);
 /// The last points of a complete run are at most this long before its end, s.
 const END_TOLERANCE_S: f64 = 1.5;
 
@@ -49,14 +46,6 @@ pub(super) struct ScriptTags<'a> {
     pub hop: &'a str,
 }
 
-/// The data that the script's `handleSummary` adds to that of k6.
-#[derive(Debug, Deserialize)]
-pub(super) struct ScriptSummaryExtras {
-    plan: Option<Value>,
-    /// ms since 1970.
-    started: Option<f64>,
-}
-
 pub(super) fn is_script_metric(metric: &str) -> bool {
     metric.starts_with("fwit_")
 }
@@ -68,9 +57,9 @@ pub(super) fn start_script_run(draft: &mut RunDraft, plan_json: &str, at_us: Opt
     draft.started_us = at_us;
 }
 
-/// `has_nodes` says whether the file records the node of each request.
-fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_tags: bool) {
-    draft.source_info.latency = LATENCY_DESCRIPTION;
+/// `has_node_tags` says whether the file records the node of each request.
+pub(super) fn apply_plan(draft: &mut RunDraft, file: Option<PlanFile>, has_node_tags: bool) {
+    draft.source_info.latency = LATENCY_DEFINITION;
     let results = ScriptPlanAndHopCounts::new(file);
     if let Some(plan) = results.plan() {
         draft.name.clone_from(&plan.name);
@@ -175,56 +164,4 @@ pub(super) fn finish_script_run(draft: &mut RunDraft, last_us: Option<i64>) {
         // The run's start is that of the measured window.
         draft.started_us = draft.started_us.map(|us| us.saturating_add((warmup_s * 1e6) as i64));
     }
-}
-
-/// Adds the script's metrics from a k6 summary.
-pub(super) fn add_script_summary(
-    draft: &mut RunDraft,
-    metrics: &K6MetricMap,
-    data: ScriptSummaryExtras,
-) {
-    let file = data.plan.and_then(|plan| fwit_plan::json::from_value::<PlanFile>(&plan).ok());
-    apply_plan(draft, file, false);
-    let started_us = data.started.filter(|ms| (0.0..1e15).contains(ms)).map(|ms| (ms * 1e3) as i64);
-    let length_us = draft.duration_s.map(|s| (s.clamp(0.0, 1e9) * 1e6) as i64);
-    draft.started_us = started_us;
-    finish_script_run(
-        draft,
-        started_us.zip(length_us).map(|(from, length)| from.saturating_add(length)),
-    );
-    let ops: Vec<String> = match draft.script_results.as_ref().and_then(|results| results.plan()) {
-        Some(plan) => active_operation_names(plan),
-        None => return,
-    };
-    for op in ops {
-        let tags = format!("{{phase:measured,op:{op}");
-        let kind = draft.script_results.as_ref().and_then(|results| results.operation_kind(&op));
-        let op_node = draft.op_node_index(&op, kind.unwrap_or_else(|| kind_from_op_name(&op)), "");
-        for outcome in RequestOutcome::ALL {
-            let name = format!("fwit_requests{tags},outcome:{}}}", outcome.name());
-            let count = metrics
-                .get(&name)
-                .and_then(|m| m.first_count_named(&["count"]))
-                .unwrap_or_default();
-            if count == 0 {
-                continue;
-            }
-            draft.add_requests(op_node, outcome, count);
-            if outcome.is_error() {
-                draft.add_error_details(op_node, outcome, outcome.label(), count, None);
-            }
-        }
-        if let Some(trend) = metrics.get(&format!("fwit_cluster{tags}}}")) {
-            let summary = trend_to_summary(draft, trend, Some(op), 0);
-            draft.reported_summaries.push(summary);
-        }
-    }
-    if let Some(trend) = metrics.get("fwit_cluster{phase:measured}") {
-        let summary = trend_to_summary(draft, trend, None, 0);
-        draft.reported_summaries.push(summary);
-    }
-}
-
-fn active_operation_names(plan: &Plan) -> Vec<String> {
-    plan.mix.iter().filter(|(_, weight)| *weight > 0).map(|(op, _)| op.clone()).collect()
 }

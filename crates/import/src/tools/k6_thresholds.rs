@@ -8,16 +8,35 @@ use fwit_analysis::run::view::ThresholdResult;
 use fwit_stats::histogram::{MAX_LATENCY_US, new_latency_histogram, record_latency};
 use hdrhistogram::Histogram;
 
-use crate::error::truncate_to_line;
+use crate::truncation::truncate_to_line;
 
 const MAX_METRICS: usize = 50;
 const MAX_THRESHOLDS_PER_METRIC: usize = 20;
 /// The histogram has thousandths of the values, which is µs for times.
 const SCALE: f64 = 1e3;
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum MetricKind {
+    Trend,
+    Rate,
+    Counter,
+    /// None of its statistics can be computed.
+    Opaque,
+}
+
+impl MetricKind {
+    fn from_name(name: &str) -> MetricKind {
+        match name {
+            "trend" => MetricKind::Trend,
+            "rate" => MetricKind::Rate,
+            "counter" => MetricKind::Counter,
+            _ => MetricKind::Opaque,
+        }
+    }
+}
+
 struct ObservedMetric {
-    /// `trend`, `rate`, `counter` or `gauge`.
-    kind: String,
+    kind: MetricKind,
     expressions: Vec<String>,
     sum: f64,
     /// The number of points that are not zero.
@@ -39,14 +58,16 @@ impl ObservedMetric {
     /// The lowest and the highest value that a statistic may have.
     fn range_of(&self, statistic: &str) -> Option<[f64; 2]> {
         let count = Some(self.values.len() as f64).filter(|count| *count > 0.0)?;
-        let percent = match (self.kind.as_str(), statistic) {
-            ("rate", "rate") => return Some([self.matches as f64 / count; 2]),
-            ("counter", "count") => return Some([self.sum; 2]),
-            ("trend", "avg") => return Some([self.sum / count; 2]),
-            ("trend", "min") => 0.0,
-            ("trend", "med") => 50.0,
-            ("trend", "max") => 100.0,
-            ("trend", _) => statistic.strip_prefix("p(")?.strip_suffix(')')?.parse().ok()?,
+        let percent = match (self.kind, statistic) {
+            (MetricKind::Rate, "rate") => return Some([self.matches as f64 / count; 2]),
+            (MetricKind::Counter, "count") => return Some([self.sum; 2]),
+            (MetricKind::Trend, "avg") => return Some([self.sum / count; 2]),
+            (MetricKind::Trend, "min") => 0.0,
+            (MetricKind::Trend, "med") => 50.0,
+            (MetricKind::Trend, "max") => 100.0,
+            (MetricKind::Trend, _) => {
+                statistic.strip_prefix("p(")?.strip_suffix(')')?.parse().ok()?
+            }
             _ => return None,
         };
         (0.0..=100.0).contains(&percent).then(|| self.percentile_range(percent))
@@ -73,9 +94,9 @@ impl ObservedMetric {
     }
 
     fn format_value(&self, value: f64) -> String {
-        match self.kind.as_str() {
-            "rate" => format!("{:.2} %", 100.0 * value),
-            "trend" => format!("{value:.2} ms"),
+        match self.kind {
+            MetricKind::Rate => format!("{:.2} %", 100.0 * value),
+            MetricKind::Trend => format!("{value:.2} ms"),
             _ => value.to_string(),
         }
     }
@@ -92,16 +113,23 @@ impl K6Thresholds {
         }
         expressions.truncate(MAX_THRESHOLDS_PER_METRIC);
         let values = new_latency_histogram();
-        let observed =
-            ObservedMetric { kind: kind.into(), expressions, sum: 0.0, matches: 0, values };
+        let observed = ObservedMetric {
+            kind: MetricKind::from_name(kind),
+            expressions,
+            sum: 0.0,
+            matches: 0,
+            values,
+        };
         self.0.insert(metric.into(), observed);
     }
 
     pub fn add_point(&mut self, metric: &str, value: f64) {
         let Some(observed) = self.0.get_mut(metric) else { return };
-        if !(0.0..=MAX_LATENCY_US as f64 / SCALE).contains(&value) && observed.kind == "trend" {
+        if !(0.0..=MAX_LATENCY_US as f64 / SCALE).contains(&value)
+            && observed.kind == MetricKind::Trend
+        {
             // The histogram can't hold it, so no statistic is known.
-            observed.kind.clear();
+            observed.kind = MetricKind::Opaque;
         }
         observed.sum += value;
         observed.matches += u64::from(value != 0.0);

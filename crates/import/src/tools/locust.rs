@@ -18,10 +18,13 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
+use super::locust_warnings::NO_FAILURE_REASONS_WARNING;
 use super::{Importer, RecordLayout};
-use crate::draft::{OpNodeIndex, RunDraft, SourceInfo, classify_failure, kind_from_method};
+use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::{classify_failure, kind_from_method};
+use crate::truncation::truncate_to_line;
 use crate::units::{MAX_LATENCY_US, epoch_secs_to_micros, millis_to_micros};
 
 pub const JSON_IMPORTER: Importer = Importer {
@@ -33,10 +36,11 @@ pub const JSON_IMPORTER: Importer = Importer {
 };
 
 /// What Locust measures as latency.
-pub(super) const LATENCY_DESCRIPTION: &str = "from the start of a request to the end of its response, ms rounded to two \
-                                  digits from 100 ms on; failed requests too";
-pub(super) const NO_FAILURE_REASONS_WARNING: &str =
-    "The file does not say why requests failed: they count as network errors.";
+pub(super) const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::new(
+    "from the start of a request to the end of its response, ms rounded to two \
+                  digits from 100 ms on",
+    "failed requests too",
+);
 pub(super) const UNEXPLAINED_FAILURE_MESSAGE: &str = "failed, says Locust";
 pub(super) const MAX_COUNT: u64 = 1 << 39;
 
@@ -85,7 +89,7 @@ fn parse_count(value: &Value) -> Option<u64> {
 
 /// The name of a request as in Locust's tables: `GET /kv`.
 pub(super) fn op_name(method: &str, name: &str) -> String {
-    crate::error::truncate_to_line(format!("{} {}", method.trim(), name.trim()).trim())
+    truncate_to_line(format!("{} {}", method.trim(), name.trim()).trim())
 }
 
 /// Counts `requests` requests, of which `failures` failed.
@@ -100,7 +104,7 @@ pub(super) fn add_ok_and_failed_counts(
         let outcome = classify_failure(0, "");
         draft.add_requests(op_node, outcome, failures);
         draft.add_error_details(op_node, outcome, UNEXPLAINED_FAILURE_MESSAGE, failures, None);
-        draft.warn(NO_FAILURE_REASONS_WARNING);
+        draft.warn_routinely(NO_FAILURE_REASONS_WARNING);
     }
 }
 
@@ -125,7 +129,7 @@ fn parse_locust_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impor
         unit: "ms, two digits from 100 ms on",
         carries: LatencyDetail::Histogram,
         corrected: OmissionCorrection::Uncorrected,
-        latency: LATENCY_DESCRIPTION,
+        latency: LATENCY_DEFINITION,
     });
     if matches!(lists.next(), Some(Ok(_))) {
         draft.warn_of_loss(

@@ -18,21 +18,21 @@ use std::collections::BTreeMap;
 use fwit_plan::protocol::OperationKind;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::locust::{
-    LATENCY_DESCRIPTION, MAX_COUNT, NO_FAILURE_REASONS_WARNING, add_ok_and_failed_counts, op_name,
-};
-use super::locust_history::{
-    AGGREGATE_NAME, HistorySeries, LocustRowStats, TEN_SECOND_WINDOW_WARNING,
-};
+use super::csv_header::header_has_columns;
+use super::locust::{LATENCY_DEFINITION, add_ok_and_failed_counts};
+use super::locust_history::{AGGREGATE_NAME, HistorySeries, LocustRowStats};
+use super::locust_history_order::{is_newest_first, parse_row_timestamp, reverse_rows};
+use super::locust_rows::{INVALID_ROW_REASON, parse_number_cell, visit_rows_and_detect_truncation};
 use super::locust_totals::{MAX_NAMES, OperationTotals, StatsRow, StatsTable};
+use super::locust_warnings::{
+    MEDIAN_ONLY_WARNING, NO_NAMES_WARNING, NO_START_TIME_WARNING, PERCENTILES_ONLY_WARNING,
+    SHORT_HISTORY_WARNING, TEN_SECOND_WINDOW_WARNING,
+};
 use super::skipped_rows::SkippedRows;
-use super::{Importer, RecordLayout, csv_error, header_has_columns, timestamps};
-use crate::csv_cells::is_same_column_name;
-use crate::csv_rows::{CsvRowReader, RecordLimitedReader};
-use crate::draft::{MAX_OPERATIONS, RunDraft, SourceInfo, kind_from_method};
+use super::{Importer, RecordLayout};
+use crate::draft::{MAX_OPERATIONS, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::units::{epoch_secs_to_micros, millis_to_micros};
 
 /// Imports `_stats.csv`.
 pub const STATS_IMPORTER: Importer = Importer {
@@ -50,29 +50,6 @@ pub const HISTORY_IMPORTER: Importer = Importer {
     recognizes: is_history_csv,
     read: parse_history_csv,
 };
-/// The warning for every file with percentiles.
-const PERCENTILES_ONLY_WARNING: &str =
-    "It has percentiles only: Locust's --json-file has the latencies themselves.";
-/// The warning for a full history.
-const MEDIAN_ONLY_WARNING: &str = "Of the whole run it has the median only.";
-/// The warning for a short history.
-const SHORT_HISTORY_WARNING: &str = "It was written without --csv-full-history: it has no single names, and no \
-                     percentiles by second.";
-/// The warning for a short history of versions up to 1, which has percentiles by second.
-const NO_NAMES_WARNING: &str = "It was written without --csv-full-history: it has no single names.";
-/// Warnings that these files always have. Other files of the same run may have what is missing.
-pub(super) const ROUTINE_WARNINGS: [&str; 7] = [
-    PERCENTILES_ONLY_WARNING,
-    MEDIAN_ONLY_WARNING,
-    SHORT_HISTORY_WARNING,
-    NO_NAMES_WARNING,
-    NO_START_TIME_WARNING,
-    TEN_SECOND_WINDOW_WARNING,
-    NO_FAILURE_REASONS_WARNING,
-];
-/// The warning for a table of totals.
-pub(super) const NO_START_TIME_WARNING: &str =
-    "It does not say when the run was; how long it took follows from its rate.";
 
 fn has_either_column(head: &[u8], name: &str, legacy_name: &str) -> bool {
     [name, legacy_name].iter().any(|name| header_has_columns(head, &[name]))
@@ -92,160 +69,6 @@ fn is_history_csv(head: &[u8]) -> bool {
         && has_either_column(head, "Total Request Count", "# requests")
 }
 
-struct LocustColumnIndexes {
-    timestamp: Option<usize>,
-    users: Option<usize>,
-    method: usize,
-    name: usize,
-    requests: usize,
-    failures: usize,
-    median: Option<usize>,
-    mean: Option<usize>,
-    max: Option<usize>,
-    rate: Option<usize>,
-    /// Percentile (0 to 1) and position.
-    percentiles: Vec<(f64, usize)>,
-    width: usize,
-}
-
-impl LocustColumnIndexes {
-    fn new(header: &csv::StringRecord, format: &str) -> Result<LocustColumnIndexes, ImportError> {
-        let column = |names: &[&str]| {
-            header
-                .iter()
-                .position(|title| names.iter().any(|name| is_same_column_name(title, name)))
-        };
-        let needed = |names: &[&str]| {
-            let reason = format!("there is no column “{}”", names.first().unwrap_or(&""));
-            column(names).ok_or_else(|| ImportError::malformed_at_line(format, 1, reason))
-        };
-        let percent = |(at, name): (usize, &str)| {
-            let p: f64 = name.trim().strip_suffix('%')?.parse().ok()?;
-            (0.0..=100.0).contains(&p).then_some((p / 100.0, at))
-        };
-        let mut percentiles: Vec<(f64, usize)> =
-            header.iter().enumerate().filter_map(percent).take(100).collect();
-        percentiles.sort_by(|a, b| a.0.total_cmp(&b.0));
-        percentiles.dedup_by(|a, b| a.0 == b.0);
-        Ok(LocustColumnIndexes {
-            timestamp: column(&["Timestamp"]),
-            users: column(&["User Count"]),
-            method: needed(&["Type", "Method"])?,
-            name: needed(&["Name"])?,
-            requests: needed(&["Total Request Count", "Request Count", "# requests"])?,
-            failures: needed(&["Total Failure Count", "Failure Count", "# failures"])?,
-            median: column(&[
-                "Total Median Response Time",
-                "Median Response Time",
-                "Median response time",
-            ]),
-            mean: column(&[
-                "Total Average Response Time",
-                "Average Response Time",
-                "Average response time",
-            ]),
-            max: column(&["Total Max Response Time", "Max Response Time", "Max response time"]),
-            rate: column(&["Requests/s"]),
-            percentiles,
-            width: header.len(),
-        })
-    }
-
-    /// Name and kind of a row. `None` for the row that sums up all names: it has no method.
-    fn row_operation(&self, row: &csv::StringRecord) -> Option<(String, OperationKind)> {
-        let [method, name] = self.method_and_name(row);
-        (!method.is_empty()).then(|| (op_name(method, name), kind_from_method(method)))
-    }
-
-    fn method_and_name<'r>(&self, row: &'r csv::StringRecord) -> [&'r str; 2] {
-        let [method, name] =
-            [self.method, self.name].map(|at| row.get(at).unwrap_or_default().trim());
-        // Old versions write this for “no method”.
-        [if method == "None" { "" } else { method }, name]
-    }
-
-    fn parse_row_stats(&self, row: &csv::StringRecord) -> Option<LocustRowStats> {
-        Some(LocustRowStats {
-            requests: parse_count_cell(row, self.requests)?,
-            failures: parse_count_cell(row, self.failures)?,
-            mean_us: parse_number_cell(row, self.mean)
-                .and_then(millis_to_micros)
-                .map(|us| us as f64),
-            max_us: parse_number_cell(row, self.max).and_then(millis_to_micros),
-            median_us: parse_number_cell(row, self.median).and_then(millis_to_micros),
-            percentiles: self.parse_percentiles(row),
-        })
-    }
-
-    /// Whether a time is neither a number nor marked as missing.
-    fn has_unreadable_time(&self, row: &csv::StringRecord) -> bool {
-        let percentiles = self.percentiles.iter().map(|(_, column)| *column);
-        [self.mean, self.max, self.median].into_iter().flatten().chain(percentiles).any(|column| {
-            let is_missing = row.get(column).is_none_or(|cell| ["", "N/A"].contains(&cell.trim()));
-            !is_missing && parse_number_cell(row, Some(column)).is_none()
-        })
-    }
-
-    /// The percentiles of a row, without those that are below a lower one.
-    fn parse_percentiles(&self, row: &csv::StringRecord) -> Vec<(f64, u64)> {
-        let mut list: Vec<(f64, u64)> = Vec::new();
-        for (p, at) in &self.percentiles {
-            let us = parse_number_cell(row, Some(*at)).and_then(millis_to_micros);
-            if let Some(us) = us.filter(|us| list.last().is_none_or(|last| last.1 <= *us)) {
-                list.push((*p, us));
-            }
-        }
-        list
-    }
-}
-
-fn parse_number_cell(row: &csv::StringRecord, column: Option<usize>) -> Option<f64> {
-    row.get(column?)?.trim().parse().ok().filter(|n: &f64| n.is_finite() && *n >= 0.0)
-}
-
-fn parse_count_cell(row: &csv::StringRecord, column: usize) -> Option<u64> {
-    row.get(column)?.trim().parse().ok().filter(|n| *n <= MAX_COUNT)
-}
-
-/// Passes each row of a CSV file to `try_add_row`, and counts the rows that it rejects or that are
-/// invalid in `skipped`. Returns whether the last row was truncated.
-fn visit_rows_and_detect_truncation(
-    input: &mut ImportInput<'_>,
-    format: &str,
-    skipped: &mut SkippedRows,
-    mut try_add_row: impl FnMut(&LocustColumnIndexes, &csv::StringRecord) -> bool,
-) -> Result<bool, ImportError> {
-    let (reader, budget) = RecordLimitedReader::new(input.reader_mut());
-    let mut csv = csv::ReaderBuilder::new().flexible(true).from_reader(reader);
-    let header = csv.headers().map_err(|e| csv_error(format, &e))?.clone();
-    let columns = LocustColumnIndexes::new(&header, format)?;
-    let mut row = csv::StringRecord::new();
-    let mut is_truncated = false;
-    let mut next_run_line = None;
-    loop {
-        budget.reset();
-        match csv.read_record(&mut row) {
-            Ok(true) => {}
-            Ok(false) => break,
-            Err(error) if matches!(error.kind(), csv::ErrorKind::Utf8 { .. }) => {
-                skipped.record_skipped_line(error.position().map_or(1, csv::Position::line));
-                continue;
-            }
-            Err(error) => return Err(csv_error(format, &error)),
-        }
-        if row == header {
-            next_run_line = row.position().map(csv::Position::line);
-            break;
-        }
-        is_truncated = row.len() < columns.width;
-        if is_truncated || !try_add_row(&columns, &row) {
-            skipped.record_skipped_line(row.position().map_or(1, csv::Position::line));
-        }
-    }
-    skipped.next_run_line = next_run_line;
-    Ok(is_truncated)
-}
-
 pub(super) fn new_locust_csv_draft(format: &'static str) -> RunDraft {
     let mut draft = RunDraft::new(SourceInfo {
         tool: "Locust",
@@ -253,13 +76,11 @@ pub(super) fn new_locust_csv_draft(format: &'static str) -> RunDraft {
         unit: "ms, two digits from 100 ms on",
         carries: LatencyDetail::Percentiles,
         corrected: OmissionCorrection::Uncorrected,
-        latency: LATENCY_DESCRIPTION,
+        latency: LATENCY_DEFINITION,
     });
-    draft.warn(PERCENTILES_ONLY_WARNING);
+    draft.warn_routinely(PERCENTILES_ONLY_WARNING);
     draft
 }
-
-const INVALID_ROW_REASON: &str = "it lacks columns, or its counts are invalid";
 
 /// Adds counts and percentiles: of each name, and of all together.
 fn add_totals_to_draft(
@@ -322,12 +143,12 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
     let (by_op, all) = totals.into_operations_and_aggregate(&mut draft);
     let rate = all.as_ref().and_then(|all| all.rate);
     let all = all.map(|all| all.stats);
-    skipped.add_warnings(&mut draft, INVALID_ROW_REASON);
+    skipped.warn_with_reason(&mut draft, INVALID_ROW_REASON);
     if is_truncated {
         draft.warn("It ends within a row: it is cut off.");
     }
     draft.duration_s = rate.zip(all.as_ref()).map(|(rate, all)| all.requests as f64 / rate);
-    draft.warn(NO_START_TIME_WARNING);
+    draft.warn_routinely(NO_START_TIME_WARNING);
     add_totals_to_draft(&mut draft, by_op, all);
     Ok(vec![draft])
 }
@@ -336,38 +157,6 @@ fn parse_stats_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportE
 struct LatestOperationStats {
     kind: OperationKind,
     stats: LocustRowStats,
-}
-
-/// Whether the first rows are the newest, after a spreadsheet sorted them.
-fn is_newest_first(head: &[u8]) -> bool {
-    let mut rows = CsvRowReader::new(head, b',');
-    let mut times = Vec::new();
-    let mut column = None;
-    while rows.advance_row().unwrap_or(false) {
-        if column.is_none() {
-            column =
-                rows.all_cells().iter().position(|name| is_same_column_name(name, "Timestamp"));
-            continue;
-        }
-        times.extend(parse_row_timestamp(&rows.cell_text(column)));
-    }
-    let falls = times.windows(2).filter(|pair| pair[1] < pair[0]).count();
-    let rises = times.windows(2).filter(|pair| pair[1] > pair[0]).count();
-    falls > rises
-}
-
-/// A row's time, µs since 1970.
-fn parse_row_timestamp(text: &str) -> Option<i64> {
-    let date = || timestamps::parse_timestamp_to_epoch_us(text, None).and_then(|(at, _)| at);
-    text.parse().ok().and_then(epoch_secs_to_micros).or_else(date)
-}
-
-/// The same table with its rows in the other order.
-fn reverse_rows(text: &str) -> String {
-    let (header, rows) = text.split_once('\n').unwrap_or((text, ""));
-    let mut lines = vec![header];
-    lines.extend(rows.lines().rev().filter(|line| !line.is_empty()));
-    lines.join("\n") + "\n"
 }
 
 fn parse_history_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
@@ -412,7 +201,7 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
             true
         },
     )?;
-    skipped.add_warnings(&mut draft, INVALID_ROW_REASON);
+    skipped.warn_with_reason(&mut draft, INVALID_ROW_REASON);
     if is_truncated {
         draft.warn("It ends within a row: it is cut off.");
     }
@@ -435,13 +224,13 @@ fn parse_chronological_history(input: &mut ImportInput<'_>) -> Result<Vec<RunDra
         })
         .collect();
     if recent {
-        draft.warn(TEN_SECOND_WINDOW_WARNING);
-        draft.warn(MEDIAN_ONLY_WARNING);
+        draft.warn_routinely(TEN_SECOND_WINDOW_WARNING);
+        draft.warn_routinely(MEDIAN_ONLY_WARNING);
     }
     match (full, recent) {
         (true, _) => {}
-        (false, true) => draft.warn(NO_NAMES_WARNING),
-        (false, false) => draft.warn(SHORT_HISTORY_WARNING),
+        (false, true) => draft.warn_routinely(NO_NAMES_WARNING),
+        (false, false) => draft.warn_routinely(SHORT_HISTORY_WARNING),
     }
     add_totals_to_draft(&mut draft, by_op, all.map(last));
     Ok(vec![draft])

@@ -4,11 +4,15 @@
 //!
 //! Imported: method, name, error, occurrences, and first and last timestamp (RFC 3339, since 2.43).
 
+use super::csv_header::{find_column, header_has_columns};
 use super::locust::{MAX_COUNT, op_name};
-use super::{Importer, RecordLayout, csv_error, find_column, header_has_columns, locust_csv};
-use crate::draft::{RunDraft, classify_failure, kind_from_method};
+use super::{Importer, RecordLayout, locust_csv};
+use crate::csv_rows::csv_error;
+use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::{classify_failure, kind_from_method};
+use crate::time_span::TimeSpan;
 use crate::units::parse_rfc3339_to_epoch_us;
 
 pub const FAILURES_IMPORTER: Importer = Importer {
@@ -22,8 +26,9 @@ pub const FAILURES_IMPORTER: Importer = Importer {
 const MAX_ROWS: usize = 5_000;
 
 fn is_auxiliary_locust_csv(head: &[u8]) -> bool {
-    let old = header_has_columns(head, &["Name", "# requests", "50%", "100%"]);
-    old && !(locust_csv::STATS_IMPORTER.recognizes)(head)
+    let is_old_percentile_file = header_has_columns(head, &["Name", "# requests", "50%", "100%"])
+        && !(locust_csv::STATS_IMPORTER.recognizes)(head);
+    is_old_percentile_file
         || header_has_columns(head, &["Method", "Name", "Error", "Occurrences"])
         || header_has_columns(head, &["Count", "Message", "Traceback", "Nodes"])
 }
@@ -62,7 +67,8 @@ fn parse_failures_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Impo
             "",
         );
         let outcome = classify_failure(http_status_from_error(cell(error)), cell(error));
-        draft.add_error_details(op_node, outcome, cell(error), n, first.zip(last));
+        let span = first.zip(last).map(|(first_us, last_us)| TimeSpan { first_us, last_us });
+        draft.add_error_details(op_node, outcome, cell(error), n, span);
     }
     Ok(vec![draft])
 }

@@ -12,10 +12,6 @@ use crate::draft::{MAX_SERIES_SECONDS, MAX_USERS, RunDraft};
 /// The name in the row that sums up all names.
 pub(super) const AGGREGATE_NAME: &str = "Aggregated";
 
-/// A note on the percentiles of a full history.
-pub(super) const TEN_SECOND_WINDOW_WARNING: &str =
-    "Percentiles by second are those of the ten seconds before.";
-
 /// The counts and latencies in one row.
 #[derive(Clone, Default)]
 pub(super) struct LocustRowStats {

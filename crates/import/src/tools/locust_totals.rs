@@ -8,7 +8,8 @@ use fwit_plan::protocol::OperationKind;
 use super::locust::op_name;
 use super::locust_history::{AGGREGATE_NAME, LocustRowStats};
 use crate::csv_cells::is_same_column_name;
-use crate::draft::{RunDraft, kind_from_method};
+use crate::draft::RunDraft;
+use crate::request_classification::kind_from_method;
 
 /// The name of the row that sums up all names, in old versions.
 pub(super) const LEGACY_AGGREGATE_NAME: &str = "Total";

@@ -8,48 +8,66 @@
 
 mod artillery;
 mod autocannon;
+mod csv_header;
 mod fortio;
 mod fwit_t;
 mod gatling;
 mod gatling_binary;
+mod gatling_records;
+mod gatling_stats;
+mod gatling_text;
 mod hdr_encoding;
 mod hey;
 mod hgrm;
 mod hlog;
 mod hyperfoil;
+mod hyperfoil_histogram;
 mod jmeter;
+mod jmeter_columns;
 mod jmeter_profile;
+mod jmeter_run;
 mod jmeter_sample;
 mod jmeter_sub_samples;
+mod jmeter_threads;
 mod jmeter_transactions;
 mod jmeter_xml;
-pub(crate) mod json_summary;
+mod json_document;
+mod json_numbers;
 pub(crate) mod k6_metric;
 mod k6_points;
 mod k6_script;
+mod k6_script_summary;
+mod k6_source;
 pub(crate) mod k6_summary;
+mod k6_summary_requests;
+mod k6_summary_thresholds;
 mod k6_thresholds;
 mod locust;
 mod locust_csv;
 mod locust_failures;
 pub(crate) mod locust_files;
 mod locust_history;
+mod locust_history_order;
+mod locust_rows;
 mod locust_totals;
+mod locust_warnings;
 mod oha;
 pub(crate) mod percentile_table;
+pub(crate) mod reported_latency;
 mod response_csv;
 mod skipped_rows;
+pub(crate) mod status_counts;
+mod timestamp_quality;
+mod timestamp_unwrapper;
 mod timestamps;
 mod vegeta;
+mod vegeta_csv;
+mod vegeta_gob;
+mod vegeta_json;
 mod vegeta_report;
 
-use fwit_plan::protocol::OperationKind;
-
-use crate::csv_cells::is_same_column_name;
-use crate::error::ImportError;
 pub(crate) use crate::importer::MAX_RUNS_PER_FILE;
 pub use crate::importer::{Importer, RecordLayout};
-use crate::units::TimeUnit;
 
 /// The importers of result files.
 pub(crate) const FILE_IMPORTERS: &[&Importer] = &[
@@ -63,10 +81,10 @@ pub(crate) const FILE_IMPORTERS: &[&Importer] = &[
     &autocannon::JSON_IMPORTER,
     &oha::JSON_IMPORTER,
     &oha::CSV_IMPORTER,
-    &vegeta::JSON_LINES_IMPORTER,
-    &vegeta::CSV_IMPORTER,
+    &vegeta_json::JSON_LINES_IMPORTER,
+    &vegeta_csv::CSV_IMPORTER,
     &vegeta_report::REPORT_IMPORTER,
-    &vegeta::GOB_IMPORTER,
+    &vegeta_gob::GOB_IMPORTER,
     &artillery::REPORT_IMPORTER,
     &fortio::JSON_IMPORTER,
     &hgrm::PERCENTILES_IMPORTER,
@@ -76,10 +94,10 @@ pub(crate) const FILE_IMPORTERS: &[&Importer] = &[
     &locust_csv::STATS_IMPORTER,
     &locust_csv::HISTORY_IMPORTER,
     &locust_failures::FAILURES_IMPORTER,
-    &gatling::STATS_IMPORTER,
-    &gatling::TEXT_LOG_IMPORTER,
+    &gatling_stats::STATS_IMPORTER,
+    &gatling_text::TEXT_LOG_IMPORTER,
     &gatling_binary::BINARY_LOG_IMPORTER,
-    &gatling::UNSUPPORTED_IMPORTER,
+    &gatling_stats::UNSUPPORTED_IMPORTER,
     &hyperfoil::ALL_JSON_IMPORTER,
 ];
 
@@ -87,38 +105,5 @@ pub(crate) const FILE_IMPORTERS: &[&Importer] = &[
 /// can be reported.
 const MAX_RUNS_TO_PARSE: usize = MAX_RUNS_PER_FILE + 1;
 
-/// Whether the first line names all of these columns.
-fn header_has_columns(head: &[u8], names: &[&str]) -> bool {
-    let line = head.split(|b| *b == b'\n').next().unwrap_or_default();
-    let Ok(line) = std::str::from_utf8(line) else { return false };
-    names.iter().all(|name| line.split(',').any(|column| is_same_column_name(column, name)))
-}
-
-/// The index of a column in a header, ignoring case, spaces and punctuation.
-fn find_column(header: &[String], name: &str) -> Option<usize> {
-    header.iter().position(|title| is_same_column_name(title, name))
-}
-
-fn chosen_time_unit_warning(unit: TimeUnit) -> String {
-    format!("Times were read as {}, as you chose: the file does not say their unit.", unit.name)
-}
-
-/// Converts an error of the CSV parser, keeping its line number.
-fn csv_error(format: &str, error: &csv::Error) -> ImportError {
-    if let csv::ErrorKind::Io(io) = error.kind() {
-        if crate::csv_rows::is_record_too_long(io) {
-            return crate::csv_rows::record_too_long_error("a row");
-        }
-        return crate::input::convert_io_error(io);
-    }
-    let line = error.position().map_or(1, csv::Position::line);
-    ImportError::malformed_at_line(format, line, error.to_string())
-}
-
-/// The kind of an operation of which only the name is known: a read, unless its name begins with a
-/// method that writes.
-fn kind_from_op_name(name: &str) -> OperationKind {
-    let first = name.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or_default();
-    let writes = ["POST", "PUT", "PATCH", "DELETE"].iter().any(|m| first.eq_ignore_ascii_case(m));
-    if writes { OperationKind::Write } else { OperationKind::Read }
-}
+/// Further entries of a list or map are ignored.
+const MAX_LIST_ENTRIES: usize = 1_000;

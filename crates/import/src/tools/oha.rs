@@ -18,12 +18,19 @@ use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
-use super::response_csv::{self, ResponseColumnNames};
-use super::{Importer, RecordLayout, header_has_columns};
-use crate::draft::{RunDraft, SourceInfo};
+use super::csv_header::header_has_columns;
+use super::json_document::{is_json_object_containing, parse_json_document};
+use super::json_numbers::{
+    parse_count, parse_duration_s, parse_latency_us, parse_rounded_latency_us,
+};
+use super::reported_latency::ReportedLatency;
+use super::response_csv::ResponseColumnNames;
+use super::status_counts::{add_status_counts, add_transport_failures};
+use super::{Importer, MAX_LIST_ENTRIES, RecordLayout, response_csv};
+use crate::draft::{LatencyDefinition, RunDraft, SourceInfo};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::UNNAMED_OPERATION;
 
 pub const JSON_IMPORTER: Importer = Importer {
     tool: "oha",
@@ -50,13 +57,16 @@ fn oha_source_info(format: &'static str, carries: LatencyDetail) -> SourceInfo {
         unit: "s",
         carries,
         corrected: OmissionCorrection::Unknown,
-        latency: "from the start of a request, connecting included (with --latency-correction: from \
-                  when it was due), to the last byte of its response; responses of any status",
+        latency: LatencyDefinition::new(
+            "from the start of a request, connecting included (with --latency-correction: \
+                  from when it was due), to the last byte of its response",
+            "responses of any status",
+        ),
     }
 }
 
 fn is_oha_json(head: &[u8]) -> bool {
-    json_summary::is_json_object_containing(
+    is_json_object_containing(
         head,
         &["\"summary\"", "\"responseTimeHistogram\"", "\"latencyPercentiles\""],
     )
@@ -84,35 +94,32 @@ struct OhaSummary {
 }
 
 fn parse_oha_json(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let file: OhaReport =
-        json_summary::parse_json_document("oha JSON", &input.read_remaining_text()?)?;
+    let file: OhaReport = parse_json_document("oha JSON", &input.read_remaining_text()?)?;
     let mut draft = RunDraft::new(oha_source_info("JSON", LatencyDetail::Percentiles));
-    draft.duration_s = json_summary::parse_duration_s(&file.summary.total, 1.0);
-    let op_node = draft.op_node_index("request", OperationKind::Read, "");
-    json_summary::add_status_counts(&mut draft, op_node, &file.statuses);
-    let responses =
-        file.statuses.values().take(MAX_LIST_ENTRIES).filter_map(json_summary::parse_count).sum();
+    draft.duration_s = parse_duration_s(&file.summary.total, 1.0);
+    let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
+    add_status_counts(&mut draft, op_node, &file.statuses);
+    let responses = file.statuses.values().take(MAX_LIST_ENTRIES).filter_map(parse_count).sum();
     for (text, n) in file.errors.iter().take(MAX_LIST_ENTRIES) {
-        let Some(n) = json_summary::parse_count(n) else {
+        let Some(n) = parse_count(n) else {
             draft.warn_of_loss("Errors without a count were left out.");
             continue;
         };
         if text == DEADLINE_ERROR_MESSAGE {
             draft.add_requests(op_node, RequestOutcome::Aborted, n);
         } else {
-            json_summary::add_transport_failures(&mut draft, op_node, text, n);
+            add_transport_failures(&mut draft, op_node, text, n);
         }
     }
     let named = |(key, value): (&String, &Value)| {
         let p = key.strip_prefix('p')?.parse().ok()?;
-        Some((p, json_summary::parse_rounded_latency_us(value, 1e6)?))
+        Some((p, parse_rounded_latency_us(value, 1e6)?))
     };
-    let fastest =
-        json_summary::parse_rounded_latency_us(&file.summary.fastest, 1e6).map(|us| (0.0, us));
+    let fastest = parse_rounded_latency_us(&file.summary.fastest, 1e6).map(|us| (0.0, us));
     let reported = ReportedLatency {
         count: responses,
-        mean_us: json_summary::parse_latency_us(&file.summary.average, 1e6),
-        max_us: json_summary::parse_rounded_latency_us(&file.summary.slowest, 1e6),
+        mean_us: parse_latency_us(&file.summary.average, 1e6),
+        max_us: parse_rounded_latency_us(&file.summary.slowest, 1e6),
         percentiles: fastest.into_iter().chain(file.percentiles.iter().filter_map(named)).collect(),
         ..ReportedLatency::default()
     };

@@ -166,7 +166,7 @@ impl PercentileTable {
             mean,
             self.max.and_then(|max| to_micros(max, unit_us)),
         );
-        self.skipped.add_warnings(draft, "it is not a row of percentiles, or it does not rise");
+        self.skipped.warn_with_reason(draft, "it is not a row of percentiles, or it does not rise");
         if !self.is_complete {
             draft.warn("It is cut off before its last percentile: the slowest are missing.");
         } else if self.footer_total.is_some_and(|total| (total - self.total as f64).abs() > 0.5) {

@@ -4,11 +4,12 @@
 
 use fwit_plan::protocol::OperationKind;
 
-use super::find_column;
+use super::csv_header::find_column;
 use super::skipped_rows::warn_about_ignored_run;
-use crate::draft::{RequestSample, RunDraft, outcome_from_status};
+use crate::draft::{RequestSample, RunDraft};
 use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::{UNNAMED_OPERATION, outcome_from_status};
 use crate::units::secs_to_micros;
 
 /// Names of the columns that are read.
@@ -70,7 +71,7 @@ pub(super) fn parse_response_rows(
         stats.rows += 1;
         let began = start.and_then(number).filter(|s| (-1e6..1e6).contains(s));
         draft.add_sample(&RequestSample {
-            op: "request",
+            op: UNNAMED_OPERATION,
             kind: OperationKind::Read,
             url: "",
             began_us: began.map(|s| (s * 1e6) as i64),

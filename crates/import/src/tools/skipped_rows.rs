@@ -1,4 +1,4 @@
-//! Counts skipped rows, and reports their number and first line.
+//! Counts the rows that an importer leaves out, for a warning.
 
 use crate::draft::RunDraft;
 
@@ -14,8 +14,9 @@ pub(super) fn warn_about_ignored_run(draft: &mut RunDraft, line: u64) {
 pub(super) struct SkippedRows {
     count: u64,
     first: u64,
+    last: u64,
     /// The line in which another run begins.
-    pub(super) next_run_line: Option<u64>,
+    next_run_line: Option<u64>,
 }
 
 impl SkippedRows {
@@ -23,11 +24,36 @@ impl SkippedRows {
         if self.count == 0 {
             self.first = line;
         }
+        self.last = line;
         self.count += 1;
     }
 
+    /// Records that the rest of the file is left out, because another run begins in this line.
+    pub(super) fn record_next_run(&mut self, line: u64) {
+        self.next_run_line = Some(line);
+    }
+
+    /// Returns `true` if the only skipped line is the file's last line. The file is then truncated,
+    /// and the line no longer counts as skipped.
+    pub(super) fn take_truncated_last_line(&mut self, last_line: u64) -> bool {
+        let is_truncated = self.count == 1 && self.last == last_line;
+        self.count -= u64::from(is_truncated);
+        is_truncated
+    }
+
+    /// Adds a warning if any rows were skipped. `subject` is, for example, `Rows without a time`;
+    /// `unit` is `line` or `sample`.
+    pub(super) fn warn_with_subject(&self, draft: &mut RunDraft, subject: &str, unit: &str) {
+        if self.count > 0 {
+            let SkippedRows { first, count, .. } = self;
+            draft.warn_of_loss(format!(
+                "{subject} were left out: {count}, the first in {unit} {first}."
+            ));
+        }
+    }
+
     /// Adds a warning if any rows were skipped. `reason` completes its sentence.
-    pub(super) fn add_warnings(&self, draft: &mut RunDraft, reason: &str) {
+    pub(super) fn warn_with_reason(&self, draft: &mut RunDraft, reason: &str) {
         if let Some(line) = self.next_run_line {
             warn_about_ignored_run(draft, line);
         }

@@ -1,6 +1,7 @@
 //! Parses timestamps as logs and spreadsheets write them: epoch numbers, or dates in many national
 //! formats.
 
+use super::timestamp_quality::TimestampQuality;
 use crate::units::parse_rfc3339_to_epoch_us;
 
 /// Which part of `03/04/2026` comes first.
@@ -8,74 +9,6 @@ use crate::units::parse_rfc3339_to_epoch_us;
 pub(super) enum DayMonthOrder {
     DayFirst,
     MonthFirst,
-}
-
-/// How complete and reliable a timestamp is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TimestampQuality {
-    /// Date, time and zone are known.
-    Exact,
-    NoTimeZone,
-    /// It has no time zone, and nothing shows which part of the date is the day.
-    AmbiguousDateOrder,
-    /// It has no date.
-    TimeOfDay,
-    /// It has only minutes and seconds: `25:21.0`, as Excel shows dates with milliseconds.
-    MinutesAndSeconds,
-    /// It has no seconds.
-    NoSeconds,
-    /// It shows that day and month were read in the wrong order.
-    WrongDateOrder,
-    /// A spreadsheet wrote it with too few digits.
-    Rounded,
-    /// The text is empty.
-    Missing,
-}
-
-impl TimestampQuality {
-    /// The interval after which such timestamps wrap around, or 0 if they do not.
-    pub(super) fn wraparound_us(self) -> i64 {
-        match self {
-            TimestampQuality::TimeOfDay => 24 * 3_600_000_000,
-            TimestampQuality::MinutesAndSeconds => 3_600_000_000,
-            _ => 0,
-        }
-    }
-
-    pub(super) fn warning_message(self) -> Option<&'static str> {
-        match self {
-            TimestampQuality::Exact => None,
-            TimestampQuality::NoTimeZone => {
-                Some("Its times do not say their zone: they were taken as UTC.")
-            }
-            TimestampQuality::AmbiguousDateOrder => Some(
-                "Its dates were read as month/day/year, and as UTC: no row shows which part is \
-                 the day.",
-            ),
-            TimestampQuality::TimeOfDay => {
-                Some("Its times have no date: they were taken as of 1 January 1970.")
-            }
-            TimestampQuality::MinutesAndSeconds => Some(
-                "Its times have no date and no hour: they were taken as of 1 January 1970, after \
-                 midnight.",
-            ),
-            TimestampQuality::WrongDateOrder => Some(
-                "Some of its dates show that day and month come in the other order. Their requests \
-                 are not in the charts over time: choose that order.",
-            ),
-            TimestampQuality::NoSeconds => Some(
-                "Its times have no seconds, so that the run has no charts over time. Open the file \
-                 that the tool wrote.",
-            ),
-            TimestampQuality::Rounded => Some(
-                "A spreadsheet rounded its times, so that the run has no charts over time. Open \
-                 the file that the tool wrote.",
-            ),
-            TimestampQuality::Missing => {
-                Some("It does not say when requests began: the run has no charts over time.")
-            }
-        }
-    }
 }
 
 /// Parses a timestamp. Returns µs since 1970, if the text is precise enough, and its quality.
@@ -154,26 +87,6 @@ fn parse_spreadsheet_serial_date(text: &str) -> Option<(Option<i64>, TimestampQu
     }
     let ms = ((days - DAYS_UNTIL_1970) * 86_400e3).round() as i64;
     Some((Some(ms * 1_000), TimestampQuality::NoTimeZone))
-}
-
-/// Makes timestamps that wrap around every hour or day continuous.
-#[derive(Debug, Default)]
-pub(super) struct TimestampUnwrapper {
-    last_us: Option<i64>,
-}
-
-impl TimestampUnwrapper {
-    /// Shifts a timestamp by whole cycles so that it is nearest to the previous one.
-    pub(super) fn make_continuous(&mut self, us: i64, wraparound_us: i64) -> i64 {
-        let last = self.last_us.unwrap_or(us);
-        let cycles = match wraparound_us {
-            0 => 0,
-            cycle_us => (last - us + cycle_us / 2).div_euclid(cycle_us),
-        };
-        let us = us + cycles * wraparound_us;
-        self.last_us = Some(us);
-        us
-    }
 }
 
 /// The order of day and month, if a date shows it.
@@ -312,16 +225,6 @@ mod tests {
         for text in ["-5", "soon", "1.2", "1/2", "99:99", "40/40/2026"] {
             assert_eq!(parse_timestamp_to_epoch_us(text, None), None, "{text}");
         }
-    }
-
-    #[test]
-    fn unwraps_timestamps_across_midnight() {
-        let mut clock = TimestampUnwrapper::default();
-        let day = TimestampQuality::TimeOfDay.wraparound_us();
-        let late = day - 1_000_000;
-        let times = [late, 500_000, late + 900_000, 2_000_000];
-        let found = times.map(|us| clock.make_continuous(us, day));
-        assert_eq!(found, [late, day + 500_000, late + 900_000, day + 2_000_000]);
     }
 
     #[test]

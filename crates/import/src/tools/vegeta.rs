@@ -1,5 +1,4 @@
-//! Imports vegeta's results as JSON lines (`vegeta encode --to json`) and as CSV (`--to csv`; 12
-//! columns, or nine in old versions), and rejects its gob format. Format:
+//! Turns vegeta's results into a run, however they were encoded. Format:
 //! <https://github.com/tsenart/vegeta>, `lib/results.go`. The fixtures are synthetic, modeled on
 //! vegeta 12.
 //!
@@ -15,40 +14,12 @@ use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 use serde::Deserialize;
 
-use super::json_summary;
-use super::{Importer, RecordLayout};
-use crate::draft::{
-    RequestSample, RunDraft, SourceInfo, classify_failure, kind_from_method, outcome_from_status,
+use crate::draft::{LatencyDefinition, RequestSample, RunDraft, SourceInfo};
+use crate::request_classification::{
+    UNNAMED_OPERATION, classify_failure, kind_from_method, outcome_from_status,
 };
-use crate::error::ImportError;
-use crate::input::ImportInput;
-use crate::units::{nanos_to_micros, parse_rfc3339_to_epoch_us};
-
-pub const JSON_LINES_IMPORTER: Importer = Importer {
-    tool: "vegeta",
-    format: "JSON lines",
-    layout: RecordLayout::JsonLines,
-    recognizes: is_vegeta_json_lines,
-    read: parse_vegeta_json_lines,
-};
-pub const CSV_IMPORTER: Importer = Importer {
-    tool: "vegeta",
-    format: "CSV",
-    layout: RecordLayout::Table,
-    recognizes: is_vegeta_csv,
-    read: parse_vegeta_csv,
-};
-/// Recognizes gob files, to explain how to convert them.
-pub const GOB_IMPORTER: Importer = Importer {
-    tool: "vegeta",
-    format: "gob",
-    layout: RecordLayout::Whole,
-    recognizes: is_vegeta_gob,
-    read: reject_gob,
-};
-
-/// A CSV row may span several lines, because its error message may contain line breaks.
-const MAX_LINES_PER_ROW: usize = 64;
+use crate::units::nanos_to_micros;
+use crate::url::op_name_from_url;
 
 pub(super) fn vegeta_source_info(
     format: &'static str,
@@ -60,26 +31,29 @@ pub(super) fn vegeta_source_info(
         unit: "ns",
         carries: latency_detail,
         corrected: OmissionCorrection::Uncorrected,
-        latency: "from sending a request, connecting included, to the last byte of its response; all \
-                  requests, failed ones too",
+        latency: LatencyDefinition::new(
+            "from sending a request, connecting included, to the last byte of its \
+                  response",
+            "all requests, failed ones too",
+        ),
     }
 }
 
 /// One result. Bodies and headers are not read.
 #[derive(Deserialize)]
-struct VegetaRequestRecord<'a> {
+pub(super) struct VegetaRequestRecord<'a> {
     #[serde(borrow, default)]
-    attack: Cow<'a, str>,
-    code: u16,
+    pub attack: Cow<'a, str>,
+    pub code: u16,
     #[serde(borrow, default)]
-    timestamp: Cow<'a, str>,
-    latency: f64,
+    pub timestamp: Cow<'a, str>,
+    pub latency: f64,
     #[serde(borrow, default)]
-    error: Cow<'a, str>,
+    pub error: Cow<'a, str>,
     #[serde(borrow, default)]
-    method: Cow<'a, str>,
+    pub method: Cow<'a, str>,
     #[serde(borrow, default)]
-    url: Cow<'a, str>,
+    pub url: Cow<'a, str>,
 }
 
 /// Removes the URL that Go puts before an error message (`Get "http://…": `). It may contain
@@ -89,7 +63,7 @@ pub(super) fn strip_url_from_error(error: &str) -> &str {
     quoted.and_then(|(_, rest)| rest.split_once("\": ")).map_or(error, |(_, reason)| reason)
 }
 
-struct VegetaResultCollector {
+pub(super) struct VegetaResultCollector {
     draft: RunDraft,
     attack: Option<String>,
     has_several_attacks: bool,
@@ -99,7 +73,7 @@ struct VegetaResultCollector {
 }
 
 impl VegetaResultCollector {
-    fn new(format: &'static str) -> VegetaResultCollector {
+    pub(super) fn new(format: &'static str) -> VegetaResultCollector {
         VegetaResultCollector {
             draft: RunDraft::new(vegeta_source_info(format, LatencyDetail::Samples)),
             attack: None,
@@ -109,14 +83,14 @@ impl VegetaResultCollector {
         }
     }
 
-    fn record_invalid_line(&mut self, line: u64) {
+    pub(super) fn record_invalid_line(&mut self, line: u64) {
         let first = *self.first_invalid_line.get_or_insert(line);
         self.draft.warn_of_loss(format!(
             "Lines that can't be read were left out, the first is line {first}."
         ));
     }
 
-    fn add_result(
+    pub(super) fn add_result(
         &mut self,
         began_us: Option<i64>,
         line: &VegetaRequestRecord<'_>,
@@ -131,11 +105,11 @@ impl VegetaResultCollector {
         }
         self.op.clear();
         if line.method.is_empty() {
-            self.op.push_str("request");
+            self.op.push_str(UNNAMED_OPERATION);
         } else {
             self.op.push_str(&line.method);
             self.op.push(' ');
-            self.op.push_str(json_summary::op_name_from_url(&line.url));
+            self.op.push_str(op_name_from_url(&line.url));
         }
         let good = (200..400).contains(&line.code);
         let outcome = if good {
@@ -161,7 +135,7 @@ impl VegetaResultCollector {
         });
     }
 
-    fn into_drafts(mut self, is_truncated: bool) -> Vec<RunDraft> {
+    pub(super) fn into_drafts(mut self, is_truncated: bool) -> Vec<RunDraft> {
         if is_truncated {
             self.draft.warn("The file is cut off in its last line.");
         }
@@ -172,213 +146,5 @@ impl VegetaResultCollector {
             self.draft.name = self.attack.unwrap_or_default();
         }
         vec![self.draft]
-    }
-}
-
-fn is_vegeta_json_lines(head: &[u8]) -> bool {
-    let first = head.split(|b| *b == b'\n').next().unwrap_or_default();
-    let keys = ["\"attack\":", "\"seq\":", "\"code\":", "\"timestamp\":", "\"latency\":"];
-    json_summary::is_json_object_containing(first, &keys)
-        && json_summary::is_json_object_containing(first, &["\"bytes_out\":"])
-}
-
-fn parse_vegeta_json_lines(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let mut collector = VegetaResultCollector::new("JSON lines");
-    let mut is_truncated = false;
-    loop {
-        let line_number = input.line_number() + 1;
-        let Some(text) = input.next_line()? else { break };
-        if text.trim().is_empty() {
-            continue;
-        }
-        is_truncated = false;
-        match serde_json::from_str::<VegetaRequestRecord<'_>>(&text) {
-            Ok(line) => {
-                collector.add_result(
-                    parse_rfc3339_to_epoch_us(&line.timestamp),
-                    &line,
-                    line_number,
-                );
-            }
-            Err(error) => {
-                is_truncated = error.is_eof();
-                collector.record_invalid_line(line_number);
-            }
-        }
-    }
-    Ok(collector.into_drafts(is_truncated))
-}
-
-/// Positions of the CSV columns that are read.
-const TIMESTAMP_COLUMN: usize = 0;
-const CODE_COLUMN: usize = 1;
-const LATENCY_COLUMN: usize = 2;
-const ERROR_COLUMN: usize = 5;
-const ATTACK_COLUMN: usize = 7;
-const SEQUENCE_COLUMN: usize = 8;
-const METHOD_COLUMN: usize = 9;
-const URL_COLUMN: usize = 10;
-const HEADERS_COLUMN: usize = 11;
-
-/// The columns are: Unix time in ns, code, latency in ns, bytes out and in, error, body in Base64,
-/// attack, number, and in newer versions method, address and headers.
-fn is_vegeta_csv(head: &[u8]) -> bool {
-    let head = head.get(..head.len().min(4096)).unwrap_or_default();
-    let fields: Vec<&[u8]> = head.split(|b| *b == b',').take(6).collect();
-    let digits = |at: usize, min_len: usize, max_len: usize| {
-        let field = fields.get(at).copied().unwrap_or_default();
-        (min_len..=max_len).contains(&field.len()) && field.iter().all(u8::is_ascii_digit)
-    };
-    let is_complete = fields.len() == 6;
-    is_complete && digits(0, 16, 20) && digits(1, 1, 3) && (2..5).all(|at| digits(at, 1, 20))
-}
-
-fn parse_vegeta_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let mut collector = VegetaResultCollector::new("CSV");
-    let mut is_truncated = false;
-    let mut row = String::new();
-    loop {
-        let line_number = input.line_number() + 1;
-        let Some(text) = input.next_line()? else { break };
-        row.clear();
-        row.push_str(&text);
-        // A quoted field with a line break continues in the next line.
-        let mut lines = 1;
-        while has_unclosed_quote(&row)
-            && lines < MAX_LINES_PER_ROW
-            && row.len() < crate::input::MAX_LINE_BYTES
-        {
-            let Some(more) = input.next_line()? else { break };
-            row.push(' ');
-            row.push_str(&more);
-            lines += 1;
-        }
-        if row.trim().is_empty() {
-            continue;
-        }
-        let is_complete = add_csv_text(&mut collector, &row, line_number);
-        if !is_complete {
-            collector.record_invalid_line(line_number);
-        }
-        is_truncated = !is_complete;
-    }
-    Ok(collector.into_drafts(is_truncated))
-}
-
-/// Splits a row into its fields, and adds it. Returns `false` if it is not valid.
-fn add_csv_text(collector: &mut VegetaResultCollector, row: &str, line_number: u64) -> bool {
-    // Most rows have no quotes, and need no CSV parser.
-    if !row.contains('"') {
-        return add_csv_row(collector, &|at| row.split(',').nth(at), line_number);
-    }
-    let mut csv = csv::ReaderBuilder::new().has_headers(false).from_reader(row.as_bytes());
-    let mut record = csv::StringRecord::new();
-    let is_read = csv.read_record(&mut record).unwrap_or_default();
-    is_read && !has_unclosed_quote(row) && add_csv_row(collector, &|at| record.get(at), line_number)
-}
-
-fn has_unclosed_quote(row: &str) -> bool {
-    row.bytes().filter(|b| *b == b'"').count() % 2 == 1
-}
-
-/// Adds a row. Returns `false` if it is not valid.
-fn add_csv_row<'r>(
-    collector: &mut VegetaResultCollector,
-    field: &dyn Fn(usize) -> Option<&'r str>,
-    line_number: u64,
-) -> bool {
-    let text = |at: usize| Cow::Borrowed(field(at).unwrap_or_default().trim());
-    let began_ns = text(TIMESTAMP_COLUMN).parse::<i64>().ok();
-    let (Some(code), Some(latency)) =
-        (text(CODE_COLUMN).parse().ok(), text(LATENCY_COLUMN).parse().ok())
-    else {
-        return false;
-    };
-    // The columns after the sequence number are either all there, or all missing.
-    let has_valid_width = field(METHOD_COLUMN).is_none() || field(HEADERS_COLUMN).is_some();
-    if text(SEQUENCE_COLUMN).parse::<u64>().is_err() || !has_valid_width {
-        return false;
-    }
-    let line = VegetaRequestRecord {
-        attack: text(ATTACK_COLUMN),
-        code,
-        timestamp: Cow::Borrowed(""),
-        latency,
-        error: text(ERROR_COLUMN),
-        method: text(METHOD_COLUMN),
-        url: text(URL_COLUMN),
-    };
-    collector.add_result(began_ns.map(|ns| ns / 1_000), &line, line_number);
-    true
-}
-
-/// Go's own binary format begins with the description of a type, in which names are plain text.
-fn is_vegeta_gob(head: &[u8]) -> bool {
-    let head = head.get(..head.len().min(1_024)).unwrap_or_default();
-    let binary = head.iter().take(4).any(|b| *b < 9 || *b > 0x7e);
-    let named = |needle: &[u8]| head.windows(needle.len()).any(|w| w == needle);
-    let names: [&[u8]; 5] = [b"Result", b"Attack", b"Seq", b"Code", b"Latency"];
-    binary && names.iter().all(|name| named(name))
-}
-
-fn reject_gob(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let name = input.name().rsplit(['/', '\\']).next().unwrap_or_default();
-    Err(ImportError::Unsupported(format!(
-        "This is vegeta's binary format (gob), which only vegeta reads. Convert it with “vegeta \
-         encode --to json {} > results.json” and open that.",
-        crate::error::truncate_to_line(name)
-    )))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const ROW: &str =
-        "1793613600000000001,200,9800000,3,7,,,run1,0,PUT,http://a:1/kv/a?x=1,aGVhZA==";
-
-    fn parse_csv_draft(text: &str) -> RunDraft {
-        let mut input = ImportInput::new("x", text.as_bytes()).unwrap();
-        assert!(is_vegeta_csv(input.head()));
-        parse_vegeta_csv(&mut input).unwrap().remove(0)
-    }
-
-    #[test]
-    fn gob_error_suggests_conversion_command() {
-        let mut gob = vec![0x7f, 0xff, 0x81, 0x03, 0x01, 0x01, 0x06];
-        gob.extend(b"Result\x01\xff\x82\x00\x01\x0b\x01\x06Attack\x01\x0c\x00\x01\x03Seq\x01");
-        gob.extend(
-            b"\x06\x00\x01\x04Code\x01\x06\x00\x01\x09Timestamp\x01\xff\x84\x00\x01\x07Latency",
-        );
-        let mut found = Vec::new();
-        crate::import_file("results.bin", std::io::Cursor::new(gob), &mut |_| true, &mut |f| {
-            found.push(f);
-        });
-        let error = found.remove(0).item.unwrap_err().to_string();
-        assert!(error.contains("vegeta encode --to json results.bin"), "{error}");
-    }
-
-    #[test]
-    fn parses_nine_and_twelve_columns_and_quoted_line_breaks() {
-        let quoted = ROW.replace(",,,run1", ",\"Put \"\"http://a?token\"\": one,\ntwo\",,run1");
-        let quoted = quoted.replace(",200,", ",0,");
-        let old = "1793613600000000001,200,9800000,3,7,,,run1,0";
-        let draft = parse_csv_draft(&format!("{ROW}\n{quoted}\n{old}\n"));
-        let run = draft.clone().into_run_file("x").unwrap();
-        assert_eq!(draft.warnings(), Vec::<String>::new());
-        assert_eq!(run.totals["PUT /kv/a"].issued, 2);
-        assert_eq!(run.totals["request"].issued, 1);
-        assert_eq!(run.errors[0].text, "one, two");
-        assert!(!format!("{run:?}").contains("aGVhZA"));
-    }
-
-    #[test]
-    fn warns_about_truncated_row_and_unclosed_quote() {
-        for end in [&ROW[..40], &ROW[..ROW.len() - 15], "1793613600000000001,200,9,3,7,\"open"] {
-            let draft = parse_csv_draft(&format!("{ROW}\n{end}"));
-            let warnings = draft.warnings().join(" ");
-            assert!(warnings.contains("cut off") && warnings.contains("line 2"), "{warnings}");
-            assert_eq!(draft.into_run_file("x").unwrap().totals["PUT /kv/a"].issued, 1);
-        }
     }
 }

@@ -15,11 +15,18 @@ use fwit_run_file::import_source::LatencyDetail;
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::json_summary::{self, MAX_LIST_ENTRIES, ReportedLatency};
-use super::{Importer, RecordLayout};
+use super::json_document::{is_json_object_containing, parse_json_document};
+use super::json_numbers::{
+    parse_count, parse_duration_s, parse_latency_us, parse_rounded_latency_us,
+};
+use super::reported_latency::ReportedLatency;
+use super::status_counts::add_status_counts;
+use super::{Importer, MAX_LIST_ENTRIES, RecordLayout};
 use crate::draft::RunDraft;
-use crate::error::{ImportError, truncate_to_line};
+use crate::error::ImportError;
 use crate::input::ImportInput;
+use crate::request_classification::UNNAMED_OPERATION;
+use crate::truncation::truncate_to_line;
 use crate::units::parse_rfc3339_to_epoch_us;
 
 pub const REPORT_IMPORTER: Importer = Importer {
@@ -32,7 +39,7 @@ pub const REPORT_IMPORTER: Importer = Importer {
 
 fn is_vegeta_report(head: &[u8]) -> bool {
     let keys = ["\"latencies\"", "\"bytes_in\"", "\"bytes_out\"", "\"status_codes\""];
-    json_summary::is_json_object_containing(head, &keys)
+    is_json_object_containing(head, &keys)
 }
 
 #[derive(Default, Deserialize)]
@@ -49,24 +56,19 @@ struct VegetaReport {
 }
 
 fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
-    let file: VegetaReport =
-        json_summary::parse_json_document("vegeta report", &input.read_remaining_text()?)?;
+    let file: VegetaReport = parse_json_document("vegeta report", &input.read_remaining_text()?)?;
     let mut draft =
         RunDraft::new(super::vegeta::vegeta_source_info("report", LatencyDetail::Percentiles));
-    let attack_s = json_summary::parse_duration_s(&file.duration, 1e-9);
-    let wait_s = json_summary::parse_duration_s(&file.wait, 1e-9).unwrap_or_default();
+    let attack_s = parse_duration_s(&file.duration, 1e-9);
+    let wait_s = parse_duration_s(&file.wait, 1e-9).unwrap_or_default();
     draft.duration_s = attack_s.map(|s| s + wait_s).or((wait_s > 0.0).then_some(wait_s));
     draft.started_us =
         file.earliest.as_str().and_then(parse_rfc3339_to_epoch_us).filter(|us| *us > 0);
-    let op_node = draft.op_node_index("request", OperationKind::Read, "");
-    json_summary::add_status_counts(&mut draft, op_node, &file.status_codes);
-    let counted: u64 = file
-        .status_codes
-        .values()
-        .take(MAX_LIST_ENTRIES)
-        .filter_map(json_summary::parse_count)
-        .sum();
-    let requests = json_summary::parse_count(&file.requests).unwrap_or(counted);
+    let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
+    add_status_counts(&mut draft, op_node, &file.status_codes);
+    let counted: u64 =
+        file.status_codes.values().take(MAX_LIST_ENTRIES).filter_map(parse_count).sum();
+    let requests = parse_count(&file.requests).unwrap_or(counted);
     if requests != counted {
         draft.warn("The statuses do not add up to the requests.");
     }
@@ -87,15 +89,14 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
     let value_of = |key: &str| file.latencies.get(key);
     let named = |(key, value): (&String, &Value)| {
         let p = key.strip_suffix("th")?.parse().ok()?;
-        Some((p, json_summary::parse_rounded_latency_us(value, 1e-3)?))
+        Some((p, parse_rounded_latency_us(value, 1e-3)?))
     };
-    let lowest = value_of("min")
-        .and_then(|v| json_summary::parse_rounded_latency_us(v, 1e-3))
-        .map(|us| (0.0, us));
+    let lowest =
+        value_of("min").and_then(|v| parse_rounded_latency_us(v, 1e-3)).map(|us| (0.0, us));
     let reported = ReportedLatency {
         count: requests,
-        mean_us: value_of("mean").and_then(|v| json_summary::parse_latency_us(v, 1e-3)),
-        max_us: value_of("max").and_then(|v| json_summary::parse_rounded_latency_us(v, 1e-3)),
+        mean_us: value_of("mean").and_then(|v| parse_latency_us(v, 1e-3)),
+        max_us: value_of("max").and_then(|v| parse_rounded_latency_us(v, 1e-3)),
         percentiles: lowest.into_iter().chain(file.latencies.iter().filter_map(named)).collect(),
         histogram_points: bucket_edges_to_percentiles(file.buckets.as_ref()),
     };
@@ -107,8 +108,8 @@ fn parse_vegeta_report(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, Imp
 /// Converts the bucket boundaries to `(percentage of faster requests, latency in µs)`.
 fn bucket_edges_to_percentiles(buckets: Option<&BTreeMap<String, Value>>) -> Vec<(f64, u64)> {
     let bucket = |(key, n): (&String, &Value)| {
-        let edge = json_summary::parse_rounded_latency_us(&Value::String(key.clone()), 1e-3)?;
-        Some((edge, json_summary::parse_count(n)?))
+        let edge = parse_rounded_latency_us(&Value::String(key.clone()), 1e-3)?;
+        Some((edge, parse_count(n)?))
     };
     let some = buckets.into_iter().flatten().take(MAX_LIST_ENTRIES);
     let mut list: Vec<(u64, u64)> = some.filter_map(bucket).collect();

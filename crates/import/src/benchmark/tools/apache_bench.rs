@@ -3,17 +3,21 @@
 use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 
-use super::{
-    Tool, ToolRun, US_PER_MS, failed_fraction, mean_us, new_draft, whole_percentiles, whole_us,
+use super::drafts::{
+    check_duration, mean_us, new_draft, note_coarse_latencies, whole_percentiles, whole_us,
 };
+use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
+use crate::benchmark::field_values::first_number;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, first_number};
-use crate::draft::{OpNodeIndex, RunDraft};
-use crate::tools::json_summary::{ReportedLatency, op_name_from_url};
+use crate::benchmark::text::Lines;
+use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
+use crate::tools::reported_latency::ReportedLatency;
+use crate::truncation::truncate_to_line;
+use crate::url::op_name_from_url;
 
 pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
     name: "ApacheBench",
-    markers: &["Complete requests:", "This is ApacheBench"],
+    markers: &[&["Complete requests:"], &["This is ApacheBench"]],
     signature: "Complete requests:",
     starts: "This is ApacheBench|Server (Software|Hostname):|Document Path:|Concurrency Level:|Time taken for tests:",
     sections: "",
@@ -27,7 +31,10 @@ pub(in crate::benchmark) const APACHE_BENCH: Tool = Tool {
 /// Percentiles are whole milliseconds, so a smaller one may be off by more than 10 %.
 const MIN_PRECISE_MS: f64 = 5.0;
 
-const LATENCY_DESCRIPTION: &str = "from connecting to the last byte of the response; responses of any status. The mean is computed from the duration";
+const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::new(
+    "from connecting to the last byte of the response",
+    "responses of any status. The mean is computed from the duration",
+);
 
 struct RequestCounts {
     total: f64,
@@ -63,7 +70,7 @@ fn read_apache_bench(lines: &Lines<'_>) -> Result<ToolRun, String> {
     let mut draft = new_draft(
         "ApacheBench",
         "whole ms",
-        LATENCY_DESCRIPTION,
+        LATENCY_DEFINITION,
         counts.total,
         rate.unwrap_or_default(),
     );
@@ -96,11 +103,9 @@ fn add_settings(draft: &mut RunDraft, lines: &Lines<'_>) -> OpNodeIndex {
     let origin = origin.map(|(host, port)| format!("{scheme}://{host}:{port}")).unwrap_or_default();
     let kind =
         if lines.has("Total body sent:") { OperationKind::Write } else { OperationKind::Read };
-    let op = crate::error::truncate_to_line(op_name_from_url(
-        lines.text("Document Path:").unwrap_or_default(),
-    ));
+    let op = truncate_to_line(op_name_from_url(lines.text("Document Path:").unwrap_or_default()));
     let op_node = draft.op_node_index(&op, kind, &origin);
-    super::check_duration(draft, lines.number("Time taken for tests:"));
+    check_duration(draft, lines.number("Time taken for tests:"));
     draft.clients_planned = lines.number("Concurrency Level:").map(|n| n as u32);
     draft.environment.push((
         "keep-alive".into(),
@@ -154,7 +159,7 @@ fn add_latencies(
     let (precise, coarse): (Vec<_>, Vec<_>) =
         rows.into_iter().partition(|(_, ms)| *ms >= MIN_PRECISE_MS);
     if coarse.is_empty() && precise.iter().any(|(_, ms)| *ms < 2.0 * MIN_PRECISE_MS) {
-        super::note_coarse_latencies(draft, US_PER_MS);
+        note_coarse_latencies(draft, US_PER_MS);
     }
     if !coarse.is_empty() {
         draft.warn("Percentiles below 5 ms were left out, because ApacheBench rounds them to whole milliseconds.");

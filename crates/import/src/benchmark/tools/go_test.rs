@@ -3,14 +3,16 @@
 use fwit_analysis::experiment::view::MetricUnit;
 
 use super::{Tool, ToolRun};
+use crate::benchmark::field_values::parse_decimal;
 use crate::benchmark::lines::{is_failure_term, is_throughput_term};
 use crate::benchmark::metric::MetricValue;
-use crate::benchmark::text::{Lines, Pattern, parse_decimal};
+use crate::benchmark::pattern::Pattern;
+use crate::benchmark::text::Lines;
 use crate::benchmark::units::{per_second_factor, time_unit_us};
 
 pub(super) const GO_TEST: Tool = Tool {
     name: "go test",
-    markers: &[" ns/op"],
+    markers: &[&[" ns/op"]],
     signature: r"Benchmark\S* \d+ [\d.]+ ns/op|goarch: ",
     starts: "",
     sections: ".",

@@ -4,17 +4,21 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::OmissionCorrection;
 
-use super::{
-    Tool, ToolRun, US_PER_MS, failed_fraction, mean_us, new_draft, whole_percentiles, whole_us,
+use super::drafts::{
+    check_duration, mean_us, new_draft, note_coarse_latencies, whole_percentiles, whole_us,
 };
+use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
+use crate::benchmark::field_values::{first_number, parse_time_us};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, first_number, parse_time_us};
-use crate::draft::{OpNodeIndex, RunDraft};
-use crate::tools::json_summary::{ReportedLatency, add_status_count, add_transport_failures};
+use crate::benchmark::text::Lines;
+use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
+use crate::request_classification::UNNAMED_OPERATION;
+use crate::tools::reported_latency::ReportedLatency;
+use crate::tools::status_counts::{add_status_count, add_transport_failures};
 
 pub(in crate::benchmark) const HEY: Tool = Tool {
     name: "hey",
-    markers: &["resp wait:"],
+    markers: &[&["resp wait:"]],
     signature: "resp wait: ",
     starts: r"Summary:$|Total: \S+ secs$",
     sections: "",
@@ -28,7 +32,7 @@ pub(in crate::benchmark) const HEY: Tool = Tool {
 pub(in crate::benchmark) const OHA: Tool = Tool {
     name: "oha",
     // Older versions have the headings of hey.
-    markers: &["Response time distribution:", "Success rate: & DNS-lookup:"],
+    markers: &[&["Response time distribution:"], &["Success rate:", "DNS-lookup:"]],
     signature: "Success rate: ",
     starts: "Summary:$",
     read: |lines| Ok(read_summary("oha", lines)),
@@ -46,7 +50,11 @@ fn number_in_brackets(text: &str) -> Option<f64> {
     first_number(text.strip_prefix('[')?.split(']').next()?)
 }
 
-const LATENCY_DESCRIPTION: &str = "from the start of a request, connecting included, to the last byte of its response; responses of any status";
+const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::new(
+    "from the start of a request, connecting included, to the last byte of its \
+                  response",
+    "responses of any status",
+);
 /// Four decimals of a second, which is coarse for a mean below a millisecond.
 const SECONDS_STEP_US: f64 = 100.0;
 
@@ -123,27 +131,22 @@ fn read_summary(tool: &'static str, lines: &Lines<'_>) -> ToolRun {
     let tail = summary.compared().time_us(r"95(\.0+)?%+ in ");
 
     let unit = "four decimals of s or ms";
-    let mut draft = new_draft(
-        tool,
-        unit,
-        LATENCY_DESCRIPTION,
-        responses + unanswered,
-        rate.unwrap_or_default(),
-    );
+    let mut draft =
+        new_draft(tool, unit, LATENCY_DEFINITION, responses + unanswered, rate.unwrap_or_default());
     if let Some(draft) = &mut draft {
         if tool == OHA.name {
             draft.source_info.corrected = OmissionCorrection::Unknown;
         }
-        let op_node = draft.op_node_index("request", OperationKind::Read, "");
+        let op_node = draft.op_node_index(UNNAMED_OPERATION, OperationKind::Read, "");
         outcomes.add_to_draft(draft, op_node);
         read_latency(&summary, responses as u64, mean).add_for_sole_operation(draft, op_node);
         if is_capped {
             draft.warn("Only the first million responses are listed. The counts, the duration and the percentiles are of those.");
         } else {
-            super::check_duration(draft, total_s);
+            check_duration(draft, total_s);
         }
         if mean.is_some_and(|us| us < US_PER_MS) && lines.has(r"Average: \S+ secs") {
-            super::note_coarse_latencies(draft, SECONDS_STEP_US);
+            note_coarse_latencies(draft, SECONDS_STEP_US);
         }
     }
 

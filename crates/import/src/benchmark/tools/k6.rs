@@ -3,16 +3,20 @@
 
 use std::collections::BTreeMap;
 
+use super::drafts::note_coarse_latencies;
 use super::{Tool, ToolRun, US_PER_MS};
+use crate::benchmark::field_values::parse_decimal;
+use crate::benchmark::line::Line;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Line, Lines, Pattern, parse_decimal};
+use crate::benchmark::pattern::Pattern;
+use crate::benchmark::text::Lines;
 use crate::tools::k6_metric::{K6Metric, K6MetricMap};
 use crate::tools::k6_summary::draft_from_metrics;
 use crate::units::parse_go_duration_us;
 
 pub(in crate::benchmark) const K6: Tool = Tool {
     name: "k6",
-    markers: &["iteration_duration..", "http_req_duration..", "execution: local"],
+    markers: &[&["iteration_duration.."], &["http_req_duration.."], &["execution: local"]],
     signature: r"\W*(iteration_duration|http_req_duration)\.+: \S+=",
     starts: r"execution: local|█ (THRESHOLDS|TOTAL RESULTS)|\W*(checks|data_received)\.+: ",
     sections: "█ SCENARIO:|↳ GROUP:",
@@ -231,7 +235,7 @@ fn read_k6(lines: &Lines<'_>) -> ToolRun {
             );
         }
         if lines.has(r".*http_req_duration\.+: .*=0\.0\ds") {
-            super::note_coarse_latencies(draft, SECONDS_STEP_US);
+            note_coarse_latencies(draft, SECONDS_STEP_US);
         }
     }
     ToolRun { values, failed_share, drafts: Vec::from_iter(draft), ..ToolRun::default() }

@@ -1,12 +1,14 @@
 //! The tables that Locust prints. Runs are imported from its files instead.
 
 use super::{Tool, ToolRun, US_PER_MS, failed_fraction};
+use crate::benchmark::field_values::parse_decimal;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, Pattern, parse_decimal};
+use crate::benchmark::pattern::Pattern;
+use crate::benchmark::text::Lines;
 
 pub(super) const LOCUST: Tool = Tool {
     name: "Locust",
-    markers: &["# fails"],
+    markers: &[&["# fails"]],
     signature: r".*# reqs # fails \|",
     starts: "",
     // It prints its tables again and again, and the last ones count.

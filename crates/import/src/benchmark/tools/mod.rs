@@ -4,6 +4,7 @@
 //! They keep the names that the program prints.
 
 mod apache_bench;
+mod drafts;
 mod go_test;
 mod hey;
 mod k6;
@@ -12,24 +13,19 @@ mod pgbench;
 mod redis;
 mod sysbench;
 mod wrk;
-
-use fwit_run_file::import_source::{LATENCY_STEP_US, LatencyDetail, OmissionCorrection};
+mod wrk_draft;
 
 use super::metric::MetricValue;
 use super::text::Lines;
-use crate::draft::{RunDraft, SourceInfo};
+use crate::draft::RunDraft;
 
 const US_PER_MS: f64 = 1e3;
-
-/// From a microsecond to about three years.
-const PLAUSIBLE_DURATION_S: std::ops::Range<f64> = 1e-6..1e8;
 
 /// Its patterns match the beginning of a line.
 pub(super) struct Tool {
     pub name: &'static str,
-    /// Texts of which its output has one; ` & ` joins those that it has together. Searching for
-    /// them is quick.
-    markers: &'static [&'static str],
+    /// Its output has all texts of one of these groups. Searching for them is quick.
+    markers: &'static [&'static [&'static str]],
     /// Fields that only its results have, once in each run.
     pub signature: &'static str,
     /// The lines that can begin a run.
@@ -49,7 +45,8 @@ pub(super) struct Tool {
 
 pub(super) use {
     apache_bench::APACHE_BENCH, hey::HEY, hey::OHA, k6::K6, k6::is_after_k6_results,
-    pgbench::PGBENCH, redis::REDIS_BENCHMARK, sysbench::SYSBENCH, wrk::WRK, wrk::is_wrk_output,
+    pgbench::PGBENCH, redis::REDIS_BENCHMARK, sysbench::SYSBENCH,
+    sysbench::indexes_outside_checkpoints, wrk::WRK, wrk::is_wrk_output,
 };
 
 pub(super) const TOOLS: [&Tool; 10] = [
@@ -78,7 +75,7 @@ pub(super) struct ToolRun {
 
 impl Tool {
     pub fn has_marker_in(&self, text: &str) -> bool {
-        self.markers.iter().any(|marker| marker.split(" & ").all(|field| text.contains(field)))
+        self.markers.iter().any(|group| group.iter().all(|marker| text.contains(marker)))
     }
 
     pub(super) fn read_numbers(&self, runs: &[&Lines<'_>]) -> Result<ToolNumbers, String> {
@@ -116,60 +113,4 @@ pub struct ToolNumbers {
 
 fn failed_fraction(failed: f64, total: f64) -> Option<f64> {
     (total > 0.0).then(|| (failed / total).clamp(0.0, 1.0).abs())
-}
-
-/// A run of `count` requests at this rate. `None` if either is zero.
-fn new_draft(
-    tool: &'static str,
-    unit: &'static str,
-    latency: &'static str,
-    count: f64,
-    rate: f64,
-) -> Option<RunDraft> {
-    let mut draft = RunDraft::new(SourceInfo {
-        tool,
-        format: "output",
-        unit,
-        carries: LatencyDetail::Percentiles,
-        corrected: OmissionCorrection::Uncorrected,
-        latency,
-    });
-    draft.duration_s = Some(count / rate);
-    PLAUSIBLE_DURATION_S.contains(&(count / rate)).then_some(draft)
-}
-
-/// Warns if the duration differs from the one that other lines give. An output may be cut off in
-/// the middle of a number.
-fn check_duration(draft: &mut RunDraft, other_s: Option<f64>) {
-    const MAX_RATIO: f64 = 1.5;
-    /// The printed duration of a very short run is mostly rounding.
-    const SLACK_S: f64 = 0.1;
-    let Some((own_s, other_s)) = draft.duration_s.zip(other_s) else { return };
-    if own_s.max(other_s) > MAX_RATIO * own_s.min(other_s) + SLACK_S {
-        draft.warn_of_loss(format!(
-            "Its count, rate and duration disagree: it has lasted {own_s:.1} s or {other_s:.1} s. The first is used."
-        ));
-    }
-}
-
-fn note_coarse_latencies(draft: &mut RunDraft, step_us: f64) {
-    draft.environment.push((LATENCY_STEP_US.into(), step_us.to_string()));
-    draft.warn(format!(
-        "Its latencies are rounded to {} ms, which is coarse for such short ones.",
-        step_us / US_PER_MS
-    ));
-}
-
-/// A latency in whole µs. One that was rounded to zero is unknown.
-fn whole_us(us: f64) -> Option<u64> {
-    crate::units::to_micros(us, 1.0).filter(|us| *us > 0)
-}
-
-/// Pairs of a percentile and its latency in µs, without those that were rounded to zero.
-fn whole_percentiles(points: impl IntoIterator<Item = (f64, f64)>) -> Vec<(f64, u64)> {
-    points.into_iter().filter_map(|(percent, us)| Some((percent, whole_us(us)?))).collect()
-}
-
-fn mean_us(us: Option<f64>) -> Option<f64> {
-    us.filter(|us| *us > 0.0 && *us <= crate::units::MAX_LATENCY_US)
 }

@@ -4,16 +4,18 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::{LatencyDetail, OmissionCorrection};
 
-use super::{Tool, ToolRun, failed_fraction, mean_us, new_draft};
+use super::drafts::{check_duration, mean_us, new_draft};
+use super::{Tool, ToolRun, failed_fraction};
+use crate::benchmark::field_values::first_number;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, first_number};
-use crate::draft::{OpNodeIndex, RunDraft};
-use crate::error::truncate_to_line;
-use crate::tools::json_summary::ReportedLatency;
+use crate::benchmark::text::Lines;
+use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
+use crate::tools::reported_latency::ReportedLatency;
+use crate::truncation::truncate_to_line;
 
 pub(in crate::benchmark) const PGBENCH: Tool = Tool {
     name: "pgbench",
-    markers: &["transactions actually processed:", "pgbench ("],
+    markers: &[&["transactions actually processed:"], &["pgbench ("]],
     signature: "number of transactions actually processed:",
     starts: r"pgbench \(|transaction type:|scaling factor:|query mode:|number of (clients|threads|transactions per client):|duration: \d+ s$",
     sections: "",
@@ -24,7 +26,11 @@ pub(in crate::benchmark) const PGBENCH: Tool = Tool {
     read: read_pgbench,
 };
 
-const LATENCY_DESCRIPTION: &str = "of a transaction; with --rate, from when it was due. Without --progress, --rate or --latency-limit it is computed from the duration";
+const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::new(
+    "of a transaction",
+    "with --rate, from when it was due. Without --progress, --rate or \
+                  --latency-limit it is computed from the duration",
+);
 
 /// Of one script, or of all together.
 struct Transactions {
@@ -89,11 +95,11 @@ fn read_pgbench(lines: &Lines<'_>) -> Result<ToolRun, String> {
         .number("tps =")
         .or_else(|| totals.number("tps ="));
     let mut draft =
-        new_draft("pgbench", "ms", LATENCY_DESCRIPTION, all.processed, tps.unwrap_or_default());
+        new_draft("pgbench", "ms", LATENCY_DEFINITION, all.processed, tps.unwrap_or_default());
     if let Some(draft) = &mut draft {
         let test = totals.text("transaction type:");
         add_settings(draft, &totals, test);
-        super::check_duration(draft, totals.time_us("duration:").map(|us| us / 1e6));
+        check_duration(draft, totals.time_us("duration:").map(|us| us / 1e6));
         add_operations(draft, &totals, &scripts, &all, test);
         add_warnings(draft, lines, &totals);
     }

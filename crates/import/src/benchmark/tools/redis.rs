@@ -5,19 +5,23 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::ASSUMED_DURATION;
 
-use super::{Tool, ToolRun, US_PER_MS, mean_us, new_draft, whole_percentiles, whole_us};
+use super::drafts::{mean_us, new_draft, note_coarse_latencies, whole_percentiles, whole_us};
+use super::{Tool, ToolRun, US_PER_MS};
+use crate::benchmark::field_values::{first_number, parse_decimal, parse_time_us};
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, Pattern, first_number, parse_decimal, parse_time_us};
-use crate::draft::RunDraft;
-use crate::tools::json_summary::ReportedLatency;
+use crate::benchmark::pattern::Pattern;
+use crate::benchmark::text::Lines;
+use crate::draft::{LatencyDefinition, RunDraft};
+use crate::tools::reported_latency::ReportedLatency;
+use crate::truncation::truncate_to_line;
 
 pub(in crate::benchmark) const REDIS_BENCHMARK: Tool = Tool {
     name: "redis-benchmark",
     markers: &[
-        " requests completed in ",
-        " requests per second, p50=",
-        "ET: & requests per second",
-        "\"test\",\"rps\"",
+        &[" requests completed in "],
+        &[" requests per second, p50="],
+        &["ET:", "requests per second"],
+        &["\"test\",\"rps\""],
     ],
     signature: r#"\d+ requests completed in [\d.]+ seconds$|.*: [\d.]+ requests per second, p50=|[A-Z].*: [\d.]+ requests per second$|".+"(,"[\d.]+"){7}$"#,
     starts: r#"====== .* ======$|.*: [\d.]+ requests per second, p50=|[A-Z].*: [\d.]+ requests per second$|".+"(,"[\d.]+"){7}$"#,
@@ -30,8 +34,9 @@ pub(in crate::benchmark) const REDIS_BENCHMARK: Tool = Tool {
 };
 
 const DEFAULT_REQUESTS: f64 = 100_000.0;
-const LATENCY_DESCRIPTION: &str =
-    "from sending a request, or a pipeline of them, to its first response";
+const LATENCY_DEFINITION: LatencyDefinition = LatencyDefinition::without_scope(
+    "from sending a request, or a pipeline of them, to its first response",
+);
 /// The step of a distribution that is printed with one decimal of a millisecond.
 const FINE_STEP_US: f64 = 100.0;
 /// The cells of a CSV row after the test's name: the rate and the [`Latencies`].
@@ -166,13 +171,13 @@ fn short_test_name(name: &str) -> String {
         Some((short, _)) if !name.contains("(needed to") => short,
         _ => name,
     };
-    crate::error::truncate_to_line(short)
+    truncate_to_line(short)
 }
 
 fn build_draft(lines: &Lines<'_>, summary: &Summary<'_>) -> Option<RunDraft> {
     let printed_count = leading_number(lines, r"\S+ requests completed in");
     let count = printed_count.unwrap_or(DEFAULT_REQUESTS);
-    let mut draft = new_draft("redis-benchmark", "ms", LATENCY_DESCRIPTION, count, summary.rate)?;
+    let mut draft = new_draft("redis-benchmark", "ms", LATENCY_DEFINITION, count, summary.rate)?;
 
     let test = short_test_name(summary.test);
     let is_read = READS.iter().any(|read| test.to_uppercase().starts_with(read));
@@ -189,7 +194,7 @@ fn build_draft(lines: &Lines<'_>, summary: &Summary<'_>) -> Option<RunDraft> {
     if points.is_empty() && lines.has(r"[\d.]+% <= ") {
         points = read_bounded_percentiles(lines);
         let step_us = if lines.has(r"[\d.]+% <= \d+\.") { FINE_STEP_US } else { US_PER_MS };
-        super::note_coarse_latencies(&mut draft, step_us);
+        note_coarse_latencies(&mut draft, step_us);
         draft.warn("Its percentiles are upper bounds, from the printed distribution.");
     }
     let reported = ReportedLatency {

@@ -4,15 +4,18 @@ use fwit_plan::protocol::OperationKind;
 use fwit_quantities::sample::RequestOutcome;
 use fwit_run_file::import_source::OmissionCorrection;
 
-use super::{Tool, ToolRun, mean_us, new_draft, whole_percentiles, whole_us};
+use super::drafts::{mean_us, new_draft, whole_percentiles, whole_us};
+use super::{Tool, ToolRun};
+use crate::benchmark::field_values::{first_number, parse_time_us};
+use crate::benchmark::line::Line;
 use crate::benchmark::metric::{MEDIAN_QUANTILE, MetricValue};
-use crate::benchmark::text::{Lines, first_number, parse_time_us};
-use crate::draft::{OpNodeIndex, RunDraft};
-use crate::tools::json_summary::ReportedLatency;
+use crate::benchmark::text::Lines;
+use crate::draft::{LatencyDefinition, OpNodeIndex, RunDraft};
+use crate::tools::reported_latency::ReportedLatency;
 
 pub(in crate::benchmark) const SYSBENCH: Tool = Tool {
     name: "sysbench",
-    markers: &["Threads fairness:", "Running the test with following options:"],
+    markers: &[&["Threads fairness:"], &["Running the test with following options:"]],
     signature: "Threads fairness:",
     starts: r"sysbench \d|Running the test with|Number of threads:|(SQL|OLTP test|General) statistics:|CPU speed:|File operations:|Total operations:",
     sections: "",
@@ -76,7 +79,8 @@ fn read_report(lines: &Lines<'_>, report: &Lines<'_>, seconds: Option<f64>) -> T
         })
     });
     let mean = compared.value("avg:", time_us);
-    let latency = "of an event, such as a transaction with its retries";
+    let latency =
+        LatencyDefinition::without_scope("of an event, such as a transaction with its retries");
     let rate = per_second.as_ref().map_or(0.0, |rate| rate.value);
     let mut draft = new_draft("sysbench", "two decimals of ms", latency, events, rate);
     if let Some(draft) = &mut draft {
@@ -140,4 +144,19 @@ fn add_retried_errors(draft: &mut RunDraft, report: &Lines<'_>) {
             draft.add_uncounted_failures("retried errors", warning);
         }
     }
+}
+
+/// The indexes of the lines that may begin a run. sysbench prints complete results at each
+/// checkpoint, and then continues the run.
+pub(in crate::benchmark) fn indexes_outside_checkpoints(
+    lines: &[Line],
+) -> impl Iterator<Item = usize> {
+    let mut is_in_checkpoint = false;
+    (0..lines.len()).filter(move |index| {
+        let text = &lines[*index].text;
+        let is_report = is_in_checkpoint || text.ends_with("] Checkpoint report:");
+        // The signature is the last heading of a report.
+        is_in_checkpoint = is_report && !text.starts_with(SYSBENCH.signature);
+        !is_report
+    })
 }

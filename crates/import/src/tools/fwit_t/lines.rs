@@ -1,57 +1,10 @@
-//! Classifies the lines of fwit-t's output and parses their values. The functions are stateless.
+//! Classifies the lines of fwit-t's output.
 
-use std::borrow::Cow;
+use crate::units::{parse_go_duration_us, parse_rfc3339_to_epoch_us};
+use crate::url::url_host;
 
-use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::RequestOutcome;
-
-use crate::request_classification::{classify_failure, url_host};
-use crate::units::{MAX_LATENCY_US, parse_go_duration_us, parse_rfc3339_to_epoch_us};
-
-/// An operation of fwit-t.
-#[derive(Clone, Copy, Debug)]
-pub struct Operation {
-    /// The title of its column, in lower case.
-    title: &'static str,
-    pub name: &'static str,
-    pub kind: OperationKind,
-}
-
-/// In the order of the table's columns.
-pub const OPERATIONS: [Operation; 9] = [
-    Operation { title: "sets", name: "set", kind: OperationKind::Write },
-    Operation { title: "gets", name: "get", kind: OperationKind::Read },
-    Operation { title: "deletes", name: "delete", kind: OperationKind::Write },
-    Operation { title: "caches", name: "cache_set", kind: OperationKind::Write },
-    Operation { title: "publishes", name: "publish", kind: OperationKind::Publish },
-    Operation { title: "bumps", name: "bump", kind: OperationKind::Write },
-    Operation { title: "blob sets", name: "blob_set", kind: OperationKind::Write },
-    Operation { title: "blob gets", name: "blob_get", kind: OperationKind::Read },
-    Operation { title: "blob dels", name: "blob_delete", kind: OperationKind::Write },
-];
-/// The first operations are those of versions without blobs.
-const OPERATIONS_WITHOUT_BLOBS: usize = 6;
-
-/// Substrings of error messages, and the name of the operation that they identify. The more
-/// specific ones come first.
-const ERROR_OPERATION_HINTS: [(&str, &str); 13] = [
-    ("/blob/set", "blob_set"),
-    ("/blob/get", "blob_get"),
-    ("/blob/delete", "blob_delete"),
-    ("/cache/set", "cache_set"),
-    ("/v1/events", "publish"),
-    ("/v1/bump", "bump"),
-    ("/v1/delete", "delete"),
-    ("/v1/set", "set"),
-    ("/v1/get", "get"),
-    ("blob upload", "blob_set"),
-    ("get blob", "blob_get"),
-    ("delete blob", "blob_delete"),
-    ("publish", "publish"),
-];
-
-/// Largest accepted number of calls in a cell.
-const MAX_CELL_COUNT: u64 = 1_000_000_000;
+/// A longer line is no prompt of a shell.
+const MAX_PROMPT_BYTES: usize = 200;
 
 /// The kind of a line, with its values.
 #[derive(Debug, PartialEq)]
@@ -206,23 +159,26 @@ pub fn flag_value<'a>(command: &'a str, name: &str) -> Option<&'a str> {
 
 fn is_shell_prompt(line: &str) -> bool {
     let shell = ["➜", "❯", "$ ", "% "].iter().any(|p| line.starts_with(p));
-    shell || line.ends_with(['$', '%', '✗']) && line.len() < 200
+    let is_bare_prompt = line.ends_with(['$', '%', '✗']) && line.len() < MAX_PROMPT_BYTES;
+    shell || is_bare_prompt
 }
 
 fn parse_log_time_epoch_us(line: &str) -> Option<i64> {
+    const TIME_KEY: &str = "\"time\":\"";
     let json = line.starts_with(['{', '"']);
-    let at = line.find("\"time\":\"").filter(|at| json && *at < 3)?;
-    parse_rfc3339_to_epoch_us(line.get(at + 8..)?.split_once('"')?.0)
+    let at = line.find(TIME_KEY).filter(|at| json && *at < 3)?;
+    parse_rfc3339_to_epoch_us(line.get(at + TIME_KEY.len()..)?.split_once('"')?.0)
 }
 
 /// The client that a log line belongs to, and the host that it connects to.
 pub fn parse_client_and_host(line: &str) -> Option<(&str, &str)> {
-    let quoted = |start: &str, skip: usize| {
-        let at = line.find(start)? + skip;
+    // The JSON string that follows `before`, and begins with `start`.
+    let quoted = |before: &str, start: &str| {
+        let at = line.find(&format!("{before}\"{start}"))? + before.len() + 1;
         line.get(at..)?.split_once('"').map(|(value, _)| value)
     };
-    let url = quoted("\"url\":\"ws", 7)?;
-    Some((quoted("\"entity-", 1)?, url_host(url)))
+    let url = quoted("\"url\":", "ws")?;
+    Some((quoted("", "entity-")?, url_host(url)))
 }
 
 /// `[2026-01-31T12:00:00+01:00] Entity 'entity-6': what went wrong`.
@@ -230,137 +186,6 @@ fn parse_failure_line(line: &str) -> Option<OutputLine<'_>> {
     let (at, rest) = line.strip_prefix('[')?.split_once("] Entity '")?;
     let (client, text) = rest.split_once("':")?;
     Some(OutputLine::Failed(parse_rfc3339_to_epoch_us(at), client, text.trim()))
-}
-
-/// The operation that an error message refers to.
-pub fn operation_from_error(text: &str) -> Option<Operation> {
-    let (_, name) = ERROR_OPERATION_HINTS.iter().find(|(hint, _)| text.contains(hint))?;
-    OPERATIONS.into_iter().find(|operation| operation.name == *name)
-}
-
-/// Whether this is the error that requests get when the end of the run interrupts them.
-pub fn is_cancellation_error(text: &str) -> bool {
-    text.contains("context deadline exceeded") || text.contains("context canceled")
-}
-
-/// The outcome of a request, from the client's error text.
-pub fn outcome_from_error(text: &str) -> RequestOutcome {
-    let lower = text.to_ascii_lowercase();
-    let status = |word: &str| {
-        let rest = lower.split_once(word)?.1;
-        rest.get(..3)?.parse::<u16>().ok().filter(|n| (400..600).contains(n))
-    };
-    if let Some(status) = status("status ").or_else(|| status("status: ")) {
-        return classify_failure(status, "");
-    }
-    let any = |needles: &[&str]| needles.iter().any(|w| lower.contains(w));
-    if any(&["rate limit"]) {
-        RequestOutcome::RateLimited
-    } else if any(&["api key", "tombstone", "limit exceeded", "(404)", "conflict"]) {
-        // The tool counts a conflict between clients as a failure.
-        RequestOutcome::Rejected
-    } else if any(&["redirects, last", "missing location"]) {
-        RequestOutcome::NotLeader
-    } else {
-        classify_failure(0, text)
-    }
-}
-
-/// Removes credentials and queries from the URLs in a text, because they may contain keys and
-/// tokens.
-pub fn redact_urls(text: &str) -> String {
-    let mut out = String::new();
-    let mut rest = text;
-    while let Some(at) = rest.find("://") {
-        let (before, here) = rest.split_at(at + 3);
-        let end = here.find(|c: char| c.is_whitespace() || "\"'<>)".contains(c));
-        let (url, after) = here.split_at(end.unwrap_or(here.len()));
-        let path = url.find(['/', '?', '#']).unwrap_or(url.len());
-        let host = url.get(..path).map_or("", |host| host.rsplit('@').next().unwrap_or(host));
-        let path = url.get(path..).unwrap_or_default();
-        let query = path.find(['?', '#']).unwrap_or(path.len());
-        out.push_str(before);
-        out.push_str(host);
-        out.push_str(path.get(..query).unwrap_or_default());
-        // Keeps the colon of `…/get?key=a: what went wrong`, where the address has no quotes.
-        out.push_str(if query < path.len() && url.ends_with(':') { ":" } else { "" });
-        rest = after;
-    }
-    out.push_str(rest);
-    out
-}
-
-/// A cell: the number of calls, and their mean in µs if it has one. `None`: the cell is
-/// incomplete.
-pub fn parse_count_and_mean_us(text: &str) -> Option<(u64, Option<f64>)> {
-    let number = |n: &str| n.trim().parse().ok().filter(|n| *n <= MAX_CELL_COUNT);
-    let Some((count, mean)) = text.split_once('(') else {
-        return Some((number(text)?, None));
-    };
-    let mean = mean.trim().strip_suffix(')')?.trim();
-    match number(count)? {
-        0 => Some((0, None)),
-        _ if mean == "n/a" => None,
-        count => parse_go_duration_us(mean)
-            .filter(|us| *us <= MAX_LATENCY_US)
-            .map(|us| (count, Some(us))),
-    }
-}
-
-/// What a column contains: an operation, or failures.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TableColumn {
-    Op(usize),
-    Failures,
-    Unknown,
-}
-
-/// The columns after the name, if a line is the table's header.
-pub fn parse_table_header(cells: &[&str]) -> Option<Vec<TableColumn>> {
-    let (first, rest) = cells.split_first()?;
-    let column = |cell: &&str| {
-        let name = cell.to_ascii_lowercase();
-        let name = name.split('(').next().unwrap_or_default().trim();
-        match OPERATIONS.iter().position(|operation| operation.title == name) {
-            Some(op) => TableColumn::Op(op),
-            None if name == "failures" => TableColumn::Failures,
-            None => TableColumn::Unknown,
-        }
-    };
-    let columns: Vec<TableColumn> = rest.iter().map(column).collect();
-    let whole = columns.last() == Some(&TableColumn::Failures) && columns.len() > 1;
-    (first.eq_ignore_ascii_case("entity") && whole).then_some(columns)
-}
-
-/// The columns of a table without a header, inferred from the number of cells.
-pub fn default_columns(cell_count: usize) -> Option<Vec<TableColumn>> {
-    // The first cell has the client's name, and the last one its failures.
-    let ops = cell_count.checked_sub(2)?;
-    if ops != OPERATIONS.len() && ops != OPERATIONS_WITHOUT_BLOBS {
-        return None;
-    }
-    Some((0..ops).map(TableColumn::Op).chain([TableColumn::Failures]).collect())
-}
-
-/// Removes terminal colour codes from a line.
-pub fn strip_ansi_codes(line: &str) -> Cow<'_, str> {
-    if !line.contains(['\u{1b}', '\r']) {
-        return Cow::Borrowed(line);
-    }
-    let mut out = String::with_capacity(line.len());
-    let mut chars = line.chars();
-    while let Some(c) = chars.next() {
-        match c {
-            '\u{1b}' => match chars.next() {
-                Some('[') => drop(chars.find(|c| ('@'..='~').contains(c))),
-                Some(']') => drop(chars.find(|c| matches!(c, '\u{7}' | '\u{1b}'))),
-                _ => {}
-            },
-            '\r' => {}
-            c => out.push(c),
-        }
-    }
-    Cow::Owned(out)
 }
 
 #[cfg(test)]
@@ -384,46 +209,6 @@ mod tests {
             ["The tool `fwit-t` - a hammer", "fwit-t is simple", "about fwit-t", "fwit-t -"]
         {
             assert!(!matches!(classify_line(prose), OutputLine::Command(_)), "{prose}");
-        }
-    }
-
-    #[test]
-    fn rejects_incomplete_cells() {
-        assert_eq!(parse_count_and_mean_us("294   (270.966655ms)"), Some((294, Some(270_966.655))));
-        assert_eq!(parse_count_and_mean_us("0 (n/a)"), Some((0, None)));
-        assert_eq!(parse_count_and_mean_us("12"), Some((12, None)));
-        let wrong = ["", "x", "-1 (1ms)", "5 (n/a)", "294 (270.96", "3 (1e9h)", "99999999999 (1s)"];
-        for text in wrong {
-            assert_eq!(parse_count_and_mean_us(text), None, "{text}");
-        }
-    }
-
-    #[test]
-    fn redacts_credentials_and_queries_in_urls() {
-        let text = "Get \"https://me:pw@host:443/v1/get?key=k-1\": EOF";
-        assert_eq!(redact_urls(text), "Get \"https://host:443/v1/get\": EOF");
-        assert_eq!(redact_urls("for GET http://a/b?token=x: no"), "for GET http://a/b: no");
-        assert_eq!(redact_urls("http://me:pw@"), "http://");
-    }
-
-    #[test]
-    fn classifies_outcomes_by_error_message() {
-        for (text, expected) in [
-            ("server error (status 401): TOMBSTONE - the key is gone", RequestOutcome::Rejected),
-            (
-                "server returned status 503 for POST http://a/b: no leader",
-                RequestOutcome::Unavailable,
-            ),
-            ("rate limited (limit: 10, burst: 20)", RequestOutcome::RateLimited),
-            (
-                "http request failed: dial tcp 127.0.0.1:9: connection refused",
-                RequestOutcome::Network,
-            ),
-            ("Post \"http://a\": context deadline exceeded", RequestOutcome::Timeout),
-            ("unknown api key", RequestOutcome::Rejected),
-            ("stopped after 10 redirects, last URL: http://a", RequestOutcome::NotLeader),
-        ] {
-            assert_eq!(outcome_from_error(text), expected, "{text}");
         }
     }
 }

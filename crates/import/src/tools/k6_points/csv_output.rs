@@ -2,13 +2,16 @@
 
 use std::io::BufRead;
 
-use super::{K6RunCollector, RequestPoint};
+use super::collector::K6RunCollector;
+use super::request::RequestPoint;
 use crate::csv_cells::is_same_column_name;
-use crate::csv_rows::{CsvRowReader, SkippedLineCounter};
+use crate::csv_rows::CsvRowReader;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
-use crate::tools::{find_column, timestamps};
+use crate::tools::csv_header::find_column;
+use crate::tools::skipped_rows::SkippedRows;
+use crate::tools::timestamps;
 use crate::units::parse_rfc3339_to_epoch_us;
 
 pub(super) fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>, ImportError> {
@@ -19,8 +22,8 @@ pub(super) fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>,
         return Err(ImportError::malformed_at_line(FORMAT_NAME, 1, "there is no first row"));
     }
     let mut columns = CsvColumnIndexes::new(&rows.all_cells());
-    let mut short_rows = SkippedLineCounter::default();
-    let mut invalid = SkippedLineCounter::default();
+    let mut short_rows = SkippedRows::default();
+    let mut invalid = SkippedRows::default();
     let mut last = 1;
     while rows.advance_row()? {
         last = rows.line_number();
@@ -54,8 +57,8 @@ pub(super) fn parse_k6_csv(input: &mut ImportInput<'_>) -> Result<Vec<RunDraft>,
     if short_rows.take_truncated_last_line(last) {
         runs.current.warn("The file is cut off in its last row: the run may be longer.");
     }
-    short_rows.add_warning(&mut runs.current, "Rows with too few columns", "line");
-    invalid.add_warning(&mut runs.current, "Requests without a valid time", "line");
+    short_rows.warn_with_subject(&mut runs.current, "Rows with too few columns", "line");
+    invalid.warn_with_subject(&mut runs.current, "Requests without a valid time", "line");
     runs.into_drafts(FORMAT_NAME)
 }
 
@@ -136,5 +139,24 @@ pub(super) fn parse_epoch_us_and_coarseness(text: &str) -> (Option<i64>, bool) {
         100_000_000_000..100_000_000_000_000 => (Some(number * 1_000), false),
         100_000_000_000_000..100_000_000_000_000_000 => (Some(number), false),
         _ => (Some(number / 1_000), false),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn infers_timestamp_unit_from_magnitude() {
+        let us = 1_795_814_721_000_000;
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721"), (Some(us), true));
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721000"), (Some(us), false));
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721000000"), (Some(us), false));
+        assert_eq!(parse_epoch_us_and_coarseness("1795814721000000000"), (Some(us), false));
+        assert_eq!(parse_epoch_us_and_coarseness("2026-11-27T21:25:21Z"), (Some(us), false));
+        assert_eq!(
+            (parse_epoch_us_and_coarseness("-1").0, parse_epoch_us_and_coarseness("soon").0),
+            (None, None)
+        );
     }
 }

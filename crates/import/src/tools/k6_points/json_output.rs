@@ -5,12 +5,13 @@ use std::collections::HashSet;
 
 use serde::Deserialize;
 
-use super::{K6RunCollector, RequestPoint};
-use crate::csv_rows::SkippedLineCounter;
+use super::collector::K6RunCollector;
+use super::request::RequestPoint;
 use crate::draft::RunDraft;
 use crate::error::ImportError;
 use crate::input::ImportInput;
 use crate::tools::k6_script;
+use crate::tools::skipped_rows::SkippedRows;
 use crate::units::parse_rfc3339_to_epoch_us;
 
 /// Maximum number of metric names that are remembered. A name that is declared again starts the
@@ -122,8 +123,8 @@ pub(super) fn parse_k6_json_lines(
 ) -> Result<Vec<RunDraft>, ImportError> {
     let mut runs = K6RunCollector::new("JSON lines");
     let mut declared = HashSet::new();
-    let mut malformed = SkippedLineCounter::default();
-    let mut invalid = SkippedLineCounter::default();
+    let mut malformed = SkippedRows::default();
+    let mut invalid = SkippedRows::default();
     let mut line_number = 0;
     while let Some(text) = input.next_line()? {
         line_number += 1;
@@ -146,8 +147,8 @@ pub(super) fn parse_k6_json_lines(
     if malformed.take_truncated_last_line(line_number) {
         runs.current.warn("The file is cut off in its last line: the run may be longer.");
     }
-    malformed.add_warning(&mut runs.current, "Lines that are not k6's JSON", "line");
-    invalid.add_warning(&mut runs.current, "Requests without a valid time", "line");
+    malformed.warn_with_subject(&mut runs.current, "Lines that are not k6's JSON", "line");
+    invalid.warn_with_subject(&mut runs.current, "Requests without a valid time", "line");
     runs.into_drafts("k6 JSON lines")
 }
 
@@ -180,7 +181,7 @@ fn add_point(runs: &mut K6RunCollector, line: JsonLine<'_>) -> bool {
     let value = line.data.value.unwrap_or(f64::NAN);
     let tags = line.data.tags.unwrap_or_default();
     let metadata = line.data.metadata.unwrap_or_default();
-    runs.last_us = runs.last_us.max(ended_us);
+    runs.record_time(ended_us);
     runs.thresholds.add_point(metric, value);
 
     match metric {

@@ -1,10 +1,21 @@
-//! Builds the per-second series of a draft, from samples or from a tool's per-second aggregates.
-//!
-//! Covered by the importers' tests.
+//! Builds the per-second series of a draft.
+
+use std::collections::BTreeMap;
 
 use fwit_plan::protocol::OperationKind;
+use fwit_run_file::format::OperationSecondStats;
 
-use crate::draft::{MAX_SERIES_SECONDS, MAX_USERS, RunDraft, SecondBucket};
+use super::{MAX_SERIES_SECONDS, MAX_USERS, RunDraft};
+
+/// One second of the run.
+#[derive(Clone, Debug, Default)]
+pub(super) struct SecondBucket {
+    pub ops: BTreeMap<usize, OperationSecondStats>,
+    /// p50 and p99 as the tool reported them, µs.
+    pub reported_us: Option<[u32; 2]>,
+    /// Requests in flight, or users.
+    pub in_flight: Option<f32>,
+}
 
 impl RunDraft {
     /// Extends the run to include this time range.
@@ -19,11 +30,11 @@ impl RunDraft {
     }
 
     /// The second that a timestamp falls in, counted from the first timestamp that was added.
-    pub(crate) fn second_index(&self, us: i64) -> i64 {
+    pub(super) fn second_index(&self, us: i64) -> i64 {
         us.saturating_sub(self.base_us.unwrap_or(us)).div_euclid(1_000_000)
     }
 
-    pub(crate) fn second_bucket_mut(&mut self, second: i64) -> Option<&mut SecondBucket> {
+    pub(super) fn second_bucket_mut(&mut self, second: i64) -> Option<&mut SecondBucket> {
         if second.abs() > MAX_SERIES_SECONDS {
             self.warn("It is longer than a day: charts over time show the first day.");
             return None;
@@ -102,5 +113,46 @@ impl RunDraft {
         if let (Some(users), Some(entry)) = (users, self.second_bucket_mut(second)) {
             entry.in_flight = Some(users as f32);
         }
+    }
+
+    /// Whether any timestamp was added.
+    pub(crate) fn has_time_range(&self) -> bool {
+        self.base_us.is_some()
+    }
+
+    pub(crate) fn has_series(&self) -> bool {
+        !self.seconds.is_empty()
+    }
+
+    /// Takes the users and percentiles of each second from another file of the same run, and also
+    /// its counts if this draft has no series. Returns whether any percentiles were taken.
+    pub(crate) fn merge_series(&mut self, other: &RunDraft) -> bool {
+        let Some(base_us) = other.base_us else { return false };
+        let needs_counts = !self.has_series();
+        let mut has_percentiles = false;
+        for (at, second) in &other.seconds {
+            let began_us = base_us.saturating_add(at.saturating_mul(1_000_000));
+            for (op, sums) in second.ops.iter().filter(|_| needs_counts) {
+                if let Some(op) = other.ops.get(*op) {
+                    let op = (op.name.as_str(), op.kind);
+                    self.add_counts_to_second(
+                        began_us,
+                        op,
+                        sums.successes.into(),
+                        sums.errors.into(),
+                        None,
+                    );
+                }
+            }
+            if !self.seconds.contains_key(&self.second_index(began_us)) {
+                continue;
+            }
+            self.set_users_for_second(began_us, second.in_flight.map(f64::from));
+            if let Some([p50, p99]) = second.reported_us {
+                self.set_percentiles_for_second(began_us, p50.into(), p99.into());
+                has_percentiles = true;
+            }
+        }
+        has_percentiles
     }
 }
