@@ -1,7 +1,7 @@
 //! The capacity of a cluster: the highest rate at which a limit is still met.
 
 use fwit_plan::plan::threshold::{
-    ComparisonOperator, LatencyStatistic, ThresholdMetric, parse_threshold,
+    ComparisonOperator, LatencyStatistic, Threshold, ThresholdMetric, parse_threshold,
 };
 use fwit_quantities::sample::RequestOutcome;
 use serde::{Deserialize, Serialize};
@@ -79,17 +79,18 @@ pub struct CapacityStep {
 impl CapacityResult {
     /// Whether a step has met the limit.
     pub fn has_passed(&self, step: &CapacityStep) -> bool {
-        // The limit may begin with an operation.
+        self.parse_limit().is_some_and(|limit| match limit.metric {
+            ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => step.late <= 1.0 - p,
+            _ if limit.operator == ComparisonOperator::Less => step.late < limit.limit,
+            _ => step.late <= limit.limit,
+        })
+    }
+
+    /// Files have the limit only as text. It may begin with an operation, which the parser has to
+    /// be told, and this result has no list of operations.
+    fn parse_limit(&self) -> Option<Threshold> {
         let op = self.limit.split('.').next().unwrap_or_default().trim();
-        parse_threshold(&self.limit, &[])
-            .or_else(|_| parse_threshold(&self.limit, &[op]))
-            .is_ok_and(|limit| match limit.metric {
-                ThresholdMetric::Latency(_, LatencyStatistic::Percentile(p)) => {
-                    step.late <= 1.0 - p
-                }
-                _ if limit.operator == ComparisonOperator::Less => step.late < limit.limit,
-                _ => step.late <= limit.limit,
-            })
+        parse_threshold(&self.limit, &[]).or_else(|_| parse_threshold(&self.limit, &[op])).ok()
     }
 
     pub fn lowest_failed_per_s(&self) -> Option<f64> {

@@ -1,6 +1,10 @@
 //! The file format of runs, described in docs/reference/format.md. It is frozen: a change of
 //! meaning needs a new version, and an upgrade step in `upgrade`.
 
+mod clients;
+mod concurrency;
+mod errors;
+mod nodes;
 mod series;
 mod totals;
 
@@ -9,10 +13,13 @@ use std::collections::BTreeMap;
 use fwit_plan::plan::serialization::PlanFile;
 use fwit_plan::plan::split::PartKind;
 use fwit_plan::protocol::OperationKind;
-use fwit_quantities::sample::{RequestOutcome, TimeSourceCounts};
-use fwit_stats::error_groups::ErrorSample;
+use fwit_quantities::sample::TimeSourceCounts;
 use serde::{Deserialize, Serialize};
 
+pub use self::clients::{ClientOperationStats, ClientRecord};
+pub use self::concurrency::ConcurrencyStats;
+pub use self::errors::ErrorGroup;
+pub use self::nodes::NodeRecord;
 pub use self::series::{
     FlowSecondStats, NodeSecondStats, OperationSecondStats, PerSecondRecord, SeriesResolution,
     TimeSeriesRecord,
@@ -25,7 +32,7 @@ use crate::capacity::CapacityResult;
 use crate::checks::Check;
 use crate::faults::FaultResult;
 use crate::flows::FlowResult;
-use crate::health::{GeneratorHealth, ThresholdResult};
+use crate::health::GeneratorHealth;
 use crate::import_source::{ImportSource, ReportedSummary};
 use crate::labels::UserLabels;
 use crate::latencies::EncodedHistogram;
@@ -35,11 +42,14 @@ use crate::server_metrics::ServerMetrics;
 use crate::shared_view::SharedView;
 use crate::slowest::SlowRequest;
 use crate::subscribers::SubscriberResults;
+use crate::thresholds::ThresholdResult;
 use crate::timeline::{RunEndReason, TimelineEvent};
 use crate::traffic::TrafficCounts;
 use crate::verification::VerificationResult;
 use crate::workload::{CleanupResult, LoginResult};
 
+/// The `format` field of a run file.
+pub(crate) const RUN_FORMAT_NAME: &str = "fwit-run";
 /// The newest version of the file format.
 pub const RUN_FORMAT_VERSION: u32 = 3;
 /// The version of runs that need no later one, so that earlier releases can read them.
@@ -183,7 +193,7 @@ impl RunFile {
     pub fn new(plan: PlanFile) -> RunFile {
         RunFile {
             opened_from: None,
-            format: "fwit-run".into(),
+            format: RUN_FORMAT_NAME.into(),
             version: BASE_RUN_VERSION,
             id: String::new(),
             name: plan.name.clone(),
@@ -311,122 +321,6 @@ pub struct WindowDurations {
 pub struct OperationRecord {
     pub name: String,
     pub kind: OperationKind,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct NodeRecord {
-    pub name: String,
-    pub url: String,
-    #[serde(rename = "lanes")]
-    pub addresses: Vec<String>,
-    /// Whether it reported that it leads, when last asked.
-    pub leads: Option<bool>,
-    /// `HTTP/1.1`, `HTTP/2`, `HTTP/3`, `unknown`.
-    #[serde(rename = "protocol")]
-    pub http_version: String,
-    pub timing_header: Option<bool>,
-    pub in_flight: f64,
-    pub slots: u32,
-    pub new_connections: u64,
-    /// Hops that reached it in the measured window, redirected requests included.
-    #[serde(default)]
-    pub hops: u64,
-    /// Status requests (leader polls) in the whole run. They are not part of the load.
-    #[serde(default)]
-    pub status_requests: u64,
-    /// The shortest latency of any request, µs. Absent in older files.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "away_us")]
-    pub rtt_us: Option<u64>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub discovered: bool,
-}
-
-impl NodeRecord {
-    /// `None` without status requests, because a request of the load includes the server's work.
-    pub fn round_trip_us(&self) -> Option<u64> {
-        self.rtt_us.filter(|_| self.status_requests > 0)
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ClientRecord {
-    pub name: String,
-    pub home: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(rename = "latched")]
-    pub sticky_node: Option<String>,
-    pub errors: u64,
-    /// The operations with at least one successful request.
-    pub ops: BTreeMap<String, ClientOperationStats>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub struct ClientOperationStats {
-    pub count: u64,
-    /// Latency at the cluster: redirects and service.
-    pub mean_us: f64,
-    pub sd_us: f64,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct ConcurrencyStats {
-    #[serde(rename = "entities")]
-    pub clients: u32,
-    pub effective: f64,
-    pub waiting: f64,
-    #[serde(rename = "closure")]
-    pub littles_law_ratio: Option<f64>,
-    /// Open model: arrivals that were due in the whole run.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub due: Option<u64>,
-    /// Open model: arrivals that were dropped in the whole run, because the queue was full.
-    #[serde(default, skip_serializing_if = "is_zero_count")]
-    pub dropped: u64,
-    /// Open model: arrivals per second that were due in the measured window.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub offered_per_s: Option<f64>,
-}
-
-/// Errors with the same outcome, operation, node and text.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ErrorGroup {
-    /// How the requests ended.
-    pub outcome: RequestOutcome,
-    pub op: String,
-    /// The node of the first hop.
-    pub node: String,
-    /// The node of the last hop, if that is another one.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub last_node: Option<String>,
-    /// The message of the node or the browser, shortened.
-    pub text: String,
-    /// Number of these errors.
-    pub count: u64,
-    /// First, µs since the start of the run.
-    pub first_us: u64,
-    /// Last, µs since the start of the run.
-    pub last_us: u64,
-    /// A few examples.
-    pub samples: Vec<ErrorSample>,
-}
-
-impl ErrorGroup {
-    /// The label of its outcome. Failures for which another tool gives no reason are stored as
-    /// network errors, but may be anything.
-    pub fn kind_label(&self) -> &'static str {
-        if self.is_unexplained() { "failed" } else { self.outcome.label() }
-    }
-
-    /// Whether its text only says that another tool gave no reason.
-    pub fn is_unexplained(&self) -> bool {
-        self.text.ends_with("does not say why") || self.text == "failed, says Locust"
-    }
-
-    /// The node at which the requests failed.
-    pub fn failing_node(&self) -> &String {
-        self.last_node.as_ref().unwrap_or(&self.node)
-    }
 }
 
 #[allow(clippy::trivially_copy_pass_by_ref, reason = "serde asks so")]

@@ -7,15 +7,18 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use flate2::read::ZlibDecoder;
 use fwit_stats::histogram::{deserialize_histogram, serialize_histogram};
-use fwit_stats::sparse::SparseHistogram;
 use hdrhistogram::Histogram;
+
+pub use crate::rounding::round_to_three_decimals;
+pub use crate::second_percentiles::p50_and_p99;
 
 /// Magic number of the compressed format, then of the format inside it.
 const COOKIE_DEFLATE: u32 = 0x1c84_9314;
 const COOKIE_PLAIN: u32 = 0x1c84_9313;
 /// Size limit of a decompressed histogram. One with three digits for times up to ten minutes takes
 /// 40 kB at most.
-const MAX_DECOMPRESSED_BYTES: u64 = 4 * 1024 * 1024;
+const MAX_DECOMPRESSED_MB: u64 = 4;
+const MAX_DECOMPRESSED_BYTES: u64 = MAX_DECOMPRESSED_MB * 1024 * 1024;
 
 /// The compressed format begins with its magic number and its length.
 const DEFLATE_HEADER_BYTES: usize = 8;
@@ -28,11 +31,6 @@ const HIGHEST_VALUE_OFFSET: usize = 24;
 const MAX_SIGNIFICANT_DIGITS: u32 = 3;
 /// About twelve days.
 const MAX_HIGHEST_VALUE_US: u64 = 1 << 40;
-
-/// Rounds to three decimals, the precision of means in files. Such numbers survive JSON unchanged.
-pub fn round_to_three_decimals(value: f64) -> f64 {
-    (value * 1e3).round() / 1e3
-}
 
 pub fn encode_histogram(histogram: &Histogram<u64>) -> String {
     // No run has 2^63 requests, so this does not fail.
@@ -51,7 +49,7 @@ pub fn decode_histogram(text: &str) -> Result<Histogram<u64>, String> {
         .read_to_end(&mut plain)
         .map_err(|e| format!("it can't be inflated ({e})"))?;
     if plain.len() as u64 > MAX_DECOMPRESSED_BYTES {
-        return Err("it decompresses to more than 4 MB".into());
+        return Err(format!("it decompresses to more than {MAX_DECOMPRESSED_MB} MB"));
     }
     if !has_latency_header(&plain) {
         return Err("its header is not one of a latency histogram".into());
@@ -74,12 +72,6 @@ fn read_u32(bytes: &[u8], at: usize) -> Option<u32> {
 
 fn read_u64(bytes: &[u8], at: usize) -> Option<u64> {
     Some(u64::from_be_bytes(*bytes.get(at..)?.first_chunk::<8>()?))
-}
-
-/// p50 and p99 of one second's latencies.
-pub fn p50_and_p99(sparse: &SparseHistogram) -> Option<[u32; 2]> {
-    let at = |p| sparse.value_at_quantile(p).map(|v| u32::try_from(v).unwrap_or(u32::MAX));
-    Some([at(0.5)?, at(0.99)?])
 }
 
 #[cfg(test)]

@@ -7,6 +7,13 @@ use hdrhistogram::Histogram;
 
 use crate::latency_breakdown::LatencyBreakdownSums;
 
+/// What is known of some latencies beyond the precision of their histogram.
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
+pub struct ExactLatencies {
+    pub sum_us: f64,
+    pub max_us: u64,
+}
+
 /// Latencies in the order of [`Measure::ALL`]. Each histogram is created for its first value.
 #[derive(Clone, Debug, Default)]
 pub struct LatencyHistograms {
@@ -18,7 +25,7 @@ pub struct LatencyHistograms {
     /// The breakdown of the response times.
     pub breakdown: LatencyBreakdownSums,
     /// Sum and maximum of the observed latencies, µs, where the histogram is less exact.
-    exact: [Option<(f64, u64)>; Measure::COUNT],
+    exact: [Option<ExactLatencies>; Measure::COUNT],
 }
 
 impl LatencyHistograms {
@@ -38,11 +45,11 @@ impl LatencyHistograms {
     }
 
     /// Exact sum and maximum of the observed latencies, µs.
-    pub fn exact_sum_and_max(&self, measure: Measure) -> Option<(f64, u64)> {
+    pub fn exact_sum_and_max(&self, measure: Measure) -> Option<ExactLatencies> {
         self.exact[measure as usize]
     }
 
-    pub fn exact_sum_and_max_mut(&mut self, measure: Measure) -> &mut (f64, u64) {
+    pub fn exact_sum_and_max_mut(&mut self, measure: Measure) -> &mut ExactLatencies {
         self.exact[measure as usize].get_or_insert_default()
     }
 
@@ -50,7 +57,7 @@ impl LatencyHistograms {
     pub fn record_exact(&mut self, measure: Measure, us: u64, n: u64) {
         // A histogram that resizes itself accepts every value.
         self.observed_histogram_mut(measure).record_n(us, n).ok();
-        let (sum_us, max_us) = self.exact_sum_and_max_mut(measure);
+        let ExactLatencies { sum_us, max_us } = self.exact_sum_and_max_mut(measure);
         *sum_us += us as f64 * n as f64;
         *max_us = us.max(*max_us);
     }

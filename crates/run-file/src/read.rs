@@ -1,18 +1,14 @@
 //! Reads a run file: untrusted bytes become a run, or an error that says what is wrong.
 
-use std::borrow::Cow;
+mod decode;
 
 use fwit_plan::json::{self, JsonError};
-use fwit_plan::text_encoding::{InvalidUtf16Error, to_utf8_without_bom};
 use serde::Deserialize;
 use serde_json::Value;
 
-use crate::format::{RUN_FORMAT_VERSION, RunFile};
-use crate::gzip::{self, GzipError};
+pub use self::decode::decompress_and_decode;
+use crate::format::{RUN_FORMAT_NAME, RUN_FORMAT_VERSION, RunFile};
 use crate::validation::ImplausibleValueError;
-
-/// The `format` field of a run file.
-const RUN_FORMAT_NAME: &str = "fwit-run";
 
 /// Size limit of a run file after decompression.
 pub const MAX_RUN_FILE_BYTES: usize = 256 * 1024 * 1024;
@@ -69,44 +65,13 @@ pub fn into_validated_run(file: RunFile) -> Result<RunFile, RunFileError> {
     Ok(file)
 }
 
-/// A file's text as UTF-8, at most [`MAX_RUN_FILE_BYTES`] bytes. Gzip is decompressed, UTF-16 is
-/// converted, and a byte order mark is removed.
-///
-/// # Errors
-/// If it is too large, or its gzip or UTF-16 is damaged.
-pub fn decompress_and_decode(bytes: &[u8]) -> Result<Cow<'_, [u8]>, RunFileError> {
-    // UTF-16 takes two bytes per letter.
-    if bytes.len() > 2 * MAX_RUN_FILE_BYTES {
-        return Err(RunFileError::TooLarge);
-    }
-    let broken = |location: &str, message: String| RunFileError::Corrupt {
-        location: location.into(),
-        message,
-    };
-    let encoding = |e: InvalidUtf16Error| broken("its encoding", e.to_string());
-    let plain = if gzip::is_gzip(bytes) {
-        let plain = gzip::decompress_gzip(bytes, MAX_RUN_FILE_BYTES).map_err(|e| match e {
-            GzipError::TooLarge => RunFileError::TooLarge,
-            other => broken("its gzip", other.to_string()),
-        })?;
-        match to_utf8_without_bom(&plain).map_err(encoding)? {
-            Cow::Owned(text) => Cow::Owned(text),
-            Cow::Borrowed(text) if text.len() == plain.len() => Cow::Owned(plain),
-            Cow::Borrowed(text) => Cow::Owned(text.to_vec()),
-        }
-    } else {
-        to_utf8_without_bom(bytes).map_err(encoding)?
-    };
-    if plain.len() > MAX_RUN_FILE_BYTES { Err(RunFileError::TooLarge) } else { Ok(plain) }
-}
-
 /// Parses and upgrades a run of any version, without validating its numbers.
 pub fn parse_and_upgrade_run(bytes: &[u8]) -> Result<RunFile, RunFileError> {
     let file = json::parse_object::<RunFile>(bytes);
-    if !file
-        .as_ref()
-        .is_ok_and(|f| f.format == RUN_FORMAT_NAME && (1..=RUN_FORMAT_VERSION).contains(&f.version))
-    {
+    let is_known_run = |run: &RunFile| {
+        run.format == RUN_FORMAT_NAME && (1..=RUN_FORMAT_VERSION).contains(&run.version)
+    };
+    if !file.as_ref().is_ok_and(is_known_run) {
         check_format_and_version(bytes)?;
     }
     let mut file = file.map_err(corrupt_json_error)?;
@@ -160,6 +125,7 @@ struct FormatHeader {
     version: Option<Value>,
 }
 
+/// For a file that is not valid JSON, so that its `format` can't be parsed.
 fn looks_like_a_run(bytes: &[u8]) -> bool {
     let head = bytes.get(..bytes.len().min(MAX_HEAD_BYTES)).unwrap_or_default();
     let quoted_name = format!("\"{RUN_FORMAT_NAME}\"");

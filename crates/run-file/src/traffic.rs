@@ -1,7 +1,10 @@
 //! What a run's requests did on the wire, beyond their outcomes.
 
+mod redirect_chain;
+
 use serde::{Deserialize, Serialize};
 
+pub use self::redirect_chain::RedirectChain;
 use crate::other_pages::OtherPages;
 
 /// Maximum number of distinct targets of redirects in a run.
@@ -33,34 +36,6 @@ pub struct TrafficCounts {
     pub redirect_chains: Vec<RedirectChain>,
     #[serde(skip_serializing_if = "OtherPages::is_empty")]
     pub other_pages: OtherPages,
-}
-
-/// The requests that were redirected alike.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RedirectChain {
-    /// The status of the first redirect; 0 if a browser hid it.
-    pub first_status: u16,
-    /// The path, URL or node to which the last redirect led, without a query.
-    pub target: String,
-    /// The status of the last response; 0 without one.
-    pub last_status: u16,
-    pub count: u64,
-}
-
-/// `302 → /login → 200`
-impl std::fmt::Display for RedirectChain {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let label = |status: u16, unknown: &str| {
-            if status == 0 { unknown.into() } else { status.to_string() }
-        };
-        write!(
-            f,
-            "{} → {} → {}",
-            label(self.first_status, "redirect"),
-            self.target,
-            label(self.last_status, "no response")
-        )
-    }
 }
 
 impl TrafficCounts {

@@ -31,6 +31,10 @@ const MAX_METRIC_READINGS: usize = 5_000;
 const MAX_METRIC_NODES: usize = 200;
 const MAX_REPORTED_PERCENTILES: usize = 10_000;
 
+// The coarsest resolution of the seconds' histograms.
+const MAX_HISTOGRAM_S: u32 = 3_600;
+const MAX_BUCKET_STEP: u16 = 128;
+
 /// Checks a run's times and counts.
 pub fn validate_run(file: &RunFile) -> Result<(), ImplausibleValueError> {
     if let Some(problem) = file.labels.exceeded_limit_message() {
@@ -69,12 +73,14 @@ fn validate_series(file: &RunFile, end: f64) -> Result<(), ImplausibleValueError
         return implausible_error("series.interval_s", "it is not 1");
     }
     let resolution = file.series.resolution();
-    if !(1..=3_600).contains(&resolution.histogram_s)
-        || !(1..=128).contains(&resolution.bucket_step)
+    if !(1..=MAX_HISTOGRAM_S).contains(&resolution.histogram_s)
+        || !(1..=MAX_BUCKET_STEP).contains(&resolution.bucket_step)
     {
         return implausible_error(
             "series.coarse",
-            "histogram_s is not 1 to 3600, or bucket_step not 1 to 128",
+            format!(
+                "histogram_s is not 1 to {MAX_HISTOGRAM_S}, or bucket_step not 1 to {MAX_BUCKET_STEP}"
+            ),
         );
     }
 

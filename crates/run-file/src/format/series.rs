@@ -1,5 +1,7 @@
 //! The seconds of a run, as its file has them.
 
+mod gap_encoding;
+
 use std::collections::BTreeMap;
 
 use fwit_quantities::sample::RequestOutcome;
@@ -189,28 +191,6 @@ impl OperationSecondStats {
     /// Whether no request ended.
     pub fn is_empty(&self) -> bool {
         self.successes + self.errors + self.aborted == 0
-    }
-}
-
-/// The format of histograms in files: see docs/reference/format.md, "Sparse histograms".
-mod gap_encoding {
-    use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
-
-    use super::SparseHistogram;
-
-    pub(super) fn serialize<S: Serializer>(
-        sparse: &SparseHistogram,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        sparse.to_delta_encoded().serialize(serializer)
-    }
-
-    pub(super) fn deserialize<'de, D: Deserializer<'de>>(
-        deserializer: D,
-    ) -> Result<SparseHistogram, D::Error> {
-        let gaps = Vec::deserialize(deserializer)?;
-        let message = "its numbers are not a sparse histogram";
-        SparseHistogram::from_delta_encoded(&gaps).ok_or_else(|| de::Error::custom(message))
     }
 }
 

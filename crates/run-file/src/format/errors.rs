@@ -1,0 +1,47 @@
+//! A group of equal errors, as a run's file has it.
+
+use fwit_quantities::sample::RequestOutcome;
+use fwit_stats::error_groups::ErrorSample;
+use serde::{Deserialize, Serialize};
+
+/// Errors with the same outcome, operation, node and text.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ErrorGroup {
+    /// How the requests ended.
+    pub outcome: RequestOutcome,
+    pub op: String,
+    /// The node of the first hop.
+    pub node: String,
+    /// The node of the last hop, if that is another one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_node: Option<String>,
+    /// The message of the node or the browser, shortened.
+    pub text: String,
+    /// Number of these errors.
+    pub count: u64,
+    /// First, µs since the start of the run.
+    pub first_us: u64,
+    /// Last, µs since the start of the run.
+    pub last_us: u64,
+    /// A few examples.
+    pub samples: Vec<ErrorSample>,
+}
+
+impl ErrorGroup {
+    /// The label of its outcome. Failures for which another tool gives no reason are stored as
+    /// network errors, but may be anything.
+    pub fn kind_label(&self) -> &'static str {
+        if self.is_unexplained() { "failed" } else { self.outcome.label() }
+    }
+
+    /// Whether its text only says that another tool gave no reason. Files have no field for this,
+    /// so the texts that the importers store are the only evidence.
+    pub fn is_unexplained(&self) -> bool {
+        self.text.ends_with("does not say why") || self.text == "failed, says Locust"
+    }
+
+    /// The node at which the requests failed.
+    pub fn failing_node(&self) -> &String {
+        self.last_node.as_ref().unwrap_or(&self.node)
+    }
+}

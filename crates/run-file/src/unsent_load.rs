@@ -1,0 +1,26 @@
+//! Finds out whether a run has left too much of its load unsent.
+
+use crate::count_format::format_integer;
+use crate::format::RunFile;
+use crate::traffic::TrafficCounts;
+
+/// A run that left a larger share of its scheduled requests unsent did not apply its load.
+const MAX_UNSENT_SHARE: f64 = 0.05;
+
+impl RunFile {
+    /// `only 224 of 1,200 scheduled requests were sent`, if too many are missing.
+    pub fn describe_unsent_load(&self) -> Option<String> {
+        let TrafficCounts { scheduled, unsent, .. } = self.traffic;
+        self.has_too_much_unsent_load().then(|| {
+            let sent = format_integer(scheduled.saturating_sub(unsent));
+            format!("only {sent} of {} scheduled requests were sent", format_integer(scheduled))
+        })
+    }
+
+    fn has_too_much_unsent_load(&self) -> bool {
+        let TrafficCounts { scheduled, unsent, .. } = self.traffic;
+        // Capacity searches and faults overload a cluster on purpose.
+        let is_expected = self.capacity.is_some() || !self.faults.is_empty();
+        !is_expected && unsent as f64 > MAX_UNSENT_SHARE * scheduled as f64
+    }
+}
