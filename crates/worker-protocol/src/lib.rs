@@ -1,5 +1,4 @@
-//! The messages between the page and its workers: their types and their encoding, without any
-//! behaviour.
+//! The messages between the page and its workers: their types, without any behaviour.
 //!
 //! Messages have no version. The page rejects a worker with a different [`BUILD_ID`].
 //!
@@ -10,24 +9,26 @@
 //!
 //! Both ends are tested together in tests/e2e.
 
+mod codec;
+mod file_chunks;
 pub mod native;
+mod opened;
 mod queries;
 pub mod run_cache;
+mod run_failure;
+mod start_request;
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-
-use fwit_analysis::experiment::view::{ExperimentProgress, ExperimentView};
+use fwit_analysis::experiment::view::ExperimentProgress;
 use fwit_analysis::run::intervals::ComparisonIntervals;
-use fwit_analysis::run::view::{
-    BrowserCalibration, DisturbanceKind, LiveSnapshot, Measure, RunView,
-};
-use fwit_engine::live_run::RunStartError;
-use fwit_engine::load::capacity;
+use fwit_analysis::run::view::{DisturbanceKind, LiveSnapshot, Measure};
 use fwit_engine::load::controls::RunControl;
-use fwit_plan::data::SuppliedInputs;
 use serde::{Deserialize, Serialize};
 
+pub use self::codec::{MessageCodecError, decode_message, encode_message};
+pub use self::opened::{OpenedExperiment, OpenedItem, OpenedRun, RunKey};
 pub use self::queries::*;
+pub use self::run_failure::RunFailure;
+pub use self::start_request::StartRequest;
 
 /// Differs between builds whose messages may differ.
 pub const BUILD_ID: &str = env!("FWIT_MESSAGES");
@@ -64,7 +65,8 @@ pub enum ToWorker {
     Import {
         /// The file's name.
         name: String,
-        /// How to interpret what the file leaves ambiguous: names of `fwit_import::Interpretation`.
+        /// How to interpret what the file leaves ambiguous: names of
+        /// `fwit_import::ValueInterpretation`.
         readings: Vec<String>,
     },
     /// Compute the confidence intervals of these runs. The others are compared with the first.
@@ -92,100 +94,12 @@ pub enum ToWorker {
     },
 }
 
-/// Identifies a run and the state of its file.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RunKey {
-    pub id: String,
-    /// A hash of its file.
-    pub content_hash: u64,
-}
-
-impl RunKey {
-    pub fn from_run(run: &OpenedRun) -> RunKey {
-        RunKey { id: run.view.file.id.clone(), content_hash: run.content_hash }
-    }
-}
-
 /// A run in another format.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExportedFile {
     pub name: String,
     pub mime: String,
     pub text: String,
-}
-
-/// The data that a run needs to start.
-#[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct StartRequest {
-    /// The plan, as JSON text.
-    pub plan_json: String,
-    /// Never saved, never printed.
-    pub api_key: Option<String>,
-    /// The data files, and the origins that the user has confirmed.
-    pub inputs: SuppliedInputs,
-    /// The run's id: letters, digits and `-`.
-    pub run_id: String,
-    /// Wall clock at the start, RFC 3339.
-    pub started_at: String,
-    /// How long ago an experiment that is continued began, s.
-    pub since_start_s: f64,
-    /// Labels and values that describe the browser and the machine.
-    pub environment: Vec<(String, String)>,
-    /// How fast this browser is, if that was measured.
-    pub calibration: Option<BrowserCalibration>,
-    /// When the load begins, ms since 1970 by this browser's clock; `None` is as soon as possible.
-    pub begin_at_ms: Option<f64>,
-    /// Search for the capacity with the plan's mix, instead of running the plan as it is.
-    pub capacity: Option<capacity::CapacityOptions>,
-    /// All runs of the sweep that begins with this one. The native engine runs them in order, also
-    /// without a page.
-    pub sweep: Vec<native::QueuedRun>,
-}
-
-impl std::fmt::Debug for StartRequest {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        // The API key must not appear in any log.
-        f.debug_struct("StartRequest").field("run_id", &self.run_id).finish_non_exhaustive()
-    }
-}
-
-/// Why a run could not start or continue.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RunFailure {
-    /// One message per problem.
-    pub messages: Vec<String>,
-    /// Reported origins of the leader. The run could start if the plan trusted them.
-    pub untrusted_origins: Vec<String>,
-    /// Whether the untrusted origin is that of the login.
-    pub is_untrusted_login: bool,
-}
-
-impl From<Vec<String>> for RunFailure {
-    fn from(messages: Vec<String>) -> RunFailure {
-        RunFailure { messages, untrusted_origins: Vec::new(), is_untrusted_login: false }
-    }
-}
-
-impl From<String> for RunFailure {
-    fn from(message: String) -> RunFailure {
-        message.lines().map(ToString::to_string).collect::<Vec<_>>().into()
-    }
-}
-
-impl From<&str> for RunFailure {
-    fn from(message: &str) -> RunFailure {
-        message.to_string().into()
-    }
-}
-
-impl From<RunStartError> for RunFailure {
-    fn from(error: RunStartError) -> RunFailure {
-        RunFailure {
-            untrusted_origins: error.untrusted_origins(),
-            is_untrusted_login: matches!(error, RunStartError::UntrustedLogin(_)),
-            ..error.to_string().into()
-        }
-    }
 }
 
 /// Messages from a worker to the page.
@@ -266,91 +180,4 @@ pub struct SerializedRunCheckpoint {
     pub part: String,
     /// Whether the part begins with the first second.
     pub starts_at_first_second: bool,
-}
-
-/// A run: its file and its view.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct OpenedRun {
-    /// The run file, JSON text.
-    pub json: String,
-    /// Hash of the file. It is computed once, mostly in a worker, because files have megabytes.
-    content_hash: u64,
-    pub view: RunView,
-}
-
-impl OpenedRun {
-    pub fn new(json: String, view: RunView) -> OpenedRun {
-        let mut hash = DefaultHasher::new();
-        json.hash(&mut hash);
-        OpenedRun { json, content_hash: hash.finish(), view }
-    }
-}
-
-/// An item of a file.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub enum OpenedItem {
-    /// A run of fwit or another tool.
-    Run(Box<OpenedRun>),
-    Experiment(Box<OpenedExperiment>),
-    /// The text of a plan.
-    Plan(String),
-    /// The file of a part of a run, for [`JoinParts`].
-    Part(String),
-}
-
-/// An experiment: its file and its view.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct OpenedExperiment {
-    /// The experiment file, JSON text.
-    pub json: String,
-    pub view: ExperimentView,
-}
-
-/// A message that could not be read.
-#[derive(Debug, thiserror::Error)]
-#[error("A message between page and worker could not be read ({0}). Reload the page.")]
-pub struct MessageCodecError(#[from] postcard::Error);
-
-/// Encodes a message.
-///
-/// # Errors
-/// When a type can't be encoded, which is not the case for these messages.
-pub fn encode_message<T: Serialize>(message: &T) -> Result<Vec<u8>, MessageCodecError> {
-    Ok(postcard::to_stdvec(message)?)
-}
-
-pub fn decode_message<T: for<'a> Deserialize<'a>>(bytes: &[u8]) -> Result<T, MessageCodecError> {
-    Ok(postcard::from_bytes(bytes)?)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn messages_round_trip_through_encoding() {
-        let message = FromWorker::Snapshot(Box::default());
-        assert_eq!(
-            decode_message::<FromWorker>(&encode_message(&message).unwrap()).unwrap(),
-            message
-        );
-    }
-
-    #[test]
-    fn truncated_messages_fail_to_decode() {
-        let bytes = encode_message(&ToWorker::Query {
-            number: 1,
-            request: OpenFile { bytes: vec![1; 50] }.into(),
-        })
-        .unwrap();
-        for cut in 0..bytes.len() {
-            assert!(decode_message::<ToWorker>(&bytes[..cut]).is_err());
-        }
-    }
-
-    #[test]
-    fn debug_output_omits_the_api_key() {
-        let start = StartRequest { api_key: Some("secret".into()), ..StartRequest::default() };
-        assert!(!format!("{:?}", ToWorker::Start(Box::new(start))).contains("secret"));
-    }
 }

@@ -1,12 +1,9 @@
 //! What the native engine adds to a worker's messages, because it outlives the page and is reached
 //! over a WebSocket.
 
-use fwit_plan::data::SuppliedInputs;
 use fwit_plan::plan::NativeFaults;
 use fwit_plan::plan::settings::Setting;
 use serde::{Deserialize, Serialize};
-
-use crate::{QueryRequest, ToWorker};
 
 /// The WebSocket's path. Its subprotocol is the token, so that no logged URL contains that.
 pub const ENGINE_PATH: &str = "/engine";
@@ -14,7 +11,6 @@ pub const ENGINE_PATH: &str = "/engine";
 pub const TOKEN_PARAMETER: &str = "token=";
 /// Of a message to the engine. The largest ones are experiments that are continued.
 pub const MAX_MESSAGE_BYTES: usize = 64 << 20;
-const FILE_CHUNK_BYTES: usize = 1 << 20;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NativeStatus {
@@ -42,28 +38,4 @@ pub struct QueuedRun {
     /// As in `fwit_analysis::sweep::SweepRun`.
     pub combination: usize,
     pub settings: Vec<Setting>,
-}
-
-impl ToWorker {
-    pub fn inputs_mut(&mut self) -> Option<&mut SuppliedInputs> {
-        match self {
-            ToWorker::Start(start) | ToWorker::Experiment(start) => Some(&mut start.inputs),
-            ToWorker::Query { request: QueryRequest::TryProtocol(trial), .. } => {
-                Some(&mut trial.inputs)
-            }
-            _ => None,
-        }
-    }
-
-    /// The content of its data files in chunks, and then the message without that content.
-    pub fn into_chunks(mut self) -> Vec<ToWorker> {
-        let mut messages = Vec::new();
-        for file in self.inputs_mut().into_iter().flat_map(|inputs| &mut inputs.files) {
-            messages.extend(std::mem::take(&mut file.bytes).chunks(FILE_CHUNK_BYTES).map(
-                |bytes| ToWorker::FileChunk { name: file.name.clone(), bytes: bytes.to_vec() },
-            ));
-        }
-        messages.push(self);
-        messages
-    }
 }

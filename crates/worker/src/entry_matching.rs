@@ -48,6 +48,15 @@ struct RequestAwaitingEntry {
     issued_ms: f64,
 }
 
+/// A request that is about to be sent.
+#[derive(Debug)]
+pub struct RegisteredRequest {
+    /// The URL to fetch. It is unique among the requests in flight.
+    pub name: String,
+    /// Tickets of requests that will get no entry.
+    pub lost: Vec<u64>,
+}
+
 /// The request that an entry belongs to.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct EntryMatch {
@@ -62,17 +71,16 @@ impl TimingEntryMatcher {
         TimingEntryMatcher { is_webkit, ..TimingEntryMatcher::default() }
     }
 
-    /// Returns the name for a request to `url` that is sent at `now_ms`. Pass it to
-    /// [`end_request`](Self::end_request) when the request has ended. Also returns the tickets of
-    /// requests that will get no entry. If a request to the URL is in
-    /// flight, the name has a fragment, or the query parameter `query_parameter`.
+    /// Names a request to `url` that is sent at `now_ms`. If a request to the URL is in flight, the
+    /// name has a fragment, or the query parameter `query_parameter`. Pass the name to
+    /// [`end_request`](Self::end_request) when the request has ended.
     pub fn register_request_under_unique_url(
         &mut self,
         url: String,
         query_parameter: Option<&str>,
         ticket: u64,
         now_ms: f64,
-    ) -> (String, Vec<u64>) {
+    ) -> RegisteredRequest {
         let requests = self.urls.entry(url.clone()).or_default();
         let is_ambiguous =
             self.is_webkit && query_parameter.is_none() && !requests.in_flight.is_empty();
@@ -92,7 +100,7 @@ impl TimingEntryMatcher {
                 format!("{url}{mark}{query_parameter}={fragment}")
             }
         };
-        (name, lost)
+        RegisteredRequest { name, lost }
     }
 
     /// Ends the request with this name. Its entry may still come.
@@ -158,7 +166,7 @@ mod tests {
     const URL: &str = "http://n1/set";
 
     fn register_test_request(matcher: &mut TimingEntryMatcher, ticket: u64, now_ms: f64) -> String {
-        matcher.register_request_under_unique_url(URL.into(), None, ticket, now_ms).0
+        matcher.register_request_under_unique_url(URL.into(), None, ticket, now_ms).name
     }
 
     fn matched_ticket(matcher: &mut TimingEntryMatcher, name: &str, start_ms: f64) -> Option<u64> {
@@ -188,7 +196,9 @@ mod tests {
         let mut matcher = TimingEntryMatcher::default();
         for url in ["http://n1/get?key=a%26fwit=7", "http://n1/ping"] {
             let names = [1, 2].map(|t| {
-                matcher.register_request_under_unique_url(url.into(), Some("fwit"), t, t as f64).0
+                matcher
+                    .register_request_under_unique_url(url.into(), Some("fwit"), t, t as f64)
+                    .name
             });
             let mark = if url.contains('?') { '&' } else { '?' };
             assert_eq!(names, [url.to_string(), format!("{url}{mark}fwit=1")]);
@@ -207,7 +217,7 @@ mod tests {
             matcher.end_request(&name);
         }
         let other =
-            matcher.register_request_under_unique_url("http://n1/get".into(), None, 3, 1.0).0;
+            matcher.register_request_under_unique_url("http://n1/get".into(), None, 3, 1.0).name;
         assert_eq!(matcher.match_entry(URL, 2.0), EntryMatch { ticket: Some(2), lost: vec![1] });
         assert_eq!(matched_ticket(&mut matcher, &other, 1.0), Some(3));
         assert_eq!(matcher.match_entry("http://elsewhere/", 9.0), EntryMatch::default());
@@ -230,12 +240,12 @@ mod tests {
         let [first, second] = [(1, 21.0), (2, 22.0)].map(|(ticket, now)| {
             matcher.register_request_under_unique_url(URL.into(), None, ticket, now)
         });
-        assert_eq!((first.1, second.1), (vec![], vec![1, 2]));
+        assert_eq!((first.lost, second.lost), (vec![], vec![1, 2]));
         // The second request is still in flight, although its name is the only one in use.
-        matcher.end_request(&first.0);
+        matcher.end_request(&first.name);
         let third = matcher.register_request_under_unique_url(URL.into(), None, 3, 400.0);
-        assert_eq!(third.1, [3]);
-        [second.0, third.0].iter().for_each(|name| matcher.end_request(name));
+        assert_eq!(third.lost, [3]);
+        [second.name, third.name].iter().for_each(|name| matcher.end_request(name));
         let name = register_test_request(&mut matcher, 4, 900.0);
         for late_entry_start in [23.0, 25.0, 402.0] {
             assert_eq!(matcher.match_entry(URL, late_entry_start), EntryMatch::default());
@@ -263,8 +273,8 @@ mod tests {
                     )
                 })
                 .collect();
-            assert!(names.iter().all(|(_, lost)| lost.is_empty()));
-            names.iter().for_each(|(name, _)| matcher.end_request(name));
+            assert!(names.iter().all(|request| request.lost.is_empty()));
+            names.iter().for_each(|request| matcher.end_request(&request.name));
         }
         for i in (0..100).rev() {
             let name = if i == 0 { URL.to_string() } else { format!("{URL}#{i}") };
@@ -277,7 +287,7 @@ mod tests {
     fn oldest_requests_are_dropped_when_entries_never_arrive() {
         let mut matcher = TimingEntryMatcher::default();
         for ticket in 0..1_000 {
-            let (name, lost) =
+            let RegisteredRequest { name, lost } =
                 matcher.register_request_under_unique_url(URL.into(), None, ticket, ticket as f64);
             matcher.end_request(&name);
             let limit = MAX_PENDING_PER_URL as u64 + 1;

@@ -2,18 +2,20 @@
 //! does not end (a sequence of JSON values, or server-sent events), or it ends when there is
 //! something new (a long poll). The JavaScript part is `fetch.js`.
 
+mod inbox;
+
 use std::cell::RefCell;
-use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::rc::Rc;
-use std::task::{Poll, Waker};
 
 use fwit_engine::environment::{EventStream, EventStreamItem, TransportError};
-use fwit_plan::protocol::stream_splitter::{MessageOrResumePosition, StreamSplitter};
+use fwit_plan::protocol::stream_splitter::StreamSplitter;
 use fwit_plan::protocol::{EventStreamKind, EventSubscription};
 use fwit_quantities::units::Micros;
 use wasm_bindgen::prelude::*;
 use web_sys::{Headers, Performance};
+
+use self::inbox::StreamInbox;
 
 // The kinds of events of fetch.js. Any other kind is a failure.
 const EVENT_OPENED: u8 = 0;
@@ -38,47 +40,6 @@ extern "C" {
     fn close(this: &BodyStream);
 }
 
-/// Events that have arrived and were not read yet.
-#[derive(Default)]
-struct StreamInbox {
-    items: VecDeque<Result<EventStreamItem, TransportError>>,
-    waker: Option<Waker>,
-}
-
-/// Maximum number of unread events. A page that is further behind has lost the stream.
-const MAX_QUEUED_ITEMS: usize = 100_000;
-
-impl StreamInbox {
-    fn push_error(&mut self, reason: String) {
-        self.items.push_back(Err(TransportError::Network(reason)));
-    }
-
-    /// Adds the parts of a chunk. An error follows the first part that exceeds the limit.
-    fn push_parts(&mut self, parts: Vec<MessageOrResumePosition>, now: Micros) {
-        let items = parts.into_iter().map(|part| match part {
-            MessageOrResumePosition::Message(text) => Ok(EventStreamItem::Message(text, now)),
-            MessageOrResumePosition::Position(text) => Ok(EventStreamItem::Position(text)),
-        });
-        let count_before = self.items.len();
-        let capacity = MAX_QUEUED_ITEMS.saturating_sub(count_before);
-        self.items.extend(items.take(capacity + 1));
-        if count_before <= MAX_QUEUED_ITEMS && self.items.len() > MAX_QUEUED_ITEMS {
-            self.push_error(format!("more than {MAX_QUEUED_ITEMS} events wait to be counted"));
-        }
-    }
-
-    /// Adds the response to a long poll. `position` is empty if the response names none.
-    fn push_completed_poll(&mut self, message: Option<String>, position: String, now: Micros) {
-        if let Some(message) = message {
-            self.items.push_back(Ok(EventStreamItem::Message(message, now)));
-        }
-        if !position.is_empty() {
-            self.items.push_back(Ok(EventStreamItem::Position(position)));
-        }
-        self.items.push_back(Ok(EventStreamItem::PollCompleted));
-    }
-}
-
 /// Turns the events of `fetch.js` into items of the inbox.
 struct BodyDecoder {
     splitter: StreamSplitter,
@@ -94,7 +55,7 @@ impl BodyDecoder {
         let now = Micros::from_millis(self.performance.now());
         let mut inbox = self.inbox.borrow_mut();
         match kind {
-            EVENT_OPENED => inbox.items.push_back(Ok(EventStreamItem::Open)),
+            EVENT_OPENED => inbox.push_item(Ok(EventStreamItem::Open)),
             EVENT_CHUNK => inbox.push_parts(self.splitter.push_chunk(&text), now),
             EVENT_COMPLETE if self.is_poll => match self.splitter.finish_response() {
                 Ok(message) => inbox.push_completed_poll(message, text, now),
@@ -102,7 +63,7 @@ impl BodyDecoder {
             },
             EVENT_REFUSED => {
                 let status = text.parse().unwrap_or_default();
-                inbox.items.push_back(Err(TransportError::StreamRefused(status)));
+                inbox.push_item(Err(TransportError::StreamRefused(status)));
             }
             _ => {
                 let was_closed = kind == EVENT_COMPLETE || text.is_empty();
@@ -110,9 +71,7 @@ impl BodyDecoder {
                 inbox.push_error(format!("the event stream ended: {reason}"));
             }
         }
-        if let Some(waker) = inbox.waker.take() {
-            waker.wake();
-        }
+        inbox.wake_reader();
     }
 }
 
@@ -137,7 +96,7 @@ impl HttpBodyEventStream {
         let headers = match headers {
             Ok(headers) => headers,
             Err(error) => {
-                inbox.borrow_mut().items.push_back(Err(error));
+                inbox.borrow_mut().push_item(Err(error));
                 return HttpBodyEventStream { stream: None, _on_event: None, inbox };
             }
         };
@@ -174,17 +133,6 @@ impl Drop for HttpBodyEventStream {
 
 impl EventStream for HttpBodyEventStream {
     async fn next(&mut self) -> Result<EventStreamItem, TransportError> {
-        let inbox = &self.inbox;
-        poll_fn(|cx| {
-            let mut inbox = inbox.borrow_mut();
-            match inbox.items.pop_front() {
-                Some(item) => Poll::Ready(item),
-                None => {
-                    inbox.waker = Some(cx.waker().clone());
-                    Poll::Pending
-                }
-            }
-        })
-        .await
+        poll_fn(|cx| self.inbox.borrow_mut().poll_next(cx)).await
     }
 }

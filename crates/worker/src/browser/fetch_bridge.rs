@@ -6,16 +6,21 @@
 //!
 //! Tested in tests/e2e/tests/engine.rs.
 
+mod js_urls;
+mod slots;
+
 use std::cell::RefCell;
-use std::collections::HashMap;
 use std::future::Future;
 use std::pin::Pin;
 use std::rc::Rc;
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll, ready};
 
 use fwit_plan::plan::ClusterConfig;
 use wasm_bindgen::prelude::*;
 use web_sys::Headers;
+
+use self::js_urls::JsUrlCache;
+use self::slots::{RequestSlots, SlotClaim};
 
 #[wasm_bindgen(module = "/src/browser/fetch.js")]
 extern "C" {
@@ -137,28 +142,7 @@ pub(super) struct FetchBridge {
     sender: JsFetchClient,
     _on_response: ResponseCallback,
     slots: Rc<RefCell<RequestSlots>>,
-    /// URLs as JavaScript strings. Most URLs are used again, and finding one here is faster than
-    /// passing it to JavaScript.
-    urls: RefCell<HashMap<String, JsValue>>,
-}
-
-/// Maximum number of cached URLs: a run has a thousand keys, nine operations and a few extra
-/// addresses.
-const MAX_CACHED_URLS: usize = 8_192;
-const MAX_CACHED_URL_BYTES: usize = 300;
-
-#[derive(Debug, Default)]
-struct RequestSlots {
-    list: Vec<RequestSlot>,
-    free: Vec<u32>,
-}
-
-#[derive(Debug, Default)]
-struct RequestSlot {
-    /// Number of the slot's current request. It shows which request a response belongs to.
-    generation: u32,
-    waker: Option<Waker>,
-    response: Option<FetchResponse>,
+    urls: JsUrlCache,
 }
 
 impl FetchBridge {
@@ -204,15 +188,15 @@ impl FetchBridge {
             ),
             _on_response: on_response,
             slots,
-            urls: RefCell::default(),
+            urls: JsUrlCache::default(),
         }
     }
 
     /// Sends a request at once. Dropping the returned future aborts it.
     pub(super) fn send(&self, request: &FetchRequest) -> FetchFuture<'_> {
-        let (slot, generation) = self.slots.borrow_mut().allocate_slot();
+        let SlotClaim { slot, generation } = self.slots.borrow_mut().allocate_slot();
         let body = Some(request.body).filter(|body| !body.is_empty());
-        let url = self.cached_js_url(request.url);
+        let url = self.urls.get_or_create(request.url);
         let extras =
             (request.binary_body.is_some() || !request.captured_headers.is_empty()).then(|| {
                 let bytes = request
@@ -236,63 +220,12 @@ impl FetchBridge {
         );
         FetchFuture { bridge: self, slot, is_finished: false }
     }
-
-    fn cached_js_url(&self, url: &str) -> JsValue {
-        let mut urls = self.urls.borrow_mut();
-        if let Some(known) = urls.get(url) {
-            return known.clone();
-        }
-        // A long URL contains a value, and is not used again.
-        if url.len() > MAX_CACHED_URL_BYTES {
-            return JsValue::from_str(url);
-        }
-        if urls.len() >= MAX_CACHED_URLS {
-            urls.clear();
-        }
-        let new = JsValue::from_str(url);
-        urls.insert(url.to_string(), new.clone());
-        new
-    }
 }
 
 impl Drop for FetchBridge {
     fn drop(&mut self) {
         // Aborted requests end after this. They must not call the closure, which no longer exists.
         self.sender.close();
-    }
-}
-
-impl RequestSlots {
-    fn allocate_slot(&mut self) -> (u32, u32) {
-        let slot = self.free.pop().unwrap_or_else(|| {
-            self.list.push(RequestSlot::default());
-            (self.list.len() - 1) as u32
-        });
-        let Some(entry) = self.list.get_mut(slot as usize) else { return (slot, 0) };
-        entry.generation = entry.generation.wrapping_add(1);
-        (slot, entry.generation)
-    }
-
-    fn store_response(
-        &mut self,
-        slot: u32,
-        generation: u32,
-        response: FetchResponse,
-    ) -> Option<Waker> {
-        let entry =
-            self.list.get_mut(slot as usize).filter(|entry| entry.generation == generation)?;
-        entry.response = Some(response);
-        entry.waker.take()
-    }
-
-    fn release_slot(&mut self, slot: u32) {
-        if let Some(entry) = self.list.get_mut(slot as usize) {
-            // An aborted request may still get a response. The new generation makes it invalid.
-            entry.generation = entry.generation.wrapping_add(1);
-            entry.waker = None;
-            entry.response = None;
-        }
-        self.free.push(slot);
     }
 }
 
@@ -308,18 +241,9 @@ impl Future for FetchFuture<'_> {
     type Output = FetchResponse;
 
     fn poll(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<FetchResponse> {
-        let mut slots = self.bridge.slots.borrow_mut();
-        let Some(entry) = slots.list.get_mut(self.slot as usize) else { return Poll::Pending };
-        if let Some(response) = entry.response.take() {
-            drop(slots);
-            self.is_finished = true;
-            return Poll::Ready(response);
-        }
-        match &mut entry.waker {
-            Some(waker) => waker.clone_from(cx.waker()),
-            none => *none = Some(cx.waker().clone()),
-        }
-        Poll::Pending
+        let response = ready!(self.bridge.slots.borrow_mut().poll_response(self.slot, cx));
+        self.is_finished = true;
+        Poll::Ready(response)
     }
 }
 

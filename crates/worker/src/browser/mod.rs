@@ -1,4 +1,4 @@
-//! The engine's clock and transport in a browser, and a reader for large files.
+//! The browser's APIs, as the engine and the worker's tasks need them.
 //!
 //! Invariant: every browser resource is wrapped in a handle that releases it on drop.
 //!
@@ -12,7 +12,9 @@ mod fetch_bridge;
 pub mod pressure;
 mod resource_timing;
 mod shared_timer;
+pub mod timestamp;
 pub mod transport;
+mod websocket_events;
 
 fn js_error_message(error: &wasm_bindgen::JsValue) -> String {
     let message = js_sys::Reflect::get(error, &"message".into()).ok().and_then(|m| m.as_string());

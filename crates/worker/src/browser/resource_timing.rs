@@ -2,20 +2,22 @@
 //!
 //! `entry_matching` decides which request an entry belongs to.
 
+mod entries;
+
 use std::cell::RefCell;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::rc::Rc;
 
-use fwit_quantities::sample::{HttpVersion, NetworkTiming};
-use fwit_quantities::units::Micros;
+use fwit_quantities::sample::NetworkTiming;
 use wasm_bindgen::prelude::*;
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{
     Performance, PerformanceObserver, PerformanceObserverEntryList, PerformanceObserverInit,
-    PerformanceResourceTiming, PerformanceServerTiming,
+    PerformanceResourceTiming,
 };
 
-use crate::entry_matching::{EntryMatch, TimingEntryMatcher};
+use self::entries::EntryReader;
+use crate::entry_matching::{EntryMatch, RegisteredRequest, TimingEntryMatcher};
 
 /// Number of entries after which the browser's list is cleared. The browser keeps 250, then drops
 /// new ones.
@@ -37,12 +39,7 @@ struct ResourceTimingState {
     /// Tickets of requests in flight. Their timings are held back until the requests have ended.
     in_flight: HashSet<u64>,
     entries_since_clear: u32,
-    /// Whether the browser may serve some requests from its cache.
-    may_be_cached: bool,
-    /// WebKit reports a size of 0 for all responses from other origins.
-    reports_transfer_size: bool,
-    /// The last protocol of a connection to each origin.
-    http_versions: HashMap<String, HttpVersion>,
+    entries: EntryReader,
 }
 
 /// A request in flight. Its name is unique until this is dropped.
@@ -74,7 +71,7 @@ impl ResourceTimingCollector {
     ) -> Result<ResourceTimingCollector, JsValue> {
         let state = Rc::new(RefCell::new(ResourceTimingState {
             matcher: TimingEntryMatcher::new(is_webkit),
-            reports_transfer_size: !is_webkit,
+            entries: EntryReader::new(is_webkit),
             ..ResourceTimingState::default()
         }));
         let shared_state = state.clone();
@@ -107,10 +104,12 @@ impl ResourceTimingCollector {
         now_ms: f64,
     ) -> TrackedRequest {
         let mut state = self.state.borrow_mut();
-        state.may_be_cached |= query_parameter.is_some();
+        if query_parameter.is_some() {
+            state.entries.expect_cached_responses();
+        }
         state.next_ticket += 1;
         let ticket = state.next_ticket;
-        let (name, lost) =
+        let RegisteredRequest { name, lost } =
             state.matcher.register_request_under_unique_url(url, query_parameter, ticket, now_ms);
         state.finished.extend(lost.into_iter().map(|lost| (lost, None)));
         state.in_flight.insert(ticket);
@@ -141,68 +140,8 @@ impl ResourceTimingState {
         let EntryMatch { ticket, lost } = self.matcher.match_entry(&name, entry.start_time());
         self.finished.extend(lost.into_iter().map(|lost| (lost, None)));
         if let Some(ticket) = ticket {
-            let timing = self.timing_from_entry(entry, &name);
+            let timing = self.entries.timing_from_entry(entry, &name);
             self.finished.push((ticket, timing));
         }
     }
-
-    /// Returns the timing. It has no details if the node sends no `Timing-Allow-Origin`, and for a
-    /// redirect that was not followed.
-    fn timing_from_entry(
-        &mut self,
-        entry: &PerformanceResourceTiming,
-        name: &str,
-    ) -> Option<NetworkTiming> {
-        let request = entry.request_start();
-        if request <= 0.0 {
-            let start = entry.start_time();
-            let end = entry.response_end();
-            return (end > start).then(|| NetworkTiming {
-                request_start: Micros::from_millis(start),
-                response_end: Micros::from_millis(end),
-                ..NetworkTiming::default()
-            });
-        }
-        let fetch = entry.fetch_start();
-        let connect_start = entry.connect_start();
-        let connect_end = entry.connect_end();
-        let new_connection = connect_end > connect_start && connect_end > fetch;
-        let connect = if new_connection {
-            Micros::from_millis(connect_end - entry.domain_lookup_start())
-        } else {
-            Micros::ZERO
-        };
-        let origin = name.match_indices('/').nth(2).map_or(name, |(end, _)| &name[..end]);
-        let http_version = match self.http_versions.get(origin) {
-            // Reading the protocol makes a string each time, and only a new connection can change
-            // it.
-            Some(known) if !new_connection => *known,
-            _ => {
-                let http_version = HttpVersion::from_alpn(&entry.next_hop_protocol());
-                self.http_versions.insert(origin.to_string(), http_version);
-                http_version
-            }
-        };
-        Some(NetworkTiming {
-            request_start: Micros::from_millis(request),
-            response_start: Some(Micros::from_millis(entry.response_start())),
-            response_end: Micros::from_millis(entry.response_end()),
-            connect,
-            queue: Micros::ZERO,
-            new_connection,
-            from_cache: self.may_be_cached
-                && self.reports_transfer_size
-                && entry.transfer_size() == 0.0,
-            server: longest_server_timing(entry),
-            http_version,
-        })
-    }
-}
-
-/// Returns the longest duration in the response's `Server-Timing` entries, which is that of the
-/// whole handler.
-fn longest_server_timing(entry: &PerformanceResourceTiming) -> Option<Micros> {
-    let list = entry.server_timing();
-    let durations = list.iter().map(|t| t.unchecked_into::<PerformanceServerTiming>().duration());
-    durations.filter(|d| *d > 0.0).reduce(f64::max).map(Micros::from_millis)
 }

@@ -1,15 +1,15 @@
 //! Sends requests with the browser's `fetch`.
 
+mod preflights;
+mod response;
+
 use std::cell::RefCell;
 use std::collections::HashMap;
 use std::rc::Rc;
 
-use fwit_engine::diagnostics::preflights::{
-    DEFAULT_PREFLIGHT_AGE, PreflightCache, PreflightCacheLimits, is_webkit,
-};
+use fwit_engine::diagnostics::preflights::is_webkit;
 use fwit_engine::environment::{
-    RedirectMode, TimingAvailability, Transport, TransportError, TransportRequest,
-    TransportResponse,
+    TimingAvailability, Transport, TransportError, TransportRequest, TransportResponse,
 };
 use fwit_plan::plan::{BaseUrl, ClusterConfig};
 use fwit_plan::protocol::{EventStreamKind, EventSubscription, HttpMethod, RequestHeaders};
@@ -18,10 +18,13 @@ use fwit_quantities::units::{Micros, parse_decimal};
 use wasm_bindgen::{JsCast, JsValue};
 use web_sys::{Headers, Performance};
 
+use self::preflights::PreflightModel;
+use self::response::to_transport_response;
 use super::body_events::HttpBodyEventStream;
-use super::event_stream::{BrowserEventStream, WebSocketEventStream};
-use super::fetch_bridge::{FetchBridge, FetchRequest, FetchResponse};
+use super::event_stream::BrowserEventStream;
+use super::fetch_bridge::{FetchBridge, FetchRequest};
 use super::resource_timing::{ResourceTimingCollector, TrackedRequest};
+use super::websocket_events::WebSocketEventStream;
 
 /// The browser's network. Clones share its requests and timings.
 #[derive(Clone, Debug)]
@@ -41,18 +44,8 @@ struct FetchTransportState {
     /// Base URLs in the browser's notation.
     bases: RefCell<HashMap<String, String>>,
     preflights: RefCell<PreflightModel>,
-    /// The page's own origin, which needs no preflights.
-    origin: String,
     /// Whether each request starts a trace. The header for that makes a preflight necessary.
     traces: bool,
-}
-
-/// A model of the browser's cache of preflights.
-#[derive(Debug)]
-struct PreflightModel {
-    cache: PreflightCache,
-    /// How long the responses of each base URL allow a preflight to be cached.
-    max_ages: HashMap<String, Micros>,
 }
 
 impl FetchTransport {
@@ -66,10 +59,9 @@ impl FetchTransport {
         let browser = navigator.and_then(|n| js_sys::Reflect::get(&n, &"userAgent".into()));
         let browser = browser.ok().and_then(|name| name.as_string()).unwrap_or_default();
         let timings = ResourceTimingCollector::observe(&performance, is_webkit(&browser)).ok();
-        let cache = PreflightCache::new(PreflightCacheLimits::from_user_agent(&browser));
-        let preflights = RefCell::new(PreflightModel { cache, max_ages: HashMap::new() });
         let location = js_sys::Reflect::get(&js_sys::global(), &"origin".into());
         let origin = location.ok().and_then(|o| o.as_string()).unwrap_or_default();
+        let preflights = RefCell::new(PreflightModel::new(origin, &browser));
         let bridge = FetchBridge::new(cluster);
         FetchTransport {
             inner: Rc::new(FetchTransportState {
@@ -80,7 +72,6 @@ impl FetchTransport {
                 headers,
                 bases,
                 preflights,
-                origin,
                 traces: cluster.traceparent,
             }),
         }
@@ -102,19 +93,6 @@ impl FetchTransportState {
         url.push_str(normalized);
         url.push_str(path);
         url
-    }
-
-    /// Returns whether the browser sends a preflight before a request that needs one. The browser
-    /// does not report that, so the model of its cache decides.
-    fn predict_preflight(&self, base: &str, url: &str, now_ms: f64, allows_caching: bool) -> bool {
-        let after_origin = base.strip_prefix(self.origin.as_str());
-        if after_origin.is_some_and(|rest| rest.is_empty() || rest.starts_with('/')) {
-            return false;
-        }
-        let PreflightModel { cache, max_ages } = &mut *self.preflights.borrow_mut();
-        let max_age = max_ages.get(base).copied().unwrap_or(DEFAULT_PREFLIGHT_AGE);
-        !allows_caching
-            || cache.record_request_and_check_miss(url, Micros::from_millis(now_ms), max_age)
     }
 
     /// Returns the headers that the browser does not set itself. It sets the content type of a text
@@ -171,7 +149,7 @@ impl Transport for FetchTransport {
             allows_caching,
         };
         let preflight = (inner.traces || !call.request.is_cors_simple())
-            && inner.predict_preflight(call.base, request.url, now, allows_caching);
+            && inner.preflights.borrow_mut().predict(call.base, request.url, now, allows_caching);
         let response = inner.bridge.send(&request).await;
         if response.redirect {
             return Ok(TransportResponse {
@@ -183,7 +161,7 @@ impl Transport for FetchTransport {
         }
         let max_age = response.max_age.as_deref().and_then(parse_decimal).map(Micros::from_secs);
         if let Some(max_age) = max_age {
-            inner.preflights.borrow_mut().max_ages.insert(call.base.to_string(), max_age);
+            inner.preflights.borrow_mut().record_max_age(call.base, max_age);
         }
         if response.status == 0 {
             let message = response.text.unwrap_or_else(|| "the browser gave no reason".into());
@@ -222,45 +200,6 @@ impl Transport for FetchTransport {
 fn timing_availability(tracked: Option<TrackedRequest>) -> TimingAvailability {
     tracked
         .map_or(TimingAvailability::Absent, |request| TimingAvailability::Pending(request.ticket))
-}
-
-/// Converts what the node has sent. The caller adds the timing and the facts about the preflight.
-fn to_transport_response(
-    call: &TransportRequest<'_>,
-    response: FetchResponse,
-) -> TransportResponse {
-    let retry_after_s = response
-        .retry_after
-        .and_then(|text| parse_decimal(&text).or_else(|| seconds_until_http_date(&text)));
-    // A page can't read a redirect, so fwit-gateway replaces it, and reports "STATUS URL".
-    let replaced_redirect =
-        response.replaced_redirect.as_deref().filter(|_| call.redirects == RedirectMode::Manual);
-    let (redirect_status, location) =
-        replaced_redirect.and_then(|text| text.split_once(' ')).unzip();
-    let header_names = call.request.headers.captured.iter().cloned();
-    let headers =
-        header_names.zip(response.captured_headers).filter(|(_, value)| !value.is_empty());
-    TransportResponse {
-        status: redirect_status.and_then(|status| status.parse().ok()).unwrap_or(response.status),
-        location: location.map(Into::into),
-        bytes: response.text.as_ref().map_or(response.bytes, |text| text.len() as u64),
-        text: response.text.filter(|_| (call.wants_text)(response.status)),
-        too_long: response.too_long,
-        leader: response.leader,
-        leader_hint: response.leader_hint,
-        id: response.id,
-        headers: headers.collect(),
-        retry_after: retry_after_s.map(Micros::from_secs),
-        final_url: response.final_url,
-        served_by: response.served_by,
-        ..TransportResponse::default()
-    }
-}
-
-/// Returns the seconds until an HTTP date; 0 if it is in the past.
-fn seconds_until_http_date(date: &str) -> Option<f64> {
-    let ms = js_sys::Date::parse(date) - js_sys::Date::now();
-    ms.is_finite().then(|| (ms / 1e3).max(0.0))
 }
 
 /// Returns the browser's message for a failed fetch. It has no details, because the page may not

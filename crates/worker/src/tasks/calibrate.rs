@@ -11,18 +11,19 @@ use std::cell::RefCell;
 use futures_util::future::join_all;
 use fwit_analysis::run::view::BrowserCalibration;
 use fwit_engine::environment::{
-    Clock, ConcurrencyLimits, Transport, TransportRequest, with_timeout,
+    Clock as _, ConcurrencyLimits, Transport as _, TransportRequest, with_timeout,
 };
 use fwit_plan::plan::Plan;
 use fwit_plan::protocol::ProtocolRequest;
 use fwit_quantities::sample::NetworkTiming;
-use fwit_quantities::units::{Micros, format_three_significant_digits};
+use fwit_quantities::units::Micros;
 use fwit_stats::histogram::new_latency_histogram;
 use fwit_view_model::run::browser_overhead;
 use hdrhistogram::Histogram;
 
 use super::PagePort;
-use crate::browser::clock::{BrowserClock, now_rfc3339};
+use crate::browser::clock::BrowserClock;
+use crate::browser::timestamp::now_rfc3339;
 use crate::browser::transport::FetchTransport;
 
 /// How long the first requests are sent, to open connections and wake the machine up.
@@ -114,7 +115,8 @@ pub(super) async fn calibrate_browser(
     let clock = BrowserClock::new(performance.clone());
     // Without the API key, which is not for the page's own server.
     let transport = FetchTransport::new(performance, &plan.cluster);
-    let (base, path) = find_calibration_origin_and_path(port, &transport, &clock).await?;
+    let base = port.scope.location().origin();
+    let path = find_small_file(port, &base, &transport, &clock).await?;
     let request = ProtocolRequest::get(path.clone());
     let load = CalibrationLoad {
         clock: &clock,
@@ -153,48 +155,23 @@ pub(super) async fn calibrate_browser(
     })
 }
 
-/// Returns base and path of a small file on the page's own origin: `/null` if the server has it,
+/// Returns the path of a small file on the page's own origin: `/null` if the server has it,
 /// otherwise the worker's own file.
-async fn find_calibration_origin_and_path(
+async fn find_small_file(
     port: &PagePort,
+    base: &str,
     transport: &FetchTransport,
     clock: &BrowserClock,
-) -> Result<(String, String), String> {
-    let location = port.scope.location();
-    let base = location.origin();
-    for path in ["/null".to_string(), location.pathname()] {
+) -> Result<String, String> {
+    for path in ["/null".to_string(), port.scope.location().pathname()] {
         let request = ProtocolRequest::get(path.clone());
-        let call = TransportRequest::new(0, &base, &request);
+        let call = TransportRequest::new(0, base, &request);
         if let Some(Ok(reply)) = with_timeout(clock, REQUEST_TIMEOUT, transport.send(&call)).await
             && matches!(reply.status, 200 | 204)
             && reply.bytes <= MAX_RESPONSE_BYTES
         {
-            return Ok((base, path));
+            return Ok(path);
         }
     }
     Err("The page's own server does not respond, so there is nothing to measure against.".into())
-}
-
-/// Returns a calibration for the experiment's file, as labels and values.
-pub(super) fn describe_calibration(
-    calibration: &Result<BrowserCalibration, String>,
-) -> Vec<(String, String)> {
-    let mut list = match calibration {
-        Ok(c) => vec![
-            (
-                "most requests a second".to_string(),
-                format_three_significant_digits(c.requests_per_s),
-            ),
-            ("requests at a time".into(), c.in_flight.to_string()),
-            ("one request alone, p50".into(), Micros(c.overhead_p50_us).to_string()),
-            ("one request alone, p99".into(), Micros(c.overhead_p99_us).to_string()),
-            ("asked".into(), c.url.clone()),
-            ("measured at".into(), c.measured_at.clone()),
-        ],
-        Err(reason) => vec![("not measured".into(), reason.clone())],
-    };
-    if let Some(us) = calibration.as_ref().ok().and_then(|c| c.service_p50_us) {
-        list.insert(2, ("service time with so many, p50".into(), Micros(us).to_string()));
-    }
-    list.into_iter().map(|(label, text)| (format!("this browser: {label}"), text)).collect()
 }

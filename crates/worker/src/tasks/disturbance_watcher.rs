@@ -1,13 +1,12 @@
-//! Watches the page and the machine during a run, and reports disturbances to the run's monitor.
+//! Reports to a run's monitor what disturbs the page or the machine.
 
 use std::cell::RefCell;
-use std::rc::Rc;
 
 use fwit_analysis::run::view::DisturbanceKind;
 use fwit_engine::monitoring::disturbance_monitor::DisturbanceMonitor;
 use fwit_quantities::units::Micros;
 
-use super::{DisturbanceChange, DisturbanceQueue};
+use super::disturbance_queue::{DisturbanceChange, DisturbanceQueue};
 use crate::browser::pressure::CpuPressureObserver;
 
 /// Watches until it is dropped. Disturbances that last longer than a run, such as a hidden tab, are
@@ -21,12 +20,12 @@ pub(super) struct DisturbanceWatcher {
 impl DisturbanceWatcher {
     /// Watches the machine, and the disturbances that the page reports.
     pub(super) fn new(queue: &DisturbanceQueue) -> DisturbanceWatcher {
-        let pending = Rc::clone(queue);
+        let pending = queue.clone();
         let pressure = CpuPressureObserver::observe(move |is_active, at_ms| {
             let kind = DisturbanceKind::Pressure;
-            pending.borrow_mut().push(DisturbanceChange { kind, is_active, at_ms });
+            pending.push(DisturbanceChange { kind, is_active, at_ms });
         });
-        DisturbanceWatcher { queue: Rc::clone(queue), ongoing: RefCell::default(), pressure }
+        DisturbanceWatcher { queue: queue.clone(), ongoing: RefCell::default(), pressure }
     }
 
     /// Reports to a monitor what has happened since the last call.
@@ -36,7 +35,7 @@ impl DisturbanceWatcher {
         for kind in ongoing.iter() {
             monitor.set_disturbance_active(*kind, true, now);
         }
-        for DisturbanceChange { kind, is_active, at_ms } in self.queue.take() {
+        for DisturbanceChange { kind, is_active, at_ms } in self.queue.take_all() {
             monitor.set_disturbance_active(kind, is_active, Micros::from_millis(at_ms));
             ongoing.retain(|t| *t != kind);
             if is_active {

@@ -3,9 +3,6 @@
 //!
 //! One type has both, so that the engine is compiled once.
 
-use std::cell::Cell;
-use std::future::Future;
-
 use fwit_engine::environment::{
     Clock, ConcurrencyLimits, EventStream, EventStreamItem, Transport, TransportError,
     TransportRequest, TransportResponse,
@@ -16,7 +13,6 @@ use fwit_plan::plan::BaseUrl;
 use fwit_plan::protocol::EventSubscription;
 use fwit_quantities::sample::NetworkTiming;
 use fwit_quantities::units::Micros;
-use gloo_timers::future::TimeoutFuture;
 
 use crate::browser::clock::BrowserClock;
 use crate::browser::event_stream::BrowserEventStream;
@@ -109,28 +105,6 @@ impl EventStream for WorkerEventStream {
             WorkerEventStream::Simulated(events) => events.next().await,
         }
     }
-}
-
-/// Maximum time of simulation before the worker reads messages again.
-const MAX_SLICE_DURATION: Micros = Micros(50_000);
-
-/// Runs simulated work in slices of the browser's time, so that the worker can read a Stop between
-/// them.
-///
-/// # Errors
-/// When the work waits for something that never happens.
-pub(super) async fn run_simulation_in_slices<F: Future>(
-    virtual_clock: &VirtualClock,
-    clock: &BrowserClock,
-    work: F,
-) -> Result<F::Output, String> {
-    let slice = Cell::new(clock.now());
-    let is_slice_over = || clock.now().since(slice.get()) >= MAX_SLICE_DURATION;
-    let yield_now = async || {
-        TimeoutFuture::new(0).await;
-        slice.set(clock.now());
-    };
-    virtual_clock.run_in_slices(work, is_slice_over, yield_now).await.map_err(|e| e.to_string())
 }
 
 impl From<SimTransport> for WorkerTransport {

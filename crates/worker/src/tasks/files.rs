@@ -1,4 +1,4 @@
-//! Selections and exports of the runs that the user views. Each file is parsed only once.
+//! Answers queries about the runs that the user views. Each file is parsed only once.
 
 use std::cell::RefCell;
 
@@ -89,11 +89,4 @@ impl RunFileCache {
         // The page removes the run from its list too.
         result.inspect_err(|_| runs.remove(key))
     }
-}
-
-pub fn export_k6_script(plan_json: &str) -> Result<(ExportedFile, Vec<String>), String> {
-    let script = fwit_export::k6::export_k6_script(&fwit_tasks::parse_plan(plan_json)?)
-        .map_err(|error| error.to_string())?;
-    let mime = "text/javascript;charset=utf-8".into();
-    Ok((ExportedFile { name: script.name, mime, text: script.text }, script.limitations))
 }

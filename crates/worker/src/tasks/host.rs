@@ -17,10 +17,13 @@ use fwit_worker_protocol::{FromWorker, RunFailure};
 use gloo_net::http::Request;
 use web_sys::{RequestCache, RequestMode, ResponseType};
 
+use super::PagePort;
+use super::disturbance_queue::DisturbanceQueue;
 use super::disturbance_watcher::DisturbanceWatcher;
-use super::environment::{WorkerClock, WorkerTransport, run_simulation_in_slices};
-use super::{DisturbanceQueue, PagePort};
-use crate::browser::clock::{BrowserClock, rfc3339_ago};
+use super::environment::{WorkerClock, WorkerTransport};
+use super::slices::run_simulation_in_slices;
+use crate::browser::clock::BrowserClock;
+use crate::browser::timestamp::{now_rfc3339, rfc3339_ago};
 use crate::browser::transport::FetchTransport;
 
 pub(super) struct BrowserHost {
@@ -130,7 +133,7 @@ impl SimulationHost for BrowserHost {
     }
 
     fn now_rfc3339(&self) -> String {
-        rfc3339_ago(Micros::ZERO)
+        now_rfc3339()
     }
 
     async fn advance<F: Future>(&self, clock: &VirtualClock, work: F) -> Result<F::Output, String> {

@@ -7,21 +7,27 @@
 //! Tested in tests/e2e.
 
 mod calibrate;
+mod calibration_facts;
+mod data_file;
+mod disturbance_queue;
 mod disturbance_watcher;
 mod environment;
 mod files;
-mod form;
 mod host;
 mod import;
+mod k6_script;
 mod load;
+mod parts;
 mod port;
 mod queries;
 mod run_comparisons;
+mod saved_file;
+mod slices;
+mod target_text;
 
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use fwit_analysis::run::view::DisturbanceKind;
 use fwit_tasks::RunHandle;
 use fwit_worker_protocol::{FromWorker, RunFailure, ToWorker};
 use js_sys::{Array, Uint8Array};
@@ -29,6 +35,7 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, DedicatedWorkerGlobalScope, MessageEvent};
 
+use self::disturbance_queue::{DisturbanceChange, DisturbanceQueue};
 use self::host::BrowserHost;
 use self::port::PagePort;
 
@@ -73,17 +80,6 @@ struct CurrentRun {
     disturbances: DisturbanceQueue,
 }
 
-/// The beginning or the end of a disturbance.
-struct DisturbanceChange {
-    kind: DisturbanceKind,
-    is_active: bool,
-    /// By the worker's clock.
-    at_ms: f64,
-}
-
-/// The changes since the last snapshot.
-type DisturbanceQueue = Rc<RefCell<Vec<DisturbanceChange>>>;
-
 fn handle_page_message(
     port: &PagePort,
     running: &RefCell<Option<CurrentRun>>,
@@ -109,7 +105,7 @@ fn handle_page_message(
         ToWorker::Disturbance { kind, is_active } => {
             if let Some(run) = &*running.borrow() {
                 let change = DisturbanceChange { kind, is_active, at_ms: port.performance.now() };
-                run.disturbances.borrow_mut().push(change);
+                run.disturbances.push(change);
             }
         }
         // Only the native engine gets these.

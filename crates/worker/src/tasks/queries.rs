@@ -1,22 +1,22 @@
-//! Replies to the page's queries.
+//! Passes each query of the page to the code that answers it.
 
-use fwit_analysis::experiment::{ExperimentReadError, read_and_analyze_experiment};
-use fwit_analysis::run::read_run_with_view;
 use fwit_analysis::run::recovery::recover_run;
-use fwit_plan::json::to_compact_string;
-use fwit_run_file::RunFileError;
 use fwit_tasks::{check, to_opened_run, trial};
 use fwit_worker_protocol::{
     ApplyText, CalibrateBrowser, CheckConnections, DescribeDataFile, EncodeLink, ExportK6Script,
     ExportRun, ExtractComparedPart, FindAddresses, IdentifyNode, JoinParts, ListOperations,
-    OpenFile, OpenedExperiment, OpenedItem, OpenedRun, PackForReport, QueryRequest, RecoverRun,
-    RunKey, SummarizeSelection, TryProtocol,
+    OpenFile, PackForReport, QueryRequest, RecoverRun, SummarizeSelection, TryProtocol,
 };
 
-use super::files::{RunFileCache, export_k6_script};
+use super::data_file::describe_data_file;
+use super::files::RunFileCache;
 use super::host::BrowserHost;
+use super::k6_script::export_k6_script;
+use super::parts::join_parts;
 use super::run_comparisons::RunComparisonQueue;
-use super::{PagePort, calibrate, form, import};
+use super::saved_file::open_saved_file;
+use super::target_text::apply_text_to_target;
+use super::{PagePort, calibrate};
 
 /// Queries that send requests run in the background. The others are answered at once.
 pub(super) fn handle_query(
@@ -48,14 +48,14 @@ pub(super) fn handle_query(
             port.spawn_and_reply::<TryProtocol>(id, work);
         }
         QueryRequest::DescribeDataFile(DescribeDataFile { protocol_json, file }) => {
-            port.send_reply::<DescribeDataFile>(id, form::describe_data_file(&protocol_json, file));
+            port.send_reply::<DescribeDataFile>(id, describe_data_file(&protocol_json, file));
         }
         QueryRequest::ListOperations(ListOperations { text }) => {
             let operations = fwit_request_import::list_openapi_operations(&text);
             port.send_reply::<ListOperations>(id, operations);
         }
         QueryRequest::ApplyText(request) => {
-            port.send_reply::<ApplyText>(id, form::apply_text_to_target(&request));
+            port.send_reply::<ApplyText>(id, apply_text_to_target(&request));
         }
         QueryRequest::ExportK6Script(ExportK6Script { plan_json }) => {
             port.send_reply::<ExportK6Script>(id, export_k6_script(&plan_json));
@@ -68,7 +68,7 @@ pub(super) fn handle_query(
             port.send_reply::<RecoverRun>(id, file.map(|file| Box::new(to_opened_run(&file))));
         }
         QueryRequest::JoinParts(JoinParts { files }) => {
-            port.send_reply::<JoinParts>(id, import::join_parts(files));
+            port.send_reply::<JoinParts>(id, join_parts(files));
         }
         QueryRequest::SummarizeSelection(SummarizeSelection { run, json, selection }) => {
             let summary = files.summarize_selection(&run, json, &selection);
@@ -87,26 +87,5 @@ pub(super) fn handle_query(
         QueryRequest::ExportRun(ExportRun { run, json, form }) => {
             port.send_reply::<ExportRun>(id, files.export_run(&run, json, &form).map(Box::new));
         }
-    }
-}
-
-/// Reads a run's or an experiment's file. If it is neither, the error says why it is not a run.
-fn open_saved_file(comparisons: &RunComparisonQueue, bytes: &[u8]) -> Result<OpenedItem, String> {
-    let not_a_run = match read_run_with_view(bytes) {
-        Ok((file, view)) => {
-            let opened = OpenedRun::new(to_compact_string(&file), view);
-            comparisons.cache_per_second_latencies(RunKey::from_run(&opened), &file);
-            return Ok(OpenedItem::Run(Box::new(opened)));
-        }
-        Err(error @ RunFileError::NotARun(_)) => error,
-        Err(error) => return Err(error.to_string()),
-    };
-    match read_and_analyze_experiment(bytes) {
-        Ok((file, view)) => {
-            let json = to_compact_string(&file);
-            Ok(OpenedItem::Experiment(Box::new(OpenedExperiment { json, view })))
-        }
-        Err(ExperimentReadError::NotAnExperiment(_)) => Err(not_a_run.to_string()),
-        Err(error) => Err(error.to_string()),
     }
 }

@@ -3,48 +3,22 @@
 //! The per-second histograms of recently opened runs are cached, and other runs are requested from
 //! the page. The work is done in slices, so that the worker can read a message that cancels it.
 
+mod cache;
+
 use std::cell::RefCell;
-use std::collections::VecDeque;
 use std::rc::Rc;
 
-use fwit_analysis::run::intervals::{
-    ComparisonIntervals, ComparisonIntervalsJob, PerSecondLatencies,
-};
+use fwit_analysis::run::intervals::{ComparisonIntervals, ComparisonIntervalsJob};
 use fwit_analysis::run::view::Measure;
 use fwit_run_file::format::RunFile;
 use fwit_worker_protocol::{FromWorker, RunKey};
 use gloo_timers::future::TimeoutFuture;
 
+use self::cache::{LatencyCache, PerSecondLatenciesByMeasure};
 use super::PagePort;
 
 /// Length of a slice before other messages are read, ms.
 const SLICE_MS: f64 = 50.0;
-/// Maximum number of cached cells of histograms, 8 bytes each: two dozen runs of ten minutes.
-const MAX_CACHED_CELLS: usize = 16_000_000;
-
-/// A run's per-second histograms, for both kinds of latency that can be compared.
-#[derive(Clone, Debug)]
-pub(super) struct PerSecondLatenciesByMeasure {
-    cluster: Rc<PerSecondLatencies>,
-    response: Rc<PerSecondLatencies>,
-}
-
-impl PerSecondLatenciesByMeasure {
-    fn from_run(file: &RunFile) -> PerSecondLatenciesByMeasure {
-        PerSecondLatenciesByMeasure {
-            cluster: Rc::new(PerSecondLatencies::from_run(file, Measure::Cluster)),
-            response: Rc::new(PerSecondLatencies::from_run(file, Measure::Response)),
-        }
-    }
-
-    fn for_measure(&self, measure: Measure) -> Rc<PerSecondLatencies> {
-        Rc::clone(if measure == Measure::Cluster { &self.cluster } else { &self.response })
-    }
-
-    fn stored_cell_count(&self) -> usize {
-        self.cluster.stored_cell_count() + self.response.stored_cell_count()
-    }
-}
 
 /// Comparisons in progress, and the seconds of the last runs.
 #[derive(Clone, Debug, Default)]
@@ -55,7 +29,7 @@ pub(super) struct RunComparisonQueue {
 #[derive(Debug, Default)]
 struct ComparisonQueueState {
     pending: Vec<PendingComparison>,
-    cached_runs: VecDeque<(RunKey, PerSecondLatenciesByMeasure)>,
+    cache: LatencyCache,
 }
 
 /// A comparison that the page waits for.
@@ -63,21 +37,17 @@ struct ComparisonQueueState {
 struct PendingComparison {
     request: u32,
     measure: Measure,
-    keys: Vec<RunKey>,
-    /// In the order of `keys`; `None` until the page has sent the run.
-    runs: Vec<Option<PerSecondLatenciesByMeasure>>,
+    runs: Vec<ComparedRun>,
+}
+
+#[derive(Debug)]
+struct ComparedRun {
+    key: RunKey,
+    /// `None` until the page has sent the run.
+    seconds: Option<PerSecondLatenciesByMeasure>,
 }
 
 impl ComparisonQueueState {
-    fn find_cached(&self, key: &RunKey) -> Option<PerSecondLatenciesByMeasure> {
-        let (_, seconds) = self.cached_runs.iter().find(|(cached, _)| cached == key)?;
-        Some(seconds.clone())
-    }
-
-    fn cached_cell_count(&self) -> usize {
-        self.cached_runs.iter().map(|(_, seconds)| seconds.stored_cell_count()).sum()
-    }
-
     fn find_pending(&self, request_id: u32) -> Option<&PendingComparison> {
         self.pending.iter().find(|pending| pending.request == request_id)
     }
@@ -95,12 +65,7 @@ impl RunComparisonQueue {
         file: &RunFile,
     ) -> PerSecondLatenciesByMeasure {
         let seconds = PerSecondLatenciesByMeasure::from_run(file);
-        let mut inner = self.inner.borrow_mut();
-        inner.cached_runs.retain(|(other, _)| *other != key);
-        inner.cached_runs.push_back((key, seconds.clone()));
-        while inner.cached_runs.len() > 1 && inner.cached_cell_count() > MAX_CACHED_CELLS {
-            inner.cached_runs.pop_front();
-        }
+        self.inner.borrow_mut().cache.insert(key, seconds.clone());
         seconds
     }
 
@@ -118,11 +83,13 @@ impl RunComparisonQueue {
         keys: Vec<RunKey>,
     ) {
         let mut inner = self.inner.borrow_mut();
-        let runs = Vec::from_iter(keys.iter().map(|key| inner.find_cached(key)));
-        let missing = runs.iter().enumerate().filter(|(_, r)| r.is_none()).map(|(i, _)| i as u32);
-        let missing: Vec<u32> = missing.collect();
+        let runs = Vec::from_iter(
+            keys.into_iter().map(|key| ComparedRun { seconds: inner.cache.get(&key), key }),
+        );
+        let missing = (0..).zip(&runs).filter(|(_, run)| run.seconds.is_none());
+        let missing: Vec<u32> = missing.map(|(index, _)| index).collect();
         inner.pending.retain(|pending| pending.request != request_id);
-        inner.pending.push(PendingComparison { request: request_id, measure, keys, runs });
+        inner.pending.push(PendingComparison { request: request_id, measure, runs });
         drop(inner);
         if missing.is_empty() {
             self.start_comparison(port, request_id);
@@ -143,7 +110,7 @@ impl RunComparisonQueue {
             .inner
             .borrow()
             .find_pending(request_id)
-            .and_then(|pending| pending.keys.get(index as usize).cloned());
+            .and_then(|pending| pending.runs.get(index as usize).map(|run| run.key.clone()));
         // The comparison was cancelled in the meantime.
         let Some(key) = key else { return };
         let seconds = match fwit_run_file::read_run_file(json.as_bytes()) {
@@ -160,10 +127,10 @@ impl RunComparisonQueue {
         };
         let is_complete =
             self.inner.borrow_mut().find_pending_mut(request_id).is_some_and(|waiting| {
-                if let Some(slot) = waiting.runs.get_mut(index as usize) {
-                    *slot = Some(seconds);
+                if let Some(run) = waiting.runs.get_mut(index as usize) {
+                    run.seconds = Some(seconds);
                 }
-                waiting.runs.iter().all(Option::is_some)
+                waiting.runs.iter().all(|run| run.seconds.is_some())
             });
         if is_complete {
             self.start_comparison(port, request_id);
@@ -176,7 +143,7 @@ impl RunComparisonQueue {
         let runs = waiting
             .runs
             .iter()
-            .flatten()
+            .filter_map(|run| run.seconds.as_ref())
             .map(|seconds| seconds.for_measure(waiting.measure))
             .collect();
         let job = ComparisonIntervalsJob::new(runs, waiting.measure);
