@@ -31,12 +31,17 @@
 
 mod addresses;
 mod browser_job;
+mod clock;
+mod command_error;
 mod driver;
 mod error;
 mod experiment;
 mod fleet;
+mod job_request;
 mod outcome;
 mod plan;
+mod progress_reports;
+mod requested_browser;
 mod sandbox;
 mod session;
 mod settings;
@@ -106,29 +111,9 @@ pub async fn run_experiment_in_browsers(
     }
     let fleet = start_browsers(settings, stop).await?;
     let experiment =
-        experiment::add_extra_addresses_to_experiment(experiment, &fleet, settings).await;
-    let outcome = match &fleet.browsers[..] {
-        [browser] => {
-            experiment::run_experiment_in_one_browser(
-                &experiment,
-                browser,
-                settings,
-                stop,
-                on_progress,
-            )
-            .await
-        }
-        _ => {
-            experiment::run_experiment_in_several_browsers(
-                &experiment,
-                &fleet,
-                settings,
-                stop,
-                on_progress,
-            )
-            .await
-        }
-    };
+        addresses::add_extra_addresses_to_experiment(experiment, &fleet, settings).await;
+    let outcome =
+        experiment::run_experiment(&experiment, &fleet, settings, stop, on_progress).await;
     fleet.close().await;
     outcome
 }

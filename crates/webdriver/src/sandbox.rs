@@ -1,4 +1,4 @@
-//! Starts browsers, and decides when Chromium runs without its sandbox.
+//! Starts browsers with Chromium's sandbox wherever it works.
 //!
 //! Chromium does not start with its sandbox as root, or where user namespaces are forbidden, as in
 //! most containers. chromedriver then reports only that the browser has exited, so the only test is
@@ -6,93 +6,120 @@
 
 use futures_util::future::join_all;
 
-use crate::session::{BrowserSession, RequestedBrowser};
+use crate::requested_browser::RequestedBrowser;
+use crate::session::BrowserSession;
 
 const ROOT_WARNING: &str = "Chromium runs without its sandbox, because fwit runs as root.";
 const FALLBACK_WARNING: &str =
     "Chromium runs without its sandbox, because it exited when it was started with one.";
 
-/// Parts of the messages with which chromedriver reports that the browser exited during its start.
-const EXITED_AT_START: [&str; 5] =
-    ["instance exited", "failed to start", "DevToolsActivePort", "sandbox", "already in use"];
+/// The attempt to start one browser.
+struct BrowserStart {
+    session: Result<BrowserSession, String>,
+    /// Says why the sandbox was turned off, if it was.
+    warning: Option<&'static str>,
+}
 
-/// Starts one browser at each server. `is_root` describes this process.
+/// Starts one browser at each server, and warns once if any of them runs without its sandbox.
+/// `is_root` describes this process.
 pub(crate) async fn start_browsers<'a>(
     servers: impl Iterator<Item = &'a String>,
     requested: &RequestedBrowser,
     is_root: bool,
     warn: &dyn Fn(&str),
 ) -> Vec<Result<BrowserSession, String>> {
-    let is_local_root = is_root && requested.local && !requested.firefox;
-    let unsandboxed = RequestedBrowser { sandbox: false, ..requested.clone() };
-    let start = async |server: &String| {
-        if is_local_root {
-            return (BrowserSession::start_browser(server, &unsandboxed).await, Some(ROOT_WARNING));
-        }
-        match BrowserSession::start_browser(server, requested).await {
-            Err(reason)
-                if !requested.firefox
-                    && EXITED_AT_START.iter().any(|part| reason.contains(part)) =>
-            {
-                (BrowserSession::start_browser(server, &unsandboxed).await, Some(FALLBACK_WARNING))
-            }
-            started => (started, None),
-        }
-    };
-    let started = join_all(servers.map(start)).await;
-    let mut successes = started.iter().filter(|(session, _)| session.is_ok());
-    if let Some(warning) = successes.find_map(|(_, warning)| *warning) {
+    let starts = join_all(servers.map(|server| start_browser(server, requested, is_root))).await;
+    let mut running = starts.iter().filter(|start| start.session.is_ok());
+    if let Some(warning) = running.find_map(|start| start.warning) {
         warn(warning);
     }
-    started.into_iter().map(|(session, _)| session).collect()
+    starts.into_iter().map(|start| start.session).collect()
+}
+
+async fn start_browser(server: &str, requested: &RequestedBrowser, is_root: bool) -> BrowserStart {
+    let is_chromium = !requested.firefox;
+    // The browser of a remote server does not run as this process's user.
+    let runs_as_root = is_root && requested.local;
+    if is_chromium && runs_as_root {
+        return start_without_sandbox(server, requested, ROOT_WARNING).await;
+    }
+    match BrowserSession::start_browser(server, requested).await {
+        Err(reason) if is_chromium && has_exited_at_start(&reason) => {
+            start_without_sandbox(server, requested, FALLBACK_WARNING).await
+        }
+        session => BrowserStart { session, warning: None },
+    }
+}
+
+async fn start_without_sandbox(
+    server: &str,
+    requested: &RequestedBrowser,
+    warning: &'static str,
+) -> BrowserStart {
+    let unsandboxed = RequestedBrowser { sandbox: false, ..requested.clone() };
+    let session = BrowserSession::start_browser(server, &unsandboxed).await;
+    BrowserStart { session, warning: Some(warning) }
+}
+
+/// Whether chromedriver says that the browser exited during its start. WebDriver has no error code
+/// for that, so only the message tells.
+fn has_exited_at_start(message: &str) -> bool {
+    const PHRASES: [&str; 5] =
+        ["instance exited", "failed to start", "DevToolsActivePort", "sandbox", "already in use"];
+    PHRASES.iter().any(|phrase| message.contains(phrase))
 }
 
 #[cfg(test)]
 mod tests {
     use std::cell::RefCell;
     use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-    use std::net::TcpListener;
+    use std::net::{TcpListener, TcpStream};
     use std::sync::mpsc;
+
+    use serde_json::{Value, json};
 
     use super::*;
 
-    /// A WebDriver server that fails sandboxed sessions with `error`, unless it is empty. Reports
-    /// for each new session whether it has a sandbox.
-    fn start_mock_driver(error: &'static str) -> (String, mpsc::Receiver<bool>) {
+    fn read_request_body(stream: &TcpStream) -> String {
+        let mut reader = BufReader::new(stream);
+        let lines = reader.by_ref().lines().map(Result::unwrap);
+        let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+        let length = head.iter().find_map(|line| line.strip_prefix("content-length: "));
+        let mut body = String::new();
+        reader.take(length.map_or(0, |n| n.parse().unwrap())).read_to_string(&mut body).unwrap();
+        body
+    }
+
+    fn respond(mut stream: &TcpStream, status: u16, value: &Value) {
+        let headers = "content-type: application/json\r\nconnection: close";
+        // The client may be gone, if this is the end of a session.
+        let _ = write!(stream, "HTTP/1.1 {status} X\r\n{headers}\r\n\r\n{{\"value\":{value}}}");
+    }
+
+    /// A WebDriver server that fails sandboxed sessions with `error`, if there is one. Reports for
+    /// each new session whether it has a sandbox.
+    fn start_mock_driver(error: Option<&'static str>) -> (String, mpsc::Receiver<bool>) {
         let listener = TcpListener::bind("127.0.0.1:0").unwrap();
         let url = format!("http://{}/", listener.local_addr().unwrap());
         let (sender, sessions) = mpsc::channel();
         std::thread::spawn(move || {
-            for stream in listener.incoming() {
-                let mut reader = BufReader::new(stream.unwrap());
-                let lines = reader.by_ref().lines().map(Result::unwrap);
-                let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-                let length = head.iter().find_map(|line| line.strip_prefix("content-length: "));
-                let mut body = String::new();
-                reader
-                    .by_ref()
-                    .take(length.map_or(0, |n| n.parse().unwrap()))
-                    .read_to_string(&mut body)
-                    .unwrap();
-                let is_new = body.contains("browserName");
-                let has_sandbox = !body.contains("--no-sandbox");
-                let (status, value) = match is_new {
-                    true if has_sandbox && !error.is_empty() => (
-                        500,
-                        format!(
-                            r#"{{"error":"session not created","message":"{error}","stacktrace":""}}"#
-                        ),
-                    ),
-                    true => (200, r#"{"sessionId":"1","capabilities":{}}"#.to_owned()),
-                    false => (200, "null".to_owned()),
-                };
-                if is_new {
-                    sender.send(has_sandbox).unwrap();
+            for stream in listener.incoming().map(Result::unwrap) {
+                let body = read_request_body(&stream);
+                let is_new_session = body.contains("browserName");
+                if !is_new_session {
+                    respond(&stream, 200, &Value::Null);
+                    continue;
                 }
-                let _ = write!(
-                    reader.get_mut(),
-                    "HTTP/1.1 {status} X\r\ncontent-type: application/json\r\nconnection: close\r\n\r\n{{\"value\":{value}}}"
-                );
+                let has_sandbox = !body.contains("--no-sandbox");
+                sender.send(has_sandbox).unwrap();
+                match error.filter(|_| has_sandbox) {
+                    Some(message) => {
+                        let code = "session not created";
+                        let value = json!({ "error": code, "message": message, "stacktrace": "" });
+                        respond(&stream, 500, &value);
+                    }
+                    None => respond(&stream, 200, &json!({ "sessionId": "1", "capabilities": {} })),
+                }
             }
         });
         (url, sessions)
@@ -100,13 +127,13 @@ mod tests {
 
     #[tokio::test]
     async fn sandbox_is_disabled_only_for_root_or_after_the_browser_exits() {
-        let exited = "session not created: Chrome instance exited.";
+        let exited = Some("session not created: Chrome instance exited.");
         for (is_root, local, error, sandboxes, starts, warning) in [
-            (false, true, "", &[true][..], true, None),
-            (true, false, "", &[true], true, None),
+            (false, true, None, &[true][..], true, None),
+            (true, false, None, &[true], true, None),
             (true, true, exited, &[false], true, Some(ROOT_WARNING)),
             (false, true, exited, &[true, false], true, Some(FALLBACK_WARNING)),
-            (false, true, "only supports Chrome version 99", &[true], false, None),
+            (false, true, Some("only supports Chrome version 99"), &[true], false, None),
         ] {
             let (url, sessions) = start_mock_driver(error);
             let requested = RequestedBrowser { firefox: false, binary: None, local, sandbox: true };

@@ -1,8 +1,9 @@
-//! The current state of all browsers, and their sum.
+//! Combines the states of all browsers into the progress of their load.
 
 use std::cell::RefCell;
 use std::sync::Arc;
 
+use fwit_analysis::experiment::view::ExperimentProgress;
 use fwit_analysis::live_summary::{LiveSummary, p50_and_p99};
 use fwit_analysis::run::remote_progress::{
     BrowserProgress, PeriodProgress, ProgressStats, RemoteBrowserState, RemoteProgressSnapshot,
@@ -111,11 +112,9 @@ impl BrowserProgressTracker {
             elapsed: micros(first.elapsed_s),
             total: micros(first.total_s),
             sum: ProgressStats { p50, p99, ..sum },
-            period: first.period.as_ref().map(|period| PeriodProgress {
-                variant: self.variants.get(period.variant as usize).cloned().unwrap_or_default(),
-                pair: period.pair + 1,
-                pairs: period.pairs,
-                left: Micros(period.left_us),
+            period: first.period.as_ref().map(|period| {
+                let variant = self.variants.get(period.variant as usize);
+                to_period_progress(period, variant.map(String::as_str))
             }),
             browsers: statuses,
         }
@@ -153,6 +152,19 @@ fn merged_p50_and_p99<'a>(runs: impl Iterator<Item = &'a RunFile>) -> [Option<Mi
     .map(|us| us.map(Micros))
 }
 
+/// `variant` is the name of the period's variant.
+pub(crate) fn to_period_progress(
+    period: &ExperimentProgress,
+    variant: Option<&str>,
+) -> PeriodProgress {
+    PeriodProgress {
+        variant: variant.unwrap_or_default().into(),
+        // People count from 1.
+        pair: period.pair + 1,
+        pairs: period.pairs,
+        left: Micros(period.left_us),
+    }
+}
 #[cfg(test)]
 mod tests {
     use super::*;
