@@ -1,4 +1,4 @@
-//! A parsed base URL, and how a connection reaches it.
+//! How a connection reaches a base URL.
 
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
@@ -26,8 +26,7 @@ pub(crate) struct OriginAddress {
     pub(crate) path: String,
     /// The target of the last HTTP/1.1 request. A request without variables has the same one.
     last_target: RefCell<Uri>,
-    /// Whether a connection was opened before.
-    pub(crate) was_reached: Cell<bool>,
+    was_reached: Cell<bool>,
 }
 
 impl OriginAddress {
@@ -44,6 +43,15 @@ impl OriginAddress {
         let host = base.host().trim_matches(['[', ']']).to_owned();
         let (last_target, was_reached) = Default::default();
         Ok(OriginAddress { settings, base, host, authority, root, path, last_target, was_reached })
+    }
+
+    /// Whether a TCP connection was opened before.
+    pub(crate) fn was_reached(&self) -> bool {
+        self.was_reached.get()
+    }
+
+    pub(crate) fn mark_reached(&self) {
+        self.was_reached.set(true);
     }
 
     /// `HOST:PORT`, also with a default port.

@@ -72,7 +72,7 @@ impl HttpConnection {
     pub(crate) async fn open(origin: &OriginAddress) -> Result<HttpConnection, TransportError> {
         let (socket, version) = connect_socket(origin, SocketUse::Requests).await?;
         if version == HttpVersion::Http2 {
-            let stream_limit = origin.settings.known_stream_limit(&origin.root);
+            let stream_limit = origin.settings.stream_limits.get(&origin.root);
             return Ok(HttpConnection::Http2(
                 Http2Connection::handshake(socket, stream_limit).await?,
             ));

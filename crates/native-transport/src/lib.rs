@@ -27,5 +27,6 @@ pub mod runs;
 mod sender_threads;
 mod settings;
 mod socket;
+mod stream_limits;
 mod trace;
 pub mod transport;

@@ -1,46 +1,37 @@
-//! A node's address, and the connections to it that are kept open.
+//! What one thread keeps for the requests to one address.
 
-pub(crate) mod multiplexing;
+mod header_cache;
+mod idle;
+mod multiplexing;
 
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+use std::cell::Cell;
 use std::rc::Rc;
 
 use fwit_engine::environment::TransportError;
+use fwit_plan::protocol::RequestHeaders;
 use fwit_quantities::units::Micros;
 use hyper::header::HeaderMap;
 
+use self::header_cache::HeaderCache;
+pub(crate) use self::idle::IdleConnection;
+use self::idle::IdleConnections;
 use self::multiplexing::SharedConnections;
+pub(crate) use self::multiplexing::{Grant, StreamLease, acquire_stream};
 use crate::address::OriginAddress;
 use crate::connection::HttpConnection;
 use crate::settings::HttpClientSettings;
-
-/// A connection is not used in the last second before the node closes it.
-const KEEP_ALIVE_MARGIN: Micros = Micros(1_000_000);
-
-/// An open connection without a request.
-#[derive(Debug)]
-pub(crate) struct IdleConnection {
-    pub(crate) connection: HttpConnection,
-    pub(crate) since: Micros,
-    /// When the node will close it, if it has said so.
-    pub(crate) expires_at: Micros,
-}
 
 /// An address with its connections.
 #[derive(Debug)]
 pub(crate) struct OriginEndpoint {
     pub(crate) address: OriginAddress,
-    /// Cache of the headers of a protocol's sets, with and without the secret headers.
-    pub(crate) headers: RefCell<BTreeMap<(u16, bool), HeaderMap>>,
-    /// Idle connections. The one that was used last is taken first.
-    pub(crate) idle: RefCell<Vec<IdleConnection>>,
-    pub(crate) shared: SharedConnections,
-    /// How long the last connection took to open, which is at least a round trip.
-    pub(crate) connect_time: Cell<Micros>,
-    pub(crate) has_responded: Cell<bool>,
-    /// The last one that this thread has published.
-    pub(crate) stream_limit: Cell<Option<u32>>,
+    pub(crate) idle: IdleConnections,
+    shared: SharedConnections,
+    headers: HeaderCache,
+    last_connect_time: Cell<Micros>,
+    has_responded: Cell<bool>,
+    /// What this thread has last told the others. It saves a lock for each response.
+    published_stream_limit: Cell<Option<u32>>,
 }
 
 impl OriginEndpoint {
@@ -50,13 +41,48 @@ impl OriginEndpoint {
     ) -> Result<OriginEndpoint, TransportError> {
         Ok(OriginEndpoint {
             address: OriginAddress::new(base, settings)?,
-            headers: RefCell::default(),
-            idle: RefCell::default(),
+            headers: HeaderCache::default(),
+            idle: IdleConnections::default(),
             shared: SharedConnections::default(),
-            connect_time: Cell::default(),
+            last_connect_time: Cell::default(),
             has_responded: Cell::default(),
-            stream_limit: Cell::default(),
+            published_stream_limit: Cell::default(),
         })
+    }
+
+    /// See [`HeaderCache::get_or_build`].
+    pub(crate) fn request_headers(
+        &self,
+        set: &RequestHeaders,
+        with_key: bool,
+        empty_map: impl FnOnce() -> HeaderMap,
+    ) -> Result<HeaderMap, TransportError> {
+        self.headers.get_or_build(&self.address, set, with_key, empty_map)
+    }
+
+    /// Only HTTP/2 connections can be shared, and the node may have chosen HTTP/1.1.
+    pub(crate) fn may_share_connections(&self) -> bool {
+        self.address.may_use_http2() && !self.shared.is_http1()
+    }
+
+    /// How long the last connection took to open, which is at least a round trip.
+    pub(crate) fn last_connect_time(&self) -> Micros {
+        self.last_connect_time.get()
+    }
+
+    pub(crate) fn record_connect_time(&self, time: Micros) {
+        self.last_connect_time.set(time);
+    }
+
+    /// Whether any request of this thread got a response.
+    pub(crate) fn has_responded(&self) -> bool {
+        self.has_responded.get()
+    }
+
+    /// A response shows that the connection has received the server's settings.
+    pub(crate) fn record_response(&self, connection: &HttpConnection) {
+        self.has_responded.set(true);
+        self.publish_stream_limit(connection);
     }
 
     /// Requests beyond the server's limit must wait in the engine, before their timeout begins.
@@ -67,23 +93,8 @@ impl OriginEndpoint {
             return;
         };
         let limit = connection.stream_limit();
-        if self.stream_limit.replace(Some(limit)) != Some(limit)
-            && let Ok(mut limits) = self.address.settings.stream_limits.lock()
-        {
-            limits.insert(self.address.root.clone(), limit);
+        if self.published_stream_limit.replace(Some(limit)) != Some(limit) {
+            self.address.settings.stream_limits.set(&self.address.root, limit);
         }
-    }
-
-    /// Keeps a connection for later requests. The node closes it after `keep_alive_timeout`.
-    pub(crate) fn add_idle_connection(
-        &self,
-        connection: HttpConnection,
-        since: Micros,
-        keep_alive_timeout: Option<Micros>,
-    ) {
-        let expires_at = keep_alive_timeout.map_or(Micros::MAX, |timeout| {
-            since + timeout - KEEP_ALIVE_MARGIN.min(Micros(timeout.0 / 2))
-        });
-        self.idle.borrow_mut().push(IdleConnection { connection, since, expires_at });
     }
 }

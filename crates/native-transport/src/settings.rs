@@ -1,8 +1,8 @@
 //! What the HTTP clients of all sender threads have in common.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex};
 
 use fwit_plan::plan::BaseUrl;
 use rustls::ClientConfig;
@@ -10,6 +10,7 @@ use rustls::ClientConfig;
 use crate::body::BodyMemoryBudget;
 use crate::clock::NativeClock;
 use crate::options::ConnectionOptions;
+use crate::stream_limits::StreamLimits;
 
 /// Explains a connection that a node has closed before its first response.
 pub trait CertificateAdvice: std::fmt::Debug + Send + Sync {
@@ -33,8 +34,8 @@ pub(crate) struct HttpClientSettings {
     pub(crate) own_requests: Arc<OwnRequestCounters>,
     /// This thread's share of the limit of connections to an address, if there is one.
     pub(crate) connection_limit: Option<u32>,
-    /// How many requests an HTTP/2 connection may carry, by origin. Only with a limit of connections.
-    pub(crate) stream_limits: Arc<Mutex<BTreeMap<String, u32>>>,
+    /// Only filled with a limit of connections.
+    pub(crate) stream_limits: StreamLimits,
     /// Names and values of the headers that carry the API key and other credentials.
     pub(crate) credentials: Vec<(String, String)>,
     /// Name of the header in which nodes name the leader.
@@ -45,13 +46,6 @@ pub(crate) struct HttpClientSettings {
     pub(crate) traceparent: bool,
     /// The plan's nodes, their extra addresses, and its trusted origins.
     pub(crate) allowed_origins: BTreeSet<BaseUrl>,
-}
-
-impl HttpClientSettings {
-    /// The server's limit of streams, if any thread has learned it.
-    pub(crate) fn known_stream_limit(&self, origin: &str) -> Option<u32> {
-        self.stream_limits.lock().ok()?.get(origin).copied()
-    }
 }
 
 /// The requests that all threads have sent by themselves.

@@ -26,6 +26,7 @@ use crate::resource_exhaustion::ExhaustedResource;
 use crate::sender_threads::SenderThreadPool;
 pub use crate::settings::CertificateAdvice;
 use crate::settings::HttpClientSettings;
+use crate::stream_limits::StreamLimits;
 
 /// This machine's network. Clones share its connections.
 #[derive(Clone, Debug)]
@@ -87,7 +88,7 @@ impl NativeTransport {
             websocket_tls: config.tls_for(HttpVersionChoice::Http1Only),
             memory: BodyMemoryBudget::default(),
             own_requests: Arc::default(),
-            stream_limits: Arc::default(),
+            stream_limits: StreamLimits::default(),
             connection_limit: config.max_connections_per_address,
             credentials: config.secret_headers.0.clone(),
             leader_hint_header: protocol.leader_hint_header().map(ToOwned::to_owned),
@@ -144,7 +145,7 @@ impl Transport for NativeTransport {
         if settings.options.disable_keepalive || settings.has_closing_requests {
             return Some(1);
         }
-        settings.known_stream_limit(&url.origin())
+        settings.stream_limits.get(&url.origin())
     }
 
     fn includes_connect_time(&self) -> bool {

@@ -1,16 +1,15 @@
-//! Sends a request until its response begins: again if the server did not process it, and
-//! otherwise with an explanation of its failure.
+//! Sends a request until its response begins, and again if the server did not process it.
 
 use std::sync::atomic::Ordering;
 
 use fwit_engine::environment::{Clock as _, TransportError};
 use fwit_quantities::units::Micros;
 
+use super::ThreadHttpClient;
 use super::lease::LeasedConnection;
-use super::{OutgoingRequest, ThreadHttpClient, UnreadResponse};
+use super::request::OutgoingRequest;
+use super::response::UnreadResponse;
 use crate::connection::{Processing, SendFailure};
-use crate::options::HttpVersionChoice;
-use crate::origin::OriginEndpoint;
 
 /// How often a request is sent again after the server has refused it.
 const MAX_REFUSALS: u32 = 3;
@@ -44,24 +43,6 @@ impl ResendBudget {
 }
 
 impl ThreadHttpClient {
-    /// Adds the likely cause to the error of a request that got no response.
-    fn explain_failure(&self, origin: &OriginEndpoint, error: TransportError) -> TransportError {
-        // A proxy that forwards requests must respond itself if the node does not.
-        if let Some(proxy) = origin.address.forwarding_proxy() {
-            return proxy.error(&format!("did not respond: {error}"));
-        }
-        if origin.address.base.is_secure() || origin.has_responded.get() {
-            return self.add_certificate_advice(origin, error);
-        }
-        let advice = match self.settings.options.http_version {
-            HttpVersionChoice::Http2PriorKnowledge => "If it has no HTTP/2, leave out",
-            _ => "If it has only HTTP/2, add",
-        };
-        TransportError::Network(format!(
-            "{error}. If the node has TLS, use https://. {advice} --http2-prior-knowledge"
-        ))
-    }
-
     /// What a failed attempt means for sending the request again. A read that has crossed the close
     /// of an idle connection counts as refused.
     fn classify_failure(
@@ -78,7 +59,7 @@ impl ThreadHttpClient {
         let has_crossed_close = outgoing.request.safe
             && lease.idle_since.is_some_and(|since| sent_at.since(since) >= MIN_IDLE_TIME)
             && self.settings.clock.now().since(sent_at)
-                <= outgoing.origin.connect_time.get() + MAX_CLOSE_DELAY;
+                <= outgoing.origin.last_connect_time() + MAX_CLOSE_DELAY;
         match failure.processing {
             Processing::Possible if has_crossed_close => Processing::Refused,
             processing => processing,
@@ -121,8 +102,7 @@ impl ThreadHttpClient {
             let sent_at = clock.now();
             let failure = match lease.connection.send(request).await {
                 Ok(response) => {
-                    origin.has_responded.set(true);
-                    origin.publish_stream_limit(&lease.connection);
+                    origin.record_response(&lease.connection);
                     let sent_at = first_sent_at.unwrap_or(sent_at);
                     return Ok(UnreadResponse {
                         response,
@@ -149,25 +129,5 @@ impl ThreadHttpClient {
                 first_sent_at.get_or_insert(sent_at);
             }
         }
-    }
-
-    /// With TLS 1.3, a rejected client certificate looks like a connection that breaks before the
-    /// first response.
-    pub(super) fn add_certificate_advice(
-        &self,
-        origin: &OriginEndpoint,
-        error: TransportError,
-    ) -> TransportError {
-        let may_be_rejected = origin.address.base.is_secure()
-            && origin.address.was_reached.get()
-            && !origin.has_responded.get()
-            && !error.is_client_side();
-        if may_be_rejected
-            && let Some(source) = &self.settings.certificate_advice
-            && let Some(advice) = source.advice()
-        {
-            return TransportError::Tls(format!("{advice} ({error})"));
-        }
-        error
     }
 }

@@ -7,8 +7,7 @@ use fwit_quantities::units::Micros;
 
 use crate::connection::HttpConnection;
 use crate::http_client::ThreadHttpClient;
-use crate::origin::multiplexing::{Grant, StreamLease, acquire_stream};
-use crate::origin::{IdleConnection, OriginEndpoint};
+use crate::origin::{Grant, IdleConnection, OriginEndpoint, StreamLease, acquire_stream};
 
 /// After this time without a request, the runtime may not have noticed yet that the node has closed
 /// a connection.
@@ -52,12 +51,12 @@ impl ThreadHttpClient {
         origin: &OriginEndpoint,
     ) -> Option<LeasedConnection> {
         loop {
-            let IdleConnection { mut connection, since, expires_at: until } =
-                origin.idle.borrow_mut().pop()?;
+            let idle = origin.idle.pop()?;
             let now = self.settings.clock.now();
-            if now >= until {
+            if idle.is_expired(now) {
                 continue;
             }
+            let IdleConnection { mut connection, since, .. } = idle;
             if now.since(since) > IDLE_RECHECK_THRESHOLD {
                 // Lets the runtime poll all connections before this continues.
                 tokio::task::yield_now().await;
@@ -80,8 +79,7 @@ impl ThreadHttpClient {
         ticket: &mut Option<u64>,
     ) -> Result<LeasedConnection, TransportError> {
         let began = self.settings.clock.now();
-        let may_share =
-            !is_single_use && origin.address.may_use_http2() && !origin.shared.is_http1();
+        let may_share = !is_single_use && origin.may_share_connections();
         let grant = match self.settings.connection_limit.filter(|_| may_share) {
             Some(limit) => acquire_stream(origin, limit as usize, ticket).await?,
             None => Grant::Nothing,
@@ -100,7 +98,7 @@ impl ThreadHttpClient {
             lease.queue_time = waited;
         } else {
             lease.connect_time = Some(waited);
-            origin.connect_time.set(waited);
+            origin.record_connect_time(waited);
         }
         Ok(lease)
     }

@@ -1,0 +1,113 @@
+//! Reads the headers of a response that fwit understands.
+
+use std::time::SystemTime;
+
+use fwit_quantities::units::{Micros, parse_decimal};
+use hyper::header::{self, HeaderMap};
+
+pub(crate) fn header_as_string(headers: &HeaderMap, name: &str) -> Option<String> {
+    Some(headers.get(name)?.to_str().ok()?.to_owned())
+}
+
+/// How long `Retry-After` asks to wait: seconds, or until a date.
+pub(crate) fn parse_retry_after(headers: &HeaderMap) -> Option<Micros> {
+    let text = headers.get(header::RETRY_AFTER)?.to_str().ok()?;
+    parse_decimal(text).map(Micros::from_secs).or_else(|| {
+        let until = httpdate::parse_http_date(text).ok()?;
+        let left = until.duration_since(SystemTime::now()).unwrap_or_default();
+        Some(Micros::from_secs(left.as_secs_f64()))
+    })
+}
+
+/// The headers that are read from every response. One pass over a response's few headers costs less
+/// than looking up each name.
+#[derive(Debug, Default)]
+pub(crate) struct ResponseHeaders<'a> {
+    /// How long the node keeps an idle connection open (`Keep-Alive: timeout=5`).
+    pub(crate) keep_alive_timeout: Option<Micros>,
+    /// The longest duration in `Server-Timing`, which is that of the whole handler.
+    pub(crate) server_time: Option<Micros>,
+    pub(crate) is_compressed: bool,
+    pub(crate) served_by: Option<&'a str>,
+    pub(crate) request_id: Option<&'a str>,
+}
+
+impl<'a> ResponseHeaders<'a> {
+    pub(crate) fn read(headers: &'a HeaderMap, request_id_header: &str) -> ResponseHeaders<'a> {
+        let mut found = ResponseHeaders::default();
+        for (name, value) in headers {
+            let text = || value.to_str().ok();
+            let name = name.as_str();
+            match name {
+                "keep-alive" => {
+                    found.keep_alive_timeout =
+                        found.keep_alive_timeout.or_else(|| parse_keep_alive_timeout(text()?));
+                }
+                "server-timing" => {
+                    found.server_time =
+                        found.server_time.max(text().and_then(longest_server_timing));
+                }
+                "content-encoding" => {
+                    found.is_compressed |=
+                        !value.is_empty() && !value.as_bytes().eq_ignore_ascii_case(b"identity");
+                }
+                "x-served-by" => found.served_by = found.served_by.or_else(text),
+                _ => {}
+            }
+            if name.eq_ignore_ascii_case(request_id_header) {
+                found.request_id = found.request_id.or_else(text);
+            }
+        }
+        found
+    }
+}
+
+fn parse_keep_alive_timeout(value: &str) -> Option<Micros> {
+    value
+        .split(',')
+        .find_map(|part| parse_decimal(part.trim().strip_prefix("timeout=")?))
+        .map(Micros::from_secs)
+}
+
+fn longest_server_timing(value: &str) -> Option<Micros> {
+    let parts = value.split([',', ';']);
+    let ms =
+        parts.filter_map(|part| parse_decimal(part.trim().strip_prefix("dur=")?.trim_matches('"')));
+    ms.filter(|ms| *ms > 0.0).reduce(f64::max).map(Micros::from_millis)
+}
+
+#[cfg(test)]
+mod tests {
+    use hyper::header::{HeaderName, HeaderValue};
+
+    use super::*;
+
+    fn single_header(name: &'static str, value: &str) -> HeaderMap {
+        HeaderMap::from_iter([(
+            HeaderName::from_static(name),
+            HeaderValue::from_str(value).unwrap(),
+        )])
+    }
+
+    #[test]
+    fn parses_retry_after_keep_alive_and_server_timing() {
+        assert_eq!(parse_retry_after(&single_header("retry-after", "2")), Some(Micros(2_000_000)));
+        let past = single_header("retry-after", "Wed, 21 Oct 2015 07:28:00 GMT");
+        assert_eq!(parse_retry_after(&past), Some(Micros::ZERO));
+        assert_eq!(parse_retry_after(&single_header("retry-after", "soon")), None);
+        let keep_alive = |value| {
+            ResponseHeaders::read(&single_header("keep-alive", value), "id").keep_alive_timeout
+        };
+        assert_eq!(
+            (keep_alive("max=9, timeout=5"), keep_alive("max=9")),
+            (Some(Micros(5_000_000)), None)
+        );
+        let mut headers =
+            single_header("server-timing", "db;dur=2.5, app;desc=\"all\";dur=7, cache");
+        headers.append("server-timing", HeaderValue::from_static("disk;dur=1"));
+        headers.append("x-request-id", HeaderValue::from_static("r1"));
+        let found = ResponseHeaders::read(&headers, "X-Request-Id");
+        assert_eq!((found.server_time, found.request_id), (Some(Micros(7_000)), Some("r1")));
+        assert_eq!(ResponseHeaders::read(&HeaderMap::new(), "id").server_time, None);
+    }
+}
