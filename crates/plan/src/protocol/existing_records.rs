@@ -8,7 +8,7 @@ use super::placeholder::RUN_PLACEHOLDER;
 use super::request_verbs::{
     UPDATING_ENDPOINTS, ends_with_action, is_changing_call, is_delete_request,
 };
-use super::template_text::{mentions, mentions_key};
+use super::template_text::mentions_exactly;
 use super::value_source::{ValueSource, id_field_source, source_of, supplies_id};
 use super::{HttpMethod, Operation, OperationKind, Protocol};
 use crate::secret::{is_csrf_name, is_secret_name};
@@ -65,7 +65,7 @@ pub fn existing_records_addressed_by(spec: &OperationSpec) -> Option<ExistingRec
     let request = &spec.request;
     let is_changing_call = is_changing_call(request);
     let may_write = spec.kind == OperationKind::Write || is_changing_call;
-    if !may_write || spec.always_creates || mentions(&request.path, RUN_PLACEHOLDER) {
+    if !may_write || spec.always_creates || mentions_exactly(&request.path, RUN_PLACEHOLDER) {
         return None;
     }
 
@@ -150,7 +150,7 @@ impl<'a> WriteRequest<'a> {
         if (self.removes || self.overwrites) && is_foreign_id(self.last_segment) {
             return self.last_segment.into();
         }
-        if self.uses_items || mentions_key(path) {
+        if self.uses_items || mentions_exactly(path, "key") {
             return path.clone();
         }
         if self.removes
@@ -174,7 +174,7 @@ impl<'a> WriteRequest<'a> {
     fn has_own_id(&self) -> bool {
         let removes_by_body = self.removes && self.action_id.is_none();
         let has_own_value = |text: &str| source_of(text) == ValueSource::Own;
-        mentions_key(&self.body)
+        mentions_exactly(&self.body, "key")
             || id_field_source(self.spec) == Some(ValueSource::Own)
             || (self.uses_items && has_own_value(&self.body))
             || (removes_by_body && has_own_value(&without_tokens(&self.body)))
@@ -200,4 +200,23 @@ fn without_tokens(template: &str) -> String {
         }
         _ => text + "${" + part,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_data_file_is_not_taken_for_the_run_or_its_key() {
+        let addressed_by = |path: &str| {
+            let spec = serde_json::json!({
+                "name": "delete", "kind": "write", "request": { "method": "DELETE", "path": path },
+            });
+            existing_records_addressed_by(&serde_json::from_value(spec).unwrap())
+        };
+        assert_eq!(addressed_by("/items/${run}"), None);
+        for path in ["/items/${users.id}", "/items/${runners.id}", "/items/${keys.id}"] {
+            assert_eq!(addressed_by(path), Some(ExistingRecords::Supplied), "{path}");
+        }
+    }
 }
