@@ -32,6 +32,11 @@ pub fn check_load_can_be_sent(flags: &AbFlags, plan: Option<&Plan>) -> Result<()
     }
 
     let is_native = plan.is_some() && !uses_browsers(flags);
+    if is_native && flags.browsers.names_browser() {
+        crate::terminal::print_stderr_line(
+            "fwit sends the load itself. To send it from a browser, add --browsers 1.",
+        );
+    }
     if !is_native && let Some(flag) = flags.network.first_set_flag() {
         bail!("{flag} applies only to a load that fwit sends itself, not to --load or --browsers");
     }
